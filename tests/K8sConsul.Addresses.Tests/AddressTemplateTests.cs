@@ -1,4 +1,3 @@
-
 namespace K8sConsul.Addresses.Tests;
 
 public sealed class AddressTemplateTests

@@ -22,8 +22,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
         };
         if ((Network.WhyAbsent() ?? await Network.WhyRefusedAsync() ?? ProgramFile.WhyAbsent(options)) is { } reason)
         {
-            Assert.False(string.Equals(Environment.GetEnvironmentVariable("CI"), "true", StringComparison.Ordinal), reason);
-            Assert.Skip(reason);
+            Testbed.Absent(reason);
         }
 
         using var text = new StringWriter(CultureInfo.InvariantCulture);

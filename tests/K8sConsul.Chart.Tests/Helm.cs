@@ -31,8 +31,7 @@ internal static class Helm
         }
 
         const string Reason = "helm is absent: neither below K8SCONSUL_TESTBED nor on the PATH";
-        Assert.False(string.Equals(Environment.GetEnvironmentVariable("CI"), "true", StringComparison.Ordinal), Reason);
-        Assert.Skip(Reason);
+        Testbed.Absent(Reason);
         throw new UnreachableException();
     }
 }

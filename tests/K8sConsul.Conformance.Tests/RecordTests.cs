@@ -1,7 +1,6 @@
 using System.Text;
 using K8sConsul.Conformance.Tests.Agents;
 using K8sConsul.Conformance.Tests.Scripts;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Conformance.Tests;
 

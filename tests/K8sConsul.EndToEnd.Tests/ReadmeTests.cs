@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 using K8sConsul.EndToEnd.Tests.WalkThrough;
-using K8sConsul.Tests;
 
 namespace K8sConsul.EndToEnd.Tests;
 
@@ -60,8 +59,8 @@ public sealed class ReadmeTests
     public async Task The_first_minute_goes_as_described()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "needs a POSIX shell");
-        Peers.OnPath("curl");
-        Peers.OnPath("dig");
+        Testbed.Program("curl");
+        Testbed.Program("dig");
         using DocumentedPorts ports = await DocumentedPorts.TakeAsync();
         using var shell = new Shell(AgentProcess.Program);
         var log = new StringBuilder();

@@ -1,6 +1,5 @@
 using System.Globalization;
 using K8sConsul.EndToEnd.Tests.Templates;
-using K8sConsul.Tests;
 
 namespace K8sConsul.EndToEnd.Tests;
 

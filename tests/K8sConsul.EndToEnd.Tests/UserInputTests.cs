@@ -1,5 +1,3 @@
-using K8sConsul.EndToEnd.Tests.WalkThrough;
-
 namespace K8sConsul.EndToEnd.Tests;
 
 /// <summary>
@@ -41,13 +39,13 @@ public sealed class UserInputTests
     {
         if (script is Nothing)
         {
-            Peers.Absent($"the scripts with inputs of users are absent: {Path.GetFullPath(Checkout.File(Folder))} has none");
+            Testbed.Absent($"the scripts with inputs of users are absent: {Path.GetFullPath(Checkout.File(Folder))} has none");
         }
 
         string? testbed = Environment.GetEnvironmentVariable("K8SCONSUL_TESTBED");
         if (script.StartsWith(Charts + "/", StringComparison.Ordinal) && !File.Exists(Path.Combine(testbed ?? string.Empty, "bin/helm")))
         {
-            Peers.Absent("the real Helm is absent: K8SCONSUL_TESTBED does not name a folder with bin/helm");
+            Testbed.Absent("the real Helm is absent: K8SCONSUL_TESTBED does not name a folder with bin/helm");
         }
 
         string program = TestedProgram.Find();

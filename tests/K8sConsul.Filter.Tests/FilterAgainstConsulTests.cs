@@ -1,5 +1,4 @@
 using System.Text.Json;
-using K8sConsul.Testing;
 
 namespace K8sConsul.Filter.Tests;
 

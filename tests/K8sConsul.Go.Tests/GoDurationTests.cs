@@ -1,4 +1,3 @@
-
 namespace K8sConsul.Go.Tests;
 
 public sealed class GoDurationTests

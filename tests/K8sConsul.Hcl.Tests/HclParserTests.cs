@@ -1,6 +1,5 @@
 using System.Text;
 using K8sConsul.Go;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Hcl.Tests;
 

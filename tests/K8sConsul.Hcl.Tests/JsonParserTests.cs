@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Hcl.Tests;
 

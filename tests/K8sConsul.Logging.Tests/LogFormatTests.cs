@@ -6,7 +6,7 @@ namespace K8sConsul.Logging.Tests;
 
 public sealed class LogFormatTests
 {
-    private readonly FixedTime _time = new(new DateTimeOffset(2026, 11, 20, 9, 27, 43, TimeSpan.Zero).AddTicks(6_678_560), TimeSpan.Zero);
+    private readonly FakeTimeProvider _time = new(new DateTimeOffset(2026, 11, 20, 9, 27, 43, TimeSpan.Zero).AddTicks(6_678_560));
 
     /// <summary>The lines came from the real program.</summary>
     [Fact]
@@ -53,7 +53,8 @@ public sealed class LogFormatTests
     [Fact]
     public void Times_elsewhere_show_their_offset()
     {
-        var elsewhere = new FixedTime(_time.GetUtcNow(), new TimeSpan(-3, -30, 0));
+        var elsewhere = new FakeTimeProvider(_time.GetUtcNow());
+        elsewhere.SetLocalTimeZone(TimeZoneInfo.CreateCustomTimeZone("test", new TimeSpan(-3, -30, 0), "test", "test"));
         Assert.StartsWith("2026-11-20T05:57:43.667-0330 [TRACE] a: ", Lines(json: false, "a", log => log.ShutdownComplete(), elsewhere), StringComparison.Ordinal);
         Assert.Contains("\"2026-11-20T05:57:43.667856-03:30\"", Lines(json: true, "a", log => log.ShutdownComplete(), elsewhere), StringComparison.Ordinal);
     }

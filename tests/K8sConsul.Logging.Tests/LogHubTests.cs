@@ -5,7 +5,7 @@ namespace K8sConsul.Logging.Tests;
 
 public sealed class LogHubTests
 {
-    private readonly FixedTime _time = new(DateTimeOffset.UnixEpoch.AddSeconds(1), TimeSpan.Zero);
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch.AddSeconds(1));
 
     [Fact]
     public void The_level_may_change_at_any_time()

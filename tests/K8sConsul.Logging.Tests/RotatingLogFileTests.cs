@@ -5,7 +5,7 @@ namespace K8sConsul.Logging.Tests;
 public sealed class RotatingLogFileTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("log-");
-    private readonly FixedTime _time = new(DateTimeOffset.UnixEpoch.AddSeconds(1), TimeSpan.Zero);
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch.AddSeconds(1));
 
     public void Dispose()
     {
@@ -42,7 +42,7 @@ public sealed class RotatingLogFileTests : IDisposable
             for (int i = 0; i < 6; i++)
             {
                 logger.ErrorStarting("x");
-                _time.Now += TimeSpan.FromSeconds(1);
+                _time.Advance(TimeSpan.FromSeconds(1));
             }
         }
 
@@ -56,9 +56,9 @@ public sealed class RotatingLogFileTests : IDisposable
         {
             ILogger logger = hub.CreateLogger("agent");
             logger.ErrorStarting("x");
-            _time.Now += TimeSpan.FromHours(23);
+            _time.Advance(TimeSpan.FromHours(23));
             logger.ErrorStarting("x");
-            _time.Now += TimeSpan.FromHours(1);
+            _time.Advance(TimeSpan.FromHours(1));
             logger.ErrorStarting("x");
         }
 

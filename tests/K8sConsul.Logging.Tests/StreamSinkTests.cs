@@ -34,7 +34,7 @@ public sealed class StreamSinkTests
 
     private static LogHub Hub(StreamSink sink)
     {
-        var hub = new LogHub(LogLevel.Error, json: false, new FixedTime(DateTimeOffset.UnixEpoch.AddSeconds(1), TimeSpan.Zero));
+        var hub = new LogHub(LogLevel.Error, json: false, new FakeTimeProvider(DateTimeOffset.UnixEpoch.AddSeconds(1)));
         hub.Add(sink);
         return hub;
     }

@@ -7,7 +7,7 @@ namespace K8sConsul.Logging.Tests;
 public sealed class SyslogSinkTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("syslog-");
-    private readonly FixedTime _time = new(new DateTimeOffset(2026, 12, 1, 1, 18, 49, 912, TimeSpan.Zero), TimeSpan.Zero);
+    private readonly FakeTimeProvider _time = new(new DateTimeOffset(2026, 12, 1, 1, 18, 49, 912, TimeSpan.Zero));
 
     private string SocketPath => Path.Combine(_folder.FullName, "log");
 
@@ -64,7 +64,7 @@ public sealed class SyslogSinkTests : IDisposable
     {
         using Socket syslog = Listen(SocketType.Dgram);
         using LogHub hub = Hub("USER", static line => line.BareText);
-        _time.Now = new DateTimeOffset(2026, 12, day, 23, 5, 6, TimeSpan.Zero);
+        _time.SetUtcNow(new DateTimeOffset(2026, 12, day, 23, 5, 6, TimeSpan.Zero));
         Log(hub, LogLevel.Information, "x");
         Assert.Equal($"<13>{expected} 23:05:06 consul[7]: x\n", Receive(syslog));
     }
@@ -130,7 +130,7 @@ public sealed class SyslogSinkTests : IDisposable
             {
                 Log(away!, LogLevel.Error, "lost");
                 Log(away!, LogLevel.Error, "lost");
-                _time.Elapsed += TimeSpan.FromSeconds(1);
+                _time.Advance(TimeSpan.FromSeconds(1));
             },
             out Socket syslog,
             made => away = made);
@@ -184,7 +184,7 @@ public sealed class SyslogSinkTests : IDisposable
             $"2026-12-01T01:18:49.912Z [WARN]  agent: No syslog listens yet; lines are lost until one does: paths=[{SocketPath}]\n",
             Encoding.UTF8.GetString(output.ToArray()));
         using Socket syslog = Listen(SocketType.Dgram);
-        _time.Elapsed += TimeSpan.FromSeconds(1);
+        _time.Advance(TimeSpan.FromSeconds(1));
         Log(hub, LogLevel.Error, "x");
         Assert.Contains(": 1 lines of this log were lost", Receive(syslog), StringComparison.Ordinal);
         Assert.EndsWith("agent: x\n", Receive(syslog), StringComparison.Ordinal);

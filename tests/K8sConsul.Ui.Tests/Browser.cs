@@ -1,4 +1,3 @@
-using K8sConsul.EndToEnd.Tests.WalkThrough;
 using Microsoft.Playwright;
 
 [assembly: AssemblyFixture(typeof(K8sConsul.Ui.Tests.Browser))]
@@ -49,7 +48,7 @@ public sealed class Browser : IAsyncDisposable
 
     private async Task<IBrowser> BrowserAsync()
     {
-        string program = Peers.OnPath("chromium");
+        string program = Testbed.Program("chromium");
         await _gate.WaitAsync();
         try
         {

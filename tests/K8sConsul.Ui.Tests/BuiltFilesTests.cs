@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using K8sConsul.EndToEnd.Tests;
-using K8sConsul.EndToEnd.Tests.WalkThrough;
 
 namespace K8sConsul.Ui.Tests;
 
@@ -14,7 +12,7 @@ public sealed class BuiltFilesTests : IDisposable
     [Fact]
     public async Task The_committed_files_are_built_from_the_source()
     {
-        string npm = Peers.OnPath("npm");
+        string npm = Testbed.Program("npm");
         string source = Checkout.File("agent/K8sConsul.Ui");
         foreach (string file in Directory.EnumerateFiles(source, "*", SearchOption.AllDirectories))
         {

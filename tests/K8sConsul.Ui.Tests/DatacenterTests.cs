@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net.Http.Json;
-using K8sConsul.EndToEnd.Tests;
 using Microsoft.Playwright;
 
 namespace K8sConsul.Ui.Tests;

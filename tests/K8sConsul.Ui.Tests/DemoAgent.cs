@@ -1,6 +1,5 @@
 using System.Net.Http.Json;
 using System.Text;
-using K8sConsul.EndToEnd.Tests;
 
 [assembly: AssemblyFixture(typeof(K8sConsul.Ui.Tests.DemoAgent))]
 

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using K8sConsul.EndToEnd.Tests;
 using Microsoft.Playwright;
 
 namespace K8sConsul.Ui.Tests;

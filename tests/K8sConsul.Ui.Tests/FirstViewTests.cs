@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json;
-using K8sConsul.EndToEnd.Tests;
 using Microsoft.Playwright;
 
 namespace K8sConsul.Ui.Tests;

@@ -1,5 +1,4 @@
 using System.Net;
-using K8sConsul.EndToEnd.Tests;
 
 namespace K8sConsul.Ui.Tests;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Deque.AxeCore.Commons;
 using Deque.AxeCore.Playwright;
-using K8sConsul.EndToEnd.Tests;
 using Microsoft.Playwright;
 
 namespace K8sConsul.Ui.Tests;

@@ -2,7 +2,6 @@ using K8sConsul.Agent.Checks;
 using K8sConsul.Agent.Checks.Probes;
 using K8sConsul.Agent.Local.Definitions;
 using K8sConsul.State.Records;
-using K8sConsul.Tests;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Agent.Tests.Checks;

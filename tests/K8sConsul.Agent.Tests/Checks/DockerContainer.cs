@@ -20,8 +20,7 @@ internal sealed class DockerContainer : IAsyncDisposable
         if (image is null)
         {
             const string Reason = "the image is absent: K8SCONSUL_IMAGE does not name what docker build made";
-            Assert.False(string.Equals(Environment.GetEnvironmentVariable("CI"), "true", StringComparison.Ordinal), Reason);
-            Assert.Skip(Reason);
+            Testbed.Absent(Reason);
         }
 
         var container = new DockerContainer("k8sconsul-check-" + Guid.NewGuid().ToString("N", CultureInfo.InvariantCulture)[..8]);

@@ -1,18 +1,16 @@
-using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Agent.Tests.Checks;
 
 /// <summary>A real Consul, started for one test.</summary>
 internal sealed class RealConsul : IAsyncDisposable
 {
-    private readonly Process _process;
+    private readonly BackgroundProcess _process;
     private readonly HttpClient _http;
     private readonly string _directory;
 
-    private RealConsul(Process process, int port, string directory)
+    private RealConsul(BackgroundProcess process, int port, string directory)
     {
         _process = process;
         _directory = directory;
@@ -28,18 +26,9 @@ internal sealed class RealConsul : IAsyncDisposable
         int[] ports = Ports.Take(5);
         File.WriteAllText(Path.Combine(directory, "c.json"), $$$"""
             {"node_name":"n1","server":true,"bootstrap":true,"bind_addr":"127.0.0.1","data_dir":"{{{dataDirectory ?? Path.Combine(directory, "data")}}}","enable_script_checks":true,"check_update_interval":"0s",
-             "performance":{"raft_multiplier":1},"ports":{"http":{{{ports[0]}}},"dns":-1,"server":{{{ports[1]}}},"serf_lan":{{{ports[2]}}},"serf_wan":{{{ports[3]}}}}}
+             "disable_update_check":true,"performance":{"raft_multiplier":1},"ports":{"http":{{{ports[0]}}},"dns":-1,"server":{{{ports[1]}}},"serf_lan":{{{ports[2]}}},"serf_wan":{{{ports[3]}}}}}
             """);
-        Process process = Process.Start(new ProcessStartInfo(program, ["agent", "-config-file", Path.Combine(directory, "c.json"), "-log-level", "err"])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            UseShellExecute = false,
-        })!;
-        process.OutputDataReceived += static (_, _) => { };
-        process.ErrorDataReceived += static (_, _) => { };
-        process.BeginOutputReadLine();
-        process.BeginErrorReadLine();
+        var process = new BackgroundProcess(program, ["agent", "-config-file", Path.Combine(directory, "c.json"), "-log-level", "err"]);
         RealConsul consul = new(process, ports[0], directory);
         await consul.UntilAsync(async () => (await consul.GetAsync("/v1/status/leader")).Contains("127", StringComparison.Ordinal), "the real Consul has a leader");
         return consul;
@@ -76,21 +65,11 @@ internal sealed class RealConsul : IAsyncDisposable
             static c => c.Name, static c => (c.Value.GetProperty("Status").GetString()!, c.Value.GetProperty("Output").GetString()!));
     }
 
-    public async Task UntilAsync(Func<Task<bool>> condition, string what)
-    {
-        Stopwatch watch = Stopwatch.StartNew();
-        while (!await condition())
-        {
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(60), $"did not happen within 60 s: {what}");
-            await Task.Delay(200);
-        }
-    }
+    public Task UntilAsync(Func<Task<bool>> condition, string what) => _process.WaitUntilAsync(what, condition);
 
     public async ValueTask DisposeAsync()
     {
-        _process.Kill();
-        await _process.WaitForExitAsync();
-        _process.Dispose();
+        await _process.DisposeAsync();
         _http.Dispose();
         Directory.Delete(_directory, recursive: true);
     }

@@ -1,7 +1,6 @@
 using K8sConsul.Agent.Checks;
 using K8sConsul.Agent.Local;
 using K8sConsul.State.Records;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Agent.Tests.Checks;
 

@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using K8sConsul.Agent.Configuration;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Agent.Tests.Configuration;
 

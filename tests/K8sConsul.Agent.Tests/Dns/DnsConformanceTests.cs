@@ -1,7 +1,6 @@
 using System.Text;
 using K8sConsul.Agent.Dns;
 using K8sConsul.Dns;
-using K8sConsul.Testing;
 
 namespace K8sConsul.Agent.Tests.Dns;
 

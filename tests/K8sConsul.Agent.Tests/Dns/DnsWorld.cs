@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using K8sConsul.Agent.Dns;
-using K8sConsul.Testing;
 
 namespace K8sConsul.Agent.Tests.Dns;
 

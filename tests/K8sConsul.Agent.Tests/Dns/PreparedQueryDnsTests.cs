@@ -6,8 +6,6 @@ using K8sConsul.Agent.Tests.Caching;
 using K8sConsul.Agent.Tests.Telemetry;
 using K8sConsul.Dns;
 using K8sConsul.Server.Api;
-using K8sConsul.Testing;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Agent.Tests.Dns;
 

@@ -5,8 +5,6 @@ using System.Net.Sockets;
 using System.Text;
 using K8sConsul.Agent.Dns;
 using K8sConsul.Dns;
-using K8sConsul.Testing;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Agent.Tests.Dns;
 

@@ -1,7 +1,6 @@
 using System.IO.Pipelines;
 using System.Text;
 using K8sConsul.Agent.RemoteJobs;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Agent.Tests.Events;
 

@@ -1,5 +1,4 @@
 using K8sConsul.Agent.Lifecycle;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Agent.Tests.Lifecycle;
 

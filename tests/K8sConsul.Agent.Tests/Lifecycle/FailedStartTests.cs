@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Tests.Telemetry;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Agent.Tests.Lifecycle;
 

@@ -1,6 +1,5 @@
 using K8sConsul.Agent.Local;
 using K8sConsul.State.Records;
-using K8sConsul.Tests;
 using static K8sConsul.Agent.Tests.Local.Define;
 
 namespace K8sConsul.Agent.Tests.Local;

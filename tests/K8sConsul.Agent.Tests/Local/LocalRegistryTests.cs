@@ -2,7 +2,6 @@ using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Local.Definitions;
 using K8sConsul.Agent.Local.Storage;
 using K8sConsul.State.Records;
-using K8sConsul.Tests;
 using static K8sConsul.Agent.Tests.Local.Define;
 
 namespace K8sConsul.Agent.Tests.Local;

@@ -2,7 +2,6 @@ using System.Text;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Tests.Configuration;
-using K8sConsul.Logging.Tests;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Tests.Logging;
@@ -10,7 +9,7 @@ namespace K8sConsul.Agent.Tests.Logging;
 public sealed class AgentLogTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("log-");
-    private readonly FixedTime _time = new(DateTimeOffset.UnixEpoch.AddSeconds(1), TimeSpan.Zero);
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch.AddSeconds(1));
 
     public void Dispose()
     {
@@ -43,7 +42,7 @@ public sealed class AgentLogTests : IDisposable
             for (int i = 0; i < 6; i++)
             {
                 logger.ErrorStarting("x");
-                _time.Now += TimeSpan.FromSeconds(1);
+                _time.Advance(TimeSpan.FromSeconds(1));
             }
         }
 

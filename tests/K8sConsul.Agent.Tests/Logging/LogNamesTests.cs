@@ -2,7 +2,6 @@ using System.Net;
 using System.Text;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Logging;
-using K8sConsul.Logging.Tests;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Tests.Logging;
@@ -15,7 +14,7 @@ public sealed class LogNamesTests
         var output = new MemoryStream();
         var sink = new StreamSink(output);
         sink.Open();
-        using var hub = new LogHub(LogLevel.Trace, json: false, new FixedTime(DateTimeOffset.UnixEpoch, TimeSpan.Zero), LogNames.Naming);
+        using var hub = new LogHub(LogLevel.Trace, json: false, new FakeTimeProvider(DateTimeOffset.UnixEpoch), LogNames.Naming);
         hub.Add(sink);
         ILogger log = hub.CreateLogger("Microsoft.AspNetCore.Server.Kestrel");
         log.ShutdownComplete();

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Agent.Tests.Membership;
 

@@ -1,6 +1,5 @@
 using K8sConsul.Agent.Membership;
 using K8sConsul.Gossip;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Agent.Tests.Membership;
 

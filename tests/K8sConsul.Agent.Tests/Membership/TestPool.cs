@@ -3,7 +3,6 @@ using K8sConsul.Agent.Membership;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Gossip;
 using K8sConsul.Server.Telemetry;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Agent.Tests.Membership;
 

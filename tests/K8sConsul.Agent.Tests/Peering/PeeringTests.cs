@@ -6,7 +6,6 @@ using K8sConsul.Agent.Tests.Dns;
 using K8sConsul.Agent.Tests.Telemetry;
 using K8sConsul.Agent.Tests.Tls;
 using K8sConsul.Dns;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Agent.Tests.Peering;
 

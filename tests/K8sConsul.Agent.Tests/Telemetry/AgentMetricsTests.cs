@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.Json;
-using K8sConsul.Testing;
 
 namespace K8sConsul.Agent.Tests.Telemetry;
 

@@ -4,7 +4,6 @@ using K8sConsul.Agent.Telemetry;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Api;
 using K8sConsul.Server.Telemetry;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Agent.Tests.Telemetry;
 

@@ -4,7 +4,6 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Logging;
-using K8sConsul.Tests;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Tests.Telemetry;

@@ -17,7 +17,6 @@ using K8sConsul.Logging;
 using K8sConsul.Server.AgentCertificates;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
-using K8sConsul.Tests;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Tests.Tls;

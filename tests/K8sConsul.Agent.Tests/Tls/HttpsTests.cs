@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Agent.Tests.Telemetry;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Agent.Tests.Tls;
 

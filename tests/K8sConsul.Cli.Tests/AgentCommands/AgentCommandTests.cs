@@ -6,7 +6,6 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Addresses;
 using K8sConsul.Cli.Commands.Agent;
 using K8sConsul.Cli.Tests.Transcripts;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Cli.Tests.AgentCommands;
 
@@ -144,8 +143,8 @@ public sealed class AgentCommandTests : IDisposable
         Task<int> run = Start("-dev", "-hcl", "leave_on_terminate = true");
         await Written("running!");
         _signals.Send(AgentSignal.Terminated);
-        await _time.Armed(TimeSpan.FromSeconds(15)).WaitAsync(_patience);
-        _time.Fire();
+        await Eventually.TrueAsync(() => _time.NextDue == TimeSpan.FromSeconds(15), "the timeout is armed");
+        _time.Advance(TimeSpan.FromSeconds(15));
         Assert.Equal(1, await run);
         Assert.Contains("[WARN]  agent: Timeout on graceful leave. Exiting\n", _output.Content, StringComparison.Ordinal);
         Assert.Equal(["start", "leave", "shutdown"], _agent.Calls);

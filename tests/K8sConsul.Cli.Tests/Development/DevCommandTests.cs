@@ -5,7 +5,6 @@ using System.Text.RegularExpressions;
 using K8sConsul.Cli.Commands.Development;
 using K8sConsul.Cli.Tests.Transcripts;
 using K8sConsul.Posix;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Cli.Tests.Development;
 

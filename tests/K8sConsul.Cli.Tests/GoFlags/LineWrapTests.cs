@@ -1,5 +1,4 @@
 using K8sConsul.Cli.GoFlags;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Cli.Tests.GoFlags;
 

@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using K8sConsul.Cli.Tests.Transcripts;
 using K8sConsul.Posix;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Cli.Tests.Locks;
 

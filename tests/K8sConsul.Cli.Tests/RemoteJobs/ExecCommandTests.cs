@@ -1,5 +1,4 @@
 using K8sConsul.Cli.Tests.Transcripts;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Cli.Tests.RemoteJobs;
 

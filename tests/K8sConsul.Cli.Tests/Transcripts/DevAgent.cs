@@ -1,18 +1,14 @@
-using System.Diagnostics;
 using System.Text.Json.Nodes;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Cli.Tests.Transcripts;
 
 /// <summary>An agent of either program in development mode, on ports of its own.</summary>
 internal sealed class DevAgent : IAsyncDisposable
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(60);
-
-    private readonly Process _process;
+    private readonly BackgroundProcess _process;
     private readonly int[] _ports;
 
-    private DevAgent(Process process, int[] ports)
+    private DevAgent(BackgroundProcess process, int[] ports)
     {
         _process = process;
         _ports = ports;
@@ -60,24 +56,12 @@ internal sealed class DevAgent : IAsyncDisposable
             "-http-port", $"{ports[0]}", "-server-port", $"{ports[1]}", "-serf-lan-port", $"{ports[2]}", "-serf-wan-port", $"{ports[3]}",
             "-log-level", "err", .. more,
         ];
-        Process process = Process.Start(new ProcessStartInfo(program, arguments)
-        {
-            UseShellExecute = false,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        })!;
-        process.OutputDataReceived += (_, _) => { };
-        process.ErrorDataReceived += (_, _) => { };
-        process.BeginOutputReadLine();
-        process.BeginErrorReadLine();
-        return new DevAgent(process, ports);
+        return new DevAgent(new BackgroundProcess(program, arguments), ports);
     }
 
     public async ValueTask DisposeAsync()
     {
-        _process.Kill();
-        await _process.WaitForExitAsync();
-        _process.Dispose();
+        await _process.DisposeAsync();
     }
 
     private async Task PrepareAsync(Workplace place)
@@ -107,43 +91,18 @@ internal sealed class DevAgent : IAsyncDisposable
     {
         using var http = new HttpClient { BaseAddress = new Uri($"http://{Address}") };
         http.DefaultRequestHeaders.Add("X-Consul-Token", "anonymous");
-        await AwaitAsync("ACLs", async () => await http.GetStringAsync("/v1/acl/token/self"));
+        await Eventually.GetAsync<string>("ACLs are ready", async () => await http.GetStringAsync("/v1/acl/token/self"));
     }
 
     private static Task<JsonNode> AwaitNodeAsync(HttpClient http)
     {
-        return AwaitAsync("node", async () =>
+        return Eventually.GetAsync("the node is in the catalog", async () =>
         {
             // A blocking query sleeps in the agent and not here.
             JsonArray nodes = JsonNode.Parse(await http.GetStringAsync("/v1/catalog/nodes?index=1&wait=2s"))!.AsArray();
             JsonArray services = JsonNode.Parse(await http.GetStringAsync("/v1/catalog/service/consul"))!.AsArray();
             return nodes.Count > 0 && services.Count > 0 ? nodes[0] : null;
         });
-    }
-
-    /// <param name="wanted">For the message.</param>
-    /// <param name="ask">Null while the agent does not have it.</param>
-    private static async Task<T> AwaitAsync<T>(string wanted, Func<Task<T?>> ask)
-        where T : class
-    {
-        var waited = Stopwatch.StartNew();
-        while (waited.Elapsed < _patience)
-        {
-            try
-            {
-                if (await ask() is { } found)
-                {
-                    return found;
-                }
-            }
-            catch (HttpRequestException)
-            {
-                // Not listening yet, or without a leader.
-                await Task.Delay(TimeSpan.FromMilliseconds(50));
-            }
-        }
-
-        throw new TimeoutException($"the agent had no leader and no {wanted} after {_patience}");
     }
 
     private static async Task<string> CreateSessionAsync(HttpClient http)

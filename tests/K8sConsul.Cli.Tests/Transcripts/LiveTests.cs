@@ -1,5 +1,3 @@
-using K8sConsul.Tests;
-
 namespace K8sConsul.Cli.Tests.Transcripts;
 
 /// <summary>Each program on agents of the other. What the real one printed on an agent of its own is among the transcripts.</summary>

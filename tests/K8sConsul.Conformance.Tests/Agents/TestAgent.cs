@@ -1,6 +1,4 @@
-using System.Diagnostics;
 using System.Globalization;
-using System.Net.Sockets;
 using System.Text;
 using K8sConsul.Conformance.Tests.Scripts;
 
@@ -15,14 +13,11 @@ internal sealed class TestAgent : IAsyncDisposable
     /// <summary>Of the agent in the second datacenter.</summary>
     public const string NodeIdElsewhere = "6cd3c1ce-3b2b-4e2b-8d33-a6a6c3f1d1ab";
 
-    private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(90);
-
-    private readonly Process _process;
+    private readonly BackgroundProcess _process;
     private readonly DirectoryInfo _folder;
-    private readonly StringBuilder _output = new();
     private bool _nodeWasCompleted;
 
-    private TestAgent(Process process, DirectoryInfo folder, int[] ports)
+    private TestAgent(BackgroundProcess process, DirectoryInfo folder, int[] ports)
     {
         _process = process;
         _folder = folder;
@@ -90,7 +85,7 @@ internal sealed class TestAgent : IAsyncDisposable
     private static async Task<TestAgent> BeginAsync(string program, Script script, string datacenter, string node, string nodeId, string more)
     {
         DirectoryInfo folder = Directory.CreateTempSubdirectory("k8sconsul-conformance-");
-        int[] ports = K8sConsul.Tests.Ports.Take(5);
+        int[] ports = Testing.Ports.Take(5);
         string config = Path.Combine(folder.FullName, "agent.json");
         await File.WriteAllTextAsync(config, string.Create(
             CultureInfo.InvariantCulture,
@@ -106,30 +101,10 @@ internal sealed class TestAgent : IAsyncDisposable
             "server" => ["-server", "-bootstrap-expect=1", "-bind=127.0.0.1", "-client=127.0.0.1", "-data-dir=" + Path.Combine(folder.FullName, "data")],
             _ => throw new FormatException($"unknown mode {script.Mode}"),
         };
-        var start = new ProcessStartInfo(program, ["agent", .. mode, "-config-file", config])
-        {
-            UseShellExecute = false,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        var agent = new TestAgent(Process.Start(start)!, folder, ports);
-        agent._process.OutputDataReceived += (_, line) => agent.Keep(line.Data);
-        agent._process.ErrorDataReceived += (_, line) => agent.Keep(line.Data);
-        agent._process.BeginOutputReadLine();
-        agent._process.BeginErrorReadLine();
-        return agent;
+        return new TestAgent(new BackgroundProcess(program, ["agent", .. mode, "-config-file", config]), folder, ports);
     }
 
-    public string Output
-    {
-        get
-        {
-            lock (_output)
-            {
-                return _output.ToString();
-            }
-        }
-    }
+    public string Output => _process.Log;
 
     public async ValueTask DisposeAsync()
     {
@@ -138,65 +113,30 @@ internal sealed class TestAgent : IAsyncDisposable
             await Elsewhere.DisposeAsync();
         }
 
-        if (!_process.HasExited)
-        {
-            _process.Kill();
-        }
-
-        await _process.WaitForExitAsync();
-        _process.Dispose();
+        await _process.DisposeAsync();
         _folder.Delete(recursive: true);
     }
 
     /// <summary>Waits until the server leads, is in the catalog, and the agent has synced its own node.</summary>
-    private async Task WaitUntilSyncedAsync(string name)
+    private Task WaitUntilSyncedAsync(string name) => _process.WaitUntilAsync("the agent is in its catalog", async () =>
     {
-        for (var waited = Stopwatch.StartNew(); waited.Elapsed < StartLimit && !_process.HasExited;)
-        {
-            try
-            {
-                WireAnswer node = await GetAsync("/v1/catalog/node/" + name);
-                WireAnswer checks = await GetAsync("/v1/health/node/" + name);
-                if (Encoding.UTF8.GetString(node.Body).Contains("lan_ipv4", StringComparison.Ordinal)
-                    && Encoding.UTF8.GetString(checks.Body).Contains("serfHealth", StringComparison.Ordinal))
-                {
-                    _nodeWasCompleted = JsonView.Find(node.Body, "Node/CreateIndex") != JsonView.Find(node.Body, "Node/ModifyIndex");
-                    return;
-                }
-            }
-            catch (Exception failure) when (failure is SocketException or IOException)
-            {
-                // Not listening yet.
-            }
-
-            // Polling a foreign process is the one wait that no event can replace.
-            await Task.Delay(50);
-        }
-
-        throw new InvalidOperationException($"{_process.StartInfo.FileName} did not come up:\n{Output}");
-    }
+        WireAnswer node = await GetAsync("/v1/catalog/node/" + name);
+        WireAnswer checks = await GetAsync("/v1/health/node/" + name);
+        bool synced = Encoding.UTF8.GetString(node.Body).Contains("lan_ipv4", StringComparison.Ordinal)
+            && Encoding.UTF8.GetString(checks.Body).Contains("serfHealth", StringComparison.Ordinal);
+        _nodeWasCompleted = synced && JsonView.Find(node.Body, "Node/CreateIndex") != JsonView.Find(node.Body, "Node/ModifyIndex");
+        return synced;
+    });
 
     /// <summary>Joins the datacenters, and waits until both know of each other.</summary>
     private async Task JoinAsync(TestAgent other)
     {
         string address = string.Create(CultureInfo.InvariantCulture, $"/v1/agent/join/127.0.0.1:{other.WanPort}?wan=1");
-        for (var waited = Stopwatch.StartNew(); waited.Elapsed < StartLimit; await Task.Delay(50))
+        await _process.WaitUntilAsync("the datacenters have joined", async () =>
         {
-            try
-            {
-                WireAnswer joined = await WireClient.SendAsync(HttpPort, "PUT", address, [], body: null, chunked: false, headersOnly: false);
-                if (joined.Status == 200 && await KnowsBothAsync(this) && await KnowsBothAsync(other))
-                {
-                    return;
-                }
-            }
-            catch (SocketException)
-            {
-                // The other agent is not listening yet.
-            }
-        }
-
-        throw new InvalidOperationException($"the datacenters did not join:\n{Output}");
+            WireAnswer joined = await WireClient.SendAsync(HttpPort, "PUT", address, [], body: null, chunked: false, headersOnly: false);
+            return joined.Status == 200 && await KnowsBothAsync(this) && await KnowsBothAsync(other);
+        });
 
         static async Task<bool> KnowsBothAsync(TestAgent agent) =>
             Encoding.UTF8.GetString((await agent.GetAsync("/v1/catalog/datacenters")).Body) is var known
@@ -204,12 +144,4 @@ internal sealed class TestAgent : IAsyncDisposable
     }
 
     private Task<WireAnswer> GetAsync(string path) => WireClient.SendAsync(HttpPort, "GET", path, [], body: null, chunked: false, headersOnly: false);
-
-    private void Keep(string? line)
-    {
-        lock (_output)
-        {
-            _output.AppendLine(line);
-        }
-    }
 }

@@ -4,7 +4,6 @@ using System.Security.Cryptography;
 using System.Text;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Contracts.Snapshot;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Contracts.Tests.Snapshot;
 

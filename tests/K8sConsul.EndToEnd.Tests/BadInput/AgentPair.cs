@@ -1,5 +1,3 @@
-using K8sConsul.Tests;
-
 namespace K8sConsul.EndToEnd.Tests.BadInput;
 
 /// <summary>A server of ours and a real one, alike in everything but their ports, started once for many requests.</summary>

@@ -2,7 +2,6 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using K8sConsul.Tests;
 
 namespace K8sConsul.EndToEnd.Tests.BadInput;
 

@@ -1,5 +1,3 @@
-using K8sConsul.Tests;
-
 namespace K8sConsul.EndToEnd.Tests.BadInput;
 
 /// <summary>Agents that do not belong together: the one that joins says why it may not, and the pool goes on as before.</summary>

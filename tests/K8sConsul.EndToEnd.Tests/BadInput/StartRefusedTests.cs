@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using K8sConsul.EndToEnd.Tests.WalkThrough;
-using K8sConsul.Tests;
 
 namespace K8sConsul.EndToEnd.Tests.BadInput;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Net.Http.Json;
 using System.Text.Json;
-using K8sConsul.EndToEnd.Tests.WalkThrough;
 
 namespace K8sConsul.EndToEnd.Tests.Datacenters;
 
@@ -73,7 +72,7 @@ public sealed class DatacentersTests(ITestOutputHelper output) : IAsyncLifetime
     [Fact]
     public async Task Two_datacenters_work_together_and_each_works_alone_while_they_are_cut_off()
     {
-        Peers.OnPath("dig");
+        Testbed.Program("dig");
 
         // One server was told to join; the others follow.
         await Eventually.TrueAsync(

@@ -1,5 +1,4 @@
 using System.Globalization;
-using K8sConsul.EndToEnd.Tests.WalkThrough;
 
 namespace K8sConsul.EndToEnd.Tests.Image;
 
@@ -24,8 +23,8 @@ internal sealed class Containers : IAsyncDisposable
 
     public static string ImageUnderTest()
     {
-        Peers.OnPath("docker");
-        return Environment.GetEnvironmentVariable("K8SCONSUL_IMAGE") ?? Peers.Absent("the image is absent: K8SCONSUL_IMAGE does not name what docker build made");
+        Testbed.Program("docker");
+        return Environment.GetEnvironmentVariable("K8SCONSUL_IMAGE") ?? Testbed.Absent("the image is absent: K8SCONSUL_IMAGE does not name what docker build made");
     }
 
     public string Name(string name) => $"{_prefix}-{name}";

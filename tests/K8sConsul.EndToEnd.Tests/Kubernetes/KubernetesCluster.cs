@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using K8sConsul.EndToEnd.Tests.WalkThrough;
 
 namespace K8sConsul.EndToEnd.Tests.Kubernetes;
 
@@ -33,11 +32,11 @@ internal sealed class KubernetesCluster : IAsyncDisposable
         string? program = Environment.GetEnvironmentVariable("K8SCONSUL_KUBE");
         if (!File.Exists(program))
         {
-            Peers.Absent("a Kubernetes is absent: K8SCONSUL_KUBE does not name a program that brings one");
+            Testbed.Absent("a Kubernetes is absent: K8SCONSUL_KUBE does not name a program that brings one");
         }
 
-        Peers.OnPath("kubectl");
-        Peers.OnPath("helm");
+        Testbed.Program("kubectl");
+        Testbed.Program("helm");
         var cluster = new KubernetesCluster(program!);
         try
         {

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using K8sConsul.EndToEnd.Tests.WalkThrough;
 
 namespace K8sConsul.EndToEnd.Tests.Operations;
 
@@ -29,7 +28,7 @@ public sealed class CacheTests : IAsyncDisposable
     [Fact]
     public async Task Answers_follow_the_cluster_and_outlive_it()
     {
-        Peers.OnPath("dig");
+        Testbed.Program("dig");
         await _server.StartWithLeaderAsync();
         await _client.StartWithLeaderAsync();
         await RegisterAsync("10.0.0.1");

@@ -1,6 +1,4 @@
 using System.Globalization;
-using K8sConsul.EndToEnd.Tests.WalkThrough;
-using K8sConsul.Tests;
 
 namespace K8sConsul.EndToEnd.Tests.Operations;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
 using K8sConsul.EndToEnd.Tests.WalkThrough;
-using K8sConsul.Tests;
 
 namespace K8sConsul.EndToEnd.Tests.Operations;
 

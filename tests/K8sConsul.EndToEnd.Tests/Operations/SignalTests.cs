@@ -1,5 +1,3 @@
-using K8sConsul.Tests;
-
 namespace K8sConsul.EndToEnd.Tests.Operations;
 
 /// <summary>How an agent ends, by signal and configuration: whether it leaves first, and its exit code.</summary>

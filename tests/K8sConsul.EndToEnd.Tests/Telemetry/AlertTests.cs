@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using K8sConsul.EndToEnd.Tests.WalkThrough;
 
 namespace K8sConsul.EndToEnd.Tests.Telemetry;
 
@@ -31,7 +30,7 @@ public sealed partial class AlertTests
     [Fact]
     public async Task Each_alert_fires_in_its_minute_and_not_before()
     {
-        string program = Peers.OnPath("promtool");
+        string program = Testbed.Program("promtool");
         string rules = MonitoringFiles.Alerts;
         Assert.Equal(
             AlertName().Matches(await File.ReadAllTextAsync(rules, TestContext.Current.CancellationToken)).Select(static match => match.Groups["name"].Value),

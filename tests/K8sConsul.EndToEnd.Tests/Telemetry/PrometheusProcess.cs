@@ -1,8 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
-using K8sConsul.EndToEnd.Tests.WalkThrough;
-using K8sConsul.Tests;
 
 namespace K8sConsul.EndToEnd.Tests.Telemetry;
 
@@ -17,7 +15,7 @@ internal sealed class PrometheusProcess : IAsyncDisposable
     /// <param name="targets">Addresses by the path of their metrics.</param>
     public PrometheusProcess(IEnumerable<IGrouping<string, string>> targets)
     {
-        string program = Peers.OnPath("prometheus");
+        string program = Testbed.Program("prometheus");
         string address = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{Ports.Take()}");
         string configuration = Path.Combine(_directory, "prometheus.yml");
 

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Google.Protobuf;
-using K8sConsul.Tests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

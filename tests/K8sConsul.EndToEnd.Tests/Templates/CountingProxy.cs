@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
-using K8sConsul.Tests;
 
 namespace K8sConsul.EndToEnd.Tests.Templates;
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Json;
-using K8sConsul.Tests;
 
 namespace K8sConsul.EndToEnd.Tests.Templates;
 

@@ -1,8 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
-using K8sConsul.EndToEnd.Tests.WalkThrough;
-using K8sConsul.Tests;
 
 namespace K8sConsul.EndToEnd.Tests.Templates;
 
@@ -20,7 +18,7 @@ public sealed class ProxyTests
     [InlineData("haproxy", "haproxy.pid", 1)]
     public async Task Requests_reach_the_healthy_instances_and_no_others(string proxy, string pidFile, int processes)
     {
-        Peers.OnPath(proxy);
+        Testbed.Program(proxy);
         string folder = Examples.Copy(proxy);
         int port = Ports.Take();
         var http = new HttpClient { BaseAddress = new Uri(string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{port}")) };

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text;
-using K8sConsul.Tests;
 
 namespace K8sConsul.EndToEnd.Tests.Templates;
 

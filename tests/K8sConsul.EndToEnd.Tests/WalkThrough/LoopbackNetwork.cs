@@ -38,7 +38,7 @@ internal sealed class LoopbackNetwork
             }
         }
 
-        Peers.Absent("no addresses: the whole of 127/8 must be this machine's, with Consul's ports free, as Linux has it");
+        Testbed.Absent("no addresses: the whole of 127/8 must be this machine's, with Consul's ports free, as Linux has it");
         throw new InvalidOperationException("not reached");
     }
 

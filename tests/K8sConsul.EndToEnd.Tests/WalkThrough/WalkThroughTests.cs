@@ -1,5 +1,3 @@
-using K8sConsul.Tests;
-
 namespace K8sConsul.EndToEnd.Tests.WalkThrough;
 
 /// <summary>
@@ -87,9 +85,9 @@ public sealed class WalkThroughTests
     private static async Task<Shell> TerminalAsync(string chapter, string program)
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "needs a POSIX shell");
-        Peers.OnPath("curl");
-        Peers.OnPath("dig");
-        string? python = chapter == "python" ? await Peers.PythonWithConsulAsync() : null;
+        Testbed.Program("curl");
+        Testbed.Program("dig");
+        string? python = chapter == "python" ? await Testbed.PythonWithConsulAsync() : null;
         var shell = new Shell(Program(program));
         if (python is not null)
         {

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using K8sConsul.EndToEnd.Tests;
 
 namespace K8sConsul.Registrator.Tests.EndToEnd;
 
@@ -21,8 +20,7 @@ internal sealed class DockerDaemon : IAsyncDisposable
             : null;
         if (missing is not null)
         {
-            Assert.False(string.Equals(Environment.GetEnvironmentVariable("CI"), "true", StringComparison.Ordinal), missing);
-            Assert.Skip(missing);
+            Testbed.Absent(missing);
         }
 
         var daemon = new DockerDaemon();

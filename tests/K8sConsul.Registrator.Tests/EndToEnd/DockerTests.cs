@@ -1,7 +1,5 @@
 using System.Globalization;
 using System.Text.Json;
-using K8sConsul.EndToEnd.Tests;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Registrator.Tests.EndToEnd;
 

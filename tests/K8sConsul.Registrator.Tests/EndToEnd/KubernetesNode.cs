@@ -29,8 +29,7 @@ internal sealed class KubernetesNode : IAsyncDisposable
         if (!File.Exists(program))
         {
             const string Reason = "a Kubernetes is absent: K8SCONSUL_KUBE does not name a program that brings one";
-            Assert.False(string.Equals(Environment.GetEnvironmentVariable("CI"), "true", StringComparison.Ordinal), Reason);
-            Assert.Skip(Reason);
+            Testbed.Absent(Reason);
         }
 
         string kubeconfig = (await RunAsync($"'{program}' up", string.Empty)).TrimEnd().Split('\n')[^1];

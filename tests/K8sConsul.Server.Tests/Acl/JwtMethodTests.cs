@@ -3,7 +3,6 @@ using System.Text;
 using K8sConsul.Server.Acl.Login;
 using K8sConsul.Server.Api;
 using K8sConsul.State.Acl;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Server.Tests.Acl;
 

@@ -2,7 +2,6 @@ using K8sConsul.Acl;
 using K8sConsul.Server.Acl;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Acl;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Server.Tests.Acl;
 

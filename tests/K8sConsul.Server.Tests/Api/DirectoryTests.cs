@@ -3,7 +3,6 @@ using K8sConsul.Server.Datacenters;
 using K8sConsul.Server.Endpoints;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Transactions;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Server.Tests.Api;
 

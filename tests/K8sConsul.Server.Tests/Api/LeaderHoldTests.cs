@@ -1,6 +1,5 @@
 using K8sConsul.Server.Api;
 using K8sConsul.Server.Consensus;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Server.Tests.Api;
 

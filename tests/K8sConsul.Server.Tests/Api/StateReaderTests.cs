@@ -5,7 +5,6 @@ using K8sConsul.Server.Tests.Support;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Server.Tests.Api;
 

@@ -6,7 +6,6 @@ using K8sConsul.Server.Leader;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
-using K8sConsul.Tests;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Server.Tests.Leader;

@@ -4,7 +4,6 @@ using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Leader;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Commands;
-using K8sConsul.Tests;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Server.Tests.Leader;

@@ -7,7 +7,6 @@ using K8sConsul.Raft;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.Tests.Support;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Server.Tests.Rpc;
 

@@ -2,7 +2,6 @@ using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.Consensus;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
-using K8sConsul.Tests;
 
 namespace K8sConsul.Server.Tests.Support;
 

@@ -11,7 +11,7 @@ public sealed class InstrumentTests
     {
         const int Threads = 4;
         const int Each = 100_000;
-        var time = new StoppedTime();
+        var time = new FakeTimeProvider(new DateTimeOffset(2026, 11, 20, 9, 0, 3, TimeSpan.Zero));
         using var registry = new MetricsRegistry(
             new MetricsOptions { IntervalsMax = int.MaxValue, PrometheusRetention = TimeSpan.FromDays(1) }, time);
         Counter counter = registry.Counter("c", isHot: true);
@@ -29,13 +29,13 @@ public sealed class InstrumentTests
         ];
         while (!observers.All(observer => observer.IsCompleted))
         {
-            time.Move(10);
+            time.Advance(TimeSpan.FromSeconds(10));
             _ = registry.Latest();
             await Task.Yield();
         }
 
         await Task.WhenAll(observers);
-        time.Move(10);
+        time.Advance(TimeSpan.FromSeconds(10));
         IReadOnlyList<MetricsInterval> finished = registry.Finished();
         Assert.Equal(Threads * Each, finished.SelectMany(interval => interval.Counters).Sum(value => value.Value.Count));
         Assert.Equal(2L * Threads * Each, finished.SelectMany(interval => interval.Samples).Sum(value => value.Value.Sum));
@@ -76,7 +76,7 @@ public sealed class InstrumentTests
     [Fact]
     public void Labels_from_requests_cannot_fill_the_memory()
     {
-        using var registry = new MetricsRegistry(new MetricsOptions(), new StoppedTime());
+        using var registry = new MetricsRegistry(new MetricsOptions(), new FakeTimeProvider());
         CounterFamily<string> family = registry.Counters<string>("f", static key => [new MetricLabel("k", key)]);
         for (int i = 0; i < CounterFamily<string>.CountersMax + 500; i++)
         {
@@ -89,7 +89,7 @@ public sealed class InstrumentTests
     [Fact]
     public void Counters_that_nobody_uses_make_room()
     {
-        var time = new StoppedTime();
+        var time = new FakeTimeProvider(new DateTimeOffset(2026, 11, 20, 9, 0, 3, TimeSpan.Zero));
         using var registry = new MetricsRegistry(new MetricsOptions(), time);
         CounterFamily<int> family = registry.Counters<int>("f", static key => [new MetricLabel("k", key.ToString("D5", null))]);
         for (int i = 0; i < CounterFamily<int>.CountersMax; i++)
@@ -97,12 +97,12 @@ public sealed class InstrumentTests
             family.Increment(i);
         }
 
-        time.Move(45);
+        time.Advance(TimeSpan.FromSeconds(45));
         family.Increment(1);
-        time.Move(45);
+        time.Advance(TimeSpan.FromSeconds(45));
         registry.GiveUpIdle();
         family.Increment(-1);
-        time.Move(10);
+        time.Advance(TimeSpan.FromSeconds(10));
         Assert.Equal(
             [("-00001", 1.0), ("00001", 2.0)],
             registry.Totals([]).Counters.Select(counter => (counter.Identity.Labels[0].Value, counter.Value.Sum)));
@@ -112,7 +112,7 @@ public sealed class InstrumentTests
     public void A_sink_hears_everything_that_the_filter_lets_through()
     {
         using var registry = new MetricsRegistry(
-            new MetricsOptions { Filter = new PrefixFilter([], ["consul.no"], true) }, new StoppedTime());
+            new MetricsOptions { Filter = new PrefixFilter([], ["consul.no"], true) }, new FakeTimeProvider());
         var sink = new Listener();
         registry.Sink = sink;
         registry.Counter("c").Add(2);

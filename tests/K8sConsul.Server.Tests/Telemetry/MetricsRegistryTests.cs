@@ -5,7 +5,7 @@ namespace K8sConsul.Server.Tests.Telemetry;
 /// <summary>Intervals, names and who is let through.</summary>
 public sealed class MetricsRegistryTests
 {
-    private readonly StoppedTime _time = new();
+    private readonly FakeTimeProvider _time = new(new DateTimeOffset(2026, 11, 20, 9, 0, 3, TimeSpan.Zero));
 
     [Fact]
     public void The_interval_under_way_is_shown_until_one_is_finished()
@@ -30,13 +30,13 @@ public sealed class MetricsRegistryTests
         Sample sample = registry.Sample("kvs.apply");
         counter.Add(3);
         sample.Observe(1.5f);
-        _time.Move(10);
+        _time.Advance(TimeSpan.FromSeconds(10));
         MetricsInterval finished = registry.Latest();
         counter.Increment();
         Assert.Equal(new DateTimeOffset(2026, 11, 20, 9, 0, 0, TimeSpan.Zero), finished.Start);
         Assert.Equal((1, 3.0), (Assert.Single(finished.Counters).Value.Count, finished.Counters[0].Value.Sum));
         Assert.Equal(1.5, Assert.Single(finished.Samples).Value.Sum);
-        _time.Move(10);
+        _time.Advance(TimeSpan.FromSeconds(10));
         finished = registry.Latest();
         Assert.Equal(1, Assert.Single(finished.Counters).Value.Count);
         Assert.Empty(finished.Samples);
@@ -51,7 +51,7 @@ public sealed class MetricsRegistryTests
         for (int i = 1; i <= 9; i++)
         {
             counter.Add(i);
-            _time.Move(10);
+            _time.Advance(TimeSpan.FromSeconds(10));
             _ = registry.Latest();
         }
 
@@ -95,9 +95,9 @@ public sealed class MetricsRegistryTests
     {
         using var registry = new MetricsRegistry(new MetricsOptions(), _time);
         registry.Counter("x").Increment();
-        _time.Move(3600);
+        _time.Advance(TimeSpan.FromSeconds(3600));
         Assert.Single(registry.Latest().Counters);
-        _time.Move(-1800);
+        _time.AdjustTime(_time.GetUtcNow().AddSeconds(-1800));
         Assert.Equal(2, registry.Finished().Count);
     }
 
@@ -111,10 +111,10 @@ public sealed class MetricsRegistryTests
         registry.Gauge("silent", () => null);
         set.Set(5);
         set.Set(6);
-        _time.Move(10);
+        _time.Advance(TimeSpan.FromSeconds(10));
         Assert.Equal([("consul.polled", 1), ("consul.set", 6)], Gauges(registry.Latest()));
         polled = 2;
-        _time.Move(10);
+        _time.Advance(TimeSpan.FromSeconds(10));
         Assert.Equal([("consul.polled", 2)], Gauges(registry.Latest()));
     }
 
@@ -170,11 +170,11 @@ public sealed class MetricsRegistryTests
         b.Increment();
         Assert.Equal(["consul.b"], registry.Latest().Counters.Select(c => c.Identity.Name));
         registry.Use(new PrefixFilter([], ["consul.b"], true));
-        _time.Move(10);
+        _time.Advance(TimeSpan.FromSeconds(10));
         _ = registry.Latest();
         a.Increment();
         b.Increment();
-        _time.Move(10);
+        _time.Advance(TimeSpan.FromSeconds(10));
         Assert.Equal(["consul.a"], registry.Latest().Counters.Select(c => c.Identity.Name));
     }
 
@@ -193,7 +193,7 @@ public sealed class MetricsRegistryTests
         using var registry = new MetricsRegistry(new MetricsOptions(), _time);
         Sample sample = registry.Sample("x");
         long started = registry.Now;
-        _time.Move(0.25);
+        _time.Advance(TimeSpan.FromSeconds(0.25));
         sample.Since(started);
         sample.Took(TimeSpan.FromSeconds(2));
         Aggregate value = Assert.Single(registry.Latest().Samples).Value;

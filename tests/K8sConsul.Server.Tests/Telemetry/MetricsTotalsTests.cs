@@ -7,7 +7,7 @@ public sealed class MetricsTotalsTests
 {
     private static readonly MetricsOptions Options = new() { PrometheusRetention = TimeSpan.FromMinutes(2) };
 
-    private readonly StoppedTime _time = new();
+    private readonly FakeTimeProvider _time = new(new DateTimeOffset(2026, 11, 20, 9, 0, 3, TimeSpan.Zero));
 
     [Fact]
     public void Totals_go_on_over_intervals()
@@ -19,7 +19,7 @@ public sealed class MetricsTotalsTests
         {
             counter.Add(2);
             sample.Observe(10);
-            _time.Move(10);
+            _time.Advance(TimeSpan.FromSeconds(10));
         }
 
         counter.Increment();
@@ -35,9 +35,9 @@ public sealed class MetricsTotalsTests
         Sample sample = registry.Sample("s");
         sample.Observe(0.24177800118923187f);
         Assert.Equal([0.24177800118923187], Assert.Single(registry.Totals([0.99]).Samples).Quantiles);
-        _time.Move(7);
+        _time.Advance(TimeSpan.FromSeconds(7));
         Assert.Equal([0.24177800118923187], Assert.Single(registry.Totals([0.99]).Samples).Quantiles);
-        _time.Move(4);
+        _time.Advance(TimeSpan.FromSeconds(4));
         Assert.Equal([double.NaN], Assert.Single(registry.Totals([0.99]).Samples).Quantiles);
         Assert.Equal(1, Assert.Single(registry.Totals([0.99]).Samples).Value.Count);
     }
@@ -51,10 +51,10 @@ public sealed class MetricsTotalsTests
         registry.Gauge("g").Set(1);
         registry.Sample("s").Observe(1);
         registry.Sample("never");
-        _time.Move(120);
+        _time.Advance(TimeSpan.FromSeconds(120));
         MetricsTotals totals = registry.Totals([0.5]);
         Assert.Equal((1, 1, 1), (totals.Counters.Count, totals.Gauges.Count, totals.Samples.Count));
-        _time.Move(1);
+        _time.Advance(TimeSpan.FromSeconds(1));
         totals = registry.Totals([0.5]);
         Assert.Equal((0, 0, 0), (totals.Counters.Count, totals.Gauges.Count, totals.Samples.Count));
 

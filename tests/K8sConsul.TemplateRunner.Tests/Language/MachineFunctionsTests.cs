@@ -1,7 +1,6 @@
 using K8sConsul.TemplateRunner.Data;
 using K8sConsul.TemplateRunner.Engine;
 using K8sConsul.TemplateRunner.Language;
-using K8sConsul.Tests;
 
 namespace K8sConsul.TemplateRunner.Tests.Language;
 

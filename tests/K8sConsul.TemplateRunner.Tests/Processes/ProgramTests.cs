@@ -1,6 +1,5 @@
 using K8sConsul.TemplateRunner.Configuration;
 using K8sConsul.TemplateRunner.Processes;
-using K8sConsul.Tests;
 
 namespace K8sConsul.TemplateRunner.Tests.Processes;
 

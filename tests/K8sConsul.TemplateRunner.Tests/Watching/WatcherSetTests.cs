@@ -4,7 +4,6 @@ using K8sConsul.TemplateRunner.Configuration;
 using K8sConsul.TemplateRunner.Data;
 using K8sConsul.TemplateRunner.Dependencies;
 using K8sConsul.TemplateRunner.Watching;
-using K8sConsul.Tests;
 
 namespace K8sConsul.TemplateRunner.Tests.Watching;
 

@@ -1,7 +1,7 @@
-namespace K8sConsul.EndToEnd.Tests;
+namespace K8sConsul.Testing;
 
 /// <summary>The repository that the tests were built from.</summary>
-internal static class Checkout
+public static class Checkout
 {
     public static string Root { get; } = Find();
 

@@ -1,10 +1,10 @@
-namespace K8sConsul.EndToEnd.Tests;
+namespace K8sConsul.Testing;
 
 /// <summary>
 /// The <c>consul</c> that these tests start: the published one, which is what people run and starts several times as fast, being
 /// native code; the one built beside the tests where none was published since the sources last changed.
 /// </summary>
-internal static class TestedProgram
+public static class TestedProgram
 {
     private static readonly string[] _sources = ["*.cs", "*.csproj", "*.targets", "*.props", "page.*"];
 

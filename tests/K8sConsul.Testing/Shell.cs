@@ -1,12 +1,12 @@
 using System.Diagnostics;
 
-namespace K8sConsul.EndToEnd.Tests.WalkThrough;
+namespace K8sConsul.Testing;
 
 /// <summary>What a command printed and ended with.</summary>
-internal sealed record ShellResult(int ExitCode, string Output, string Error);
+public sealed record ShellResult(int ExitCode, string Output, string Error);
 
 /// <summary>A terminal: a folder of its own, <c>consul</c> on the PATH, nothing of the caller's Consul environment.</summary>
-internal sealed class Shell : IDisposable
+public sealed class Shell : IDisposable
 {
     /// <summary>No command of a tutorial takes longer; one that hangs is ended and reported.</summary>
     private static readonly TimeSpan _longestCommand = TimeSpan.FromMinutes(5);
@@ -63,7 +63,7 @@ internal sealed class Shell : IDisposable
             start.Environment.Remove(name);
         }
 
-        start.Environment["PATH"] = _programs + Path.PathSeparator + Peers.SearchPath;
+        start.Environment["PATH"] = _programs + Path.PathSeparator + Testbed.SearchPath;
         start.Environment["LC_ALL"] = "C";
         start.Environment["TZ"] = "UTC";
         foreach ((string name, string value) in _variables.Select(pair => (pair.Key, pair.Value)).Concat(variables))

@@ -1,9 +1,9 @@
 using System.Net.Http.Json;
 
-namespace K8sConsul.EndToEnd.Tests;
+namespace K8sConsul.Testing;
 
 /// <summary>Three servers and two clients on one machine, found by retry-join and formed by bootstrap-expect.</summary>
-internal sealed class Cluster : IAsyncDisposable
+public sealed class Cluster : IAsyncDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("k8sconsul-e2e-").FullName;
 
@@ -96,5 +96,5 @@ internal sealed class Cluster : IAsyncDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    internal sealed record Member(string Name, int Status);
+    public sealed record Member(string Name, int Status);
 }

@@ -1,19 +1,16 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Text;
-using K8sConsul.Tests;
 
-namespace K8sConsul.EndToEnd.Tests;
+namespace K8sConsul.Testing;
 
 /// <summary>A real agent process of ours with a place of its own, which it keeps over restarts.</summary>
-internal sealed class AgentProcess : IAsyncDisposable
+public sealed class AgentProcess : IAsyncDisposable
 {
     /// <summary>Generous, because CI machines are slow and shared; nothing waits longer than it must.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan Patience = Eventually.Timeout;
 
     private readonly string[] _arguments;
-    private readonly StringBuilder _log = new();
-    private Process? _process;
+    private readonly List<BackgroundProcess> _runs = [];
 
     public AgentProcess(string name, string directory, params string[] arguments)
     {
@@ -84,20 +81,11 @@ internal sealed class AgentProcess : IAsyncDisposable
 
     public HttpClient Http { get; }
 
-    public bool IsRunning => _process is { HasExited: false };
+    public bool IsRunning => _runs is [.., { HasExited: false }];
 
-    public int ProcessId => _process!.Id;
+    public int ProcessId => _runs[^1].Id;
 
-    public string Log
-    {
-        get
-        {
-            lock (_log)
-            {
-                return _log.ToString();
-            }
-        }
-    }
+    public string Log => string.Concat(_runs.ToArray().Select(run => run.Log));
 
     public string RpcAddress => string.Create(CultureInfo.InvariantCulture, $"{Address}:{ServerPort}");
 
@@ -106,17 +94,7 @@ internal sealed class AgentProcess : IAsyncDisposable
     public void Start()
     {
         string[] command = [.. Launcher, Executable, .. _arguments];
-        var start = new ProcessStartInfo(command[0]) { RedirectStandardOutput = true, RedirectStandardError = true, UseShellExecute = false };
-        foreach (string argument in command.Skip(1))
-        {
-            start.ArgumentList.Add(argument);
-        }
-
-        _process = Process.Start(start) ?? throw new InvalidOperationException("cannot start " + Executable);
-        _process.OutputDataReceived += Keep;
-        _process.ErrorDataReceived += Keep;
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
+        _runs.Add(new BackgroundProcess(command[0], command[1..]));
     }
 
     /// <summary>Starts it and waits until it knows a leader, which a lone server is itself.</summary>
@@ -133,11 +111,7 @@ internal sealed class AgentProcess : IAsyncDisposable
     }
 
     /// <summary>SIGKILL: nothing is flushed, nobody is told.</summary>
-    public async Task KillAsync()
-    {
-        _process!.Kill();
-        await _process.WaitForExitAsync();
-    }
+    public Task KillAsync() => _runs[^1].KillAsync();
 
     public async Task<int> SignalAsync(string signal)
     {
@@ -146,28 +120,18 @@ internal sealed class AgentProcess : IAsyncDisposable
     }
 
     /// <summary>A signal that the process is to outlive.</summary>
-    public async Task SendSignalAsync(string signal)
-    {
-        using Process kill = Process.Start("kill", ["-" + signal, _process!.Id.ToString(CultureInfo.InvariantCulture)]);
-        await kill.WaitForExitAsync();
-    }
+    public Task SendSignalAsync(string signal) => _runs[^1].SignalAsync(signal);
 
     /// <summary>Waits until the process has ended by itself; its exit code.</summary>
-    public async Task<int> EndAsync()
-    {
-        using var patience = new CancellationTokenSource(Patience);
-        await _process!.WaitForExitAsync(patience.Token);
-        return _process.ExitCode;
-    }
+    public Task<int> EndAsync() => _runs[^1].WaitForExitAsync();
 
     public async ValueTask DisposeAsync()
     {
-        if (IsRunning)
+        foreach (BackgroundProcess run in _runs)
         {
-            await KillAsync();
+            await run.DisposeAsync();
         }
 
-        _process?.Dispose();
         Http.Dispose();
     }
 
@@ -175,12 +139,4 @@ internal sealed class AgentProcess : IAsyncDisposable
         new() { BaseAddress = new Uri(string.Create(CultureInfo.InvariantCulture, $"http://{Address}:{HttpPort}")), Timeout = Patience };
 
     private static string Flag(string name, int value) => string.Create(CultureInfo.InvariantCulture, $"{name}={value}");
-
-    private void Keep(object sender, DataReceivedEventArgs line)
-    {
-        lock (_log)
-        {
-            _log.AppendLine(line.Data);
-        }
-    }
 }

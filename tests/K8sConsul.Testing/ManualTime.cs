@@ -1,21 +1,17 @@
-namespace K8sConsul.Tests;
+using Microsoft.Extensions.Time.Testing;
+
+namespace K8sConsul.Testing;
 
 /// <summary>
-/// A clock that moves only when told. Timers run inside <see cref="Advance"/>, in order of their due time, with the clock
-/// standing at that time, so that what they arm in turn is due relative to it.
+/// A <see cref="FakeTimeProvider"/> for code that arms timers from other threads or from timers. A test can see which are armed. They run
+/// only inside <see cref="Advance"/>, with the clock at their due time, so that what they arm in turn is due relative to it.
 /// </summary>
-public sealed class ManualTime : TimeProvider
+public sealed class ManualTime(DateTimeOffset? start = null)
+    : FakeTimeProvider(start ?? new DateTimeOffset(2026, 11, 20, 9, 0, 0, TimeSpan.Zero))
 {
     private readonly Lock _lock = new();
     private readonly List<ManualTimer> _timers = [];
-    private DateTimeOffset _now;
     private long _order;
-
-    public ManualTime(DateTimeOffset? start = null) => _now = start ?? new DateTimeOffset(2026, 11, 20, 9, 0, 0, TimeSpan.Zero);
-
-    public override TimeZoneInfo LocalTimeZone => TimeZoneInfo.Utc;
-
-    public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
     /// <summary>Timers that are armed.</summary>
     public int Armed
@@ -36,20 +32,10 @@ public sealed class ManualTime : TimeProvider
         {
             lock (_lock)
             {
-                return _timers.Count == 0 ? null : _timers.Min(static t => t.Due) - _now;
+                return _timers.Count == 0 ? null : _timers.Min(static t => t.Due) - GetUtcNow();
             }
         }
     }
-
-    public override DateTimeOffset GetUtcNow()
-    {
-        lock (_lock)
-        {
-            return _now;
-        }
-    }
-
-    public override long GetTimestamp() => GetUtcNow().UtcTicks;
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
@@ -58,7 +44,7 @@ public sealed class ManualTime : TimeProvider
         return timer;
     }
 
-    public void Advance(TimeSpan by)
+    public new void Advance(TimeSpan by)
     {
         DateTimeOffset end = GetUtcNow() + by;
         while (true)
@@ -69,11 +55,11 @@ public sealed class ManualTime : TimeProvider
                 next = _timers.Where(t => t.Due <= end).MinBy(static t => (t.Due, t.Order));
                 if (next is null)
                 {
-                    _now = end;
+                    AdvanceTo(end);
                     return;
                 }
 
-                _now = next.Due > _now ? next.Due : _now;
+                AdvanceTo(next.Due);
                 if (next.Period > TimeSpan.Zero)
                 {
                     next.Due += next.Period;
@@ -85,6 +71,14 @@ public sealed class ManualTime : TimeProvider
             }
 
             next.Fire();
+        }
+    }
+
+    private void AdvanceTo(DateTimeOffset time)
+    {
+        if (time > GetUtcNow())
+        {
+            SetUtcNow(time);
         }
     }
 
@@ -105,7 +99,7 @@ public sealed class ManualTime : TimeProvider
                 owner._timers.Remove(this);
                 if (dueTime >= TimeSpan.Zero)
                 {
-                    Due = owner._now + dueTime;
+                    Due = owner.GetUtcNow() + dueTime;
                     Period = period;
                     Order = owner._order++;
                     owner._timers.Add(this);

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 
-namespace K8sConsul.Tests;
+namespace K8sConsul.Testing;
 
 /// <summary>Keeps the lines, for assertions and for telling what happened when a wait was in vain.</summary>
-internal sealed class CollectingLogger<T> : ILogger<T>
+public sealed class CollectingLogger<T> : ILogger<T>
 {
     public ConcurrentQueue<string> Lines { get; } = new();
 

@@ -1,33 +1,17 @@
 using System.Diagnostics;
 
-namespace K8sConsul.Tests;
+namespace K8sConsul.Testing;
 
-/// <summary>HashiCorp's program, in the folder that K8SCONSUL_TESTBED names.</summary>
-internal static class RealConsulProgram
+/// <summary>HashiCorp's program in the test bed.</summary>
+public static class RealConsulProgram
 {
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(30);
 
     /// <summary>Skips the test where the program is absent; with CI=true that is a failure instead.</summary>
-    public static string Locate()
-    {
-        if (Find() is { } path)
-        {
-            return path;
-        }
-
-        const string Reason = "the real consul is absent: K8SCONSUL_TESTBED does not name a folder with bin/consul-real";
-        Assert.False(string.Equals(Environment.GetEnvironmentVariable("CI"), "true", StringComparison.Ordinal), Reason);
-        Assert.Skip(Reason);
-        return string.Empty;
-    }
+    public static string Locate() => Testbed.Program("consul-real");
 
     /// <summary>For what goes on without it: null where it is absent.</summary>
-    public static string? Find()
-    {
-        string? testbed = Environment.GetEnvironmentVariable("K8SCONSUL_TESTBED");
-        string? path = testbed is null ? null : Path.Combine(testbed, "bin", "consul-real");
-        return File.Exists(path) ? path : null;
-    }
+    public static string? Find() => Testbed.Find("consul-real");
 
     /// <summary>Runs a command of it to its end.</summary>
     public static (int ExitCode, string Output, string Error) Run(string folder, params string[] arguments)

@@ -1,0 +1,76 @@
+using System.Diagnostics;
+using System.Net.Sockets;
+
+namespace K8sConsul.Testing;
+
+/// <summary>Polls for what other tasks or processes bring about. A timeout says what had not happened.</summary>
+public static class Eventually
+{
+    /// <summary>A bound for broken code, not for slow machines.</summary>
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+
+    public static async Task<T> GetAsync<T>(string what, Func<Task<T?>> ask, Func<string>? explain = null, TimeSpan? patience = null)
+        where T : class
+    {
+        TimeSpan longest = patience ?? Timeout;
+        long started = Stopwatch.GetTimestamp();
+        string last = "no answer";
+        while (Stopwatch.GetElapsedTime(started) < longest)
+        {
+            try
+            {
+                if (await ask() is { } found)
+                {
+                    return found;
+                }
+
+                last = "not yet";
+            }
+            catch (Exception failure) when (failure is HttpRequestException or IOException or SocketException or OperationCanceledException)
+            {
+                last = failure.Message;
+            }
+
+            await Task.Delay(Pause);
+        }
+
+        throw new TimeoutException($"{what}: not within {longest.TotalSeconds:0} s ({last}) {explain?.Invoke()}");
+    }
+
+    public static Task TrueAsync(string what, Func<Task<bool>> ask, Func<string>? explain = null, TimeSpan? patience = null) =>
+        GetAsync(what, async () => await ask() ? "yes" : null, explain, patience);
+
+    public static async Task TrueAsync(Func<bool> condition, string what)
+    {
+        var watch = Stopwatch.StartNew();
+        while (!condition())
+        {
+            Assert.True(watch.Elapsed < Timeout, $"has not happened: {what}");
+            await Task.Delay(TimeSpan.FromMilliseconds(2), TestContext.Current.CancellationToken);
+        }
+    }
+
+    public static Task<T> InTimeAsync<T>(this Task<T> task) => task.WaitAsync(Timeout, TestContext.Current.CancellationToken);
+
+    public static Task InTimeAsync(this Task task) => task.WaitAsync(Timeout, TestContext.Current.CancellationToken);
+
+    public static Task<T> InTimeAsync<T>(this ValueTask<T> task) => task.AsTask().InTimeAsync();
+
+    public static Task InTimeAsync(this ValueTask task) => task.AsTask().InTimeAsync();
+
+    /// <summary>Ends a loop that runs until it is told to stop, and shows its failure if it had one.</summary>
+    public static async Task EndAsync(this CancellationTokenSource stop, Task running)
+    {
+        await stop.CancelAsync();
+        try
+        {
+            await running.InTimeAsync();
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            // As asked.
+        }
+    }
+}
