@@ -7,6 +7,7 @@ namespace K8sConsul.Chaos.Tests;
 /// The promises of the command in docs/testing.md, on real servers whose network and processes are broken. Goal: no violation; method: the same options, for three
 /// minutes or as many as K8SCONSUL_CHAOS_MINUTES says, with the seed that K8SCONSUL_CHAOS_SEED says.
 /// </summary>
+[Tier(Tier.Full)]
 public sealed class ChaosTests(ITestOutputHelper output)
 {
     /// <summary>As docs/testing.md has it.</summary>

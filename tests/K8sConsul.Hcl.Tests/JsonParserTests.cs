@@ -59,6 +59,7 @@ public sealed class JsonParserTests
     }
 
     [Fact]
+    [Tier(Tier.Full)]
     public void The_recorded_texts_are_the_real_program_s()
     {
         RealConsulProgram.Locate();

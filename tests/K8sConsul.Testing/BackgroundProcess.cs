@@ -18,6 +18,7 @@ public sealed class BackgroundProcess : IAsyncDisposable
     public BackgroundProcess(ProcessStartInfo start)
     {
         start.RedirectStandardOutput = start.RedirectStandardError = true;
+        start.Environment["CHECKPOINT_DISABLE"] = "1"; // The update check of HashiCorp's programs.
         _process = Process.Start(start) ?? throw new InvalidOperationException("cannot start " + start.FileName);
         _process.OutputDataReceived += Collect;
         _process.ErrorDataReceived += Collect;

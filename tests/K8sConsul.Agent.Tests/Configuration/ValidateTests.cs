@@ -41,6 +41,7 @@ public sealed partial class ValidateTests
     }
 
     [Fact]
+    [Tier(Tier.Full)]
     public void The_recorded_verdicts_are_the_real_program_s()
     {
         RealConsulProgram.Locate();

@@ -194,6 +194,7 @@ public sealed class RecursorTests
 
     /// <summary>Names that lead outside, reverse names, foreign names: the same upstream behind a real agent and behind us.</summary>
     [Fact]
+    [Tier(Tier.Full)]
     public async Task Replies_with_a_recursor_are_those_of_a_real_agent()
     {
         await using var upstream = new FakeUpstream((_, query) => FakeUpstream.NameOf(query) switch
@@ -244,17 +245,10 @@ public sealed class RecursorTests
 
     /// <summary>A real resolver as recursor: unbound, with names of its own.</summary>
     [Fact]
+    [Tier(Tier.Ci)]
     public async Task Unbound_answers_through_us()
     {
-        string? program = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-            .Select(path => Path.Combine(path, "unbound"))
-            .FirstOrDefault(File.Exists);
-        if (program is null && !string.Equals(Environment.GetEnvironmentVariable("CI"), "true", StringComparison.Ordinal))
-        {
-            Assert.Skip("unbound is not on the PATH.");
-        }
-
-        Assert.NotNull(program);
+        string program = Testbed.Program("unbound");
         DirectoryInfo folder = Directory.CreateTempSubdirectory("k8sconsul-unbound-");
         var address = new IPEndPoint(IPAddress.Loopback, Ports.Take());
         string settings = Path.Combine(folder.FullName, "unbound.conf");

@@ -18,7 +18,7 @@ internal sealed class RealSerf : RealPeer
 
     public static async Task<RealSerf> StartAsync(string name, params string[] more)
     {
-        string program = Require(OnPath("serf"), "serf");
+        string program = Testbed.Program("serf");
         string address = $"127.0.0.1:{Ports.Take()}";
         string rpcAddress = $"127.0.0.1:{Ports.Take()}";
         string[] arguments = ["agent", $"-node={name}", $"-bind={address}", $"-rpc-addr={rpcAddress}", "-profile=local", "-log-level=debug", .. more];

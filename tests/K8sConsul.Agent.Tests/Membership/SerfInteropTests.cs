@@ -4,6 +4,7 @@ using K8sConsul.Gossip;
 namespace K8sConsul.Agent.Tests.Membership;
 
 /// <summary>Our pool and real serf agents in one pool, each seeing the other rightly.</summary>
+[Tier(Tier.Full)]
 public sealed class SerfInteropTests
 {
     private const string Key = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
@@ -112,6 +113,9 @@ public sealed class SerfInteropTests
         await ours.JoinAsync(serf.Address, second.Address);
         await serf.UntilStatusAsync("ours", "alive");
         await second.UntilStatusAsync("ours", "alive");
+
+        // Queries count the members that their sender knows. Gossip alone may take until the next push/pull to introduce these two.
+        Assert.Equal(0, (await serf.CommandAsync("join", second.Address)).ExitCode);
 
         await serf.CommandAsync("event", "-coalesce=false", "deploy", "v1");
         await ours.WaitForAsync(() => ours.Events.OfType<UserEventReceived>().Any(e => e.Name == "deploy"), "serf's event");

@@ -50,6 +50,7 @@ public sealed class AgentMetricsTests
     }
 
     [Fact]
+    [Tier(Tier.Full)]
     public async Task Names_and_kinds_are_those_of_the_real_program_under_the_same_work()
     {
         await using RealConsulAgent real = await RealConsulAgent.StartAsync(

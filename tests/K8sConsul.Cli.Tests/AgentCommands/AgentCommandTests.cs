@@ -358,6 +358,7 @@ public sealed class AgentCommandTests : IDisposable
     }
 
     [Fact]
+    [Tier(Tier.Full)]
     public void Help_and_the_list_of_flags_are_the_real_program_s()
     {
         RealConsulProgram.Locate();
@@ -377,6 +378,7 @@ public sealed class AgentCommandTests : IDisposable
     }
 
     [Theory]
+    [Tier(Tier.Full)]
     [InlineData("validate")]
     [InlineData("validate", "-config-format=zz", "a.hcl")]
     [InlineData("validate", "/nope")]

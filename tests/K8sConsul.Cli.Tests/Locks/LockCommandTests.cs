@@ -37,6 +37,7 @@ public sealed partial class LockCommandTests : IAsyncLifetime
     }
 
     [Theory]
+    [Tier(Tier.Full)]
     [InlineData(Ours, Real)]
     [InlineData(Real, Ours)]
     public async Task Both_programs_exclude_each_other_from_a_lock(string holder, string contender)
@@ -57,6 +58,7 @@ public sealed partial class LockCommandTests : IAsyncLifetime
     }
 
     [Theory]
+    [Tier(Tier.Full)]
     [InlineData(Ours, Real)]
     [InlineData(Real, Ours)]
     public async Task Both_programs_share_the_seats_of_a_semaphore(string holder, string contender)

@@ -182,6 +182,7 @@ public sealed class SnapshotArchiveTests
     }
 
     [Fact]
+    [Tier(Tier.Full)]
     public async Task HashiCorp_s_Consul_accepts_what_the_writer_wrote()
     {
         string program = RealConsulProgram.Locate();

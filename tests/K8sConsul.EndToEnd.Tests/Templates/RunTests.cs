@@ -117,6 +117,7 @@ public sealed class RunTests : IAsyncDisposable
 
     /// <summary>Our agents have no Connect; HashiCorp's has, and its certificates are its own business.</summary>
     [Fact]
+    [Tier(Tier.Full)]
     public async Task The_functions_of_Connect_have_an_answer_from_the_real_agent()
     {
         await using var real = new AgentProcess("connect", _folder, "-server", "-bootstrap", "-hcl=connect { enabled = true }") { Executable = RealConsulProgram.Locate() };

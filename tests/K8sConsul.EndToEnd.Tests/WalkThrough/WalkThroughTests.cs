@@ -27,23 +27,26 @@ public sealed class WalkThroughTests
         foreach (string chapter in _commandLine)
         {
             plays.Add(chapter, Ours, Ours);
-            plays.Add(chapter, Real, Ours);
-            plays.Add(chapter, Ours, Real);
+            plays.Add(Live(chapter, Real, Ours));
+            plays.Add(Live(chapter, Ours, Real));
         }
 
         foreach (string chapter in _ourAgents)
         {
             plays.Add(chapter, Ours, Ours);
-            plays.Add(chapter, Real, Ours);
+            plays.Add(Live(chapter, Real, Ours));
         }
 
         foreach (string chapter in _otherClients)
         {
             plays.Add(chapter, Ours, Ours);
-            plays.Add(chapter, Ours, Real);
+            plays.Add(Live(chapter, Ours, Real));
         }
 
         return plays;
+
+        static TheoryDataRow<string, string, string> Live(string chapter, string program, string agents) =>
+            new(chapter, program, agents) { Traits = { [nameof(Tier)] = [nameof(Tier.Full)] } };
     }
 
     [Theory]
@@ -68,6 +71,7 @@ public sealed class WalkThroughTests
     /// (and K8SCONSUL_CHAPTER one of them), and review the change.
     /// </summary>
     [Fact]
+    [Tier(Tier.Full)]
     public async Task Chapters_are_recorded_when_asked_for()
     {
         string? folder = Environment.GetEnvironmentVariable("K8SCONSUL_WALK");
