@@ -77,7 +77,6 @@ public sealed class DockerProbeTests
     }
 
     [Theory]
-    [Tier(Tier.Ci)]
     [InlineData(200, """{"Running":false,"ExitCode":137}""")]
     [InlineData(404, "{}")]
     public async Task No_program_is_started_beside_one_that_took_too_long(int status, string ended)

@@ -179,7 +179,6 @@ public sealed class LocalRegistryTests : IDisposable
     }
 
     [Theory]
-    [Tier(Tier.Ci)]
     [InlineData(false, false, true, true, "")]
     [InlineData(false, true, false, true, "")]
     [InlineData(true, false, false, false, "")]
@@ -320,7 +319,6 @@ public sealed class LocalRegistryTests : IDisposable
 
     /// <summary>Written by the first releases, whose files have every field of a proxy and no indexes.</summary>
     [Fact]
-    [Tier(Tier.Ci)]
     public void Files_of_earlier_releases_are_restored()
     {
         string checks = Directory.CreateDirectory(Path.Combine(_data, "checks")).FullName;
