@@ -1,0 +1,183 @@
+# Made from operator/K8sConsul.Entities: dotnet run --project operator/K8sConsul.Crds
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: consulbackups.k8sconsul.io
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  group: k8sconsul.io
+  scope: Namespaced
+  names:
+    kind: ConsulBackup
+    listKind: ConsulBackupList
+    plural: consulbackups
+    singular: consulbackup
+    shortNames:
+      - cbk
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Cluster
+          type: string
+          jsonPath: .spec.cluster
+          description: The cluster that is backed up
+        - name: Schedule
+          type: string
+          jsonPath: .spec.schedule
+          description: 'When it is; empty: once'
+        - name: Last
+          type: date
+          jsonPath: .status.lastSuccess
+          description: The last successful snapshot
+        - name: Phase
+          type: string
+          jsonPath: .status.phase
+          description: What is going on
+        - name: Message
+          type: string
+          jsonPath: .status.message
+          description: Why it failed
+          priority: 1
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: Snapshots of a cluster's data, taken once or on a schedule, and kept on a volume.
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              type: object
+              properties:
+                cluster:
+                  description: The ConsulCluster, in the same namespace.
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                schedule:
+                  description: 'When, in UTC, as cron writes it: "0 3 * * *" is each night at three. Left out: once, now.'
+                  type: string
+                  minLength: 0
+                  maxLength: 100
+                keep:
+                  description: How many snapshots are kept. The oldest go first.
+                  type: integer
+                  format: int32
+                  minimum: 1
+                  maximum: 1000
+                  default: 7
+                claimName:
+                  description: 'A PersistentVolumeClaim of yours for the snapshots. Left out: the operator makes one, which stays when the backup is deleted.'
+                  type: string
+                storage:
+                  description: The volume that the operator makes.
+                  type: object
+                  properties:
+                    size:
+                      description: Its size.
+                      anyOf:
+                        - type: integer
+                        - type: string
+                      pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                      x-kubernetes-int-or-string: true
+                      default: 10Gi
+                    storageClassName:
+                      description: "Its StorageClass. Left out: the cluster's default."
+                      type: string
+                  default: {}
+              required:
+                - cluster
+              description: The spec of a ConsulBackup.
+            status:
+              type: object
+              properties:
+                observedGeneration:
+                  description: The generation of the spec that this status tells about.
+                  type: integer
+                  format: int64
+                phase:
+                  description: Pending, Running, Succeeded or Failed.
+                  type: string
+                message:
+                  description: Why it failed, or what it waits for.
+                  type: string
+                lastAttempt:
+                  description: When the last snapshot was begun, whatever became of it.
+                  type: string
+                  format: date-time
+                lastSuccess:
+                  description: When the last good snapshot was taken.
+                  type: string
+                  format: date-time
+                next:
+                  description: When the next one is due.
+                  type: string
+                  format: date-time
+                claimName:
+                  description: The volume's claim.
+                  type: string
+                snapshots:
+                  description: The snapshots on the volume, newest first.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      file:
+                        description: The file on the volume.
+                        type: string
+                      time:
+                        description: When it was taken.
+                        type: string
+                        format: date-time
+                      size:
+                        description: Bytes.
+                        type: integer
+                        format: int64
+                      index:
+                        description: The Raft index that it reaches to.
+                        type: integer
+                        format: int64
+                      sha256:
+                        description: The file's SHA-256.
+                        type: string
+                conditions:
+                  description: Ready.
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - type
+                      - status
+                    properties:
+                      type:
+                        description: What is true or not.
+                        type: string
+                      status:
+                        description: True, False or Unknown.
+                        type: string
+                      reason:
+                        description: One word for programs.
+                        type: string
+                      message:
+                        description: A sentence for people.
+                        type: string
+                      lastTransitionTime:
+                        description: Since when it is so.
+                        type: string
+                        format: date-time
+                      observedGeneration:
+                        description: The generation of the spec that it tells about.
+                        type: integer
+                        format: int64
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+              description: How the backups are.
