@@ -8,8 +8,8 @@ using K8sConsul.Agent.Tests.Tls;
 namespace K8sConsul.EndToEnd.Tests;
 
 /// <summary>
-/// A cluster in use gets access control and then TLS. All agents read one file of settings, and each reads it anew when it is restarted. Where
-/// K8SCONSUL_OLDER_PROGRAM names a <c>consul</c> of an earlier version, they start with that and are upgraded first.
+/// A cluster of the previous release is upgraded while in use, and then gets ACLs and TLS. All agents read one configuration file, each
+/// when it is restarted.
 /// </summary>
 public sealed class SecuringTests(ITestOutputHelper output) : IDisposable
 {
@@ -22,7 +22,7 @@ public sealed class SecuringTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => _authority.Dispose();
 
     [Fact]
-    public async Task An_open_cluster_gets_access_control_and_TLS_by_rolling_restarts_without_an_outage()
+    public async Task An_open_cluster_is_upgraded_and_gets_ACLs_and_TLS_by_rolling_restarts_without_an_outage()
     {
         _authority.Issue("server.dc1.consul").Dispose();
         const string Open = "leave_on_terminate = false";
@@ -30,16 +30,10 @@ public sealed class SecuringTests(ITestOutputHelper output) : IDisposable
         string allowing = $"{Open} acl {{ enabled = true default_policy = \"allow\" {tokens} }}";
         string denying = $"{Open} acl {{ enabled = true default_policy = \"deny\" {tokens} }}";
         string certified = $"{denying} ca_file = \"{_authority.PathOf("ca.pem")}\" cert_file = \"{_authority.PathOf("server.dc1.consul.pem")}\" key_file = \"{_authority.PathOf("server.dc1.consul-key.pem")}\"";
-        List<string> steps = [allowing, denying, certified, certified + " verify_server_hostname = true", certified + " verify_server_hostname = true verify_incoming = true"];
-        string? older = Environment.GetEnvironmentVariable("K8SCONSUL_OLDER_PROGRAM");
-        if (!string.IsNullOrEmpty(older))
-        {
-            steps.Insert(0, Open);
-        }
-
+        List<string> steps = [Open, allowing, denying, certified, certified + " verify_server_hostname = true", certified + " verify_server_hostname = true verify_incoming = true"];
         await File.WriteAllTextAsync(Settings, Open);
         await using Cluster cluster = await Cluster.StartWithAsync(
-            string.IsNullOrEmpty(older) ? AgentProcess.Program : older, servers: 3, clients: 1, "-config-file=" + Settings);
+            Testbed.Program("consul-f23f0a2"), servers: 3, clients: 1, "-config-file=" + Settings);
         foreach (AgentProcess agent in cluster.All)
         {
             agent.Http.DefaultRequestHeaders.Add("X-Consul-Token", Secret);
@@ -58,6 +52,7 @@ public sealed class SecuringTests(ITestOutputHelper output) : IDisposable
                 agent.Start();
                 await cluster.WaitUntilWholeAsync();
                 await cluster.WaitForVotersAsync();
+                await AssertDiscoveryWorksAsync(cluster.Clients[0], agent);
             }
         }
 
@@ -86,6 +81,20 @@ public sealed class SecuringTests(ITestOutputHelper output) : IDisposable
         List<string> present = await cluster.Clients[0].Http.GetFromJsonAsync<List<string>>("/v1/kv/?keys&consistent") ?? [];
         Assert.Empty(load.Acknowledged.Except(present, StringComparer.Ordinal));
         output.WriteLine($"{load.Acknowledged.Count} writes, none lost, longest pause {load.LongestPause.TotalSeconds:0.0} s");
+        Assert.InRange(load.LongestPause, TimeSpan.Zero, WriteLoad.Outage);
+    }
+
+    /// <summary>Whatever their releases, a service of one agent is found at the other, also by a cached read.</summary>
+    private static async Task AssertDiscoveryWorksAsync(AgentProcess reader, AgentProcess owner)
+    {
+        string name = $"web-{owner.ProcessId}";
+        using HttpResponseMessage response = await owner.Http.PutAsJsonAsync(
+            "/v1/agent/service/register", new { Name = name, Check = new { TTL = "1h", Status = "passing" } });
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        await Eventually.TrueAsync(
+            $"{reader.Name} finds the service of {owner.Name}",
+            async () => (await reader.Http.GetStringAsync($"/v1/health/service/{name}?passing&cached")).Contains("service:" + name),
+            () => owner.Log + reader.Log);
     }
 
     private static async Task AssertRefusesStrangersAsync(AgentProcess agent)

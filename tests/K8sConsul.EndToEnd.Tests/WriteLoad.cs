@@ -11,6 +11,9 @@ namespace K8sConsul.EndToEnd.Tests;
 /// </summary>
 internal sealed class WriteLoad(IReadOnlyList<AgentProcess> agents, string prefix, int connections) : IAsyncDisposable
 {
+    /// <summary>A longer pause of all writes is an outage. An election takes a fraction of it, also on a loaded machine.</summary>
+    public static readonly TimeSpan Outage = TimeSpan.FromSeconds(15);
+
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentBag<string> _acknowledged = [];
     private readonly List<Task> _writers = [];
@@ -57,7 +60,8 @@ internal sealed class WriteLoad(IReadOnlyList<AgentProcess> agents, string prefi
 
     private async Task WriteAsync(int number)
     {
-        for (int n = 0; !_stop.IsCancellationRequested; n++)
+        using var rate = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
+        for (int n = 0; !_stop.IsCancellationRequested && await rate.WaitForNextTickAsync(CancellationToken.None); n++)
         {
             string key = string.Create(CultureInfo.InvariantCulture, $"{prefix}/{number}/{n}");
             AgentProcess agent = agents[(number + n) % agents.Count];
