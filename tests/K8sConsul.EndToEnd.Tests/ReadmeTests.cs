@@ -94,12 +94,11 @@ public sealed class ReadmeTests
         }
     }
 
-    /// <summary>The test command is the one that runs this test; CI types the same.</summary>
     [Fact]
-    public async Task The_test_command_is_what_CI_runs_and_runs_these_tests()
+    public async Task CI_runs_the_commands_that_test_and_publish()
     {
         string[] ci = await File.ReadAllLinesAsync(Checkout.File(".ci/run"));
-        Assert.Contains(ci, line => line.StartsWith(Tests, StringComparison.Ordinal));
+        Assert.Contains(ci, line => line.StartsWith("record " + Tests, StringComparison.Ordinal));
         Assert.Contains(ci, line => line.StartsWith(Publish, StringComparison.Ordinal));
         Assert.Contains(typeof(ReadmeTests).Assembly.GetName().Name + ".csproj", await File.ReadAllTextAsync(Checkout.File("K8sConsul.sln")), StringComparison.Ordinal);
     }
@@ -112,7 +111,7 @@ public sealed class ReadmeTests
     public async Task The_published_program_forms_a_cluster_that_answers_from_any_agent()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "needs a POSIX shell");
-        await PublishAsync();
+        RequirePublishedProgram();
         var network = LoopbackNetwork.Take();
         string directory = Directory.CreateTempSubdirectory("k8sconsul-readme-").FullName;
         string[] flags = [.. Server.Replace("10.0.0.1", network.Prefix + "10", StringComparison.Ordinal).Split(' ')[2..].Where(flag => !flag.StartsWith("-data-dir", StringComparison.Ordinal))];
@@ -155,7 +154,7 @@ public sealed class ReadmeTests
         Assert.SkipWhen(OperatingSystem.IsWindows(), "needs a POSIX shell");
         const string Row = "command-version";
         string real = RealConsulProgram.Locate();
-        await PublishAsync();
+        RequirePublishedProgram();
         string figures = Path.Combine(Directory.CreateTempSubdirectory("k8sconsul-figures-").FullName, "figures.md");
         string command = Benchmark.Replace("/path/to/consul", real, StringComparison.Ordinal).Replace("figures.md", figures, StringComparison.Ordinal);
         try
@@ -175,6 +174,7 @@ public sealed class ReadmeTests
 
     /// <summary>Few seeds: K8sConsul.Simulation.Tests runs more, and this is about the command.</summary>
     [Fact]
+    [Tier(Tier.Full)]
     public async Task The_simulator_says_what_it_met_and_that_nothing_was_broken()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "needs a POSIX shell");
@@ -196,10 +196,12 @@ public sealed class ReadmeTests
         }
     }
 
-    private static async Task PublishAsync()
+    private static void RequirePublishedProgram()
     {
-        string log = await SucceedAsync(Publish);
-        Assert.True(File.Exists(TestedProgram.Published), $"{TestedProgram.Published} is not there\n{log}");
+        if (TestedProgram.Find() != TestedProgram.Published)
+        {
+            Testbed.Absent("the published program is absent or older than its source: " + Publish);
+        }
     }
 
     /// <returns>What the command printed.</returns>
