@@ -14,6 +14,7 @@ spec:
         SERVICE_NAME: web
         SERVICE_TAGS: v1
     spec:
+      terminationGracePeriodSeconds: 10
       containers:
         - name: web
           image: busybox:1.36
@@ -23,3 +24,7 @@ spec:
           readinessProbe:
             httpGet: {path: /, port: http}
             periodSeconds: 1
+          # A deleted pod leaves DNS at once. It keeps serving for clients that have just resolved its address.
+          lifecycle:
+            preStop:
+              exec: {command: [sleep, "5"]}

@@ -5,9 +5,10 @@ public sealed partial class KubernetesTests
 {
     /// <summary>One is reached at ports of its node, the other at a load balancer. The test plays the cloud that makes it, with the node's address, as small clouds do. The second copies the tokens of the first.</summary>
     [Fact]
+    [Tier(Tier.Full)]
     public async Task Two_datacenters_join_and_answer_for_each_other()
     {
-        await StartAsync(servers: 1, volumes: 2, "acl: {enabled: true}\n  federation: {expose: NodePort}");
+        await StartAsync(servers: 1, "acl: {enabled: true}\n  federation: {expose: NodePort}");
         string address = await _cluster.RunAsync("kubectl get consulcluster/consul -o jsonpath={.status.federation.addresses[*]}");
         Assert.Matches("^[0-9.]+:3[0-9]{4}$", address);
         string node = address.Split(':')[0];

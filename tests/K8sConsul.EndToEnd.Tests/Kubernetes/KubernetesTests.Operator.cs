@@ -8,7 +8,10 @@ namespace K8sConsul.EndToEnd.Tests.Kubernetes;
 /// <summary>What the operator does with a running cluster, and how long it takes.</summary>
 public sealed partial class KubernetesTests
 {
-    private const string Ready = "kubectl wait consulcluster/consul --for=condition=Ready --timeout=240s";
+    private const string Ready = "kubectl wait consulcluster/consul --for=condition=Ready --timeout=280s";
+
+    /// <summary>Nobody types faster than a new kind is served, but a test does.</summary>
+    private const string CrdsAreServed = "kubectl wait crd --all --for=condition=Established";
 
     /// <summary>How long the API server is away: as docs/kubernetes.md says with 120, shorter in CI.</summary>
     private static readonly TimeSpan s_absence =
@@ -20,9 +23,10 @@ public sealed partial class KubernetesTests
     private string _consul = string.Empty;
 
     [Fact]
+    [Tier(Tier.Full)]
     public async Task A_cluster_is_scaled_and_updated_under_writes()
     {
-        await StartAsync(servers: 1, volumes: 6);
+        await StartAsync(servers: 1);
         await using (var writes = new PausedWrites(_consul))
         {
             await TimeAsync("1 to 3 servers", () => ScaleAsync(3));
@@ -30,20 +34,20 @@ public sealed partial class KubernetesTests
             await TimeAsync("5 to 3 servers", () => ScaleAsync(3));
             await TimeAsync("new image", UpdateImageAsync);
             await TimeAsync("the leader's node is drained and comes back", DrainLeaderAsync);
-            (int count, TimeSpan pause) = await writes.EndAsync();
-            Tell($"{count} writes meanwhile, none lost, longest pause {pause.TotalSeconds:0.0} s");
+            await EndWithoutOutageAsync(writes);
         }
 
         await TimeAsync("new gossip key", RotateKeyAsync);
     }
 
     [Fact]
+    [Tier(Tier.Full)]
     public async Task A_cluster_recovers_when_a_part_fails()
     {
-        _cluster = await kubernetes.EmptyAsync(volumes: 3);
+        _cluster = await kubernetes.EmptyAsync();
         await using TraceReceiver receiver = await CollectAsync();
         await InstallAsync(servers: 3, $"metrics: {{enabled: true}}\n  tracing: {{endpoint: {receiver.Endpoint}}}", "--set global.tracing.endpoint=" + receiver.Endpoint);
-        await _cluster.RunAsync($"kubectl apply -f '{Checkout.File("crds/examples/web.yaml")}'");
+        await DeployWebAsync();
         await HealthyAsync();
         await using PrometheusProcess prometheus = await ScrapeAsync();
 
@@ -62,9 +66,10 @@ public sealed partial class KubernetesTests
     }
 
     [Fact]
+    [Tier(Tier.Full)]
     public async Task Data_comes_back_from_a_snapshot_and_a_lost_quorum_on_request()
     {
-        await StartAsync(servers: 3, volumes: 7);
+        await StartAsync(servers: 3);
         await _cluster.RunAsync($"curl -sf -X PUT -d before {_consul}/v1/kv/kept");
         await _cluster.ApplyAsync("""
             apiVersion: k8sconsul.io/v1alpha1
@@ -78,10 +83,11 @@ public sealed partial class KubernetesTests
     }
 
     [Fact]
+    [Tier(Tier.Full)]
     public async Task A_cluster_made_with_access_control_asks_for_tokens_and_keeps_it()
     {
-        await StartAsync(servers: 1, volumes: 1, spec: "acl: {enabled: true}");
-        await _cluster.RunAsync($"kubectl apply -f '{Checkout.File("crds/examples/web.yaml")}'");
+        await StartAsync(servers: 1, spec: "acl: {enabled: true}");
+        await DeployWebAsync();
         const string Token = "$(kubectl get secret consul-acl -o jsonpath={.data.bootstrap} | base64 -d)";
         await _cluster.PrintsAsync($"curl -s -H \"X-Consul-Token: {Token}\" '{_consul}/v1/health/service/web?passing' | jq length", "^2$");
         await _cluster.PrintsAsync($"curl -s '{_consul}/v1/health/service/web?passing'", "^\\[\\]$");
@@ -91,7 +97,7 @@ public sealed partial class KubernetesTests
 
         // DNS has a token of its own.
         string dns = await _cluster.RunAsync("kubectl get service consul-dns -o jsonpath={.spec.clusterIP}");
-        await _cluster.PrintsAsync($"kubectl exec consul-server-0 -- nslookup -type=a web.service.consul {dns} | grep -c '^Address: 10[.]244[.]' || true", "^2\n$");
+        await _cluster.PrintsAsync($"kubectl exec consul-server-0 -- nslookup -type=a web.service.consul {dns} | grep -c '^Address: 10[.]245[.]' || true", "^2\n$");
 
         await _cluster.RunAsync("""kubectl patch consulcluster/consul --type=merge -p '{"spec": {"acl": {"enabled": false}}}'""");
         await _cluster.PrintsAsync("kubectl get events -o jsonpath='{.items[?(@.reason==\"AccessControlUnchanged\")].message}'", "goes on with access control");
@@ -99,10 +105,11 @@ public sealed partial class KubernetesTests
     }
 
     [Fact]
+    [Tier(Tier.Full)]
     public async Task A_running_cluster_turns_access_control_on_under_reads_and_writes()
     {
-        await StartAsync(servers: 3, volumes: 3);
-        await _cluster.RunAsync($"kubectl apply -f '{Checkout.File("crds/examples/web.yaml")}'");
+        await StartAsync(servers: 3);
+        await DeployWebAsync();
         await HealthyAsync();
         const string Token = "0d6ff7a5-2f0e-4b0f-8f57-6a5f1f6a3c11";
         await _cluster.RunAsync($"kubectl create secret generic mine --from-literal=token={Token}");
@@ -114,8 +121,7 @@ public sealed partial class KubernetesTests
                 await _cluster.PrintsAsync("kubectl get events -o jsonpath='{.items[?(@.reason==\"ChangeAcl\")].message}'", "from Agents to On");
                 await _cluster.RunAsync(Ready);
             });
-            (int count, TimeSpan pause) = await writes.EndAsync();
-            Tell($"{count} writes meanwhile, none lost, longest pause {pause.TotalSeconds:0.0} s");
+            await EndWithoutOutageAsync(writes);
         }
 
         await _cluster.PrintsAsync($"curl -s -o /dev/null -w '%{{http_code}}' -X PUT -d b {_consul}/v1/kv/a", "^403$");
@@ -123,9 +129,10 @@ public sealed partial class KubernetesTests
     }
 
     [Fact]
+    [Tier(Tier.Full)]
     public async Task A_running_cluster_turns_TLS_on_under_reads_and_writes()
     {
-        await StartAsync(servers: 3, volumes: 3);
+        await StartAsync(servers: 3);
         const string Server = "$(kubectl get pod consul-server-0 -o jsonpath={.status.podIP})";
         const string PlainRpc = $"curl -s --http2-prior-knowledge -o /dev/null -w '%{{http_code}}' http://{Server}:8300/ || true";
         await _cluster.PrintsAsync(PlainRpc, "^[1-9][0-9][0-9]$");
@@ -138,8 +145,7 @@ public sealed partial class KubernetesTests
             }
 
             await TimeAsync("all servers have it", () => _cluster.RunAsync(Ready));
-            (int count, TimeSpan pause) = await writes.EndAsync();
-            Tell($"{count} writes meanwhile, none lost, longest pause {pause.TotalSeconds:0.0} s");
+            await EndWithoutOutageAsync(writes);
         }
 
         await _cluster.PrintsAsync(PlainRpc, "^000$");
@@ -148,13 +154,14 @@ public sealed partial class KubernetesTests
 
     /// <summary>The chart's values for TLS, with which the API is there by HTTPS alone. Registrator, probes, snapshots and <c>helm test</c> go on.</summary>
     [Fact]
+    [Tier(Tier.Full)]
     public async Task A_release_with_TLS_is_reached_by_HTTPS_alone()
     {
-        _cluster = await kubernetes.EmptyAsync(volumes: 2);
+        _cluster = await kubernetes.EmptyAsync();
         await _cluster.RunAsync(
             $"helm install consul '{Checkout.File("charts/k8s-consul")}' --set cluster.create=true,global.name=consul,global.tls.enabled=true,client.enabled=true,client.hostPort=false");
         await _cluster.PrintsAsync("kubectl get consulcluster/consul --no-headers", " 1/1 .* Ready ");
-        await _cluster.RunAsync($"kubectl apply -f '{Checkout.File("crds/examples/web.yaml")}'");
+        await DeployWebAsync();
         await _cluster.PrintsAsync("kubectl exec consul-server-0 -- consul catalog services", "\nweb\n");
         await _cluster.RunAsync("helm test consul");
         await AnswersHttpsAsync();
@@ -178,9 +185,9 @@ public sealed partial class KubernetesTests
         await _cluster.PrintsAsync($"{Ask}; echo $?", "^60\n$");
     }
 
-    private async Task StartAsync(int servers, int volumes, string spec = "")
+    private async Task StartAsync(int servers, string spec = "")
     {
-        _cluster = await kubernetes.EmptyAsync(volumes);
+        _cluster = await kubernetes.EmptyAsync();
         await InstallAsync(servers, spec);
     }
 
@@ -193,6 +200,7 @@ public sealed partial class KubernetesTests
 
     private async Task CreateAsync(int servers, string spec = "")
     {
+        await _cluster.RunAsync(CrdsAreServed);
         await _cluster.ApplyAsync($$"""
             apiVersion: k8sconsul.io/v1alpha1
             kind: ConsulCluster
@@ -215,7 +223,7 @@ public sealed partial class KubernetesTests
     {
         string next = Containers.ImageUnderTest() + ":next";
         await _cluster.RunAsync($"docker tag '{Containers.ImageUnderTest()}' '{next}'");
-        await _cluster.LoadImageAsync(next);
+        await _cluster.ControlAsync("load " + next);
         await ReplaceServersAsync($$"""kubectl patch consulcluster/consul --type=json -p '[{"op": "add", "path": "/spec/image", "value": "{{next}}"}]'""");
         await _cluster.PrintsAsync("kubectl get pods -l app.kubernetes.io/component=server -o jsonpath='{.items[*].spec.containers[0].image}'", $"^({next} ?){{3}}$");
     }
@@ -232,9 +240,10 @@ public sealed partial class KubernetesTests
     private async Task DrainLeaderAsync()
     {
         string leader = await _cluster.RunAsync("kubectl get consulcluster/consul -o jsonpath={.status.leader}");
-        await _cluster.RunAsync($"kubectl drain node1 --pod-selector=statefulset.kubernetes.io/pod-name={leader} --ignore-daemonsets --delete-emptydir-data --timeout=60s");
+        string node = await _cluster.RunAsync($"kubectl get pod {leader} -o jsonpath={{.spec.nodeName}}");
+        await _cluster.RunAsync($"kubectl drain {node} --pod-selector=statefulset.kubernetes.io/pod-name={leader} --ignore-daemonsets --delete-emptydir-data --timeout=60s");
         await _cluster.PrintsAsync("kubectl get consulcluster/consul -o jsonpath={.status.leader}", $"^(?!{leader})consul-server-");
-        await _cluster.RunAsync("kubectl uncordon node1");
+        await _cluster.RunAsync("kubectl uncordon " + node);
         await _cluster.PrintsAsync("kubectl get consulcluster/consul --no-headers", " 3/3 .* Ready ");
     }
 
@@ -244,7 +253,7 @@ public sealed partial class KubernetesTests
         string before = await _cluster.RunAsync(Keys + " | jq -r .key");
         await _cluster.RunAsync("kubectl annotate consulcluster/consul k8sconsul.io/rotate-gossip-key=now");
         await _cluster.PrintsAsync($"{Keys} | jq -r 'keys | join(\",\")'; {Keys} | jq -r .key | grep -cxF '{before.Trim()}' || true", "^key\n0\n$");
-        await _cluster.PrintsAsync("kubectl exec consul-server-0 -- consul members", "(.* alive .*\n){4}");
+        await _cluster.PrintsAsync("kubectl exec consul-server-0 -- consul members", "(.* alive .*\n){6}");
     }
 
     /// <summary>Every pod is ready, and Consul knows both pods of the service and no trouble.</summary>
@@ -261,31 +270,32 @@ public sealed partial class KubernetesTests
     {
         const string Restarts = "kubectl get pods -o json | jq '[.items[].status.containerStatuses[]?.restartCount] | add'";
         int before = int.Parse(await _cluster.RunAsync(Restarts), CultureInfo.InvariantCulture);
-        string[] killed = (await _cluster.RunAsync($"kubectl get pods {pods} -o json | jq -r '(.items // [.])[].status.containerStatuses[] | select(.name == \"{container}\") | .containerID'"))
-            .Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        foreach (string id in killed)
+        string containers = $"""
+            (.items // [.])[] | .spec.nodeName as $node | .status.containerStatuses[] | select(.name == "{container}")
+            | "\($node) \(.containerID | ltrimstr("containerd://"))"
+            """;
+        string[] killed = (await _cluster.RunAsync($"kubectl get pods {pods} -o json | jq -r '{containers}'")).TrimEnd().Split('\n');
+        foreach (string[] place in killed.Select(line => line.Split(' ')))
         {
-            await _cluster.RunAsync($"ctr -a '{_cluster.Folder}/containerd/sock' -n k8s.io tasks kill -s KILL {id.Replace("containerd://", "", StringComparison.Ordinal)}");
+            await _cluster.RunAsync($"ctr -a '{KubernetesCluster.Folder}/{place[0]}/containerd.sock' -n k8s.io tasks kill -s KILL {place[1]}");
         }
 
         await _cluster.PrintsAsync(Restarts, string.Create(CultureInfo.InvariantCulture, $"^{before + killed.Length}\n$"));
         await HealthyAsync();
     }
 
-    /// <summary>Kills the node's kubelet and starts it with the same arguments, as a service manager does.</summary>
+    /// <summary>Kills a kubelet, which its node starts again.</summary>
     private async Task KillKubeletAsync()
     {
-        string file = Path.Combine(_cluster.Folder, "kubelet.pid");
-        await _cluster.RunAsync($"pid=$(cat '{file}'); cp /proc/$pid/cmdline arguments; kill -9 $pid; setsid xargs -0 -a arguments sh -c 'echo $$ >\"$0\"; exec \"$@\"' '{file}' >/dev/null 2>&1 &");
-        await _cluster.PrintsAsync("kubectl get nodes --no-headers", " Ready ");
+        await _cluster.ControlAsync("signal node1 KILL kubelet");
+        await _cluster.PrintsAsync("kubectl get --raw /api/v1/nodes/node1/proxy/healthz", "^ok");
         await HealthyAsync();
     }
 
     /// <summary>The API server answers nothing for a while. What Consul knows stays.</summary>
     private async Task LoseApiServerAsync()
     {
-        string process = $"$(cat '{Path.Combine(_cluster.Folder, "apiserver.pid")}')";
-        await _cluster.RunAsync($"kill -STOP {process}");
+        await _cluster.ControlAsync("signal control STOP kube-apiserver");
         try
         {
             long start = Stopwatch.GetTimestamp();
@@ -297,7 +307,7 @@ public sealed partial class KubernetesTests
         }
         finally
         {
-            await _cluster.RunAsync($"kill -CONT {process}");
+            await _cluster.ControlAsync("signal control CONT kube-apiserver");
         }
 
         await HealthyAsync();

@@ -17,8 +17,8 @@ public sealed partial class KubernetesTests
             """;
         string[] targets = (await _cluster.RunAsync($"kubectl get pods -o json | jq -r '{Targets}'")).Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
-        // 3 servers, an agent, its registrator, and 2 copies of the operator.
-        Assert.Equal(7, targets.Length);
+        // 3 servers, 3 agents with their registrators, and 2 copies of the operator.
+        Assert.Equal(11, targets.Length);
         return new PrometheusProcess(targets.Select(static target => target.Split(' ')).GroupBy(static target => target[0], static target => target[1]));
     }
 
@@ -35,9 +35,9 @@ public sealed partial class KubernetesTests
         }
     }
 
-    /// <summary>A collector that pods reach at their node.</summary>
-    private async Task<TraceReceiver> CollectAsync() => await TraceReceiver.StartAsync(
-        IPAddress.Parse(await _cluster.RunAsync("""kubectl get node node1 -o 'jsonpath={.status.addresses[?(@.type=="InternalIP")].address}'""")), HttpProtocols.Http2);
+    /// <summary>A collector that pods reach.</summary>
+    private static Task<TraceReceiver> CollectAsync() =>
+        TraceReceiver.StartAsync(IPAddress.Parse(KubernetesCluster.HostAddress), HttpProtocols.Http2);
 
     private static async Task AreTracedAsync(TraceReceiver receiver)
     {

@@ -55,7 +55,8 @@ internal sealed class PausedWrites : IAsyncDisposable
     private async Task WriteAsync()
     {
         long last = Stopwatch.GetTimestamp();
-        for (int n = 0; !_stop.IsCancellationRequested; n++)
+        using var rate = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        for (int n = 0; !_stop.IsCancellationRequested && await rate.WaitForNextTickAsync(CancellationToken.None); n++)
         {
             string key = string.Create(CultureInfo.InvariantCulture, $"load/{n}");
             try
@@ -79,5 +80,7 @@ internal sealed class PausedWrites : IAsyncDisposable
                 // Not acknowledged: it may or may not be there.
             }
         }
+
+        _longestPause = TimeSpan.FromTicks(Math.Max(_longestPause.Ticks, Stopwatch.GetElapsedTime(last).Ticks));
     }
 }

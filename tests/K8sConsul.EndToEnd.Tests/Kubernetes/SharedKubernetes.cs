@@ -7,22 +7,16 @@ public sealed class SharedKubernetes : IAsyncDisposable
 {
     private KubernetesCluster? _cluster;
 
-    /// <param name="volumes">How many claims can be served.</param>
-    internal async Task<KubernetesCluster> EmptyAsync(int volumes)
+    internal async Task<KubernetesCluster> EmptyAsync()
     {
         string image = Containers.ImageUnderTest();
         if (_cluster is null)
         {
-            _cluster = await KubernetesCluster.StartAsync();
-            await _cluster.LoadImageAsync(image);
-            await _cluster.LoadImageAsync("busybox:1.36");
-        }
-        else
-        {
-            await _cluster.EmptyAsync();
+            _cluster = await KubernetesCluster.StartAsync(nodes: 3);
+            await _cluster.ControlAsync($"load {image} busybox:1.36");
         }
 
-        await _cluster.OfferVolumesAsync(volumes);
+        await _cluster.EmptyAsync();
         return _cluster;
     }
 

@@ -13,8 +13,8 @@ public sealed class PodTests : IDisposable
     private const string Deployment = """
         {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": {"replicas": 3, "selector": {"matchLabels": {"app": "web"}}, "template": {
           "metadata": {"labels": {"app": "web"}, "annotations": {"SERVICE_NAME": "registered-web", "SERVICE_TAGS": "a,b"}},
-          "spec": {"terminationGracePeriodSeconds": 1, "containers": [{"name": "main", "image": "localhost/pause:1", "imagePullPolicy": "Never",
-            "ports": [{"containerPort": 8080, "protocol": "TCP"}], "readinessProbe": {"exec": {"command": ["/bin/busybox", "true"]}, "periodSeconds": 1}}]}}}}
+          "spec": {"nodeName": "node1", "terminationGracePeriodSeconds": 1, "containers": [{"name": "main", "image": "localhost/pause:1", "imagePullPolicy": "Never",
+            "ports": [{"containerPort": 8080, "protocol": "TCP"}], "readinessProbe": {"exec": {"command": ["/busybox", "true"]}, "periodSeconds": 1}}]}}}}
         """;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("k8sconsul-registrator-").FullName;
@@ -26,7 +26,7 @@ public sealed class PodTests : IDisposable
     public async Task The_catalog_has_the_pods_that_are_ready()
     {
         string? program = new[] { TestedProgram.Find(), TestedProgram.Published, RealConsulProgram.Find() }.FirstOrDefault(File.Exists);
-        await using KubernetesNode kubernetes = await KubernetesNode.StartAsync();
+        await using KubernetesCluster kubernetes = await KubernetesCluster.StartAsync(nodes: 1);
         await using var consul = new AgentProcess("registered", _folder, "-server", "-bootstrap-expect=1") { Executable = program ?? RealConsulProgram.Locate() };
         await consul.StartWithLeaderAsync();
         await kubernetes.RunAsync("kubectl create namespace " + _namespace);
@@ -34,7 +34,7 @@ public sealed class PodTests : IDisposable
         try
         {
             await File.WriteAllTextAsync(_folder + "/web.json", Deployment);
-            await kubernetes.RunAsync($"kubectl -n {_namespace} apply --validate=false -f '{_folder}/web.json'");
+            await kubernetes.RunAsync($"kubectl -n {_namespace} apply -f '{_folder}/web.json'");
             await HasPassingAsync(consul, registrator, 3);
             await kubernetes.RunAsync($"kubectl -n {_namespace} scale deployment web --replicas=1");
             await HasPassingAsync(consul, registrator, 1);
@@ -52,14 +52,14 @@ public sealed class PodTests : IDisposable
         }
     }
 
-    private static async Task<RegistratorProcess> StartAsync(KubernetesNode kubernetes, AgentProcess consul) => new(
+    private static async Task<RegistratorProcess> StartAsync(KubernetesCluster kubernetes, AgentProcess consul) => new(
         new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["NODE_NAME"] = (await kubernetes.RunAsync("kubectl get nodes -o 'jsonpath={.items[0].metadata.name}'")).Trim(),
             ["CONSUL_HTTP_ADDR"] = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{consul.HttpPort}"),
         },
         "pods",
-        "-kubeconfig=" + kubernetes.Kubeconfig);
+        "-kubeconfig=" + KubernetesCluster.Kubeconfig);
 
     private static Task HasPassingAsync(AgentProcess consul, RegistratorProcess registrator, int count) => Eventually.TrueAsync(
         string.Create(CultureInfo.InvariantCulture, $"{count} pods are passing"),

@@ -1,0 +1,122 @@
+using System.Text.RegularExpressions;
+
+namespace K8sConsul.Testing;
+
+/// <summary>
+/// The Kubernetes of tests/testbed/cluster: real nodes, CoreDNS and volumes. A machine has room for one. With K8SCONSUL_KEEP_CLUSTER=1
+/// the tests use the one that is up, and leave it up.
+/// </summary>
+public sealed class KubernetesCluster : IAsyncDisposable
+{
+    /// <summary>This machine, as nodes and pods reach it.</summary>
+    public const string HostAddress = "10.77.0.254";
+
+    private const string Diagnosis = """
+        kubectl get pods -A -o wide; kubectl get events --sort-by=.lastTimestamp | tail -n 40
+        kubectl get consulclusters,consulbackups,consulrestores -A -o json | jq -c '.items[].status'
+        kubectl logs --tail=30 --prefix --all-containers -l 'app.kubernetes.io/name in (consul, k8s-consul)'
+        """;
+
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(5);
+
+    /// <summary>Each poll starts kubectl, which takes CPU time from the cluster.</summary>
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromSeconds(1);
+
+    private static readonly bool s_keep = Environment.GetEnvironmentVariable("K8SCONSUL_KEEP_CLUSTER") == "1";
+
+    private readonly Shell _shell = new(TestedProgram.Find(), new() { ["KUBECONFIG"] = Kubeconfig });
+
+    private KubernetesCluster()
+    {
+    }
+
+    /// <summary>The cluster's state: logs, and a folder for each node.</summary>
+    public static string Folder => Path.Combine(Testbed.Folder, "cluster");
+
+    public static string Kubeconfig => Path.Combine(Folder, "admin.kubeconfig");
+
+    public static async Task<KubernetesCluster> StartAsync(int nodes)
+    {
+        Testbed.Program("kubelet");
+        if (!Environment.IsPrivilegedProcess)
+        {
+            Testbed.Absent("a Kubernetes cluster needs root");
+        }
+
+        var cluster = new KubernetesCluster();
+        if (!s_keep)
+        {
+            await cluster.ControlAsync($"up {nodes}");
+        }
+
+        return cluster;
+    }
+
+    /// <summary>Runs tests/testbed/cluster, for example with <c>stop-node node2</c>.</summary>
+    public Task<string> ControlAsync(string arguments) => RunAsync($"'{Checkout.File("tests/testbed/cluster")}' {arguments}");
+
+    /// <summary>Runs a command line that must succeed, with <c>kubectl</c> and <c>helm</c> set up for this cluster.</summary>
+    /// <returns>Its standard output.</returns>
+    public async Task<string> RunAsync(string command)
+    {
+        ShellResult result = await _shell.RunAsync(command);
+        if (result.ExitCode != 0)
+        {
+            await FailAsync($"{command}\n{result.Output}{result.Error}");
+        }
+
+        return result.Output;
+    }
+
+    /// <summary>Polls a command line until it succeeds and its output matches a regular expression.</summary>
+    public async Task PrintsAsync(string command, string expected)
+    {
+        using var timeout = new CancellationTokenSource(s_timeout);
+        using var polls = new PeriodicTimer(s_pollInterval);
+        ShellResult last;
+        do
+        {
+            last = await _shell.RunAsync(command);
+            if (last.ExitCode == 0 && Regex.IsMatch(last.Output, expected))
+            {
+                return;
+            }
+        }
+        while (!timeout.IsCancellationRequested && await polls.WaitForNextTickAsync(TestContext.Current.CancellationToken));
+
+        await FailAsync($"{command} did not print {expected} within {s_timeout}: {last}");
+    }
+
+    public async Task ApplyAsync(string manifests)
+    {
+        await File.WriteAllTextAsync(Path.Combine(_shell.Directory, "manifests.yaml"), manifests);
+        await RunAsync("kubectl apply -f manifests.yaml");
+    }
+
+    /// <summary>Removes what a test left, as its user would: clusters, the operator, then what outlives it.</summary>
+    public Task EmptyAsync() => RunAsync("""
+        set -e
+        kubectl get nodes -o name | xargs kubectl uncordon
+        if kubectl get crd consulclusters.k8sconsul.io; then
+          kubectl delete consulrestore,consulbackup,consulcluster --all --timeout=120s
+        fi
+        helm list --short | xargs -r -n 1 helm uninstall
+        kubectl get crd -o name | xargs -r kubectl delete --timeout=120s
+        kubectl delete deployment,statefulset,daemonset,job,pod,persistentvolumeclaim,secret,lease --all --grace-period=1 --timeout=120s
+        kubectl delete service,configmap --field-selector 'metadata.name!=kubernetes,metadata.name!=kube-root-ca.crt'
+        kubectl delete --raw /api/v1/namespaces/default/events
+        """);
+
+    public async ValueTask DisposeAsync()
+    {
+        using (_shell)
+        {
+            if (!s_keep)
+            {
+                await ControlAsync("down");
+            }
+        }
+    }
+
+    private async Task FailAsync(string message) => Assert.Fail($"{message}\n{(await _shell.RunAsync(Diagnosis)).Output}");
+}
