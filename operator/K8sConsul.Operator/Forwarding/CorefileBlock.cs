@@ -26,13 +26,10 @@ public sealed record CorefileBlock(string Owner, string Domain, string Address)
 
     private string End => $"# END k8sconsul {Owner}";
 
-    /// <summary>A name that is missing is asked for again after five seconds; an answer is as fresh as its own TTL says.</summary>
+    /// <summary>There is no <c>cache</c>: it keeps a TTL of 0 for 5 seconds, and so serves addresses of stopped pods.</summary>
     public string Text => $$"""
         {{Domain}}:53 {
             errors
-            cache 5 {
-                servfail 0
-            }
             forward . {{Address}} {
                 max_concurrent 1000
             }
