@@ -30,6 +30,10 @@ public interface IAgentProcess
     /// <exception cref="AgentFailedException">The cluster may take this agent for failed.</exception>
     Task LeaveAsync();
 
+    /// <summary>Starts the graceful shutdown that the environment asks for on SIGTERM, including the leave if one is configured.</summary>
+    /// <returns>Null if none is asked for. Fails like <see cref="LeaveAsync"/>.</returns>
+    Task? BeginDrain() => null;
+
     /// <summary>Stops everything, started or not, and ends when nothing runs any more.</summary>
     Task ShutdownAsync();
 
@@ -50,7 +54,11 @@ public interface IAgentProcessFactory
 /// <summary>What an agent is made with.</summary>
 /// <remarks>The reload serves <c>PUT /v1/agent/reload</c>: it does the same as SIGHUP, and gives null or what is wrong.</remarks>
 public sealed record AgentSetup(
-    RuntimeConfig Config, LogHub Log, TimeProvider Time, Func<CancellationToken, Task<string?>> RequestReload);
+    RuntimeConfig Config, LogHub Log, TimeProvider Time, Func<CancellationToken, Task<string?>> RequestReload)
+{
+    /// <summary>Reads an environment variable; null when it is not set.</summary>
+    public Func<string, string?> Environment { get; init; } = static _ => null;
+}
 
 public enum AgentEnd
 {

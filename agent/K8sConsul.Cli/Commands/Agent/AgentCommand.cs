@@ -67,8 +67,8 @@ internal sealed class AgentCommand : Command
         using (IAgentSignals signals = _takeSignals())
         {
             var reloader = new AgentReloader(loader, inputs, config, log!.Hub);
-            if (!_factory.TryCreate(
-                new AgentSetup(config, log.Hub, Terminal.Clock, reloader.ReloadAsync), out IAgentProcess? process, out error))
+            var setup = new AgentSetup(config, log.Hub, Terminal.Clock, reloader.ReloadAsync) { Environment = Terminal.Environment };
+            if (!_factory.TryCreate(setup, out IAgentProcess? process, out error))
             {
                 return Refuse(error);
             }

@@ -163,14 +163,15 @@ internal sealed class AgentRun
                     return await EndAsync(gracefully: !_config.Leave.SkipOnInterrupt);
                 case AgentSignal.Terminated:
                     _logger.Caught(NameOf(arrived));
-                    return await EndAsync(gracefully: _config.Leave.OnTerminate);
+                    Task? draining = _process.BeginDrain();
+                    return await EndAsync(gracefully: draining is not null || _config.Leave.OnTerminate, draining);
                 default:
                     throw new System.Diagnostics.UnreachableException();
             }
         }
     }
 
-    private async Task<int> EndAsync(bool gracefully)
+    private async Task<int> EndAsync(bool gracefully, Task? draining = null)
     {
         if (!gracefully)
         {
@@ -180,7 +181,7 @@ internal sealed class AgentRun
 
         _logger.ShuttingDownGracefully();
         using var waiting = new CancellationTokenSource();
-        Task leaving = _process.LeaveAsync();
+        Task leaving = draining ?? _process.LeaveAsync();
         Task timeout = Task.Delay(_leavePatience, _terminal.Clock, waiting.Token);
         while (true)
         {
