@@ -38,6 +38,7 @@ public sealed class SchemaKeyTests
     /// <summary>Keys that mean something only beside others.</summary>
     private static readonly (string Key, string Beside)[] _companions =
     [
+        ("advertise_reconnect_timeout", "server = false"),
         ("auto_encrypt.tls", "server = false"),
         ("connect.enable_mesh_gateway_wan_federation", "connect { enabled = true }"),
         ("primary_gateways", "primary_datacenter = \"other\""),
@@ -137,7 +138,7 @@ public sealed class SchemaKeyTests
         string[] texts = ["\"+x7\"", "\"7m\"", "\"127.0.0.7\"", "\"fd00::7\"", "\"127.0.0.0/8\"", "\"x7\"", "\"random\"", "\"local\"", "\"49f0dab9-7784-f993-4a9a-f20cc001760e\"", "\"MTIzNDU2Nzg5MDEyMzQ1Ng==\"", "\"mesh-gateway\"", "\"http2\"", "\"prepared_query\"", "\"TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256\""];
         return node switch
         {
-            ScalarSchema { Type: ScalarType.Text } => texts,
+            ScalarSchema { Type: ScalarType.Text } => [.. texts, "\"7h\"", "\"enforcing\""],
             ScalarSchema { Type: ScalarType.Flag } => ["true", "false"],
             ScalarSchema => ["7", "2", "1", "0"],
             ListSchema { Item: ScalarSchema } => texts.Select(text => $"[{text}]"),

@@ -132,6 +132,8 @@ internal sealed partial class RuntimeConfigBuilder
             NodeMeta = _settings.TextMap("node_meta"),
             Datacenter = datacenter,
             PrimaryDatacenter = primary.Length == 0 ? datacenter : primary,
+            Region = _settings.Section("locality").Text("region") ?? string.Empty,
+            Zone = _settings.Section("locality").Text("zone") ?? string.Empty,
             DataDirectory = Text("data_dir"),
             PidFile = Text("pid_file"),
         };
@@ -154,6 +156,8 @@ internal sealed partial class RuntimeConfigBuilder
             Bootstrap = bootstrap,
             BootstrapExpect = expect,
             RejoinAfterLeave = Flag("rejoin_after_leave"),
+            ReadReplica = ReadReplica(bootstrap),
+            RejoinAgeMax = RejoinAgeMax(),
             RpcHoldTimeout = Duration("performance", "rpc_hold_timeout"),
             Peering = _settings.Section("peering").Flag("enabled") ?? true,
             Exports = Exports(),
@@ -220,6 +224,7 @@ internal sealed partial class RuntimeConfigBuilder
             DisableKeyringFile = Flag("disable_keyring_file"),
             ReconnectTimeoutLan = Duration("reconnect_timeout"),
             ReconnectTimeoutWan = Duration("reconnect_timeout_wan"),
+            AdvertiseReconnectTimeout = AdvertiseReconnectTimeout(),
             DisableCoordinates = Flag("disable_coordinates"),
         };
     }
@@ -259,6 +264,7 @@ internal sealed partial class RuntimeConfigBuilder
             SnapshotThreshold = Integer(_settings, "raft_snapshot_threshold"),
             SnapshotInterval = Duration("raft_snapshot_interval"),
             TrailingLogs = Integer(_settings, "raft_trailing_logs"),
+            PreVoteDisabled = Flag("raft_prevote_disabled"),
         };
     }
 

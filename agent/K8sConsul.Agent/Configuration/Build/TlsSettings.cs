@@ -34,7 +34,10 @@ internal sealed class TlsSettings(Settings settings, ErrorList mistakes)
 
     public TlsConfig Resolve(string domain, string nodeName)
     {
-        bool verifyHostname = _tls.Section("internal_rpc").Flag("verify_server_hostname") ?? settings.Flag("verify_server_hostname") ?? false;
+        bool verifyHostname = _tls.Section("internal_rpc").Flag("verify_server_hostname")
+            ?? _tls.Section("defaults").Flag("verify_server_hostname")
+            ?? settings.Flag("verify_server_hostname")
+            ?? false;
         TlsEndpointConfig rpc = Endpoint("internal_rpc", "verify_incoming_rpc");
         AutoEncryptConfig autoEncrypt = AutoEncrypt(settings.Section("auto_encrypt"));
         return new TlsConfig

@@ -30,7 +30,6 @@ internal static class UnbuiltFeatures
         new("primary_gateways", "mesh gateways", Asks),
         new("retry_join", "auto-join by other providers than k8s", AsksForOtherProvider),
         new("retry_join_wan", "auto-join by other providers than k8s", AsksForOtherProvider),
-        new("server_rejoin_age_max", "an age limit for servers that come back", value => value is not ("" or "168h")),
         new("start_join", "auto-join but by retry_join", AsksForProvider),
         new("start_join_wan", "auto-join but by retry_join_wan", AsksForProvider),
         new("telemetry.circonus_api_token", "telemetry to Circonus", Asks),
@@ -40,7 +39,6 @@ internal static class UnbuiltFeatures
     /// <summary>The agent does all else without these. Test harnesses, charts and tutorials set them for everybody.</summary>
     private static readonly Row[] _spared =
     [
-        new("advertise_reconnect_timeout", "reconnect timeouts that clients advertise", value => value is not ("" or "0s")),
         new("auto_reload_config", "reloading when files change", Asks),
         new("config_entries.bootstrap", "config entries", AsksForMesh),
         new("connect.enabled", Connect, Asks),
@@ -49,8 +47,8 @@ internal static class UnbuiltFeatures
         new("enable_debug", "Go's profiles below /debug/pprof", Asks),
         new("license_path", "Consul Enterprise", Asks),
         new("limits.request_limits.mode", "limits on request rates", value => value is "permissive"),
-        new("locality", "localities", Asks),
         new("log_sublevels", "log levels by part", Asks),
+        new("performance.enable_xds_load_balancing", ProxyPort, Asks),
         new("ports.grpc", ProxyPort, value => value is > 0L),
         new("ports.grpc_tls", ProxyPort, value => value is > 0L),
         new("raft_boltdb", "BoltDB, as it has a log store of its own", Asks),
@@ -86,7 +84,6 @@ internal static class UnbuiltFeatures
     /// <summary>Keys of a service definition, refused as those of <see cref="_missed"/>.</summary>
     private static readonly Row[] _serviceRows =
     [
-        new("locality", "localities", Asks),
         new("proxy.mode", "transparent proxies", Asks),
         new("proxy.transparent_proxy", "transparent proxies", Asks),
         new("proxy.local_service_socket_path", "proxies to unix sockets", Asks),

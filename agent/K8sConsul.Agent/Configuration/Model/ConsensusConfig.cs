@@ -22,6 +22,8 @@ public sealed record RaftConfig
     public required TimeSpan SnapshotInterval { get; init; }
 
     public required int TrailingLogs { get; init; }
+
+    public bool PreVoteDisabled { get; init; }
 }
 
 /// <summary>What the first leader starts autopilot with; later the operator's API decides.</summary>

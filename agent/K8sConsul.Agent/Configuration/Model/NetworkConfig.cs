@@ -155,6 +155,9 @@ public sealed record GossipConfig
 
     public required TimeSpan ReconnectTimeoutWan { get; init; }
 
+    /// <summary>How long other members keep this client agent after it has failed. Zero leaves it to their own setting.</summary>
+    public TimeSpan AdvertiseReconnectTimeout { get; init; }
+
     public required bool DisableCoordinates { get; init; }
 }
 

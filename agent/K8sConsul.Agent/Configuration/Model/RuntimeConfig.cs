@@ -81,6 +81,12 @@ public sealed record IdentityConfig
 
     public required string PrimaryDatacenter { get; init; }
 
+    /// <summary>Of the node's locality; empty if it has none.</summary>
+    public string Region { get; init; } = string.Empty;
+
+    /// <inheritdoc cref="Region"/>
+    public string Zone { get; init; } = string.Empty;
+
     /// <summary>Empty only in development mode.</summary>
     public required string DataDirectory { get; init; }
 
@@ -99,6 +105,12 @@ public sealed record ServerConfig
     public required int BootstrapExpect { get; init; }
 
     public required bool RejoinAfterLeave { get; init; }
+
+    /// <summary>The server replicates the log and serves reads, but is not promoted to a voter.</summary>
+    public bool ReadReplica { get; init; }
+
+    /// <summary>A server that has been down for longer refuses to start. Zero is no limit.</summary>
+    public TimeSpan RejoinAgeMax { get; init; }
 
     public required TimeSpan RpcHoldTimeout { get; init; }
 

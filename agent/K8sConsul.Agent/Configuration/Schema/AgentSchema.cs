@@ -84,7 +84,7 @@ internal static partial class AgentSchema
             + "encrypt_verify_incoming encrypt_verify_outgoing leave_on_terminate log_json non_voting_server read_replica "
             + "rejoin_after_leave server skip_leave_on_interrupt tls_prefer_server_cipher_suites translate_wan_addrs ui "
             + "use_streaming_backend verify_incoming verify_incoming_https verify_incoming_rpc verify_outgoing "
-            + "verify_server_hostname"));
+            + "verify_server_hostname raft_prevote_disabled"));
         members.AddRange(All(
             _integer,
             "bootstrap_expect check_output_max_size log_rotate_bytes log_rotate_max_files protocol raft_protocol "
@@ -209,6 +209,7 @@ internal static partial class AgentSchema
         return Object(
             [
                 Key("raft_multiplier", _integer),
+                Key("enable_xds_load_balancing", _flag),
                 .. All(_text, "rpc_hold_timeout leave_drain_time grpc_keepalive_interval grpc_keepalive_timeout"),
             ]);
     }
@@ -259,7 +260,7 @@ internal static partial class AgentSchema
             .. All(_flag, "verify_incoming verify_outgoing"),
         ];
         return Object(
-            Key("defaults", Object(common)),
+            Key("defaults", Object([.. common, Key("verify_server_hostname", _flag)])),
             Key("internal_rpc", Object([.. common, Key("verify_server_hostname", _flag)])),
             Key("https", Object(common)),
             Key("grpc", Object([.. common, Key("use_auto_cert", _flag)])),

@@ -13,8 +13,7 @@ internal sealed record ConfigSource(string Name, bool IsJson, ReadOnlyMemory<byt
     private static readonly string[] _enterpriseKeys =
     [
         "acl.msp_disable_bootstrap", "acl.tokens.managed_service_provider", "audit", "autopilot.disable_upgrade_migration",
-        "autopilot.redundancy_zone_tag", "autopilot.upgrade_version_tag", "dns_config.prefer_namespace", "non_voting_server",
-        "read_replica",
+        "autopilot.redundancy_zone_tag", "autopilot.upgrade_version_tag", "dns_config.prefer_namespace",
     ];
 
     public static ConfigSource Fragment(int index, string text)

@@ -43,6 +43,7 @@ internal sealed class AgentFlags
 
     private static readonly Row[] _switches =
     [
+        new("auto-reload-config", "auto_reload_config", "Reloads the configuration when its files or certificates change."),
         new("bootstrap", "bootstrap", "Sets server to bootstrap mode."),
         new("disable-host-node-id", "disable_host_node_id",
             "Setting this to true will prevent Consul from using information from the host to generate a node ID, and "
@@ -51,10 +52,8 @@ internal sealed class AgentFlags
         new("enable-local-script-checks", "enable_local_script_checks", "Enables health check scripts from configuration file."),
         new("enable-script-checks", "enable_script_checks", "Enables health check scripts."),
         new("log-json", "log_json", "Output logs in JSON format."),
-        new("non-voting-server", "non_voting_server",
-            "(Enterprise-only) This flag is used to make the server not participate in the Raft quorum, and have it only "
-            + "receive the data replication stream. This can be used to add read scalability to a cluster in cases where a "
-            + "high volume of reads to servers are needed."),
+        new("non-voting-server", "non_voting_server", "The old name of -read-replica."),
+        new("read-replica", "read_replica", "The server receives the replicated data and serves reads, but does not vote."),
         new("rejoin", "rejoin_after_leave", "Ignores a previous leave and attempts to rejoin the cluster."),
         new("server", "server", "Switches agent to server mode."),
         new("syslog", "enable_syslog", "Enables logging to syslog."),
@@ -67,6 +66,7 @@ internal sealed class AgentFlags
         new("check_output_max_size", "check_output_max_size", "Sets the maximum output size for checks on this agent"),
         new("dns-port", "ports.dns", "DNS port to use."),
         new("grpc-port", "ports.grpc", "Sets the gRPC API port to listen on (currently needed for Envoy xDS only)."),
+        new("grpc-tls-port", "ports.grpc_tls", "Sets the gRPC-TLS API port. This build does not listen on it."),
         new("http-port", "ports.http", "Sets the HTTP API port to listen on."),
         new("https-port", "ports.https", "Sets the HTTPS API port to listen on."),
         new("log-rotate-bytes", "log_rotate_bytes", "Maximum number of bytes that should be written to a log file"),

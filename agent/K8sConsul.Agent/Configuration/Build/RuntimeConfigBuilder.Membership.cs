@@ -1,0 +1,47 @@
+using K8sConsul.Go;
+
+namespace K8sConsul.Agent.Configuration;
+
+/// <summary>Settings of cluster membership that depend on the agent's role.</summary>
+internal sealed partial class RuntimeConfigBuilder
+{
+    private static readonly TimeSpan _rejoinAgeMin = TimeSpan.FromHours(6);
+
+    private bool ReadReplica(bool bootstrap)
+    {
+        bool wanted = _settings.Flag("read_replica") ?? Flag("non_voting_server");
+        if (wanted && (!Flag("server") || bootstrap || _devMode))
+        {
+            _warnings.Add("read_replica has no effect on a client agent, or on a server in bootstrap or development mode");
+            return false;
+        }
+
+        return wanted;
+    }
+
+    private TimeSpan RejoinAgeMax()
+    {
+        TimeSpan age = OptionalDuration("server_rejoin_age_max");
+        if (age != TimeSpan.Zero && age < _rejoinAgeMin)
+        {
+            Mistakes.Add(
+                $"server_rejoin_age_max: duration '{GoDuration.Format(age)}' cannot be less than: {GoDuration.Format(_rejoinAgeMin)}");
+        }
+
+        return age;
+    }
+
+    private TimeSpan AdvertiseReconnectTimeout()
+    {
+        TimeSpan timeout = OptionalDuration("advertise_reconnect_timeout");
+        if (timeout < TimeSpan.Zero || (timeout > TimeSpan.Zero && Flag("server")))
+        {
+            _warnings.Add("advertise_reconnect_timeout has no effect on a server, or when it is negative");
+            return TimeSpan.Zero;
+        }
+
+        return timeout;
+    }
+
+    private TimeSpan OptionalDuration(string key) => Text(key).Length == 0 ? TimeSpan.Zero : Duration(key);
+}
