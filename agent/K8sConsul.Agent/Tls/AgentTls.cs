@@ -27,6 +27,8 @@ public sealed class AgentTls : IRpcTls
 
     public bool VerifiesRpcServers => _now.Config.InternalRpc.VerifyOutgoing;
 
+    public bool VerifiesServerHostname => _now.Config.VerifyServerHostname;
+
     /// <summary>Servers may want a certificate, and the one that they sign for this agent has not come yet.</summary>
     public bool AwaitsCertificate => _issued is null && _now is { Config.AutoEncrypt.Tls: true, Rpc.HasCertificate: false };
 
