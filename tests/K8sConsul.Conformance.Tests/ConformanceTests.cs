@@ -10,7 +10,8 @@ public sealed class ConformanceTests
     public static TheoryData<string> Names()
     {
         var names = new TheoryData<string>();
-        foreach (string name in ScriptReader.Names())
+        string[] prefixes = (Environment.GetEnvironmentVariable("K8SCONSUL_SCRIPTS") ?? string.Empty).Split(',');
+        foreach (string name in ScriptReader.Names().Where(n => prefixes.Any(prefix => n.StartsWith(prefix, StringComparison.Ordinal))))
         {
             names.Add(name);
         }
@@ -27,11 +28,11 @@ public sealed class ConformanceTests
         Assert.Equal(script.Cases.Select(c => c.Title), real.Select(c => c.Title));
 
         await using TestAgent agent = await TestAgent.StartAsync(Programs.Ours, script);
-        IReadOnlyList<(string Title, string Transcript)> ours = await Player.PlayAsync(script, agent);
+        IReadOnlyList<(string Title, string Transcript)> ours = await Player.PlayAsync(script, agent, LaterReleases.WithoutAdditions);
         var report = new StringBuilder();
         for (int i = 0; i < real.Count; i++)
         {
-            List<string> difference = Difference.Between(real[i].Transcript, ours[i].Transcript);
+            List<string> difference = Difference.Between(LaterReleases.Upgrade(real[i].Transcript), ours[i].Transcript);
             IReadOnlyList<string> accepted = AcceptedDifference.Of(name, real[i].Title)?.Lines ?? [];
             if (!difference.SequenceEqual(accepted, StringComparer.Ordinal))
             {

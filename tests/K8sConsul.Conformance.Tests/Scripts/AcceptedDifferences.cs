@@ -1,7 +1,7 @@
 namespace K8sConsul.Conformance.Tests.Scripts;
 
 /// <summary>
-/// Testdata/accepted.txt: what we answer otherwise on purpose. An entry is a line <c>== script | case</c>, a line
+/// Testdata/accepted*.txt: what we answer otherwise on purpose. An entry is a line <c>== script | case</c>, a line
 /// <c>reason: …</c>, and the exact difference.
 /// </summary>
 internal sealed record AcceptedDifference(string Script, string Case, string Reason, IReadOnlyList<string> Lines)
@@ -9,12 +9,12 @@ internal sealed record AcceptedDifference(string Script, string Case, string Rea
     public static IReadOnlyList<AcceptedDifference> All { get; } = Read();
 
     public static AcceptedDifference? Of(string script, string title) =>
-        All.FirstOrDefault(d => d.Script == script && d.Case == title);
+        All.SingleOrDefault(d => d.Script == script && d.Case == title);
 
     private static List<AcceptedDifference> Read()
     {
         var all = new List<AcceptedDifference>();
-        string text = File.ReadAllText(Path.Combine(ScriptReader.Folder, "accepted.txt"));
+        string text = string.Join('\n', Directory.EnumerateFiles(ScriptReader.Folder, "accepted*.txt").Select(File.ReadAllText));
         foreach (string part in ("\n" + text).Split("\n== ").Skip(1))
         {
             string[] lines = part.TrimEnd('\n').Split('\n');

@@ -36,13 +36,16 @@ internal sealed partial class Player
     }
 
     /// <summary>The transcript of every case, by title.</summary>
-    public static async Task<IReadOnlyList<(string Title, string Transcript)>> PlayAsync(Script script, TestAgent agent)
+    /// <param name="rewrite">Changes a transcript before it is normalised.</param>
+    public static async Task<IReadOnlyList<(string Title, string Transcript)>> PlayAsync(
+        Script script, TestAgent agent, Func<string, string>? rewrite = null)
     {
         var player = new Player(script, agent);
         var transcripts = new List<(string, string)>();
         foreach (ScriptCase one in script.Cases)
         {
-            transcripts.Add((one.Title, await player.PlayAsync(one)));
+            string transcript = await player.PlayAsync(one);
+            transcripts.Add((one.Title, player._normaliser.Normalise(rewrite?.Invoke(transcript) ?? transcript)));
         }
 
         return transcripts;
@@ -72,7 +75,7 @@ internal sealed partial class Player
             transcript.Append(await AnswerAsync(one, step));
         }
 
-        return _normaliser.Normalise(transcript.ToString());
+        return transcript.ToString();
     }
 
     /// <summary>The beginning of a request's body, for the reader of the transcript.</summary>
