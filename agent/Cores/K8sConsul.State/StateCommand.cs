@@ -46,6 +46,9 @@ public enum CommandType : byte
 
     /// <summary>No command: a field of tokens, roles and binding rules. Servers that name it among the entries they read keep that field.</summary>
     TemplatedPolicies = 203,
+
+    /// <summary>No command: the fields and verbs that version 2.0 added, such as the named ports of a service.</summary>
+    Version2Fields = 204,
 }
 
 /// <summary>
@@ -55,6 +58,9 @@ public enum CommandType : byte
 public abstract record StateCommand
 {
     public abstract CommandType Type { get; }
+
+    /// <summary>Whether a server before version 2.0 would lose a part of the command, or apply it differently.</summary>
+    public virtual bool HasVersion2Fields => false;
 
     /// <summary>The log entry: the type byte and a MessagePack map.</summary>
     public byte[] Encode()

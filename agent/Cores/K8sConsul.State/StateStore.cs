@@ -51,6 +51,11 @@ public sealed partial class StateStore
             return result;
         }
 
+        if (change.HasVersion2Fields)
+        {
+            transaction.MarkVersion2Fields();
+        }
+
         _open = transaction;
         IReadOnlyList<LockDelay> delays = transaction.TakeLockDelays();
         return delays.Count == 0 ? result : result with { LockDelays = delays };

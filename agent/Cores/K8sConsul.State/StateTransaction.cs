@@ -25,6 +25,14 @@ internal sealed partial class StateTransaction(Tables tables) : TableEdits(table
         return taken;
     }
 
+    public void MarkVersion2Fields()
+    {
+        if (Get(Schema.Indexes, new(IndexNames.Version2Fields)) is null)
+        {
+            Touch(IndexNames.Version2Fields);
+        }
+    }
+
     private void Touch<T>(Table<T> table)
         where T : class => Touch(table.Name);
 

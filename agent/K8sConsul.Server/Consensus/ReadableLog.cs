@@ -18,6 +18,7 @@ public sealed class ReadableLog(ICommandLog log, StateStore store, Func<CommandT
     {
         CommandType? kind = command switch
         {
+            { HasVersion2Fields: true } => CommandType.Version2Fields,
             PreparedQueryCommand or PeeringCommand or ExportedServicesCommand => command.Type,
             AclSetCommand { Record: GrantRecord { TemplatedPolicies.Count: > 0 } or BindingRuleRecord { BindType: BindingRuleRecord.TemplatedPolicyType } } => CommandType.TemplatedPolicies,
             _ => null,
@@ -41,6 +42,7 @@ public sealed class ReadableLog(ICommandLog log, StateStore store, Func<CommandT
             CommandType.Peering => (state.KnowsPeerings, "peerings"),
             CommandType.ExportedServices => (state.KnowsPeerings, "exported services"),
             CommandType.TemplatedPolicies => (state.KnowsTemplatedPolicies, "templated policies"),
+            CommandType.Version2Fields => (state.KnowsVersion2Fields, "fields that are new in version 2.0"),
             _ => throw new UnreachableException(),
         };
 

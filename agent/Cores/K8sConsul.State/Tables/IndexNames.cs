@@ -6,6 +6,9 @@ internal static class IndexNames
     /// <summary>When the first token was made for which nobody needed one.</summary>
     public const string AclBootstrap = "acl-token-bootstrap";
 
+    /// <summary>When the first command with fields of version 2.0 was applied. Consul has no such index.</summary>
+    public const string Version2Fields = "version-2-fields";
+
     /// <summary>When a service name last lost its last instance; watchers of absent services wait on it.</summary>
     public const string ServiceLastExtinction = "service_last_extinction";
 
