@@ -15,7 +15,7 @@ internal static class Program
                 return RunTemplate(arguments);
             }
 
-            return QuickGet.TryRun(arguments) ? ExitCode.Success : CommandLine.Run(arguments, Terminal.OfProcess());
+            return CommandLine.Run(arguments, Terminal.OfProcess());
         }
         catch (OutputClosedException)
         {

@@ -1,5 +1,4 @@
 using K8sConsul.Contracts.Client;
-using K8sConsul.Contracts.Client.Transport;
 
 namespace K8sConsul.Contracts.Tests.Client;
 
@@ -38,23 +37,5 @@ public sealed class ConsulAddressTests
     {
         Assert.Null(ConsulAddress.TryParse("foo://a", useTls: false, out string error));
         Assert.Equal("Unknown protocol scheme: foo", error);
-    }
-
-    [Theory]
-    [InlineData("127.0.0.1", 0x7f000001u)]
-    [InlineData("255.255.255.255", 0xffffffffu)]
-    [InlineData("1.2.3.4", 0x01020304u)]
-    [InlineData("1.2.3", 0u)]
-    [InlineData("1.2.3.", 0u)]
-    [InlineData("1.2.3.4.", 0u)]
-    [InlineData("1.2.3.4.5", 0u)]
-    [InlineData(".1.2.3", 0u)]
-    [InlineData("256.1.1.1", 0u)]
-    [InlineData("1000.1.1.1", 0u)]
-    [InlineData("a.b.c.d", 0u)]
-    [InlineData("", 0u)]
-    public void Only_four_decimal_numbers_are_a_dotted_quad(string host, uint value)
-    {
-        Assert.Equal(value, DirectSocket.ParseDottedQuad(host));
     }
 }

@@ -7,7 +7,7 @@ using K8sConsul.Contracts.Model;
 
 namespace K8sConsul.Contracts.Tests.Client;
 
-/// <summary>What both ways of sending must do; <see cref="DirectTransportTests"/> and <see cref="PooledTransportTests"/> are this suite with each.</summary>
+/// <summary>What both ways of sending must do; <see cref="BlockingTransportTests"/> and <see cref="AsyncTransportTests"/> are this suite with each.</summary>
 public abstract class TransportTests
 {
     protected abstract ValueTask<ConsulReply<T>> SendAsync<T>(ConsulClient client, ConsulRequest<T> request);
@@ -274,8 +274,7 @@ public abstract class TransportTests
     }
 }
 
-/// <summary>Linux's sockets.</summary>
-public sealed class DirectTransportTests : TransportTests
+public sealed class BlockingTransportTests : TransportTests
 {
     protected override ValueTask<ConsulReply<T>> SendAsync<T>(ConsulClient client, ConsulRequest<T> request)
     {
@@ -294,8 +293,7 @@ public sealed class DirectTransportTests : TransportTests
     }
 }
 
-/// <summary>SocketsHttpHandler.</summary>
-public sealed class PooledTransportTests : TransportTests
+public sealed class AsyncTransportTests : TransportTests
 {
     protected override ValueTask<ConsulReply<T>> SendAsync<T>(ConsulClient client, ConsulRequest<T> request)
     {

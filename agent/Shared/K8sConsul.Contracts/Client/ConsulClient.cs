@@ -5,10 +5,7 @@ using K8sConsul.Go;
 namespace K8sConsul.Contracts.Client;
 
 /// <summary>Sends requests to one agent. Safe for use from many threads at once.</summary>
-/// <remarks>
-/// <see cref="Send{T}"/> is for programs that ask and end; <see cref="SendAsync{T}"/> pools its connections and is for those that stay.
-/// Neither sets a deadline: a blocking query may take ten minutes.
-/// </remarks>
+/// <remarks>Connections are pooled. No request has a deadline: a blocking query may take ten minutes.</remarks>
 public sealed class ConsulClient : IDisposable
 {
     private const int RedirectsMax = 10;
@@ -18,19 +15,15 @@ public sealed class ConsulClient : IDisposable
 
     private readonly ConsulAddress _address;
     private readonly ConsulClientOptions _options;
-    private readonly ClientTls? _tls;
     private readonly string _token;
-    private readonly Lock _pooledGate = new();
-    private readonly ITransport? _direct;
-    private HandlerTransport? _pooled;
+    private readonly HandlerTransport _transport;
 
     private ConsulClient(ConsulAddress address, ConsulClientOptions options, ClientTls? tls, string token)
     {
         _address = address;
         _options = options.UseEnvironmentProxy && address.IsThisHost ? options with { UseEnvironmentProxy = false } : options;
-        _tls = tls;
         _token = token;
-        _direct = !_options.UseEnvironmentProxy && DirectTransport.CanReach(address) ? new DirectTransport(address) : null;
+        _transport = new HandlerTransport(address, _options, tls);
     }
 
     /// <summary>Reads the files the options name and makes a client; nothing is sent yet.</summary>
@@ -139,8 +132,7 @@ public sealed class ConsulClient : IDisposable
 
     public void Dispose()
     {
-        _direct?.Dispose();
-        _pooled?.Dispose();
+        _transport.Dispose();
     }
 
     private static ConsulReply<T> Understand<T>(ConsulRequest<T> request, TransportAnswer answer, byte[] body)
@@ -214,12 +206,11 @@ public sealed class ConsulClient : IDisposable
 
     private TransportAnswer Exchange(TransportRequest request)
     {
-        ITransport transport = _direct ?? Pooled();
         for (int redirects = 0; ; redirects++)
         {
             try
             {
-                TransportAnswer answer = transport.Send(request);
+                TransportAnswer answer = _transport.Send(request);
                 if (redirects == RedirectsMax || Redirects.Next(request, answer) is not { } next)
                 {
                     return answer;
@@ -237,12 +228,11 @@ public sealed class ConsulClient : IDisposable
 
     private async ValueTask<TransportAnswer> ExchangeAsync(TransportRequest request, CancellationToken cancellationToken)
     {
-        HandlerTransport transport = Pooled();
         for (int redirects = 0; ; redirects++)
         {
             try
             {
-                TransportAnswer answer = await transport.SendAsync(request, cancellationToken).ConfigureAwait(false);
+                TransportAnswer answer = await _transport.SendAsync(request, cancellationToken).ConfigureAwait(false);
                 if (redirects == RedirectsMax || Redirects.Next(request, answer) is not { } next)
                 {
                     return answer;
@@ -263,13 +253,5 @@ public sealed class ConsulClient : IDisposable
         string target = request.ShownTarget[_address.PathPrefix.Length..];
         string verb = request.Method[0] + request.Method[1..].ToLowerInvariant();
         return new ConsulException($"{verb} \"{_address.BaseUrl}{target}\": {failure.Message}", failure);
-    }
-
-    private HandlerTransport Pooled()
-    {
-        lock (_pooledGate)
-        {
-            return _pooled ??= new HandlerTransport(_address, _options, _tls);
-        }
     }
 }

@@ -5,8 +5,8 @@ using K8sConsul.Go;
 
 namespace K8sConsul.Contracts.Client.Transport;
 
-/// <summary>Pooled connections by .NET's own client: for programs that stay, for TLS and for proxies.</summary>
-internal sealed class HandlerTransport : ITransport
+/// <summary>Sends requests over .NET's pooled HTTP connections, and reports failures with the texts of Go's client.</summary>
+internal sealed class HandlerTransport : IDisposable
 {
     private readonly ConsulAddress _address;
     private readonly HttpMessageInvoker _invoker;

@@ -1,13 +1,5 @@
 namespace K8sConsul.Contracts.Client.Transport;
 
-/// <summary>Carries one request to the agent and its answer back.</summary>
-internal interface ITransport : IDisposable
-{
-    /// <summary>Returns when the answer's headers are there. Blocks as long as the agent does.</summary>
-    /// <exception cref="TransportException">There is no answer.</exception>
-    TransportAnswer Send(TransportRequest request);
-}
-
 internal sealed record TransportRequest
 {
     public required string Method { get; init; }
