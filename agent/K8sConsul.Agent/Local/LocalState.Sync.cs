@@ -1,3 +1,5 @@
+using K8sConsul.State.Records;
+
 namespace K8sConsul.Agent.Local;
 
 /// <summary>What anti-entropy does to the state: it corrects marks, and sets them when a request was answered.</summary>
@@ -24,6 +26,25 @@ public sealed partial class LocalState
         }
 
         Wake(woken);
+    }
+
+    /// <summary>Takes over <see cref="SyncComparison.InheritedResults"/>.</summary>
+    internal void InheritResults(RemoteNode remote)
+    {
+        lock (_lock)
+        {
+            if (_options.DiscardCheckOutput)
+            {
+                // Without output, a result cannot be told from an initial status.
+                return;
+            }
+
+            foreach (CheckRecord result in SyncComparison.InheritedResults(_current, remote))
+            {
+                (LocalSnapshot next, _) = Update(_current, _current.Checks[result.CheckId], result.Status, result.Output);
+                _current = SettleAliases(next, result.ServiceId);
+            }
+        }
     }
 
     internal void MarkNodeInfoInSync(NodeInfo sent)

@@ -114,7 +114,7 @@ public sealed class AntiEntropyTests : IAsyncDisposable
         _catalog.Interfere = static request => request.StartsWith("read", StringComparison.Ordinal) ? new CatalogAnswer(CatalogOutcome.Failed, "No known Consul servers") : null;
         await StartAndSettle();
         Assert.Equal(["[Error] failed to sync remote state: error=\"No known Consul servers\""], _logger.Lines);
-        Assert.Equal(TimeSpan.FromSeconds(22.5), _time.NextDue);
+        Assert.Equal(TimeSpan.FromSeconds(0.75), _time.NextDue);
         _catalog.Interfere = static _ => null;
         _sync.ServerJoined();
         await Settled();
@@ -234,6 +234,66 @@ public sealed class AntiEntropyTests : IAsyncDisposable
         _time.Advance(TimeSpan.FromSeconds(22.5));
         await Settled();
         Assert.True(_sync.FirstFullSync.IsCompletedSuccessfully);
+    }
+
+    [Fact]
+    public async Task A_new_token_sends_what_the_old_one_was_denied_without_a_wait()
+    {
+        _catalog.Interfere = static request =>
+            request.Contains("token=user", StringComparison.Ordinal) ? new CatalogAnswer(CatalogOutcome.PermissionDenied, "denied") : null;
+        _state.PutService(Service(Record("web")), []);
+        await StartAndSettle();
+        Assert.Empty(_catalog.Node.Services);
+        _tokens.Default = "better";
+        _sync.TriggerChanges();
+        await Settled();
+        Assert.Equal(["web"], _catalog.Node.Services.Keys);
+    }
+
+    [Fact]
+    public async Task A_flush_completes_when_the_change_is_in_the_catalog_also_across_a_pause()
+    {
+        await StartAndSettle();
+        _sync.Pause();
+        _state.PutService(Service(Record("web")), []);
+        Task flushing = _sync.FlushAsync(TestContext.Current.CancellationToken);
+        await Settled();
+        Assert.False(flushing.IsCompleted);
+        _sync.Resume();
+        await flushing;
+        Assert.Equal(["web"], _catalog.Node.Services.Keys);
+    }
+
+    [Fact]
+    public async Task A_flush_does_not_wait_for_unreachable_servers()
+    {
+        _catalog.Interfere = static _ => new CatalogAnswer(CatalogOutcome.Failed, "No known Consul servers");
+        await StartAndSettle();
+        Assert.True(_sync.FlushAsync(TestContext.Current.CancellationToken).IsCompletedSuccessfully);
+    }
+
+    [Fact]
+    public async Task After_a_hold_only_checks_without_a_result_of_unchanged_services_keep_the_status_of_the_catalog()
+    {
+        foreach (string id in (string[])["same", "probed", "moved", "gone"])
+        {
+            CheckRecord passing = Check(id, id).Record with { Status = CheckStatus.Passing, Output = "ok" };
+            _catalog.Apply(
+                new CatalogRegistration { Node = Node, SkipNodeUpdate = false, Token = "", Service = Record(id), Checks = [passing] });
+        }
+
+        _sync.Hold();
+        await StartAndSettle();
+        _state.PutService(Service(Record("same")), [Check("same", "same")]);
+        _state.PutService(Service(Record("probed")), [Check("probed", "probed")]);
+        _state.PutService(Service(Record("moved") with { Port = 81 }), [Check("moved", "moved")]);
+        _state.UpdateCheck("probed", CheckStatus.Critical, "connection refused");
+        await Settled();
+        Assert.Empty(_catalog.Requests);
+        _sync.Release();
+        await Settled();
+        Assert.Equal(
+            ["moved critical", "probed critical", "same passing"], _catalog.Node.Checks.Values.Select(c => $"{c.CheckId} {c.Status}"));
     }
 
     public async ValueTask DisposeAsync()

@@ -24,7 +24,7 @@ public sealed class SyncMachineTests
     public void It_begins_with_a_full_sync_and_repeats_it()
     {
         Expect(SyncStep.Full, at: 0);
-        _machine.FullSyncEnded(succeeded: true, S(2));
+        _machine.FullSyncEnded(SyncOutcome.Done, S(2));
         Expect(SyncStep.Wait, at: 2, until: 92);
         Expect(SyncStep.Wait, at: 91.9, until: 92);
         Expect(SyncStep.Full, at: 92);
@@ -34,11 +34,11 @@ public sealed class SyncMachineTests
     public void A_failed_full_sync_is_retried_sooner_and_changes_wait_for_it()
     {
         Expect(SyncStep.Full, at: 0);
-        _machine.FullSyncEnded(succeeded: false, S(0));
+        _machine.FullSyncEnded(SyncOutcome.Failed, S(0));
         _machine.TriggerChanges();
-        Expect(SyncStep.Wait, at: 1, until: 22.5);
-        Expect(SyncStep.Full, at: 22.5);
-        _machine.FullSyncEnded(succeeded: true, S(23));
+        Expect(SyncStep.Wait, at: 0, until: 0.75);
+        Expect(SyncStep.Full, at: 0.75);
+        _machine.FullSyncEnded(SyncOutcome.Done, S(23));
         Expect(SyncStep.Partial, at: 23);
         Expect(SyncStep.Wait, at: 23, until: 113);
     }
@@ -70,7 +70,7 @@ public sealed class SyncMachineTests
     {
         Begin();
         Expect(SyncStep.Full, at: 90);
-        _machine.FullSyncEnded(succeeded: false, S(90));
+        Repeat(SyncOutcome.Failed, at: 90);
         _machine.ServerJoined(S(91));
         Expect(SyncStep.Wait, at: 91, until: 92.5);
         Expect(SyncStep.Full, at: 92.5);
@@ -80,11 +80,11 @@ public sealed class SyncMachineTests
     public void The_first_server_is_synced_with_at_once()
     {
         Expect(SyncStep.Full, at: 0);
-        _machine.FullSyncEnded(succeeded: false, S(0));
+        Repeat(SyncOutcome.Failed, at: 0);
         _machine.TriggerChanges();
         _machine.ServerJoined(S(1));
         Expect(SyncStep.Full, at: 1);
-        _machine.FullSyncEnded(succeeded: true, S(1));
+        _machine.FullSyncEnded(SyncOutcome.Done, S(1));
         Expect(SyncStep.Partial, at: 1);
     }
 
@@ -93,7 +93,7 @@ public sealed class SyncMachineTests
     {
         Expect(SyncStep.Full, at: 0);
         _machine.ServerJoined(S(1));
-        _machine.FullSyncEnded(succeeded: false, S(2));
+        _machine.FullSyncEnded(SyncOutcome.Failed, S(2));
         Expect(SyncStep.Full, at: 2);
     }
 
@@ -109,13 +109,15 @@ public sealed class SyncMachineTests
     public void In_large_clusters_everything_takes_longer()
     {
         _machine.Members = 1024;
-        _machine.FullSyncEnded(succeeded: true, S(0));
+        _machine.FullSyncEnded(SyncOutcome.Done, S(0));
         Expect(SyncStep.Wait, at: 0, until: 60 + 120);
         _machine.ServerJoined(S(0));
         Expect(SyncStep.Wait, at: 0, until: 6);
         Expect(SyncStep.Full, at: 6);
-        _machine.FullSyncEnded(succeeded: false, S(0));
-        Expect(SyncStep.Wait, at: 0, until: 15 + 30);
+        _machine.FullSyncEnded(SyncOutcome.Failed, S(0));
+        Expect(SyncStep.Wait, at: 0, until: 10.98);
+        Repeat(SyncOutcome.Failed, at: 0);
+        Expect(SyncStep.Wait, at: 0, until: 32.73);
     }
 
     [Fact]
@@ -131,15 +133,55 @@ public sealed class SyncMachineTests
         Assert.Equal(SyncStep.Wait, _machine.Next(S(200), out _));
         Assert.True(_machine.Resume());
         Expect(SyncStep.Full, at: 200);
-        _machine.FullSyncEnded(succeeded: true, S(200));
+        _machine.FullSyncEnded(SyncOutcome.Done, S(200));
         Expect(SyncStep.Partial, at: 200);
         Assert.Throws<InvalidOperationException>(() => _machine.Resume());
+    }
+
+    [Fact]
+    public void The_backoff_ends_at_the_retry_interval_for_failures_and_at_the_full_interval_for_denials()
+    {
+        Repeat(SyncOutcome.Failed, at: 0);
+        Expect(SyncStep.Wait, at: 0, until: 22.5);
+        Repeat(SyncOutcome.Denied, at: 0);
+        Expect(SyncStep.Wait, at: 0, until: 90);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_partial_sync_that_fails_or_is_denied_is_retried_without_another_change(bool isDenied)
+    {
+        Begin();
+        _machine.PartialSyncEnded(isDenied ? SyncOutcome.Denied : SyncOutcome.Failed, S(5));
+        Expect(SyncStep.Wait, at: 5, until: 5.75);
+        Expect(SyncStep.Full, at: 5.75);
+    }
+
+    [Fact]
+    public void A_resync_that_is_requested_during_a_full_sync_runs_after_it()
+    {
+        Expect(SyncStep.Full, at: 0);
+        _machine.Resync(S(1));
+        _machine.FullSyncEnded(SyncOutcome.Done, S(2));
+        Expect(SyncStep.Full, at: 2);
+        _machine.FullSyncEnded(SyncOutcome.Done, S(2));
+        Expect(SyncStep.Wait, at: 2, until: 92);
+    }
+
+    /// <summary>Often enough to reach the longest backoff.</summary>
+    private void Repeat(SyncOutcome outcome, double at)
+    {
+        for (int i = 0; i < 20; i++)
+        {
+            _machine.FullSyncEnded(outcome, S(at));
+        }
     }
 
     private void Begin()
     {
         Expect(SyncStep.Full, at: 0);
-        _machine.FullSyncEnded(succeeded: true, S(0));
+        _machine.FullSyncEnded(SyncOutcome.Done, S(0));
     }
 
     private static TimeSpan S(double seconds) => TimeSpan.FromSeconds(seconds);
@@ -149,7 +191,7 @@ public sealed class SyncMachineTests
         Assert.Equal(step, _machine.Next(S(at), out TimeSpan? limit));
         if (until is { } seconds)
         {
-            Assert.Equal(S(seconds), limit);
+            Assert.Equal(seconds, limit!.Value.TotalSeconds, precision: 3);
         }
     }
 }

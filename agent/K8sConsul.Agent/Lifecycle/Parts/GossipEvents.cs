@@ -36,7 +36,9 @@ internal sealed partial class GossipEvents(
                     break;
                 case UserEventReceived { Name: GossipPools.NewLeaderEvent } leader:
                     LogNewLeader(Encoding.UTF8.GetString(leader.Payload.AsSpan()));
-                    sync.ServerJoined();
+
+                    // A leader also announces itself after it has restored a snapshot.
+                    sync.Resync();
                     break;
                 case UserEventReceived received when received.Name.StartsWith(UserEvent.GossipPrefix, StringComparison.Ordinal):
                     events.Receive(received);

@@ -16,6 +16,8 @@ public interface ISyncGate
 /// </summary>
 public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
 {
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
+
     private readonly LocalState _state;
     private readonly ICatalogSync _catalog;
     private readonly ISyncTokens _tokens;
@@ -30,6 +32,11 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
     private readonly SyncMachine _machine;
     private readonly TaskCompletionSource _firstFullSync = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _loop = Task.CompletedTask;
+
+    // Completed by the next sync that starts; null while nobody waits for one.
+    private TaskCompletionSource? _flushed;
+    private bool _isHeld;
+    private bool _wasHeld;
 
     public AntiEntropy(LocalState state, ICatalogSync catalog, ISyncTokens tokens, Stagger stagger, TimeProvider time, ILogger logger)
     {
@@ -63,6 +70,49 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
         _wake.Wake();
     }
 
+    /// <summary>Compares with the catalog now: it may have been restored from a snapshot.</summary>
+    public void Resync() => Tell(machine => machine.Resync(Now));
+
+    /// <summary>
+    /// Waits until the loop has tried to send every change made before the call, for two seconds at most. Does not wait while syncs
+    /// fail or are held. The loop logs and retries failures.
+    /// </summary>
+    public async Task FlushAsync(CancellationToken cancellationToken)
+    {
+        Task flushed;
+        lock (_lock)
+        {
+            if (_isHeld || _machine.IsFailing || _loop.IsCompleted)
+            {
+                return;
+            }
+
+            _machine.TriggerChanges();
+            flushed = (_flushed ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        }
+
+        _wake.Wake();
+        await flushed.WaitAsync(FlushTimeout, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+    }
+
+    /// <summary>
+    /// Leaves the catalog alone until <see cref="Release"/>, because the services of the previous run are still being registered again.
+    /// Call once, before <see cref="Start"/>.
+    /// </summary>
+    public void Hold() => Tell(machine =>
+    {
+        _isHeld = _wasHeld = true;
+        machine.Pause();
+    });
+
+    /// <summary>Ends <see cref="Hold"/>. Call once.</summary>
+    public void Release() => Tell(machine =>
+    {
+        _isHeld = false;
+        machine.Resume();
+    });
+
     /// <summary>How many members the LAN pool has.</summary>
     public void SetClusterSize(int members) => Tell(machine => machine.Members = Math.Max(1, members));
 
@@ -89,50 +139,54 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
         }
     }
 
-    /// <summary>Syncs what is marked, now and whatever the timing says: before a graceful leave.</summary>
-    internal Task<bool> SyncChangesAsync(CancellationToken stop) => new SyncRun(_state, _catalog, _tokens, _logger).ChangesAsync(stop);
-
     private TimeSpan Now => _time.GetElapsedTime(_start);
+
+    private (string, string, string) Tokens => (_tokens.Agent, _tokens.Default, _tokens.ConfigFileRegistration);
 
     private async Task RunAsync(CancellationToken stop)
     {
+        (string, string, string) lastTokens = Tokens;
         while (!stop.IsCancellationRequested)
         {
             SyncStep step;
             TimeSpan? until;
+            TaskCompletionSource? flushed = null;
+            (string, string, string) tokens = Tokens;
             lock (_lock)
             {
-                step = _machine.Next(Now, out until);
-            }
-
-            try
-            {
-                switch (step)
+                if (tokens != lastTokens)
                 {
-                    case SyncStep.Full:
-                        await FullAsync(stop).ConfigureAwait(false);
-                        break;
-                    case SyncStep.Partial:
-                        await PartialAsync(stop).ConfigureAwait(false);
-                        break;
-                    default:
-                        await _wake.WaitAsync(until - Now, _time, stop).ConfigureAwait(false);
-                        break;
+                    lastTokens = tokens;
+                    _machine.Resync(Now);
+                }
+
+                step = _machine.Next(Now, out until);
+                if (step != SyncStep.Wait || _machine.IsFailing)
+                {
+                    (flushed, _flushed) = (_flushed, null);
                 }
             }
-            catch (OperationCanceledException) when (stop.IsCancellationRequested)
+
+            if (step == SyncStep.Wait)
             {
-                return;
+                flushed?.SetResult();
+                await _wake.WaitAsync(until - Now, _time, stop).ConfigureAwait(false);
+            }
+            else
+            {
+                await SyncAsync(step, stop).ConfigureAwait(false);
+                flushed?.SetResult();
             }
         }
     }
 
-    private async Task FullAsync(CancellationToken stop)
+    private async Task SyncAsync(SyncStep step, CancellationToken stop)
     {
-        bool succeeded = false;
+        var run = new SyncRun(_state, _catalog, _tokens, _logger) { InheritsResults = _wasHeld && !FirstFullSync.IsCompleted };
+        SyncOutcome outcome = SyncOutcome.Failed;
         try
         {
-            succeeded = await new SyncRun(_state, _catalog, _tokens, _logger).FullAsync(stop).ConfigureAwait(false);
+            outcome = await (step == SyncStep.Full ? run.FullAsync(stop) : run.ChangesAsync(stop)).ConfigureAwait(false);
         }
         catch (Exception e) when (e is not OperationCanceledException || !stop.IsCancellationRequested)
         {
@@ -142,24 +196,19 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
 
         lock (_lock)
         {
-            _machine.FullSyncEnded(succeeded, Now);
+            if (step == SyncStep.Full)
+            {
+                _machine.FullSyncEnded(outcome, Now);
+            }
+            else
+            {
+                _machine.PartialSyncEnded(outcome, Now);
+            }
         }
 
-        if (succeeded)
+        if (step == SyncStep.Full && outcome != SyncOutcome.Failed)
         {
             _firstFullSync.TrySetResult();
-        }
-    }
-
-    private async Task PartialAsync(CancellationToken stop)
-    {
-        try
-        {
-            await new SyncRun(_state, _catalog, _tokens, _logger).ChangesAsync(stop).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is not OperationCanceledException || !stop.IsCancellationRequested)
-        {
-            LogSyncBroken(_logger, e);
         }
     }
 

@@ -55,6 +55,17 @@ internal static class SyncComparison
         };
     }
 
+    /// <summary>
+    /// The catalog's results for the checks of unchanged services that have no output here yet. After a restart without data,
+    /// a check's initial status would take a healthy instance out of DNS, or put an unhealthy one in.
+    /// </summary>
+    public static IEnumerable<CheckRecord> InheritedResults(LocalSnapshot local, RemoteNode remote) => remote.Checks.Values.Where(result =>
+        local.Checks.GetValueOrDefault(result.CheckId) is { Record.Output.Length: 0 } check
+        && string.Equals(check.ServiceId, result.ServiceId, StringComparison.Ordinal)
+        && local.Services.TryGetValue(check.ServiceId, out LocalService? service)
+        && remote.Services.TryGetValue(check.ServiceId, out ServiceRecord? registered)
+        && Reconcile(service, registered).InSync);
+
     public static bool Same(LocalCheck local, CheckRecord remote, bool compareOutput) =>
         local.Record.IsSame(compareOutput ? remote : remote with { Output = local.Record.Output });
 

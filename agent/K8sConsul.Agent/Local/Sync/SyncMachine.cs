@@ -8,11 +8,22 @@ internal enum SyncStep
     Partial,
 }
 
+/// <summary>How a sync ended.</summary>
+internal enum SyncOutcome
+{
+    Done,
+
+    /// <summary>The servers responded to every request, but ACLs denied at least one write.</summary>
+    Denied,
+
+    Failed,
+}
+
 /// <summary>When anti-entropy runs, as a state machine that is told the time. Not thread-safe: one owner.</summary>
 /// <remarks>
-/// <para>A full sync is due at start, then 60 s plus up to 60 s · f after each success, and 15 s plus up to 15 s · f after a
-/// failure. A server that joined brings it forward to within 3 s · f, and to now where f is 1 and no sync has succeeded since the
-/// start: somebody may wait for what was registered meanwhile. f is <see cref="SyncScale.Factor"/>.</para>
+/// <para>A full sync is due at start, then 60 s plus up to 60 s · f after each success. After a failed or denied request it is due
+/// after an exponential backoff. A server that joined brings it forward to within 3 s · f, and to now where f is 1 and no sync has
+/// succeeded since the start: somebody may wait for what was registered meanwhile. f is <see cref="SyncScale.Factor"/>.</para>
 /// <para>Partial syncs run on demand, once the last full sync has succeeded. Triggers coalesce. While paused nothing runs, and what
 /// became due runs at resume.</para>
 /// </remarks>
@@ -22,7 +33,18 @@ internal sealed class SyncMachine(Stagger stagger, TimeSpan start)
     public static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(15);
     public static readonly TimeSpan ServerJoinedInterval = TimeSpan.FromSeconds(3);
 
+    private const double BackoffGrowth = 1.5;
+
+    private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Jitter per member for syncs that all agents may start together: the servers get about 50 of them a second.</summary>
+    private static readonly TimeSpan JitterPerMember = TimeSpan.FromMilliseconds(20);
+
     private TimeSpan _fullDue = start;
+    private TimeSpan _backoff = FirstBackoff;
+
+    // Unlike _joinDue, this outlives a full sync that is already running, which may have read the catalog too early.
+    private TimeSpan _resyncDue = TimeSpan.MaxValue;
 
     // The catalog has been compared with since the last failure: only then do the marks mean something.
     private bool _compared;
@@ -36,6 +58,9 @@ internal sealed class SyncMachine(Stagger stagger, TimeSpan start)
 
     public bool Paused => _paused > 0;
 
+    /// <summary>The last sync failed, and nothing since suggests that the next will succeed.</summary>
+    public bool IsFailing { get; private set; }
+
     /// <summary>What to do at <paramref name="now"/>; for <see cref="SyncStep.Wait"/>, until when at the latest (null: until something is triggered).</summary>
     public SyncStep Next(TimeSpan now, out TimeSpan? until)
     {
@@ -45,10 +70,12 @@ internal sealed class SyncMachine(Stagger stagger, TimeSpan start)
             return SyncStep.Wait;
         }
 
-        if (now >= _fullDue || now >= _joinDue)
+        TimeSpan due = Min(_fullDue, _resyncDue);
+        if (now >= due || now >= _joinDue)
         {
             // A server that joins while the sync runs may be the first that can answer.
             _joinDue = null;
+            _resyncDue = TimeSpan.MaxValue;
             return SyncStep.Full;
         }
 
@@ -58,7 +85,7 @@ internal sealed class SyncMachine(Stagger stagger, TimeSpan start)
             return SyncStep.Partial;
         }
 
-        until = _joinDue < _fullDue ? _joinDue : _fullDue;
+        until = _joinDue < due ? _joinDue : due;
         return SyncStep.Wait;
     }
 
@@ -68,15 +95,41 @@ internal sealed class SyncMachine(Stagger stagger, TimeSpan start)
     {
         TimeSpan longest = _everCompared || Factor > 1 ? ServerJoinedInterval * Factor : TimeSpan.Zero;
         _joinDue ??= now + stagger(longest);
+        ResetBackoff();
     }
 
-    public void FullSyncEnded(bool succeeded, TimeSpan now)
+    /// <summary>The catalog, or what this agent may write to it, has probably changed.</summary>
+    public void Resync(TimeSpan now)
     {
-        _compared = succeeded;
-        _everCompared |= succeeded;
-        _joinDue = succeeded ? null : _joinDue;
-        TimeSpan interval = succeeded ? FullInterval : RetryInterval;
-        _fullDue = now + interval + stagger(interval * Factor);
+        _resyncDue = Min(_resyncDue, now + stagger(Min(JitterPerMember * (Members - 1), ServerJoinedInterval * Factor)));
+        ResetBackoff();
+    }
+
+    public void FullSyncEnded(SyncOutcome outcome, TimeSpan now)
+    {
+        IsFailing = outcome == SyncOutcome.Failed;
+        _compared = !IsFailing;
+        _everCompared |= _compared;
+        _joinDue = _compared ? null : _joinDue;
+        if (outcome == SyncOutcome.Done)
+        {
+            _fullDue = now + FullInterval + stagger(FullInterval * Factor);
+            ResetBackoff();
+        }
+        else
+        {
+            _fullDue = now + RetryDelay(outcome);
+            _backoff = Min(_backoff * BackoffGrowth, FullInterval);
+        }
+    }
+
+    public void PartialSyncEnded(SyncOutcome outcome, TimeSpan now)
+    {
+        IsFailing = outcome == SyncOutcome.Failed;
+        if (outcome != SyncOutcome.Done)
+        {
+            _fullDue = Min(_fullDue, now + RetryDelay(outcome));
+        }
     }
 
     public void Pause() => _paused++;
@@ -99,4 +152,16 @@ internal sealed class SyncMachine(Stagger stagger, TimeSpan start)
     }
 
     private int Factor => SyncScale.Factor(Members);
+
+    private TimeSpan RetryDelay(SyncOutcome outcome)
+    {
+        // A denial may be permanent, and must then cost no more than the periodic sync.
+        TimeSpan longest = outcome == SyncOutcome.Denied ? FullInterval : RetryInterval;
+        TimeSpan delay = Min(_backoff, longest);
+        return delay + stagger(Min(delay + (JitterPerMember * (Members - 1)), longest * Factor));
+    }
+
+    private void ResetBackoff() => (_backoff, IsFailing) = (FirstBackoff, false);
+
+    private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 }

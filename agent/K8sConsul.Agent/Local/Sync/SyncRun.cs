@@ -7,37 +7,46 @@ namespace K8sConsul.Agent.Local;
 internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens tokens, ILogger logger)
 {
     private readonly List<string> _errors = [];
+    private bool _wasDenied;
 
-    /// <summary>Compares with the catalog, then syncs; false when either failed.</summary>
-    public async Task<bool> FullAsync(CancellationToken stop)
+    /// <summary>Before a full sync compares, checks take over <see cref="SyncComparison.InheritedResults"/>.</summary>
+    public bool InheritsResults { get; init; }
+
+    /// <summary>Compares with the catalog, then syncs.</summary>
+    public async Task<SyncOutcome> FullAsync(CancellationToken stop)
     {
         RemoteRead read = await catalog.ReadAsync(AgentToken, stop).ConfigureAwait(false);
         if (read.Answer.Outcome != CatalogOutcome.Done || read.Node is null)
         {
             LogFullSyncFailed(logger, read.Answer.Error);
-            return false;
+            return SyncOutcome.Failed;
+        }
+
+        if (InheritsResults)
+        {
+            state.InheritResults(read.Node);
         }
 
         state.Reconcile(read.Node);
         return await RunAsync(static (l, e) => LogFullSyncFailed(l, e), stop).ConfigureAwait(false);
     }
 
-    /// <summary>Syncs what is marked; false when something failed.</summary>
+    /// <summary>Syncs what is marked.</summary>
     /// <remarks>
     /// A registration writes all of a service, so the tags that the catalog owns are read first: whoever set them there must not lose
     /// them because the agent changes something else.
     /// </remarks>
-    public Task<bool> ChangesAsync(CancellationToken stop) => state.Current.Services.Values.Any(static s => !s.InSync && s.CatalogOwnsTags)
+    public Task<SyncOutcome> ChangesAsync(CancellationToken stop) => state.Current.Services.Values.Any(static s => !s.InSync && s.CatalogOwnsTags)
         ? FullAsync(stop)
         : RunAsync(static (l, e) => LogChangesFailed(l, e), stop);
 
     private string AgentToken => tokens.Agent.Length > 0 ? tokens.Agent : tokens.Default;
 
-    private async Task<bool> RunAsync(Action<ILogger, string> failed, CancellationToken stop)
+    private async Task<SyncOutcome> RunAsync(Action<ILogger, string> failed, CancellationToken stop)
     {
         if (state.Node is null)
         {
-            return false;
+            return SyncOutcome.Failed;
         }
 
         LocalSnapshot plan = state.Current;
@@ -54,11 +63,11 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
 
         if (_errors.Count == 0)
         {
-            return true;
+            return _wasDenied ? SyncOutcome.Denied : SyncOutcome.Done;
         }
 
         failed(logger, string.Join("; ", _errors));
-        return false;
+        return SyncOutcome.Failed;
     }
 
     private Task ExecuteAsync(SyncOperation operation, CancellationToken stop) => operation switch
@@ -83,6 +92,7 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
                 LogSyncedNode(logger);
                 break;
             case CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound:
+                _wasDenied = true;
                 state.MarkNodeInfoInSync(node);
                 LogNodeBlocked(logger, node.Id);
                 break;
@@ -120,6 +130,7 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
                 LogSyncedService(logger, service.Id);
                 break;
             case CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound:
+                _wasDenied = true;
                 state.MarkInSync(service, checks);
                 LogServiceBlocked(logger, service.Id);
                 break;
@@ -160,6 +171,7 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
                 LogSyncedCheck(logger, id);
                 break;
             case CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound:
+                _wasDenied = true;
                 state.MarkInSync(service: null, [check]);
                 LogCheckBlocked(logger, id);
                 break;
@@ -186,6 +198,7 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
                 LogDeregisteredService(logger, id);
                 break;
             case CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound:
+                _wasDenied = true;
                 // Forgotten until the next full sync finds it in the catalog again.
                 state.ForgetDeletedService(id);
                 LogServiceDeregistrationBlocked(logger, id);
@@ -213,6 +226,7 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
                 LogDeregisteredCheck(logger, id);
                 break;
             case CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound:
+                _wasDenied = true;
                 state.ForgetDeletedCheck(id);
                 LogCheckDeregistrationBlocked(logger, id);
                 break;
