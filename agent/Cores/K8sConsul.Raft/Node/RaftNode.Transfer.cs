@@ -25,7 +25,11 @@ public sealed partial class RaftNode
         PeerProgress? peer = target.IsNone ? MostCaughtUpVoter() : FindPeer(target);
         if (peer is not { Server.IsVoter: true })
         {
-            return ProposeResult.Refused(Refusal.InvalidTarget, _leader, target.IsNone ? "there is no other voter" : $"{target} is not another voter");
+            // The first two are the texts of Consul's API.
+            string detail = target.IsNone ? "cannot find peer"
+                : target == _self ? "cannot transfer leadership to itself"
+                : $"{target} is not another voter";
+            return ProposeResult.Refused(Refusal.InvalidTarget, _leader, detail);
         }
 
         Trace(TraceLevel.Information, $"transferring leadership to {peer.Id}");
