@@ -18,6 +18,9 @@ public sealed partial class RaftHost
     /// <summary>What readers can see, and where in the log that is.</summary>
     public AppliedPoint Applied => _applied;
 
+    /// <summary>The newest state; it is published just before <see cref="Applied"/>.</summary>
+    public StateSnapshot State => _store.Current;
+
     /// <summary>The index of the last entry that readers can see.</summary>
     public ulong AppliedIndex => _applied.Last.Index.Value;
 

@@ -7,7 +7,6 @@ using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Telemetry;
-using K8sConsul.State.Commands;
 using K8sConsul.State.Snapshots;
 using SnapshotMeta = K8sConsul.Contracts.Model.SnapshotMeta;
 using SnapshotRaftServer = K8sConsul.Contracts.Model.SnapshotRaftServer;
@@ -107,47 +106,21 @@ public sealed class SnapshotEndpoints(RaftHost raft, IConsistencyGate gate, Time
             state.Position = 0;
             long started = time.GetTimestamp();
             metrics.Restore.Increment();
-            if (await ReplaceAsync(state, cancellationToken).ConfigureAwait(false) is { } refused)
+            RestoreOutcome outcome = await raft.RestoreAsync(state, cancellationToken).ConfigureAwait(false);
+            if (outcome.Refused is { } refused)
             {
                 return ApiResponse.Text(500, refused);
             }
 
             metrics.RestoreUserSnapshot.Since(started);
-            return ApiResponse.Empty();
+            return outcome.Skipped is { } skipped
+                ? ApiResponse.Text(200, $"Warning: these records of the snapshot are not supported and were not restored: {skipped}")
+                : ApiResponse.Empty();
         }
         finally
         {
             Directory.Delete(directory, recursive: true);
         }
-    }
-
-    private async ValueTask<string?> ReplaceAsync(Stream state, CancellationToken cancellationToken)
-    {
-        string name = Guid.NewGuid().ToString("N", CultureInfo.InvariantCulture);
-        await raft.ApplyAsync(new RestoreCommand(name, RestoreStep.Begin, [])).ConfigureAwait(false);
-        byte[] buffer = new byte[RestoreCommand.PieceBytes];
-        try
-        {
-            for (int read = await ReadAsync().ConfigureAwait(false); read > 0; read = await ReadAsync().ConfigureAwait(false))
-            {
-                ApplyOutcome piece = await raft.ApplyAsync(new RestoreCommand(name, RestoreStep.Piece, buffer[..read])).ConfigureAwait(false);
-                if (piece.Result.Refused is { } refused)
-                {
-                    return refused;
-                }
-            }
-        }
-        catch (Exception failure) when (failure is OperationCanceledException or IOException)
-        {
-            // The client or the file is gone: what was sent is held by every server until somebody drops it.
-            await raft.ApplyAsync(RestoreCommand.Abandon).ConfigureAwait(false);
-            throw;
-        }
-
-        ApplyOutcome outcome = await raft.ApplyAsync(new RestoreCommand(name, RestoreStep.Commit, [])).ConfigureAwait(false);
-        return outcome.Result.Refused;
-
-        ValueTask<int> ReadAsync() => state.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellationToken);
     }
 
     private static FileStream Create(string directory, string name) => new(

@@ -15,7 +15,9 @@ public sealed partial class StateStore
     /// </summary>
     public bool IsRestoring => _restoring is not null;
 
-    /// <summary>Drops a restore whose leader is gone; the next leader does so before it takes writes.</summary>
+    /// <summary><see cref="SnapshotReader.Skipped"/> of the last restore that was committed.</summary>
+    public IReadOnlyDictionary<byte, int> SkippedByLastRestore { get; private set; } = new Dictionary<byte, int>();
+
     private CommandResult ApplyRestore(ulong index, RestoreCommand command)
     {
         if (command.Step == RestoreStep.Begin)
@@ -39,6 +41,7 @@ public sealed partial class StateStore
             }
 
             StateSnapshot restored = _restoring.Finish();
+            SkippedByLastRestore = _restoring.Skipped;
             _restoring = null;
             Replace(restored, index);
             return CommandResult.Done;

@@ -5,6 +5,8 @@ namespace K8sConsul.Cli.Commands.Snapshots;
 
 internal sealed class SnapshotRestoreCommand(Terminal terminal) : ClientCommand(terminal, ClientFlagSets.Server)
 {
+    private const int WarningCharsMax = 16 * 1024;
+
     protected override string UsageText => """
         Usage: consul snapshot restore [options] FILE
 
@@ -42,7 +44,12 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal) : ClientCommand(
         try
         {
             using ConsulStream answer = client.Open(SnapshotApi.Restore(file, Http.Query));
-            answer.Body.CopyTo(Stream.Null);
+            using var body = new StreamReader(answer.Body);
+            char[] warning = new char[WarningCharsMax];
+            if (body.ReadBlock(warning) is > 0 and int length)
+            {
+                Terminal.Error(new string(warning, 0, length));
+            }
         }
         catch (ConsulException failure)
         {

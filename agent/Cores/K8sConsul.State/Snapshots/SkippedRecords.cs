@@ -1,0 +1,31 @@
+using System.Globalization;
+
+namespace K8sConsul.State.Snapshots;
+
+/// <summary>Names the records of a snapshot that this release does not store, by Consul's type numbers.</summary>
+public static class SkippedRecords
+{
+    /// <summary>A list such as <c>intentions (2), records of type 77 (1)</c>; null if no user data was skipped.</summary>
+    /// <param name="counts">See <see cref="SnapshotReader.Skipped"/>.</param>
+    public static string? Describe(IReadOnlyDictionary<byte, int> counts)
+    {
+        string list = string.Join(", ", counts
+            .Where(static pair => !IsBookkeeping(pair.Key))
+            .Select(static pair => string.Create(CultureInfo.InvariantCulture, $"{NameOf(pair.Key)} ({pair.Value})")));
+        return list.Length > 0 ? list : null;
+    }
+
+    /// <summary>Chunking state, federation states, system metadata and the index of service kinds: Consul derives them.</summary>
+    private static bool IsBookkeeping(byte type) => type is 29 or 30 or 31 or 34;
+
+    private static string NameOf(byte type) => type switch
+    {
+        12 => "intentions",
+        13 => "service mesh CA roots",
+        15 => "service mesh CA configuration",
+        22 => "config entries, which may include intentions",
+        32 => "virtual IPs",
+        35 => "peerings",
+        _ => string.Create(CultureInfo.InvariantCulture, $"records of type {type}"),
+    };
+}
