@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Acl;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Lifecycle.Restarts;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Agent.Tls;
@@ -21,9 +22,10 @@ internal sealed class AgentContext
         Logs = setup.Log;
         Logger = setup.Log.CreateLogger(LogNames.Agent);
         Time = setup.Time;
+        Restart = RestartSettings.Read(setup.Environment, _config.Server.Enabled);
         Tls = Load(_config.Tls);
         Telemetry = new AgentTelemetry(_config.Telemetry, Time, Logs.CreateLogger("agent.telemetry"));
-        NodeId = NodeIdentity.LoadOrCreate(_config.Identity);
+        NodeId = NodeIdentity.LoadOrCreate(_config.Identity, Restart.NodeIdSeed);
         Tokens = new AgentTokens(_config.Acl, _config.Identity.DataDirectory);
         Source = new ApiSource(_config.Identity.NodeName, _config.Identity.Datacenter, string.Empty);
     }
@@ -35,6 +37,8 @@ internal sealed class AgentContext
 
     /// <summary>The agent as the origin of its own requests.</summary>
     public ApiSource Source { get; }
+
+    public RestartSettings Restart { get; }
 
     public AgentTls Tls { get; }
 

@@ -5,6 +5,7 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Dns;
 using K8sConsul.Agent.Events;
 using K8sConsul.Agent.Lifecycle.Parts;
+using K8sConsul.Agent.Lifecycle.Restarts;
 using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.RemoteJobs;
 using K8sConsul.Agent.Telemetry;
@@ -46,7 +47,9 @@ internal sealed class AgentParts
             AgentContext.Stagger,
             agent.Logs.CreateLogger("agent.cache"));
         _dns = dns is null ? null : new DnsPort(agent, server, _cache, dns);
-        Departure = new Departure(agent, gossip, server);
+        Departure = new Departure(agent, gossip, server, _local.Sync);
+        RegistratorLink? registrator = agent.Restart.HasRegistrator ? new RegistratorLink(agent, gossip.Lan, _local.Sync) : null;
+        Task started = server is null ? _local.Sync.FirstFullSync : Task.CompletedTask;
         var control = new AgentControl(agent, gossip, server, client, _local.Registry.State, Departure, requests);
         ApiRoute[] ofPools = [.. new KeyringEndpoints(control, cluster).Routes(), .. new EventEndpoints(control, cluster, events, agent.Time).Routes()];
         server?.Api.UseAgent(new ApiRouter(ofPools));
@@ -54,9 +57,9 @@ internal sealed class AgentParts
             agent,
             control,
             _local,
-            ofPools,
+            [.. ofPools, .. registrator?.Routes() ?? []],
             _dns,
-            config.Http.UseCache ? _cache : cluster,
+            new ReadinessGate(config.Http.UseCache ? _cache : cluster, started, () => Departure.IsDraining),
             server?.Router.Routes ?? RpcClusterApi.Routes(config),
             new AgentAuthorities(AclSettings.Of(agent), server, cluster, agent.Source, agent.Tokens, agent.Time));
         _watches = new ConfiguredWatches(agent);
@@ -74,6 +77,8 @@ internal sealed class AgentParts
                 server is null ? null : new RpcPort(server), // Gossip tells the others where it is.
                 gossip,
                 server is null ? null : new Consensus(server, requests.End),
+                ServerMetadata(agent) is { } metadata ? new LoopPart("server metadata", metadata.RunAsync) : null,
+                registrator is null ? null : new LoopPart("registrator", registrator.HoldSyncAsync), // Before the first sync.
                 _local,
                 _cache,
                 _dns,
@@ -104,6 +109,7 @@ internal sealed class AgentParts
         }
 
         DnsConfiguration? dns = DnsSettings.Prepare(agent.Config);
+        ServerMetadata(agent)?.CheckAge();
         var gossip = new GossipPools(agent);
         ConsulServer? server = agent.Config.Server.Enabled ? await OpenServerAsync(agent, gossip).ConfigureAwait(false) : null;
         return new AgentParts(agent, gossip, server, dns, requests);
@@ -135,6 +141,10 @@ internal sealed class AgentParts
 
     /// <inheritdoc cref="PartList.StopAsync"/>
     public Task StopAsync() => _parts.StopAsync();
+
+    private static ServerMetadataFile? ServerMetadata(AgentContext agent) => agent.Config is { Server.Enabled: true, DevMode: false } config
+        ? new ServerMetadataFile(config.Identity.DataDirectory, config.Server.RejoinAgeMax, agent.Time, agent.Logger)
+        : null;
 
     private static async Task<ConsulServer> OpenServerAsync(AgentContext agent, GossipPools gossip)
     {

@@ -60,6 +60,8 @@ public sealed class ConsulAgent : IAgentProcess, IAsyncDisposable
 
     public Task LeaveAsync() => Parts.Departure.LeaveAsync();
 
+    public Task? BeginDrain() => _agent.Restart.Drains ? Parts.Departure.DrainAsync() : null;
+
     public Task ShutdownAsync() => _parts?.StopAsync() ?? Task.CompletedTask;
 
     public async ValueTask DisposeAsync() => await ShutdownAsync().ConfigureAwait(false);

@@ -23,9 +23,9 @@ internal static class HostIdentity
     }
 
     /// <summary>Boards of one batch, and machines of one cloud, have numbers that differ in a few digits only.</summary>
-    private static string Spread(string id)
+    public static string Spread(string id)
     {
-        byte[] hash = SHA512.HashData(Encoding.ASCII.GetBytes(id.ToLowerInvariant()));
+        byte[] hash = SHA512.HashData(Encoding.UTF8.GetBytes(id.ToLowerInvariant()));
         return new Guid(hash.AsSpan(0, 16), bigEndian: true).ToString("D", CultureInfo.InvariantCulture);
     }
 

@@ -18,8 +18,9 @@ internal static class NodeIdentity
         ? null
         : $"failed to setup node ID: specified NodeID is invalid: {WhyNoUuid(identity.NodeId)}";
 
+    /// <param name="seed">Unless empty, a new ID is derived from it, so that the node keeps its ID when it loses its data.</param>
     /// <exception cref="AgentFailedException">The file cannot be read or written, or holds no UUID.</exception>
-    public static string LoadOrCreate(IdentityConfig identity)
+    public static string LoadOrCreate(IdentityConfig identity, string seed = "")
     {
         if (identity.NodeId.Length > 0)
         {
@@ -28,7 +29,7 @@ internal static class NodeIdentity
 
         if (identity.DataDirectory.Length == 0)
         {
-            return Make(identity);
+            return Make(identity, seed);
         }
 
         string path = Path.Combine(identity.DataDirectory, FileName);
@@ -43,7 +44,7 @@ internal static class NodeIdentity
             }
 
             MakeDirectory(identity.DataDirectory);
-            string made = Make(identity);
+            string made = Make(identity, seed);
             var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
             if (!OperatingSystem.IsWindows())
             {
@@ -102,6 +103,7 @@ internal static class NodeIdentity
     private static string WhyNoUuid(string text) =>
         text.Length == UuidLength ? "uuid is improperly formatted" : "uuid string is wrong length";
 
-    private static string Make(IdentityConfig identity) =>
-        (identity.DisableHostNodeId ? null : HostIdentity.Read()) ?? Guid.NewGuid().ToString("D", CultureInfo.InvariantCulture);
+    private static string Make(IdentityConfig identity, string seed) => seed.Length > 0
+        ? HostIdentity.Spread($"{identity.Datacenter}/{identity.NodeName}/{seed}")
+        : (identity.DisableHostNodeId ? null : HostIdentity.Read()) ?? Guid.NewGuid().ToString("D", CultureInfo.InvariantCulture);
 }

@@ -2,7 +2,8 @@ using System.Threading.Channels;
 using K8sConsul.Gossip;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Telemetry;
-using K8sConsul.State.Commands;
+using K8sConsul.State;
+using K8sConsul.State.Watching;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Leader;
@@ -24,6 +25,9 @@ public sealed partial class LeaderLoop(RaftHost raft, MemberReconciler reconcile
 
     private readonly Channel<MemberChange> _changes = Channel.CreateBounded<MemberChange>(
         new BoundedChannelOptions(ChangesMax) { FullMode = BoundedChannelFullMode.DropWrite });
+
+    /// <summary><see cref="StateSnapshot.Restores"/> at the last announcement.</summary>
+    private int _announcedRestores;
 
     /// <summary>Tells the leader that a member changed; ignored on other servers, whose successor looks at all members.</summary>
     public void Notify(MemberChange change)
@@ -92,23 +96,23 @@ public sealed partial class LeaderLoop(RaftHost raft, MemberReconciler reconcile
 
     private async Task LeadAsync(CancellationToken cancellationToken)
     {
-        await KeepAsync(options.OnElectedAsync, cancellationToken).ConfigureAwait(false);
-        await KeepAsync(CatchUpAsync, cancellationToken).ConfigureAwait(false);
+        await KeepAsync(AnnounceAsync, cancellationToken).ConfigureAwait(false);
+
+        // Duties start once everything that earlier leaders committed is applied here.
+        await KeepAsync(_ => raft.BarrierAsync().AsTask(), cancellationToken).ConfigureAwait(false);
         if (!cancellationToken.IsCancellationRequested)
         {
-            await Task.WhenAll(duties.Append(ReconcileAsync).Select(duty => KeepAsync(duty, cancellationToken))).ConfigureAwait(false);
+            Func<CancellationToken, Task>[] all = [raft.DropOrphanedRestoreAsync, .. duties, ReconcileAsync];
+            await Task.WhenAll(all.Select(duty => KeepAsync(duty, cancellationToken))).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Everything that earlier leaders committed is applied here, and nothing that they began is left half done.</summary>
-    private async Task CatchUpAsync(CancellationToken cancellationToken)
+    /// <summary>Agents of every release respond to the announcement with a full sync.</summary>
+    private async Task AnnounceAsync(CancellationToken cancellationToken)
     {
-        await raft.BarrierAsync().ConfigureAwait(false);
-        if (raft.Applied.IsRestoring)
-        {
-            // Nobody sends the rest of it, and while it is held no snapshot can be taken.
-            await raft.ApplyAsync(RestoreCommand.Abandon).ConfigureAwait(false);
-        }
+        int restores = raft.State.Restores;
+        await options.OnElectedAsync(cancellationToken).ConfigureAwait(false);
+        _announcedRestores = restores;
     }
 
     /// <summary>
@@ -162,26 +166,53 @@ public sealed partial class LeaderLoop(RaftHost raft, MemberReconciler reconcile
     {
         while (true)
         {
+            using var restore = new WatchSet();
+            StateSnapshot state = raft.State;
+            state.WatchRestore(restore);
             long started = time.GetTimestamp();
             await raft.BarrierAsync().ConfigureAwait(false);
             metrics.Barrier.Since(started);
             started = time.GetTimestamp();
             await reconciler.ReconcileAllAsync(cancellationToken).ConfigureAwait(false);
             metrics.Reconcile.Since(started);
-            using var untilNext = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            await using ITimer timer = time.CreateTimer(static s => ((CancellationTokenSource)s!).Cancel(), untilNext, ReconcileInterval, Timeout.InfiniteTimeSpan);
-            try
+            if (state.Restores != _announcedRestores)
             {
-                await foreach (MemberChange change in _changes.Reader.ReadAllAsync(untilNext.Token).ConfigureAwait(false))
-                {
-                    await reconciler.ReconcileAsync(change, cancellationToken).ConfigureAwait(false);
-                }
+                // After the reconcile, which frees the names that the snapshot has under former node IDs.
+                await AnnounceAsync(cancellationToken).ConfigureAwait(false);
             }
-            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+
+            using var round = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            Task following = FollowChangesAsync(round, cancellationToken);
+            await Task.WhenAny(following, restore.Signalled).ConfigureAwait(false);
+            await round.CancelAsync().ConfigureAwait(false);
+            await following.ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Reconciles single members until the round ends: after a minute, or with the grace of a restart.</summary>
+    private async Task FollowChangesAsync(CancellationTokenSource round, CancellationToken cancellationToken)
+    {
+        await using ITimer periodic = time.CreateTimer(EndRound, round, ReconcileInterval, Timeout.InfiniteTimeSpan);
+        await using ITimer grace = time.CreateTimer(EndRound, round, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        try
+        {
+            while (true)
             {
-                // A minute has passed: look at everything again.
+                if (reconciler.UntilGraceEnds is { } left)
+                {
+                    grace.Change(left > TimeSpan.Zero ? left : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+                }
+
+                MemberChange change = await _changes.Reader.ReadAsync(round.Token).ConfigureAwait(false);
+                await reconciler.ReconcileAsync(change, cancellationToken).ConfigureAwait(false);
             }
         }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The caller reconciles all members next.
+        }
+
+        static void EndRound(object? round) => ((CancellationTokenSource)round!).Cancel();
     }
 
     [LoggerMessage(1231, LogLevel.Information, "cluster leadership acquired")]
@@ -199,5 +230,5 @@ public sealed partial class LeaderLoop(RaftHost raft, MemberReconciler reconcile
 
 /// <summary>What the loop tells the agent around it.</summary>
 /// <param name="OnLeader">Some server is known to lead.</param>
-/// <param name="OnElectedAsync">This one was elected; it tells the others by gossip.</param>
+/// <param name="OnElectedAsync">This one was elected, or has restored a snapshot; it tells the others by gossip.</param>
 public sealed record LeaderLoopOptions(Action<ConsensusView> OnLeader, Func<CancellationToken, Task> OnElectedAsync);

@@ -15,7 +15,7 @@ public sealed record ReconcilerIdentity(string NodeName, string NodeId, string D
 
 /// <summary>
 /// Brings the catalog and the Raft membership in line with gossip: alive members have a node and a passing serfHealth, failed
-/// ones a critical one, those that left or were forgotten are gone.
+/// ones a critical one, those that left or were forgotten are gone. A client that announced a restart stays as it is until its grace ends.
 /// </summary>
 public sealed partial class MemberReconciler(
     StateStore store,
@@ -37,6 +37,13 @@ public sealed partial class MemberReconciler(
     private const string AliveOutput = "Agent alive and reachable";
     private const string FailedOutput = "Agent not live or unreachable";
 
+    private readonly RestartTracker _restarts = new();
+    private readonly long _start = time.GetTimestamp();
+    private TimeSpan? _firstGraceEnd;
+
+    /// <summary>Time until the grace of an absent member ends and <see cref="ReconcileAllAsync"/> is due; null if there is none.</summary>
+    public TimeSpan? UntilGraceEnds => _firstGraceEnd - time.GetElapsedTime(_start);
+
     /// <summary>Called when a server has been added to Raft.</summary>
     public Action? OnServerAdded { get; set; }
 
@@ -44,6 +51,8 @@ public sealed partial class MemberReconciler(
     public async Task ReconcileAllAsync(CancellationToken cancellationToken)
     {
         MemberList list = members();
+        _restarts.Prune(list);
+        _firstGraceEnd = null;
         foreach (Member member in list.All)
         {
             await ReconcileOneAsync(member, isGone: false, cancellationToken).ConfigureAwait(false);
@@ -89,8 +98,13 @@ public sealed partial class MemberReconciler(
         }
 
         long started = time.GetTimestamp();
+        TimeSpan? graceEnd = isGone ? null : _restarts.GraceEnd(member, time.GetElapsedTime(_start));
         switch (member.Status)
         {
+            case MemberStatus.Left or MemberStatus.Failed when graceEnd is not null:
+                LogRestarting(member.Name);
+                _firstGraceEnd = _firstGraceEnd < graceEnd ? _firstGraceEnd : graceEnd;
+                break;
             case MemberStatus.Left:
             case var _ when isGone:
                 await HandleGoneAsync(member, isServer, cancellationToken).ConfigureAwait(false);
@@ -366,6 +380,9 @@ public sealed partial class MemberReconciler(
             ("serf_protocol_max", member.ProtocolMax.ToString(CultureInfo.InvariantCulture)),
             ("version", server.Build.ToString())),
     };
+
+    [LoggerMessage(1209, LogLevel.Information, "member is restarting, keeping its services: member={Member}")]
+    private partial void LogRestarting(string member);
 
     [LoggerMessage(1211, LogLevel.Information, "member joined, marking health alive: member={Member}")]
     private partial void LogJoined(string member);

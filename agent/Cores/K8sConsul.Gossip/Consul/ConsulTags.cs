@@ -33,6 +33,9 @@ public sealed record ConsulTags
     /// <summary>How long other members keep us after we failed; null leaves it to them. Consul: <c>advertise_reconnect_timeout</c>.</summary>
     public TimeSpan? ReconnectTimeout { get; init; }
 
+    /// <summary>See <see cref="RestartTags.Registrator"/>.</summary>
+    public bool HasRegistrator { get; init; }
+
     /// <summary>Tags of a client agent.</summary>
     public ImmutableSortedDictionary<string, string> ForClient()
     {
@@ -75,6 +78,7 @@ public sealed record ConsulTags
         if (nonVoter)
         {
             tags["nonvoter"] = "1";
+            tags["read_replica"] = "1";
         }
 
         if (UseTls)
@@ -97,6 +101,11 @@ public sealed record ConsulTags
         tags["vsn_max"] = "3";
         tags["build"] = Build;
         tags["acls"] = Acls;
+        if (HasRegistrator)
+        {
+            tags[RestartTags.Registrator] = "1";
+        }
+
         return tags;
     }
 }

@@ -253,6 +253,13 @@ internal sealed partial class Memberlist
         return false;
     }
 
+    /// <summary>Whether we know another member by this name at a different address.</summary>
+    private bool HasMovedFrom(PushPullNode former) =>
+        _byName.TryGetValue(former.Name, out NodeRecord? node)
+        && node != _local
+        && former.Port != 0
+        && !node.HasAddress(former.Addr, former.Port);
+
     private void StartSuspicion(NodeRecord node, string from)
     {
         int expected = Suspicion.ConfirmationsExpected(_options.SuspicionMult, _nodes.Count);

@@ -202,6 +202,9 @@ internal sealed partial class Memberlist
                     ushort port = node.Port == 0 ? _self.BindPort : node.Port;
                     ApplyAlive(new Alive(node.Incarnation, node.Name, node.Addr, port, node.Meta, node.Vsn));
                     break;
+                case NodeState.Left when HasMovedFrom(node):
+                    // The restarted member counts its incarnations from one again, so this old news would declare it dead.
+                    break;
                 case NodeState.Left:
                     ApplyDead(new Dead(node.Incarnation, node.Name, node.Name));
                     break;

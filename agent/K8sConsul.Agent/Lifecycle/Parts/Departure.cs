@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Membership;
 using K8sConsul.Raft;
 using K8sConsul.Server;
@@ -12,7 +13,7 @@ namespace K8sConsul.Agent.Lifecycle.Parts;
 /// the other before they do.
 /// </summary>
 /// <param name="server">Null on clients.</param>
-internal sealed partial class Departure(AgentContext agent, GossipPools gossip, ConsulServer? server) : IAgentPart
+internal sealed partial class Departure(AgentContext agent, GossipPools gossip, ConsulServer? server, AntiEntropy sync) : IAgentPart
 {
     private static readonly TimeSpan RemovalGrace = TimeSpan.FromSeconds(5);
 
@@ -45,7 +46,7 @@ internal sealed partial class Departure(AgentContext agent, GossipPools gossip, 
         }
 
         // Whoever asked for it sees how it ends.
-        await (leaving ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(leaving ?? Task.CompletedTask, _draining ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task LeaveOnceAsync()
@@ -70,11 +71,7 @@ internal sealed partial class Departure(AgentContext agent, GossipPools gossip, 
         if (server is not null)
         {
             LogServerLeaving();
-            if (server.Raft.View is { IsLeader: true } view && view.Configuration.VoterCount > 1
-                && await HandOverAsync(server.Raft, cancellationToken).ConfigureAwait(false) is { } failure)
-            {
-                LogTransferFailed(failure);
-            }
+            await StepDownAsync(server.Raft, cancellationToken).ConfigureAwait(false);
         }
 
         // At the same time: news takes seconds to spread in the WAN pool, and whoever stops the agent waits for both.
@@ -82,6 +79,15 @@ internal sealed partial class Departure(AgentContext agent, GossipPools gossip, 
         if (server is not null && hasPeers)
         {
             await WaitForRemovalAsync(server.Raft, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task StepDownAsync(RaftHost raft, CancellationToken cancellationToken)
+    {
+        if (raft.View is { IsLeader: true, Configuration.VoterCount: > 1 }
+            && await HandOverAsync(raft, cancellationToken).ConfigureAwait(false) is { } failure)
+        {
+            LogTransferFailed(failure);
         }
     }
 

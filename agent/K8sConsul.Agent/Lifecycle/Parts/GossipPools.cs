@@ -26,7 +26,7 @@ internal sealed partial class GossipPools : IAgentPart
     {
         _agent = agent;
         _logger = agent.Logger;
-        Lan = Pool(GossipSettings.Lan(agent.Config, agent.NodeId));
+        Lan = Pool(GossipSettings.Lan(agent.Config, agent.NodeId, agent.Restart.HasRegistrator));
         Wan = GossipSettings.Wan(agent.Config, agent.NodeId) is { } wan ? Pool(wan) : null;
     }
 

@@ -7,7 +7,7 @@ namespace K8sConsul.Agent.Lifecycle.Settings;
 /// <summary>What the configuration means for the gossip pools.</summary>
 internal static class GossipSettings
 {
-    public static GossipPoolOptions Lan(RuntimeConfig config, string nodeId)
+    public static GossipPoolOptions Lan(RuntimeConfig config, string nodeId, bool hasRegistrator = false)
     {
         string data = config.Identity.DataDirectory;
         return new GossipPoolOptions
@@ -20,7 +20,7 @@ internal static class GossipSettings
             AdvertisePort = config.Ports.SerfLan == PortConfig.AnyFree ? null : (ushort)config.Addresses.SerfLanAdvertise.Port,
 
             // Servers of this datacenter reach each other without what forwards ports from outside.
-            Tags = Tags(config, nodeId, config.Addresses.RpcAdvertise, config.Addresses.SerfWanBind?.Port ?? 0),
+            Tags = Tags(config, nodeId, config.Addresses.RpcAdvertise, config.Addresses.SerfWanBind?.Port ?? 0, hasRegistrator),
             Gossip = Timing(GossipOptions.Lan, config.Gossip.Lan, config.Gossip) with { ReconnectTimeout = config.Gossip.ReconnectTimeoutLan },
             EncryptKey = config.Gossip.EncryptKey,
             KeyringFile = data.Length == 0 || config.Gossip.DisableKeyringFile ? null : Path.Combine(data, "serf", "local.keyring"),
@@ -48,7 +48,7 @@ internal static class GossipSettings
             BindPort = (ushort)bind.Port,
             AdvertiseAddress = config.Addresses.SerfWanAdvertise!.Value.Address,
             AdvertisePort = (ushort)config.Addresses.SerfWanAdvertise.Value.Port,
-            Tags = Tags(config, nodeId, config.Addresses.RpcWanAdvertise, wanPort: 0),
+            Tags = Tags(config, nodeId, config.Addresses.RpcWanAdvertise, wanPort: 0, hasRegistrator: false),
             Gossip = Timing(GossipOptions.Wan, config.Gossip.Wan, config.Gossip) with { ReconnectTimeout = config.Gossip.ReconnectTimeoutWan },
             EncryptKey = config.Gossip.EncryptKey,
             KeyringFile = data.Length == 0 || config.Gossip.DisableKeyringFile ? null : Path.Combine(data, "serf", "remote.keyring"),
@@ -74,7 +74,8 @@ internal static class GossipSettings
 
     /// <param name="rpc">Where the members of the pool call this agent, if it is a server.</param>
     /// <param name="wanPort">Which the members of the LAN pool are told; 0 for none.</param>
-    private static IReadOnlyDictionary<string, string> Tags(RuntimeConfig config, string nodeId, ClusterEndpoint rpc, int wanPort)
+    private static IReadOnlyDictionary<string, string> Tags(
+        RuntimeConfig config, string nodeId, ClusterEndpoint rpc, int wanPort, bool hasRegistrator)
     {
         var tags = new ConsulTags
         {
@@ -82,9 +83,11 @@ internal static class GossipSettings
             NodeId = nodeId,
             Build = ProductVersion.Compatible + ":",
             Acls = config.Acl.Enabled ? "1" : "0",
+            HasRegistrator = hasRegistrator,
+            ReconnectTimeout = config.Gossip.AdvertiseReconnectTimeout > TimeSpan.Zero ? config.Gossip.AdvertiseReconnectTimeout : null,
         };
         return config.Server.Enabled
-            ? tags.ForServer(rpc.Port, config.Server.Bootstrap, config.Server.BootstrapExpect, wanPort)
+            ? tags.ForServer(rpc.Port, config.Server.Bootstrap, config.Server.BootstrapExpect, wanPort, config.Server.ReadReplica)
             : tags.ForClient();
     }
 }
