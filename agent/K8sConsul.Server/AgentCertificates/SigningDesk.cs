@@ -50,6 +50,8 @@ internal sealed partial class SigningDesk(
 
     public bool VerifiesRpcServers => tls.VerifiesRpcServers;
 
+    public bool VerifiesServerHostname => tls.VerifiesServerHostname;
+
     public SslClientAuthenticationOptions RpcClient(string datacenter) => tls.RpcClient(datacenter);
 
     public SslServerAuthenticationOptions RpcServer()

@@ -12,6 +12,9 @@ public interface IRpcTls
     /// <summary>Our own connections use TLS and verify the server (<c>verify_outgoing</c>).</summary>
     bool VerifiesRpcServers { get; }
 
+    /// <summary>A server's certificate must have the name <c>server.DATACENTER.DOMAIN</c> (<c>verify_server_hostname</c>).</summary>
+    bool VerifiesServerHostname { get; }
+
     /// <summary>For one connection that a client makes to us.</summary>
     /// <exception cref="AuthenticationException">No certificate is configured.</exception>
     SslServerAuthenticationOptions RpcServer();

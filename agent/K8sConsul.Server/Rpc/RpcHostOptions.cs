@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
 
 namespace K8sConsul.Server.Rpc;
@@ -16,6 +17,12 @@ internal sealed record RpcHostOptions
 
     /// <summary>Null takes plain connections only.</summary>
     public IRpcTls? Tls { get; init; }
+
+    /// <summary>Part of the name that the certificates of this server's peers must have.</summary>
+    public string Datacenter { get; init; } = string.Empty;
+
+    /// <summary>Whether the servers signed a certificate for a client agent (<c>auto_encrypt</c>).</summary>
+    public Predicate<X509Certificate2> IsAutoEncryptCertificate { get; init; } = static _ => false;
 
     /// <summary>Stands between TLS and the calls.</summary>
     public Func<ConnectionDelegate, ConnectionDelegate> Guard { get; init; } = static next => next;

@@ -65,7 +65,8 @@ public sealed class AutoEncryptTests : IDisposable
         // It is good for a client's calls, and not for a place among the servers.
         using AsyncDuplexStreamingCall<RaftBatch, RaftAccepted> raft = pool.Client(Address).RaftBatches(new Metadata { { InternalService.PeerIdKey, "n2" } });
         RpcException refused = await Assert.ThrowsAsync<RpcException>(() => raft.ResponseStream.MoveNext(CancellationToken.None));
-        Assert.Equal((StatusCode.PermissionDenied, "a client agent is no raft peer"), (refused.StatusCode, refused.Status.Detail));
+        Assert.Equal(StatusCode.PermissionDenied, refused.StatusCode);
+        Assert.Contains("issued to a client agent", refused.Status.Detail, StringComparison.Ordinal);
 
         // Whoever uses the HTTPS port of the client verifies it with this.
         JsonNode roots = JsonNode.Parse(await server.Http.GetStringAsync("/v1/connect/ca/roots"))!;
@@ -120,7 +121,8 @@ public sealed class AutoEncryptTests : IDisposable
 
     private static X509Certificate2 CertificateOf(AgentContext client) => client.Tls.RpcClient("dc1").ClientCertificateContext!.TargetCertificate;
 
-    private Task CallAsync(RpcPool pool) => pool.Client(Address).StatsAsync(new StatsRequest()).ResponseAsync.WaitAsync(TimeSpan.FromSeconds(30));
+    private Task CallAsync(RpcPool pool) =>
+        pool.Client(Address).CallAsync(new ApiCall { Method = "GET", Path = "/v1/status/leader" }).ResponseAsync.InTimeAsync();
 
     private Task<OurAgent> StartServerAsync(string settings, string token = "") => OurAgent.StartAsync(
         $"{settings} verify_incoming_rpc = true {Authority} cert_file = \"{_authority.PathOf("server.dc1.consul.pem")}\" key_file = \"{_authority.PathOf("server.dc1.consul-key.pem")}\"",

@@ -62,6 +62,8 @@ public sealed class TlsOrPlainTests : IDisposable
 
         public bool VerifiesRpcServers { get; init; }
 
+        public bool VerifiesServerHostname => false;
+
         public SslServerAuthenticationOptions RpcServer() => new()
         {
             ServerCertificate = Certificate,
