@@ -13,7 +13,7 @@ public sealed class RuleTextTests
     [InlineData("""service_prefix "" { policy = "read" intentions = "write" }""", "Service * Read|Intention * Write")]
     [InlineData("""service "x" { policy = "deny" }""", "Service x Deny|Intention x Deny")]
     [InlineData("""node "n" { policy = "read" } node "m" { policy = "write" }""", "Node n Read|Node m Write")]
-    [InlineData("""identity_prefix "" { policy = "read" } mesh = "write" agent "a" { policy = "read" }""", "Agent a Read")]
+    [InlineData("""identity_prefix "" { policy = "read" } mesh = "write" agent "a" { policy = "read" }""", "Mesh * Write|Agent a Read")]
     public void Rules_are_read_from_HCL_and_JSON(string text, string expected)
     {
         Assert.True(RuleText.TryParse(text, out IReadOnlyList<AclRule> rules, out string error), error);

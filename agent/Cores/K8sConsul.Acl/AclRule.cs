@@ -1,6 +1,6 @@
 namespace K8sConsul.Acl;
 
-/// <summary>What rules are about. <see cref="Acl"/>, <see cref="Keyring"/> and <see cref="Operator"/> have no names: there is one of each.</summary>
+/// <summary>What rules are about. The numbers travel between agents: add new members at the end.</summary>
 public enum AclResource
 {
     Acl,
@@ -14,6 +14,12 @@ public enum AclResource
     Query,
     Service,
     Session,
+
+    /// <summary>Without a rule of its own, <see cref="Operator"/> decides.</summary>
+    Mesh,
+
+    /// <inheritdoc cref="Mesh"/>
+    Peering,
 }
 
 /// <summary>From nothing to everything: each includes those before it.</summary>

@@ -1,24 +1,27 @@
 namespace K8sConsul.Acl;
 
-/// <summary>What the holder of a token may do: the rules of its policies, compiled once. Immutable.</summary>
+/// <summary>What a token may do: its compiled policies, evaluated together. Immutable.</summary>
 public sealed class Authority
 {
-    /// <summary>Where ACLs are off nobody is asked for anything.</summary>
-    public static readonly Authority Unlimited = new(new RuleTree?[Resources], byDefault: AclAccess.Write, string.Empty) { IsUnlimited = true };
+    /// <summary>Used when ACLs are disabled.</summary>
+    public static readonly Authority Unlimited = new([], allowsByDefault: true, string.Empty) { IsUnlimited = true };
 
     /// <summary>Everything, for a token that is known without its policies.</summary>
-    public static readonly Authority Management =
-        Compile(Enum.GetValues<AclResource>().Select(static resource => AclRule.All(resource, AclAccess.Write)), allowsByDefault: false, "initial-management");
+    public static readonly Authority Management = Compile(
+        Enum.GetValues<AclResource>().Select(static resource => AclRule.All(resource, AclAccess.Write)),
+        allowsByDefault: false,
+        "initial-management");
 
-    private const int Resources = (int)AclResource.Session + 1;
-
-    private readonly RuleTree?[] _trees;
+    private readonly RuleSet[] _sets;
     private readonly AclAccess _default;
 
-    private Authority(RuleTree?[] trees, AclAccess byDefault, string accessorId)
+    /// <param name="sets">Referenced, not copied: a token costs the same whatever the size of its policies.</param>
+    /// <param name="allowsByDefault">The agent's <c>default_policy</c>, for names without a rule. It never grants <c>acl</c>.</param>
+    /// <param name="accessorId">The token's.</param>
+    public Authority(IEnumerable<RuleSet> sets, bool allowsByDefault, string accessorId)
     {
-        _trees = trees;
-        _default = byDefault;
+        _sets = [.. sets.Where(static set => !set.IsEmpty).Distinct()];
+        _default = allowsByDefault ? AclAccess.Write : AclAccess.Deny;
         AccessorId = accessorId;
     }
 
@@ -27,34 +30,67 @@ public sealed class Authority
 
     public bool IsUnlimited { get; private init; }
 
-    /// <param name="rules">Of all policies together.</param>
-    /// <param name="allowsByDefault">The agent's <c>default_policy</c>, for what no rule is about. It never opens the ACLs themselves.</param>
-    /// <param name="accessorId">The token's.</param>
-    public static Authority Compile(IEnumerable<AclRule> rules, bool allowsByDefault, string accessorId)
-    {
-        var trees = new RuleTree?[Resources];
-        foreach (AclRule rule in rules)
-        {
-            (trees[(int)rule.Resource] ??= new RuleTree()).Add(rule);
-        }
+    public IReadOnlyList<RuleSet> RuleSets => _sets;
 
-        return new Authority(trees, allowsByDefault ? AclAccess.Write : AclAccess.Deny, accessorId);
-    }
+    /// <summary>For rules that no other token shares.</summary>
+    public static Authority Compile(IEnumerable<AclRule> rules, bool allowsByDefault, string accessorId) =>
+        new([new RuleSet(rules)], allowsByDefault, accessorId);
+
+    /// <summary>True only if both decide every request alike. Equivalent rules that are arranged differently give false.</summary>
+    public bool GrantsSameAs(Authority? other) =>
+        other is not null && _default == other._default && IsUnlimited == other.IsUnlimited && _sets.AsSpan().SequenceEqual(other._sets);
 
     public bool May(AclAccess access, AclResource resource, ReadOnlySpan<char> name = default) =>
-        (_trees[(int)resource]?.Find(name) ?? Default(resource)) >= access;
+        AccessTo(resource, name, prefixesOnly: false) >= access;
 
-    /// <summary>Whether <see cref="May"/> holds for every name there can be, so that nobody needs to ask for each.</summary>
-    public bool MayAll(AclAccess access, AclResource resource) =>
-        _trees[(int)resource] is { } tree
-            ? tree.Least >= access && (tree.OfAllNames ?? Default(resource)) >= access
-            : Default(resource) >= access;
+    /// <summary>True only if <see cref="May"/> holds for every name, so that a list needs no filtering.</summary>
+    public bool MayAll(AclAccess access, AclResource resource)
+    {
+        foreach (RuleSet set in _sets)
+        {
+            if (set[resource]?.LeastAccess < access)
+            {
+                return false;
+            }
+        }
 
-    /// <summary>Whether <see cref="May"/> holds for every name that begins with <paramref name="prefix"/>, such as keys that are deleted as a tree.</summary>
-    public bool MayBelow(AclAccess access, AclResource resource, ReadOnlySpan<char> prefix) =>
-        _trees[(int)resource] is not { } tree
-            ? Default(resource) >= access
-            : (tree.FindPrefix(prefix) ?? Default(resource)) >= access && tree.AllGrantBelow(prefix, access);
+        return AccessTo(resource, string.Empty, prefixesOnly: true) >= access;
+    }
 
-    private AclAccess Default(AclResource resource) => resource == AclResource.Acl && !IsUnlimited ? AclAccess.Deny : _default;
+    /// <summary>Whether <see cref="May"/> holds for every name that starts with <paramref name="prefix"/>.</summary>
+    public bool MayBelow(AclAccess access, AclResource resource, ReadOnlySpan<char> prefix)
+    {
+        foreach (RuleSet set in _sets)
+        {
+            foreach (AclRule rule in set[resource] is { } index ? index.Below(prefix) : [])
+            {
+                // Another policy may grant more for the same name.
+                if (rule.Access < access && AccessTo(resource, rule.Name, rule.IsPrefix) < access)
+                {
+                    return false;
+                }
+            }
+        }
+
+        return AccessTo(resource, prefix, prefixesOnly: true) >= access && May(access, resource, prefix);
+    }
+
+    private AclAccess AccessTo(AclResource resource, ReadOnlySpan<char> name, bool prefixesOnly)
+    {
+        AclRule? decisive = null;
+        foreach (RuleSet set in _sets)
+        {
+            if (set[resource]?.Find(name, prefixesOnly) is { } rule)
+            {
+                decisive = decisive is { } earlier ? RuleIndex.Decisive(earlier, rule) : rule;
+            }
+        }
+
+        return decisive?.Access ?? resource switch
+        {
+            AclResource.Mesh or AclResource.Peering => AccessTo(AclResource.Operator, name, prefixesOnly),
+            AclResource.Acl when !IsUnlimited => AclAccess.Deny,
+            _ => _default,
+        };
+    }
 }

@@ -23,18 +23,9 @@ public static class LegacyRules
     /// <param name="text">May be empty: that grants nothing.</param>
     /// <param name="rules">Each for all names that begin with its own.</param>
     /// <param name="error">In Consul's words.</param>
-    public static bool TryParse(string text, out IReadOnlyList<AclRule> rules, out string error)
-    {
-        bool isRead = RuleText.TryParse(text, out IReadOnlyList<AclRule> all, out error);
-        rules =
-        [
-            .. from rule in all
-               where rule.Resource != AclResource.Acl && (!rule.IsPrefix || rule.Resource is AclResource.Keyring or AclResource.Operator)
-               select rule with { IsPrefix = true },
-        ];
-        return isRead;
-    }
+    public static bool TryParse(string text, out IReadOnlyList<AclRule> rules, out string error) =>
+        RuleText.TryParse(text, isLegacy: true, out rules, out error);
 
     private static string Rename(string resource) =>
-        resource is "agent" or "event" or "key" or "node" or "query" or "service" or "session" ? resource + "_prefix" : resource;
+        RuleText.NamedResource(resource.ToLowerInvariant()) is null ? resource : resource + "_prefix";
 }

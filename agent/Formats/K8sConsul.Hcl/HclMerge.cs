@@ -152,7 +152,7 @@ internal sealed class HclMerge
         return new HclItemsNode(matching, matching[0].Position);
     }
 
-    private static ConfigValue ToScalar(HclToken token)
+    public static ConfigValue ToScalar(HclToken token)
     {
         return token.Type switch
         {

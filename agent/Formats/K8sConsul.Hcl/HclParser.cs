@@ -42,6 +42,22 @@ public static class HclParser
         }
     }
 
+    /// <summary>Reads a UTF-8 text without merging repeated keys. Null when the text is refused.</summary>
+    public static IReadOnlyList<HclEntry>? TryReadEntries(ReadOnlySpan<byte> source, out string error)
+    {
+        source = FileText.ToUtf8(source);
+        error = source.Length > SourceLimits.SourceBytesMax ? SourceLimits.TooLarge(source.Length) : FileText.MistakeIn(source);
+        try
+        {
+            return error.Length > 0 ? null : HclEntry.From(ReadItems(source), depth: 0);
+        }
+        catch (HclRefusedException refused)
+        {
+            error = refused.Message;
+            return null;
+        }
+    }
+
     /// <summary>The items at the top as they were written, before repeated keys are merged. Null when the text is refused.</summary>
     internal static IReadOnlyList<HclItem>? TryReadItems(ReadOnlySpan<byte> source, out string error)
     {
@@ -52,7 +68,11 @@ public static class HclParser
             return null;
         }
 
-        source = FileText.ToUtf8(source);
+        return ReadItems(FileText.ToUtf8(source));
+    }
+
+    private static IReadOnlyList<HclItem> ReadItems(ReadOnlySpan<byte> source)
+    {
         return IsJson(source) ? JsonParser.ReadItems(source) : new HclSyntaxReader(WithNewLines(source)).ReadFile();
     }
 
