@@ -12,13 +12,19 @@ namespace K8sConsul.Agent.Api;
 /// <summary><c>/v1/event</c>: fires events, and lists those that this agent has seen.</summary>
 internal sealed class EventEndpoints(IAgentControl agent, IClusterApi cluster, UserEvents events, TimeProvider time)
 {
+    /// <summary>Bounds what is read into memory. Gossip has a lower limit, which its error names.</summary>
+    private const long PayloadBytesMax = 64 * 1024;
+
     /// <summary>Of a blocking query, and what it takes without <c>?wait</c>.</summary>
     private static readonly TimeSpan _longestWait = TimeSpan.FromMinutes(10);
 
     public IEnumerable<ApiRoute> Routes()
     {
-        yield return new ApiRoute(
-            "/v1/event/fire/", new ApiOperation("PUT", ApiScope.Agent, Permission.To(AclAccess.Write, AclResource.Event, static request => request.Argument), FireAsync));
+        var fires = Permission.To(AclAccess.Write, AclResource.Event, static request => request.Argument);
+        yield return new ApiRoute("/v1/event/fire/", new ApiOperation("PUT", ApiScope.Agent, fires, FireAsync))
+        {
+            BodyBytesMax = PayloadBytesMax,
+        };
         yield return new ApiRoute("/v1/event/list", new ApiOperation("GET", ApiScope.Agent, Permission.ToSee(AclResource.Event), ListAsync));
     }
 
@@ -29,7 +35,8 @@ internal sealed class EventEndpoints(IAgentControl agent, IClusterApi cluster, U
             throw ApiRefusedException.BadRequest("Missing name");
         }
 
-        if (request.Query["dc"] is { Length: > 0 } datacenter && !string.Equals(datacenter, agent.Self.Datacenter, StringComparison.Ordinal))
+        // Only servers fire events: a client agent may have no ACL settings, or a token cache that is out of date.
+        if (!agent.Self.IsServer || (request.Query["dc"] is { Length: > 0 } datacenter && datacenter != agent.Self.Datacenter))
         {
             return await cluster.InvokeAsync(request, cancellationToken).ConfigureAwait(false);
         }
@@ -62,13 +69,14 @@ internal sealed class EventEndpoints(IAgentControl agent, IClusterApi cluster, U
 
     private async ValueTask<ApiResponse> ListAsync(ApiRequest request, CancellationToken cancellationToken)
     {
+        Authority authority = request.Authority;
         var options = ReadOptions.Parse(request);
         TimeSpan wait = options.Wait <= TimeSpan.Zero || options.Wait > _longestWait ? _longestWait : options.Wait;
         using var longest = new Deadline(wait, time, cancellationToken);
         while (true)
         {
             EventsSeen seen = events.Seen;
-            UserEvent[] listed = [.. seen.Events.Where(fired => IsWanted(request, fired))];
+            UserEvent[] listed = [.. seen.Events.Where(fired => IsWanted(request, authority, fired))];
             ulong index = listed.Length == 0 ? 1 : Contracts.Model.UserEvent.IndexOf(listed[^1].Id);
 
             // The index is no number that grows: whoever has another one has not seen this list.
@@ -99,8 +107,8 @@ internal sealed class EventEndpoints(IAgentControl agent, IClusterApi cluster, U
         }
     }
 
-    private static bool IsWanted(ApiRequest request, UserEvent fired) =>
-        request.Authority.May(AclAccess.Read, AclResource.Event, fired.Name)
+    private static bool IsWanted(ApiRequest request, Authority authority, UserEvent fired) =>
+        authority.May(AclAccess.Read, AclResource.Event, fired.Name)
         && (request.Query["name"] is { Length: 0 } || string.Equals(request.Query["name"], fired.Name, StringComparison.Ordinal));
 
     private static void Write(GoJsonWriter json, UserEvent fired)
