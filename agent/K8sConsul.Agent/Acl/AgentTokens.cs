@@ -87,8 +87,19 @@ internal sealed class AgentTokens : ISyncTokens
 
     public string Recovery => Of(AgentTokenKind.AgentRecovery);
 
-    /// <summary>A reload changes what the API has not set.</summary>
-    public void Reconfigure(AclConfig config) => _config = config;
+    /// <summary>A token that changed in the files replaces one that the API has set, unless tokens are persisted.</summary>
+    public void Reconfigure(AclConfig config)
+    {
+        lock (_gate)
+        {
+            AclConfig former = _config;
+            _config = config;
+            if (_file is null)
+            {
+                _set = _set.RemoveRange(_set.Keys.Where(kind => Configured(former, kind) != Configured(config, kind)));
+            }
+        }
+    }
 
     /// <exception cref="IOException">It holds until the agent ends, and cannot be kept.</exception>
     /// <exception cref="UnauthorizedAccessException">As well.</exception>
@@ -104,14 +115,16 @@ internal sealed class AgentTokens : ISyncTokens
         }
     }
 
-    private string Of(AgentTokenKind kind) => _set.TryGetValue(kind, out string? set) ? set : kind switch
+    private string Of(AgentTokenKind kind) => _set.TryGetValue(kind, out string? set) ? set : Configured(_config, kind);
+
+    private static string Configured(AclConfig config, AgentTokenKind kind) => kind switch
     {
-        AgentTokenKind.Default => _config.DefaultToken,
-        AgentTokenKind.Agent => _config.AgentToken,
-        AgentTokenKind.AgentRecovery => _config.RecoveryToken,
-        AgentTokenKind.ConfigFileRegistration => _config.ConfigFileToken,
-        AgentTokenKind.Dns => _config.DnsToken,
-        AgentTokenKind.Replication => _config.ReplicationToken,
+        AgentTokenKind.Default => config.DefaultToken,
+        AgentTokenKind.Agent => config.AgentToken,
+        AgentTokenKind.AgentRecovery => config.RecoveryToken,
+        AgentTokenKind.ConfigFileRegistration => config.ConfigFileToken,
+        AgentTokenKind.Dns => config.DnsToken,
+        AgentTokenKind.Replication => config.ReplicationToken,
         _ => string.Empty,
     };
 
