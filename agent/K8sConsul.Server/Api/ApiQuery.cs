@@ -10,7 +10,17 @@ public sealed class ApiQuery : IEquatable<ApiQuery>
 
     private readonly List<KeyValuePair<string, string>> _parameters;
 
-    private ApiQuery(List<KeyValuePair<string, string>> parameters) => _parameters = parameters;
+    private ApiQuery(List<KeyValuePair<string, string>> parameters)
+    {
+        _parameters = parameters;
+
+        // ?datacenter is an alias, resolved here so that every reader needs to know only ?dc.
+        if (this["datacenter"] is { Length: > 0 } datacenter && this["dc"].Length == 0)
+        {
+            parameters.RemoveAll(static parameter => parameter.Key is "dc" or "datacenter");
+            parameters.Add(new("dc", datacenter));
+        }
+    }
 
     public IReadOnlyList<KeyValuePair<string, string>> Parameters => _parameters;
 
