@@ -28,6 +28,10 @@ public sealed class FilterSchema<T>
     public FilterSchema<T> TextMap(string path, Func<T, IReadOnlyDictionary<string, string>?> read)
         => Add(path, new MapField<T, string>(read, new TextField<string>(value => value)));
 
+    /// <summary>A map like <see cref="TextMap"/> whose values are lists of texts.</summary>
+    public FilterSchema<T> TextListMap(string path, Func<T, IReadOnlyDictionary<string, IReadOnlyList<string>>?> read)
+        => Add(path, new MapField<T, IReadOnlyList<string>>(read, new TextListField<IReadOnlyList<string>>(value => value)));
+
     /// <summary>A structure described by its own schema. A null structure reads as one in which every field has Go's zero value.</summary>
     /// <param name="path">Where it is.</param>
     /// <param name="read">The structure. Must not be null; give an empty object where there is none.</param>

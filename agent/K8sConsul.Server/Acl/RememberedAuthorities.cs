@@ -7,89 +7,180 @@ using K8sConsul.Server.Api;
 namespace K8sConsul.Server.Acl;
 
 /// <summary>
-/// What tokens grant by the word of another server: of the own datacenter for a client, of the primary datacenter for a server that has no copy of the
-/// token. The answer is remembered for <see cref="AclOptions.TokenTtl"/>, and longer while nobody answers (<see cref="AclOptions.DownPolicy"/>).
+/// The token cache of client agents, and of secondary servers for tokens that they have not replicated. An entry is used for
+/// <see cref="AclOptions.TokenTtl"/>, longer while no server responds (<see cref="AclOptions.DownPolicy"/>), and never after its token
+/// expires.
 /// </summary>
 /// <param name="ask">Calls <see cref="Endpoints.Acl.AclSystemEndpoints.GrantsPath"/> with the secret.</param>
-public sealed class RememberedAuthorities(Func<string, CancellationToken, ValueTask<ApiResponse>> ask, AclOptions options, TimeProvider time)
+public sealed class RememberedAuthorities(
+    Func<string, CancellationToken, ValueTask<ApiResponse>> ask, AclOptions options, TimeProvider time) : ITokenResolver
 {
     /// <summary>Far more than there are tokens in use at one agent.</summary>
-    private const int RememberedMax = 16_384;
+    internal const int EntriesMax = 16_384;
 
-    /// <summary>A token that does not exist may be made at any moment, and whoever has it waits for that. Long enough to spare the servers a flood.</summary>
+    /// <summary>Anybody can send unknown secrets, so long ones are not kept.</summary>
+    private const int UnknownSecretLengthMax = 128;
+
+    /// <summary>Short, since the token may be created at any moment, and long enough to spare the servers a flood.</summary>
     private static readonly TimeSpan UnknownTtl = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentDictionary<string, Remembered> _remembered = new(StringComparer.Ordinal);
+    /// <summary>While the servers are down, an extended entry is used this long before the next attempt.</summary>
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
 
-    /// <returns>Null when no token has the secret, or nobody was asked lately.</returns>
-    public Authority? Recall(string secret) => _remembered.GetValueOrDefault(secret) is { } known && IsFresh(known) ? known.Authority : null;
+    private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(30);
 
-    /// <returns>Null when no token has the secret.</returns>
-    public async ValueTask<Authority?> FindAsync(string secret, CancellationToken cancellationToken)
+    private readonly long _started = time.GetTimestamp();
+    private readonly ConcurrentDictionary<string, Entry> _entries = new(StringComparer.Ordinal);
+
+    /// <summary>One lookup per secret at a time, so that an older response never replaces a newer one.</summary>
+    private readonly ConcurrentDictionary<string, Lazy<Task<Authority?>>> _lookups = new(StringComparer.Ordinal);
+
+    /// <summary>Guards eviction and the two fields below.</summary>
+    private readonly Lock _gate = new();
+
+    /// <summary>One instance of each policy, for all entries. Unused ones are dropped whenever the set has doubled.</summary>
+    private HashSet<RuleSet> _shared = [];
+    private int _sharedInUse;
+
+    private TimeSpan Now => time.GetElapsedTime(_started);
+
+    public async ValueTask<Authority?> ResolveAsync(string secret, CancellationToken cancellationToken)
     {
-        Remembered? known = _remembered.GetValueOrDefault(secret);
-        if (known is not null && IsFresh(known))
+        Entry? known = Find(secret);
+        if (known is not null && Now < known.FreshUntil)
         {
             return known.Authority;
         }
 
-        if (known is not null && options.DownPolicy == "async-cache")
-        {
-            // The answer is for the next caller. What goes wrong is what this one would have been spared.
-            _ = AskAsync(secret, known, CancellationToken.None).AsTask().ContinueWith(
-                static asked => asked.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
-            return known.Authority;
-        }
-
-        return await AskAsync(secret, known, cancellationToken).ConfigureAwait(false);
+        Task<Authority?> lookup = _lookups.GetOrAdd(secret, key => new(() => LookUpAsync(key))).Value;
+        return known?.Authority is { } stale && options.DownPolicy == "async-cache" && !lookup.IsCompletedSuccessfully
+            ? stale
+            : await lookup.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    private bool IsFresh(Remembered known) => time.GetElapsedTime(known.Since) < (known.Authority is null ? UnknownTtl : options.TokenTtl);
-
-    private async ValueTask<Authority?> AskAsync(string secret, Remembered? known, CancellationToken cancellationToken)
+    public async Task WaitForChangeAsync(string secret, Authority? known, CancellationToken cancellationToken)
     {
-        using ApiResponse answer = await ask(secret, cancellationToken).ConfigureAwait(false);
-        if (answer.Status is not (200 or 403))
+        while (await this.IsUnchangedAsync(secret, known, cancellationToken).ConfigureAwait(false))
         {
-            return WhileDown(known, answer);
+            await Task.Delay(RecheckDelay(ValidFor(secret)), time, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-
-        Authority? authority = answer.Status == 200 ? Compile(GoJsonParser.Parse(answer.Body.Span)) : null;
-        if (_remembered.Count >= RememberedMax)
-        {
-            _remembered.Clear();
-        }
-
-        _remembered[secret] = new Remembered(authority, time.GetTimestamp());
-        return authority;
     }
 
-    /// <exception cref="ApiRefusedException">500: the policy is one of those that keep a cache, and the token is not in it.</exception>
-    private Authority? WhileDown(Remembered? known, ApiResponse answer) => options.DownPolicy switch
-    {
-        "allow" => Authority.Compile([], allowsByDefault: true, string.Empty),
-        "deny" => Authority.Compile([], allowsByDefault: false, string.Empty),
-        _ => known is null
-            ? throw ApiRefusedException.Failed("Error communicating with the ACL Datacenter: " + Encoding.UTF8.GetString(answer.Body.Span))
-            : known.Authority,
-    };
+    /// <summary>Bounds a wait, so that a loop does not spin and a timer does not overflow.</summary>
+    internal static TimeSpan RecheckDelay(TimeSpan validFor) =>
+        TimeSpan.FromTicks(Math.Clamp(validFor.Ticks, TimeSpan.TicksPerSecond / 2, TimeSpan.TicksPerDay));
 
-    private Authority Compile(GoJsonValue grants)
+    /// <returns>Null when the token is unknown or has no fresh entry.</returns>
+    internal Authority? Recall(string secret) => Find(secret) is { } known && Now < known.FreshUntil ? known.Authority : null;
+
+    internal Authority? LastKnown(string secret) => Find(secret)?.Authority;
+
+    /// <summary>The time until the token must be looked up again.</summary>
+    internal TimeSpan ValidFor(string secret) => Find(secret) is { } known ? Min(known.FreshUntil, known.ExpiresAt) - Now : UnknownTtl;
+
+    internal void Forget(string secret) => _entries.TryRemove(secret, out _);
+
+    private Entry? Find(string secret) => _entries.TryGetValue(secret, out Entry? entry) && Now < entry.ExpiresAt ? entry : null;
+
+    private async Task<Authority?> LookUpAsync(string secret)
     {
-        string accessorId = string.Empty;
-        IReadOnlyList<GoJsonValue> rules = [];
-        foreach ((string name, GoJsonValue value) in grants.Members)
+        // The TTL counts from the request: the token may have changed while the response was on its way.
+        TimeSpan sent = Now;
+        using var timeout = new CancellationTokenSource(LookupTimeout, time);
+        try
         {
-            accessorId = name == "AccessorID" ? value.Text : accessorId;
-            rules = name == "Rules" ? value.Items : rules;
-        }
+            using ApiResponse response = await ask(secret, timeout.Token).ConfigureAwait(false);
+            return response.Status switch
+            {
+                200 => Store(secret, ResolvedToken.Read(GoJsonParser.Parse(response.Body.Span)), sent),
+                403 => Store(secret, token: null, sent),
 
-        return Authority.Compile(rules.Select(Rule), options.AllowsByDefault, accessorId);
+                // Any caller can exhaust a rate limit, so that must not bring the down policy into force.
+                429 => throw new ApiRefusedException(429, "RPC rate limit exceeded"),
+                _ => WhileDown(secret, Encoding.UTF8.GetString(response.Body.Span)),
+            };
+        }
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        {
+            return WhileDown(secret, "timeout");
+        }
+        finally
+        {
+            _lookups.TryRemove(secret, out _);
+        }
     }
 
-    private static AclRule Rule(GoJsonValue rule) => new(
-        (AclResource)JsonDecode.Int(rule.Items[0], "resource"), rule.Items[1].Bool, rule.Items[2].Text, (AclAccess)JsonDecode.Int(rule.Items[3], "access"));
+    /// <exception cref="ApiRefusedException">500: the down policy uses the cache, and the token is not in it.</exception>
+    private Authority? WhileDown(string secret, string error)
+    {
+        if (options.DownPolicy is "allow" or "deny")
+        {
+            return new Authority([], allowsByDefault: options.DownPolicy == "allow", string.Empty);
+        }
 
-    /// <summary>Null where a server said that there is no such token.</summary>
-    private sealed record Remembered(Authority? Authority, long Since);
+        Entry known = Find(secret) ?? throw ApiRefusedException.Failed("Error communicating with the ACL Datacenter: " + error);
+        _entries.TryUpdate(secret, known with { FreshUntil = Now + Min(RetryInterval, options.TokenTtl) }, known);
+        return known.Authority;
+    }
+
+    private Authority? Store(string secret, ResolvedToken? token, TimeSpan sent)
+    {
+        if (token is null && secret.Length > UnknownSecretLengthMax)
+        {
+            Forget(secret);
+            return null;
+        }
+
+        lock (_gate)
+        {
+            Trim();
+            Authority? authority = token is null ? null : new(token.RuleSets.Select(Share), options.AllowsByDefault, token.AccessorId);
+            if (LastKnown(secret) is { } former && former.AccessorId == authority?.AccessorId && former.GrantsSameAs(authority))
+            {
+                // Response caches use the instance as a key.
+                authority = former;
+            }
+
+            TimeSpan ttl = token is null ? UnknownTtl : options.TokenTtl;
+            _entries[secret] = new Entry(authority, sent + ttl, (sent + token?.ExpiresIn) ?? TimeSpan.MaxValue);
+            return authority;
+        }
+    }
+
+    private RuleSet Share(RuleSet set)
+    {
+        if (_shared.TryGetValue(set, out RuleSet? shared))
+        {
+            return shared;
+        }
+
+        _shared.Add(set);
+        return set;
+    }
+
+    /// <summary>Unknown secrets go first: a flood of them must not evict the tokens that an outage would need.</summary>
+    private void Trim()
+    {
+        if (_entries.Count >= EntriesMax)
+        {
+            foreach ((string secret, _) in _entries.ToArray()
+                .OrderBy(static entry => (entry.Value.Authority is not null, entry.Value.FreshUntil))
+                .Take(EntriesMax / 4))
+            {
+                Forget(secret);
+            }
+        }
+
+        if (_shared.Count > 2 * (_sharedInUse + 1))
+        {
+            _shared = [.. _entries.SelectMany(static entry => entry.Value.Authority?.RuleSets ?? [])];
+            _sharedInUse = _shared.Count;
+        }
+    }
+
+    private static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;
+
+    /// <summary>The authority is null for an unknown token. Times are on the scale of <see cref="Now"/>.</summary>
+    private sealed record Entry(Authority? Authority, TimeSpan FreshUntil, TimeSpan ExpiresAt);
 }

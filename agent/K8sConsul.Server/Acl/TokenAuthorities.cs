@@ -1,20 +1,21 @@
-using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using K8sConsul.Acl;
+using K8sConsul.Server.Api;
 using K8sConsul.State;
 using K8sConsul.State.Acl;
+using K8sConsul.State.Watching;
 
 namespace K8sConsul.Server.Acl;
 
-/// <summary>
-/// What tokens grant, by the state of this server. The rules of a token are compiled when it is first seen, and again when it, a policy or a
-/// role has changed.
-/// </summary>
-public sealed class TokenAuthorities(AclOptions options, StateStore store, string datacenter, TimeProvider time)
+/// <summary>Resolves tokens from this server's state and, in a secondary datacenter, at the primary.</summary>
+public sealed class TokenAuthorities(AclOptions options, StateStore store, string datacenter, TimeProvider time) : ITokenResolver
 {
-    /// <summary>Far more than there are tokens in use; when it is reached all are compiled anew.</summary>
-    private const int CompiledMax = 65_536;
+    private readonly TokenGrants _grants = new(datacenter);
 
-    private readonly ConcurrentDictionary<string, Compiled> _compiled = new(StringComparer.Ordinal);
+    /// <summary>The anonymous token before it is known: only the default policy.</summary>
+    private readonly Authority _default = new([], options.AllowsByDefault, TokenRecord.AnonymousAccessor);
+
+    private volatile Cache _cache = new(default, []);
 
     public AclOptions Options => options;
 
@@ -23,10 +24,67 @@ public sealed class TokenAuthorities(AclOptions options, StateStore store, strin
     /// <summary>What the primary datacenter says about tokens that are not in the state here; null in the primary itself.</summary>
     public RememberedAuthorities? Primary { get; set; }
 
-    /// <param name="secret">Of the caller; empty for none, which is the anonymous token.</param>
+    /// <summary>Resolves a token without waiting for the primary datacenter.</summary>
+    /// <param name="secret">Empty for the anonymous token, which always resolves.</param>
     /// <returns>Null when no token has the secret, or it has expired.</returns>
-    /// <exception cref="Api.ApiRefusedException">One of its policies cannot be read.</exception>
-    public Authority? Find(string secret)
+    /// <exception cref="ApiRefusedException">One of its policies cannot be read.</exception>
+    public Authority? Find(string secret) => FindCurrent(secret) ?? (secret.Length == 0 ? Primary?.LastKnown(secret) ?? _default : null);
+
+    public ValueTask<Authority?> ResolveAsync(string secret, CancellationToken cancellationToken) =>
+        FindCurrent(secret) is { } authority ? new(authority) : FindAtPrimaryAsync(secret, cancellationToken);
+
+    public async Task WaitForChangeAsync(string secret, Authority? known, CancellationToken cancellationToken)
+    {
+        while (!cancellationToken.IsCancellationRequested)
+        {
+            // Watch first, then compare: a change in between fires the watch.
+            using var watches = new WatchSet();
+            StateSnapshot state = store.Current;
+            state.WatchRestore(watches);
+            TokenRecord? token = FindToken(state, secret, watches);
+            if (token is not null)
+            {
+                _ = TokenGrants.Linked(state, token, watches);
+            }
+
+            if (!await this.IsUnchangedAsync(secret, known, cancellationToken).ConfigureAwait(false))
+            {
+                return;
+            }
+
+            TimeSpan? validFor = token is null ? Primary?.ValidFor(secret) : token.ExpirationTime - time.GetUtcNow();
+            TimeSpan timeout = validFor is { } left ? RememberedAuthorities.RecheckDelay(left) : Timeout.InfiniteTimeSpan;
+            await watches.Signalled.WaitAsync(timeout, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <returns>Null when no token has the secret, and in the primary datacenter itself, which has all tokens in its state.</returns>
+    public async ValueTask<Authority?> FindAtPrimaryAsync(string secret, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return Primary is null ? null : await Primary.ResolveAsync(secret, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ApiRefusedException) when (secret.Length == 0)
+        {
+            // A datacenter that has not reached its primary yet still serves requests without a token.
+            return _default;
+        }
+    }
+
+    /// <summary>Only the own datacenter knows the token: elsewhere its bearer is one without a token.</summary>
+    public bool IsLocal(string secret) =>
+        options.IsEnabled && secret.Length > 0 && store.Current.AclTokenBySecret(secret) is { Local: true };
+
+    /// <summary>The token of a secret, unless it has expired.</summary>
+    public TokenRecord? FindToken(StateSnapshot state, string secret, WatchSet? watches = null)
+    {
+        TokenRecord? token = state.AclTokenBySecret(secret.Length == 0 ? TokenRecord.AnonymousSecret : secret, watches);
+        return token is null || token.IsExpiredAt(time.GetUtcNow()) ? null : token;
+    }
+
+    /// <returns>Null when the token is unknown, or the primary datacenter must be asked.</returns>
+    internal Authority? FindCurrent(string secret)
     {
         if (!options.IsEnabled)
         {
@@ -34,50 +92,47 @@ public sealed class TokenAuthorities(AclOptions options, StateStore store, strin
         }
 
         StateSnapshot state = store.Current;
-        if (FindToken(state, secret) is not { } token)
+        if (FindToken(state, secret) is { } token)
         {
-            // Before the first leader has made it the anonymous token has what the default policy gives. The configured management token is good
-            // on each server that has it: while access control is turned on, the leader may be a server that does not have it yet.
-            return secret.Length == 0 ? Authority.Compile([], options.AllowsByDefault, TokenRecord.AnonymousAccessor)
-                : string.Equals(secret, options.InitialManagement, StringComparison.Ordinal) ? Authority.Management
-                : Primary?.Recall(secret);
+            return AuthorityOf(state, token);
         }
 
-        if (_compiled.TryGetValue(token.SecretId, out Compiled? known) && ReferenceEquals(known.Token, token) && known.Version == state.AclGrantsVersion)
-        {
-            return known.Authority;
-        }
-
-        var authority = Authority.Compile(TokenGrants.Of(state, token, datacenter), options.AllowsByDefault, token.AccessorId);
-        if (_compiled.Count >= CompiledMax)
-        {
-            _compiled.Clear();
-        }
-
-        _compiled[token.SecretId] = new Compiled(token, state.AclGrantsVersion, authority);
-        return authority;
-    }
-
-    /// <returns>Null when no token has the secret, and in the primary datacenter itself, which has all tokens in its state.</returns>
-    public async ValueTask<Authority?> FindAtPrimaryAsync(string secret, CancellationToken cancellationToken) =>
-        Primary is null ? null : await Primary.FindAsync(secret, cancellationToken).ConfigureAwait(false);
-
-    /// <summary>Only the own datacenter knows the token: elsewhere its bearer is one without a token.</summary>
-    public bool IsLocal(string secret) => options.IsEnabled && secret.Length > 0 && store.Current.AclTokenBySecret(secret) is { Local: true };
-
-    /// <summary>The token of a secret, if it is still good.</summary>
-    public TokenRecord? FindToken(StateSnapshot state, string secret) =>
-        state.AclTokenBySecret(secret.Length == 0 ? TokenRecord.AnonymousSecret : secret) is { } token && !token.IsExpiredAt(time.GetUtcNow()) ? token : null;
-
-    /// <summary>The same as a list, for clients and other datacenters, which compile it themselves. Null as for <see cref="Find"/>.</summary>
-    /// <param name="place">The datacenter where the rules are to count.</param>
-    internal (string AccessorId, IReadOnlyList<AclRule> Rules)? GrantsOf(string secret, string place)
-    {
-        StateSnapshot state = store.Current;
-        return FindToken(state, secret) is { } token ? (token.AccessorId, [.. TokenGrants.Of(state, token, place)])
-            : secret.Length == 0 ? (TokenRecord.AnonymousAccessor, [])
+        // The configured management token works on each server that has it: while ACLs are being enabled, the leader may not have it yet.
+        return Secrets.Match(secret, options.InitialManagement) ? Authority.Management
+            : Primary is { } primary ? primary.Recall(secret)
+            : secret.Length == 0 ? _default
             : null;
     }
 
-    private sealed record Compiled(TokenRecord Token, (int Restores, ulong Index) Version, Authority Authority);
+    /// <summary>Resolves a stored token for an agent of <paramref name="target"/>.</summary>
+    /// <returns>Null when this server's state has no such token.</returns>
+    /// <exception cref="ApiRefusedException">403: it is a local token, and the agent is in another datacenter.</exception>
+    internal ResolvedToken? ResolveFor(string secret, string target)
+    {
+        StateSnapshot state = store.Current;
+        return FindToken(state, secret) is not { } token ? null
+            : token.Local && !string.Equals(target, datacenter, StringComparison.Ordinal) ? throw AclDenial.UnknownToken
+            : new ResolvedToken(token.AccessorId, _grants.Of(state, token, target), token.ExpirationTime - time.GetUtcNow());
+    }
+
+    private Authority AuthorityOf(StateSnapshot state, TokenRecord token)
+    {
+        Cache cache = _cache;
+        if (cache.Version != state.AclGrantsVersion)
+        {
+            _cache = cache = new Cache(state.AclGrantsVersion, []);
+        }
+
+        if (cache.Tokens.TryGetValue(token, out Authority? known))
+        {
+            return known;
+        }
+
+        // The replica decides from now on. What the primary said earlier must not come back when the token is deleted.
+        Primary?.Forget(token.SecretId);
+        return cache.Tokens.GetOrAdd(token, new Authority(_grants.Of(state, token, datacenter), options.AllowsByDefault, token.AccessorId));
+    }
+
+    /// <summary>Valid for one version of the policies and roles. An entry is collected with its token record.</summary>
+    private sealed record Cache((int Restores, ulong Index) Version, ConditionalWeakTable<TokenRecord, Authority> Tokens);
 }

@@ -1,56 +1,53 @@
+using System.Runtime.CompilerServices;
 using K8sConsul.Acl;
 using K8sConsul.Go;
 using K8sConsul.Server.Api;
 using K8sConsul.State;
 using K8sConsul.State.Acl;
+using K8sConsul.State.Watching;
 
 namespace K8sConsul.Server.Acl;
 
 /// <summary>Gathers the rules that a token has from policies, templates and identities, its own and those of its roles.</summary>
-internal static class TokenGrants
+/// <param name="ownDatacenter">Roles are cached as compiled for this datacenter.</param>
+internal sealed class TokenGrants(string ownDatacenter)
 {
-    /// <exception cref="ApiRefusedException">
-    /// A policy cannot be read; it came with a snapshot of another program. What it forbids is not known, so that the token is good for nothing.
-    /// </exception>
-    public static IEnumerable<AclRule> Of(StateSnapshot state, TokenRecord token, string datacenter)
+    /// <summary>Policies and roles. Records are immutable, so an entry is valid for as long as its record lives.</summary>
+    private readonly ConditionalWeakTable<AclRecord, RuleSet> _compiled = [];
+
+    /// <summary>The token's roles, and the policies of both. Links to deleted records are skipped.</summary>
+    public static (RoleRecord[] Roles, PolicyRecord[] Policies) Linked(StateSnapshot state, TokenRecord token, WatchSet? watches = null)
     {
-        List<GrantRecord> grants = [token];
-        foreach (AclLink link in token.Roles)
-        {
-            if (state.AclRole(link.Id).Role is { } role)
-            {
-                grants.Add(role);
-            }
-        }
-
-        foreach (AclLink link in grants.SelectMany(static grant => grant.Policies).DistinctBy(static link => link.Id, StringComparer.OrdinalIgnoreCase))
-        {
-            if (state.AclPolicy(link.Id).Policy is { } policy && HoldsIn(policy.Datacenters, datacenter))
-            {
-                foreach (AclRule rule in Read(policy))
-                {
-                    yield return rule;
-                }
-            }
-        }
-
-        // Those of a management token were never heeded: it may do everything.
-        if (token.LegacyType == TokenRecord.ClientType)
-        {
-            foreach (AclRule rule in ReadLegacy(token))
-            {
-                yield return rule;
-            }
-        }
-
-        foreach (GrantRecord grant in grants)
-        {
-            foreach (AclRule rule in OfIdentities(grant, datacenter))
-            {
-                yield return rule;
-            }
-        }
+        RoleRecord[] roles = [.. token.Roles.Select(link => state.AclRole(link.Id, watches).Role).OfType<RoleRecord>()];
+        IEnumerable<AclLink> links = token.Policies
+            .Concat(roles.SelectMany(static role => role.Policies))
+            .DistinctBy(static link => link.Id, StringComparer.OrdinalIgnoreCase);
+        return (roles, [.. links.Select(link => state.AclPolicy(link.Id, watches).Policy).OfType<PolicyRecord>()]);
     }
+
+    /// <exception cref="ApiRefusedException">A policy has a <see cref="PolicyProblemSeverity.Fatal"/> problem.</exception>
+    public List<RuleSet> Of(StateSnapshot state, TokenRecord token, string datacenter)
+    {
+        (RoleRecord[] roles, PolicyRecord[] policies) = Linked(state, token);
+
+        // The rules of a legacy management token do not count: it may do everything.
+        IReadOnlyList<AclRule> legacy = token.LegacyType == TokenRecord.ClientType
+            ? Usable(RuleText.Read(token.LegacyRules, isLegacy: true), token.ToString())
+            : [];
+        return
+        [
+            .. policies.Where(policy => HoldsIn(policy.Datacenters, datacenter)).Select(Compile),
+            .. roles.Select(role => Compile(role, datacenter)),
+            new RuleSet(OfIdentities(token, datacenter).Concat(legacy)),
+        ];
+    }
+
+    private RuleSet Compile(PolicyRecord policy) =>
+        _compiled.GetValue(policy, _ => new RuleSet(Usable(RuleText.Read(policy.Rules), "policy " + GoText.Quote(policy.Name))));
+
+    private RuleSet Compile(RoleRecord role, string datacenter) => IsSame(datacenter, ownDatacenter)
+        ? _compiled.GetValue(role, _ => new RuleSet(OfIdentities(role, datacenter)))
+        : new RuleSet(OfIdentities(role, datacenter));
 
     private static IEnumerable<AclRule> OfIdentities(GrantRecord grant, string datacenter) =>
     [
@@ -59,11 +56,10 @@ internal static class TokenGrants
         .. grant.TemplatedPolicies.Where(policy => HoldsIn(policy.Datacenters, datacenter)).SelectMany(policy => PolicyTemplate.RulesOf(policy.TemplateName, policy.Variable)),
     ];
 
-    private static IReadOnlyList<AclRule> Read(PolicyRecord policy) =>
-        RuleText.TryParse(policy.Rules, out IReadOnlyList<AclRule> rules, out string error) ? rules : throw ApiRefusedException.Failed($"policy {GoText.Quote(policy.Name)}: {error}");
-
-    private static IReadOnlyList<AclRule> ReadLegacy(TokenRecord token) =>
-        LegacyRules.TryParse(token.LegacyRules, out IReadOnlyList<AclRule> rules, out string error) ? rules : throw ApiRefusedException.Failed($"{token}: {error}");
+    private static IReadOnlyList<AclRule> Usable(ParsedPolicy parsed, string owner) =>
+        parsed.FirstProblem(PolicyProblemSeverity.Fatal) is { } error
+            ? throw ApiRefusedException.Failed($"{owner}: {error}")
+            : parsed.Rules;
 
     private static bool HoldsIn(IReadOnlyList<string> datacenters, string datacenter) =>
         datacenters.Count == 0 || datacenters.Any(named => IsSame(named, datacenter));

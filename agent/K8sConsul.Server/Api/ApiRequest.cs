@@ -19,13 +19,14 @@ public sealed record ApiSource(string Node, string Datacenter, string ClientAddr
 public sealed class ApiRequest
 {
     private Authority? _authority;
+    private ApiQuery _query = ApiQuery.Empty;
 
     public required string Method { get; init; }
 
     /// <summary>The decoded path, e.g. <c>/v1/kv/a/b</c>.</summary>
     public required string Path { get; init; }
 
-    public ApiQuery Query { get; init; } = ApiQuery.Empty;
+    public ApiQuery Query { get => _query; init => _query = value; }
 
     /// <summary>The whole body. Valid while the call is being handled; a handler that keeps it copies it.</summary>
     public ReadOnlyMemory<byte> Body { get; init; }
@@ -71,6 +72,17 @@ public sealed class ApiRequest
 
     /// <summary>How many datacenters have passed the call on.</summary>
     public int Hops { get; init; }
+
+    internal bool MayBlock => Query.Has("index") || Query.Has("hash");
+
+    /// <summary>The same read, answered at once.</summary>
+    internal ApiRequest WithoutBlocking()
+    {
+        var copy = (ApiRequest)MemberwiseClone();
+        copy._query = ApiQuery.Of(Query.Parameters.Where(static parameter => parameter.Key is not ("index" or "hash")));
+        copy.Options = Options is { } options ? options with { MinIndex = 0 } : null;
+        return copy;
+    }
 
     /// <summary>The same call for another datacenter.</summary>
     /// <param name="keepsToken">False for a token that only the own one knows.</param>

@@ -27,7 +27,7 @@ public sealed class ApiResponse : IDisposable
     public ReadOnlyMemory<byte> FixedBody { get; init; }
 
     /// <summary>A body of unknown length, written as it is made; then <see cref="Body"/> is empty.</summary>
-    public Func<Stream, CancellationToken, Task>? Stream { get; init; }
+    public Func<Stream, CancellationToken, Task>? Stream { get; set; }
 
     /// <summary>The <see cref="Stream"/> has no end of its own: it is complete when the agent stops.</summary>
     public bool EndsWithAgent { get; init; }

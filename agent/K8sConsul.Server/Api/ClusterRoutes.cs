@@ -18,6 +18,9 @@ public static class ClusterRoutes
     /// <summary>Of a prepared query's definition, which has some names and tags.</summary>
     private const long QueryBytesMax = 512 * 1024;
 
+    /// <summary>The largest policy, with room for JSON escapes.</summary>
+    private const long AclBytesMax = 2 * RuleText.BytesMax;
+
     public static IEnumerable<ApiRoute> ForClients(ClusterLimits limits) => Of(limits, endpoints: null);
 
     internal static IEnumerable<ApiRoute> Of(ClusterLimits limits, ClusterEndpoints? endpoints)
@@ -126,27 +129,27 @@ public static class ClusterRoutes
                 BodyBytesMax = OperatorNotes.BytesMax,
             },
 
-            new ApiRoute("/v1/peering/token", Post(ApiScope.Leader, Permission.To(AclAccess.Write, AclResource.Operator), static e => e.Peerings.TokenAsync)) { NeedsPeering = true, BodyBytesMax = PeeringBody.BytesMax },
-            new ApiRoute("/v1/peering/establish", Post(ApiScope.Leader, Permission.To(AclAccess.Write, AclResource.Operator), static e => e.Peerings.EstablishAsync)) { NeedsPeering = true, BodyBytesMax = PeeringBody.BytesMax },
-            new ApiRoute("/v1/peerings", Get(ApiScope.Leader, Permission.To(AclAccess.Read, AclResource.Operator), static e => e.Peerings.ListAsync)) { NeedsPeering = true },
+            new ApiRoute("/v1/peering/token", Post(ApiScope.Leader, Permission.To(AclAccess.Write, AclResource.Peering), static e => e.Peerings.TokenAsync)) { NeedsPeering = true, BodyBytesMax = PeeringBody.BytesMax },
+            new ApiRoute("/v1/peering/establish", Post(ApiScope.Leader, Permission.To(AclAccess.Write, AclResource.Peering), static e => e.Peerings.EstablishAsync)) { NeedsPeering = true, BodyBytesMax = PeeringBody.BytesMax },
+            new ApiRoute("/v1/peerings", Get(ApiScope.Leader, Permission.To(AclAccess.Read, AclResource.Peering), static e => e.Peerings.ListAsync)) { NeedsPeering = true },
             new ApiRoute(
                 "/v1/peering/",
-                Get(ApiScope.Leader, Permission.To(AclAccess.Read, AclResource.Operator), static e => e.Peerings.ReadAsync),
-                Delete(ApiScope.Leader, Permission.To(AclAccess.Write, AclResource.Operator), static e => e.Peerings.DeleteAsync)) { NeedsPeering = true },
+                Get(ApiScope.Leader, Permission.To(AclAccess.Read, AclResource.Peering), static e => e.Peerings.ReadAsync),
+                Delete(ApiScope.Leader, Permission.To(AclAccess.Write, AclResource.Peering), static e => e.Peerings.DeleteAsync)) { NeedsPeering = true },
 
-            new ApiRoute("/v1/imported-services", Get(ApiScope.Leader, Permission.To(AclAccess.Read, AclResource.Operator), static e => e.Peerings.ImportedAsync)) { NeedsPeering = true },
+            new ApiRoute("/v1/imported-services", Get(ApiScope.Leader, Permission.To(AclAccess.Read, AclResource.Mesh), static e => e.Peerings.ImportedAsync)) { NeedsPeering = true },
 
             // For other clusters: they show the secret of the peering, which the handlers ask for.
             new ApiRoute(PeeringApi.BetweenPeers + "introduce", Post(ApiScope.Leader, Permission.Open, static e => e.Peers.IntroduceAsync)) { NeedsPeering = true, BodyBytesMax = PeeringBody.BytesMax, IgnoresDatacenter = true },
             new ApiRoute(PeeringApi.BetweenPeers + "end", Post(ApiScope.Leader, Permission.Open, static e => e.Peers.EndAsync)) { NeedsPeering = true, BodyBytesMax = 0, IgnoresDatacenter = true },
             new ApiRoute(PeeringApi.BetweenPeers + "read/", Get(ApiScope.Read, Permission.Open, static e => e.Peers.ReadAsync)) { NeedsPeering = true, IgnoresDatacenter = true },
 
-            new ApiRoute("/v1/config", Put(ApiScope.Leader, Permission.To(AclAccess.Write, AclResource.Operator), static e => e.Exports.WriteAsync)) { BodyBytesMax = ExportEndpoints.BytesMax },
+            new ApiRoute("/v1/config", Put(ApiScope.Leader, Permission.To(AclAccess.Write, AclResource.Mesh), static e => e.Exports.WriteAsync)) { BodyBytesMax = ExportEndpoints.BytesMax },
             new ApiRoute(
                 "/v1/config/",
-                Get(ApiScope.Read, Permission.To(AclAccess.Read, AclResource.Operator), static e => e.Exports.ReadAsync),
-                Delete(ApiScope.Leader, Permission.To(AclAccess.Write, AclResource.Operator), static e => e.Exports.DeleteAsync)),
-            new ApiRoute("/v1/exported-services", Get(ApiScope.Read, Permission.To(AclAccess.Read, AclResource.Operator), static e => e.Exports.ResolveAsync)),
+                Get(ApiScope.Read, Permission.To(AclAccess.Read, AclResource.Mesh), static e => e.Exports.ReadAsync),
+                Delete(ApiScope.Leader, Permission.To(AclAccess.Write, AclResource.Mesh), static e => e.Exports.DeleteAsync)),
+            new ApiRoute("/v1/exported-services", Get(ApiScope.Read, Permission.To(AclAccess.Read, AclResource.Mesh), static e => e.Exports.ResolveAsync)),
             new ApiRoute("/v1/internal/ui/exported-services", Get(ApiScope.Read, Permission.ToSee(AclResource.Service), static e => e.Exports.ForPeerAsync)) { NeedsPeering = true },
 
             // The whole state holds every secret: who takes it or replaces it manages the cluster.
@@ -168,7 +171,7 @@ public static class ClusterRoutes
             new ApiRoute("/v1/acl/rules/translate/", Get(ApiScope.Read, Permission.To(AclAccess.Read, AclResource.Acl), static e => e.Acl.LegacyTokens.TranslateAsync)) { NeedsAcls = true, TellsFailedReads = false },
             new ApiRoute("/v1/internal/acl/authorize", Post(ApiScope.Server, Permission.Open, static e => e.Acl.System.AuthorizeAsync)) { NeedsAcls = true },
             new ApiRoute(AclReplicaEndpoints.Path, Get(ApiScope.Read, Permission.To(AclAccess.Read, AclResource.Acl), static e => e.Acl.Replica.ReadAsync)) { IsInternal = true, NeedsAcls = true },
-            new ApiRoute(AclSystemEndpoints.GrantsPath, Get(ApiScope.Server, Permission.Open, static e => e.Acl.System.GrantsAsync)) { IsInternal = true, NeedsAcls = true },
+            new ApiRoute(AclSystemEndpoints.GrantsPath, Get(ApiScope.Server, Permission.AnyToken, static e => e.Acl.System.GrantsAsync)) { IsInternal = true, NeedsAcls = true },
 
             AclToken("tokens", Get(ApiScope.Read, Permission.To(AclAccess.Read, AclResource.Acl), static e => e.Acl.Tokens.ListAsync)),
             Acl("token", Put(ApiScope.Leader, Permission.To(AclAccess.Write, AclResource.Acl), static e => e.Acl.Tokens.CreateAsync)),
@@ -237,13 +240,14 @@ public static class ClusterRoutes
             new(method, scope, permission, endpoints is null ? OnlyAtServers : handler(endpoints));
     }
 
-    private static ApiRoute Acl(string path, params ApiOperation[] operations) => new("/v1/acl/" + path, operations) { NeedsAcls = true };
+    private static ApiRoute Acl(string path, params ApiOperation[] operations) =>
+        new("/v1/acl/" + path, operations) { NeedsAcls = true, BodyBytesMax = AclBytesMax };
 
     private static ApiRoute AclOfPrimary(string path, params ApiOperation[] operations) =>
-        new("/v1/acl/" + path, operations) { NeedsAcls = true, Primary = PrimaryShare.Writes };
+        new("/v1/acl/" + path, operations) { NeedsAcls = true, BodyBytesMax = AclBytesMax, Primary = PrimaryShare.Writes };
 
     private static ApiRoute AclToken(string path, params ApiOperation[] operations) =>
-        new("/v1/acl/" + path, operations) { NeedsAcls = true, Primary = PrimaryShare.TokenReads };
+        new("/v1/acl/" + path, operations) { NeedsAcls = true, BodyBytesMax = AclBytesMax, Primary = PrimaryShare.TokenReads };
 
     private static ValueTask<ApiResponse> OnlyAtServers(ApiRequest request, CancellationToken cancellationToken) =>
         throw new InvalidOperationException("a client has no handler for a cluster call");

@@ -8,6 +8,9 @@ public sealed class Permission
     /// <summary>For everybody, with or without a token.</summary>
     public static readonly Permission Open = new("none");
 
+    /// <summary>Needs no rule, but unlike <see cref="Open"/> refuses a token that is unknown.</summary>
+    public static readonly Permission AnyToken = new("any token");
+
     private readonly AclResource _resource;
     private readonly AclAccess _access;
     private readonly Func<ApiRequest, string>? _name;

@@ -142,7 +142,8 @@ internal static class AclCodec
 
     public static void Write(MsgPackWriter writer, AuthMethodRecord method)
     {
-        writer.WriteMapHeader(9);
+        bool hasNameFormat = method.TokenNameFormat.Length > 0;
+        writer.WriteMapHeader(hasNameFormat ? 10 : 9);
         writer.WriteRaw("Config"u8);
         OpaqueJson.Write(writer, method.ConfigJson);
         writer.Field("CreateIndex"u8, method.CreateIndex);
@@ -152,6 +153,11 @@ internal static class AclCodec
         writer.Field("ModifyIndex"u8, method.ModifyIndex);
         writer.Field("Name"u8, method.Name);
         writer.Field("TokenLocality"u8, method.TokenLocality);
+        if (hasNameFormat)
+        {
+            writer.Field("TokenNameFormat"u8, method.TokenNameFormat);
+        }
+
         writer.Field("Type"u8, method.Type);
     }
 
@@ -171,6 +177,7 @@ internal static class AclCodec
                 _ when name.SequenceEqual("ModifyIndex"u8) => method with { ModifyIndex = reader.ReadUInt() },
                 _ when name.SequenceEqual("Name"u8) => method with { Name = reader.ReadText() },
                 _ when name.SequenceEqual("TokenLocality"u8) => method with { TokenLocality = reader.ReadText() },
+                _ when name.SequenceEqual("TokenNameFormat"u8) => method with { TokenNameFormat = reader.ReadText() },
                 _ when name.SequenceEqual("Type"u8) => method with { Type = reader.ReadText() },
                 _ => CatalogCodec.Skip(ref reader, method),
             };

@@ -10,6 +10,9 @@ public sealed record AclSetCommand(AclRecord Record) : ChangeCommand
 {
     public override CommandType Type => AclKind.Of(Record).Set;
 
+    public override bool HasVersion2Fields =>
+        Record is AuthMethodRecord { TokenNameFormat.Length: > 0 } or BindingRuleRecord { BindType: BindingRuleRecord.PolicyType };
+
     /// <summary>The body is the record, as it stands in a snapshot too.</summary>
     protected internal override void WriteBody(MsgPackWriter writer) => AclKind.Of(Record).Write(writer, Record);
 

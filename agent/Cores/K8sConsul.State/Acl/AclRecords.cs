@@ -131,6 +131,9 @@ public sealed record AuthMethodRecord : AclRecord
     /// <summary><c>local</c>, <c>global</c> or empty for local.</summary>
     public string TokenLocality { get; init; } = string.Empty;
 
+    /// <summary>Stored and returned for clients that manage it. It has no effect: tokens have no name.</summary>
+    public string TokenNameFormat { get; init; } = string.Empty;
+
     /// <summary>A JSON object whose members depend on the type.</summary>
     public string ConfigJson { get; init; } = string.Empty;
 }
@@ -139,6 +142,8 @@ public sealed record AuthMethodRecord : AclRecord
 public sealed record BindingRuleRecord : AclRecord
 {
     public const string TemplatedPolicyType = "templated-policy";
+
+    public const string PolicyType = "policy";
 
     public required string Id { get; init; }
 
@@ -149,7 +154,7 @@ public sealed record BindingRuleRecord : AclRecord
     /// <summary>A filter over the identity; empty matches all.</summary>
     public string Selector { get; init; } = string.Empty;
 
-    /// <summary><c>service</c>, <c>node</c>, <c>role</c> or <see cref="TemplatedPolicyType"/>.</summary>
+    /// <summary><c>service</c>, <c>node</c>, <c>role</c>, <see cref="PolicyType"/> or <see cref="TemplatedPolicyType"/>.</summary>
     public string BindType { get; init; } = string.Empty;
 
     /// <summary>With <c>${variables}</c> of the identity.</summary>

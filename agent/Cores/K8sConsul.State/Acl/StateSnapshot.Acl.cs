@@ -20,7 +20,8 @@ public sealed partial class StateSnapshot
         || AclRoles().Roles.Any(static role => role.TemplatedPolicies.Count > 0)
         || AclTokens().Tokens.Any(static token => token.TemplatedPolicies.Count > 0);
 
-    public TokenRecord? AclTokenBySecret(string secret) => _tables.Get(Schema.TokensBySecret, TableKey.Exact(secret));
+    public TokenRecord? AclTokenBySecret(string secret, WatchSet? watches = null) =>
+        _tables.Get(Schema.TokensBySecret, TableKey.Exact(secret), watches);
 
     public (ulong Index, TokenRecord? Token) AclToken(string accessorId, WatchSet? watches = null) => Read(Schema.Tokens, accessorId, watches);
 

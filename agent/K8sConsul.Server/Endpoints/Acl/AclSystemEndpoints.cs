@@ -151,32 +151,18 @@ public sealed class AclSystemEndpoints(
         }));
     }
 
-    /// <summary>GET: the rules of the call's token, one after another: resource, whether for a prefix, name, access.</summary>
+    /// <summary>GET: the request's token as a <see cref="ResolvedToken"/>.</summary>
     internal ValueTask<ApiResponse> GrantsAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        string place = request.IsFromAfar ? request.Source.Datacenter : datacenter;
-        (string accessorId, IReadOnlyList<AclRule> rules) = authorities.GrantsOf(request.Token, place)
-            ?? throw (authorities.Options.HasPrimaryElsewhere ? new OtherDatacenterException(authorities.Options.PrimaryDatacenter) : AclDenial.UnknownToken);
-        return new(ApiResponse.Json(request, json =>
+        ResolvedToken? token = authorities.ResolveFor(request.Token, request.IsFromAfar ? request.Source.Datacenter : datacenter);
+        if (token is null && request.Token.Length == 0)
         {
-            json.BeginObject();
-            json.Name("AccessorID"u8);
-            json.String(accessorId);
-            json.Name("Rules"u8);
-            json.BeginArray();
-            foreach (AclRule rule in rules)
-            {
-                json.BeginArray();
-                json.Number((int)rule.Resource);
-                json.Bool(rule.IsPrefix);
-                json.String(rule.Name);
-                json.Number((int)rule.Access);
-                json.EndArray();
-            }
+            token = new ResolvedToken(TokenRecord.AnonymousAccessor, request.Authority.RuleSets, ExpiresIn: null);
+        }
 
-            json.EndArray();
-            json.EndObject();
-        }));
+        return token is not null ? new(ApiResponse.Json(request, token.Write))
+            : authorities.Options.HasPrimaryElsewhere ? throw new OtherDatacenterException(authorities.Options.PrimaryDatacenter)
+            : throw AclDenial.UnknownToken;
     }
 
     /// <summary>Whole seconds, as Consul tells them; the year 1 stands for never.</summary>
