@@ -14,6 +14,15 @@ public sealed class BackoffTests
         Assert.Equal(TimeSpan.FromSeconds(seconds), new Backoff(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(20)).For(failures));
 
     [Fact]
+    public void Jitter_spreads_delays_and_never_undercuts_Retry_After()
+    {
+        var backoff = new Backoff(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(20), new Random(1));
+        double[] delays = [.. Enumerable.Range(0, 200).Select(_ => backoff.For(9, TimeSpan.FromSeconds(100)).TotalSeconds)];
+        Assert.InRange(delays.Min(), 110, 111);
+        Assert.InRange(delays.Max(), 119, 120);
+    }
+
+    [Fact]
     public void A_reset_begins_with_the_first_pause_again()
     {
         var backoff = new Backoff(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(20));

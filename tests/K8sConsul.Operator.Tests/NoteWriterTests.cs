@@ -1,7 +1,6 @@
 using k8s.Models;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Controllers.Api;
-using K8sConsul.Controllers.Tests.Support;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Planning;
@@ -23,7 +22,7 @@ public sealed class NoteWriterTests
     [Fact]
     public async Task Servers_are_told_what_is_new_and_the_rest_every_ten_seconds()
     {
-        var time = new TestTime();
+        var time = new FakeTimeProvider();
         var answer = new TaskCompletionSource();
         List<string> told = [];
         await using var notes = new NoteWriter(() => [], (servers, note, _) =>

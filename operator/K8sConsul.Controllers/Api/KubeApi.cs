@@ -82,6 +82,7 @@ public sealed class KubeApi : IDisposable
         }
     }
 
+    /// <exception cref="InvalidDataException">An object cannot be decoded; the caller must not take it for absent.</exception>
     public async Task<ResourceList<T>> ListAsync<T>(
         KubeResource<T> resource,
         string? inNamespace,
@@ -89,7 +90,20 @@ public sealed class KubeApi : IDisposable
         CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
+        ResourceList<T> list = await ListWithUnreadableAsync(resource, inNamespace, selection, cancellation).ConfigureAwait(false);
+        return list.Unreadable is [var first, ..] ? throw Unreadable(first.Stub, first.Error) : list;
+    }
+
+    /// <summary>Lists objects, and reports those that cannot be decoded in <see cref="ResourceList{T}.Unreadable"/>.</summary>
+    public async Task<ResourceList<T>> ListWithUnreadableAsync<T>(
+        KubeResource<T> resource,
+        string? inNamespace,
+        Selection selection,
+        CancellationToken cancellation)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
         List<T> items = [];
+        List<UnreadableObject<T>> unreadable = [];
         string continuation = "";
         while (true)
         {
@@ -99,12 +113,21 @@ public sealed class KubeApi : IDisposable
                 path += "&continue=" + Uri.EscapeDataString(continuation);
             }
 
-            using JsonDocument page = JsonDocument.Parse(await SendAsync(HttpMethod.Get, path, null, null, cancellation).ConfigureAwait(false));
+            byte[] body = await SendAsync(HttpMethod.Get, path, null, null, cancellation).ConfigureAwait(false);
+            using JsonDocument page = JsonDocument.Parse(body, ObjectDecoder.DocumentOptions);
             if (page.RootElement.TryGetProperty("items", out JsonElement found) && found.ValueKind == JsonValueKind.Array)
             {
                 foreach (JsonElement item in found.EnumerateArray())
                 {
-                    items.Add(Named(resource, KubernetesJson.Deserialize<T>(item)));
+                    T decoded = ObjectDecoder.Decode(resource, item, out string? error);
+                    if (error is null)
+                    {
+                        items.Add(decoded);
+                    }
+                    else
+                    {
+                        unreadable.Add(new UnreadableObject<T>(decoded, error));
+                    }
                 }
             }
 
@@ -112,7 +135,7 @@ public sealed class KubeApi : IDisposable
             continuation = Text(metadata, "continue");
             if (continuation.Length == 0)
             {
-                return new ResourceList<T>(items, Text(metadata, "resourceVersion"));
+                return new ResourceList<T>(items, Text(metadata, "resourceVersion")) { Unreadable = unreadable };
             }
         }
     }
@@ -128,7 +151,7 @@ public sealed class KubeApi : IDisposable
         [EnumeratorCancellation] CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        string path = $"{resource.Path(inNamespace)}?watch=1&timeoutSeconds={(int)duration.TotalSeconds}" +
+        string path = $"{resource.Path(inNamespace)}?watch=1&allowWatchBookmarks=true&timeoutSeconds={(int)duration.TotalSeconds}" +
             $"&resourceVersion={Uri.EscapeDataString(resourceVersion)}{selection.Query}";
 
         // The server ends the watch itself; one that does not is given up.
@@ -150,7 +173,7 @@ public sealed class KubeApi : IDisposable
     public async Task<T> ApplyAsync<T>(KubeResource<T> resource, T entity, CancellationToken cancellation, bool force = true, string? subresource = null)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        Named(resource, entity);
+        ObjectDecoder.WithKind(resource, entity);
         string path = resource.Path(entity.Metadata.NamespaceProperty, entity.Metadata.Name, subresource) +
             $"?fieldManager={Uri.EscapeDataString(FieldManager)}&force={(force ? "true" : "false")}";
         byte[] answer = await SendAsync(HttpMethod.Patch, path, KubernetesJson.Serialize(entity), "application/apply-patch+yaml", cancellation)
@@ -161,7 +184,7 @@ public sealed class KubeApi : IDisposable
     public async Task<T> CreateAsync<T>(KubeResource<T> resource, T entity, CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        Named(resource, entity);
+        ObjectDecoder.WithKind(resource, entity);
         string path = $"{resource.Path(entity.Metadata.NamespaceProperty)}?fieldManager={Uri.EscapeDataString(FieldManager)}";
         return Read(resource, await SendAsync(HttpMethod.Post, path, KubernetesJson.Serialize(entity), "application/json", cancellation).ConfigureAwait(false));
     }
@@ -170,7 +193,7 @@ public sealed class KubeApi : IDisposable
     public async Task<T> ReplaceAsync<T>(KubeResource<T> resource, T entity, CancellationToken cancellation, string? subresource = null)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        Named(resource, entity);
+        ObjectDecoder.WithKind(resource, entity);
         string path = resource.Path(entity.Metadata.NamespaceProperty, entity.Metadata.Name, subresource) +
             $"?fieldManager={Uri.EscapeDataString(FieldManager)}";
         return Read(resource, await SendAsync(HttpMethod.Put, path, KubernetesJson.Serialize(entity), "application/json", cancellation).ConfigureAwait(false));
@@ -186,8 +209,16 @@ public sealed class KubeApi : IDisposable
         string? subresource = null)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        string path = $"{resource.Path(inNamespace, name, subresource)}?fieldManager={Uri.EscapeDataString(FieldManager)}";
-        return Read(resource, await SendAsync(HttpMethod.Patch, path, patch.ToJsonString(), "application/merge-patch+json", cancellation).ConfigureAwait(false));
+        string path = resource.Path(inNamespace, name, subresource);
+        return Read(resource, await MergeJsonAsync(path, patch, cancellation).ConfigureAwait(false));
+    }
+
+    /// <summary>Patches metadata, also that of an unreadable object. A change since <paramref name="read"/> is a conflict.</summary>
+    public Task MergeMetadataAsync<T>(KubeResource<T> resource, V1ObjectMeta read, JsonObject metadata, CancellationToken cancellation)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        metadata["resourceVersion"] = read.ResourceVersion;
+        return MergeJsonAsync(resource.Path(read.NamespaceProperty, read.Name), new JsonObject { ["metadata"] = metadata }, cancellation);
     }
 
     /// <param name="uid">Only this object, not a later one of the same name. Null: any.</param>
@@ -229,27 +260,33 @@ public sealed class KubeApi : IDisposable
 
     public void Dispose() => _http.Dispose();
 
-    /// <summary>Objects of a typed list do not say what they are; an apply and an Event have to.</summary>
-    private static T Named<T>(KubeResource<T> resource, T entity)
-        where T : class, IKubernetesObject<V1ObjectMeta>
+    internal async Task<JsonNode> GetJsonAsync(string path, CancellationToken cancellation)
     {
-        entity.ApiVersion = resource.ApiVersion;
-        entity.Kind = resource.Kind;
-        entity.Metadata ??= new V1ObjectMeta();
-        return entity;
+        byte[] body = await SendAsync(HttpMethod.Get, path, null, null, cancellation).ConfigureAwait(false);
+        return JsonNode.Parse(body, documentOptions: ObjectDecoder.DocumentOptions)!;
     }
+
+    internal Task<byte[]> MergeJsonAsync(string path, JsonObject patch, CancellationToken cancellation)
+    {
+        string query = $"?fieldManager={Uri.EscapeDataString(FieldManager)}";
+        return SendAsync(HttpMethod.Patch, path + query, patch.ToJsonString(), "application/merge-patch+json", cancellation);
+    }
+
+    private static InvalidDataException Unreadable(IKubernetesObject<V1ObjectMeta> stub, string error) =>
+        new($"{stub.Kind} {ObjectKey.Of(stub)} cannot be read: {error}");
 
     private static T Read<T>(KubeResource<T> resource, byte[] answer)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        using JsonDocument document = JsonDocument.Parse(answer);
-        return Named(resource, KubernetesJson.Deserialize<T>(document.RootElement));
+        using JsonDocument document = JsonDocument.Parse(answer, ObjectDecoder.DocumentOptions);
+        T decoded = ObjectDecoder.Decode(resource, document.RootElement, out string? error);
+        return error is null ? decoded : throw Unreadable(decoded, error);
     }
 
     private static WatchEvent<T> ReadEvent<T>(KubeResource<T> resource, string path, string line)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        using JsonDocument document = JsonDocument.Parse(line);
+        using JsonDocument document = JsonDocument.Parse(line, ObjectDecoder.DocumentOptions);
         string type = Text(document.RootElement, "type");
         JsonElement content = document.RootElement.GetProperty("object");
         if (type == "ERROR")
@@ -263,9 +300,10 @@ public sealed class KubeApi : IDisposable
             "ADDED" => WatchEventType.Added,
             "MODIFIED" => WatchEventType.Modified,
             "DELETED" => WatchEventType.Deleted,
+            "BOOKMARK" => WatchEventType.Bookmark,
             _ => throw new InvalidDataException($"GET {path}: the API server sent an event of the unknown type \"{type}\""),
         };
-        return new WatchEvent<T>(change, Named(resource, KubernetesJson.Deserialize<T>(content)));
+        return new WatchEvent<T>(change, ObjectDecoder.Decode(resource, content, out string? error), error);
     }
 
     private static string Text(JsonElement element, string name) =>
@@ -311,7 +349,8 @@ public sealed class KubeApi : IDisposable
         using (answer)
         {
             string text = await answer.Content.ReadAsStringAsync(cancellation).ConfigureAwait(false);
-            throw new KubeApiException($"{method} {path}", answer.StatusCode, StatusOf(text), Shortened(text));
+            TimeSpan? retryAfter = answer.Headers.RetryAfter?.Delta ?? (answer.Headers.RetryAfter?.Date - answer.Headers.Date);
+            throw new KubeApiException($"{method} {path}", answer.StatusCode, StatusOf(text), Shortened(text), retryAfter);
         }
     }
 

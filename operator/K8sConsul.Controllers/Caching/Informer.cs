@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Net;
 using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
@@ -10,23 +11,37 @@ namespace K8sConsul.Controllers.Caching;
 /// <remarks>
 /// While the API server cannot be reached the copy stays as it was: that nothing can be heard of an object does not say that it is gone.
 /// </remarks>
-public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider time, ILogger logger)
+/// <param name="random">The jitter of the backoff. Null: the shared generator.</param>
+public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider time, ILogger logger, Random? random = null)
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
     /// <summary>
-    /// After a shorter one the next list waits, longer each time: a server or a proxy that ends every watch at once would otherwise be asked as fast
-    /// as it answers.
+    /// After a shorter watch the next request backs off: a server or a proxy may end every watch at once.
     /// </summary>
     private static readonly TimeSpan UsualWatch = TimeSpan.FromSeconds(15);
 
+    /// <summary>After etcd is restored from a backup, a watch from a later version reports no error and misses changes.</summary>
+    private static readonly TimeSpan RelistInterval = TimeSpan.FromHours(1);
+
     private readonly ObjectCache<T> _cache = new();
     private readonly TaskCompletionSource _synced = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Backoff _backoff = new(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(15));
+    private readonly Backoff _backoff = new(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(15), random ?? Random.Shared);
     private volatile ImmutableSortedDictionary<ObjectKey, T> _objects = ImmutableSortedDictionary<ObjectKey, T>.Empty;
+    private volatile ImmutableDictionary<ObjectKey, UnreadableObject<T>> _unreadable = [];
     private long _lastContact;
+    private long _listedAt;
+
+    /// <summary>Where the next watch resumes. Null: a list comes first.</summary>
+    private string? _resourceVersion;
 
     /// <summary>Told of each change in order, by one thread at a time. A handler must return at once, and may not throw.</summary>
     public Action<ObjectChange<T>>? Changed { get; set; }
+
+    /// <summary>Called like <see cref="Changed"/> when an entry of <see cref="Unreadable"/> is added, changed or removed.</summary>
+    public Action<ObjectKey>? UnreadableChanged { get; set; }
+
+    /// <summary>Objects that cannot be decoded at present. <see cref="Objects"/> keeps their last readable version, if any.</summary>
+    public ImmutableDictionary<ObjectKey, UnreadableObject<T>> Unreadable => _unreadable;
 
     /// <summary>Done when the first complete list is here. Before that an absent object says nothing.</summary>
     public Task Synced => _synced.Task;
@@ -43,16 +58,10 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
         while (!stop.IsCancellationRequested)
         {
             long start = time.GetTimestamp();
-            string? trouble = null;
+            Exception? trouble = null;
             try
             {
-                ResourceList<T> list = await source.ListAsync(stop).ConfigureAwait(false);
-                Publish(_cache.Replace(list.Items));
-                _synced.TrySetResult();
-                await foreach (WatchEvent<T> told in source.WatchAsync(list.ResourceVersion, stop).ConfigureAwait(false))
-                {
-                    Publish(_cache.Apply(told) is { } change ? [change] : []);
-                }
+                await ListAndWatchAsync(stop).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
@@ -60,11 +69,13 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
             }
             catch (KubeApiException refused) when (refused.IsGone)
             {
+                _resourceVersion = null;
                 LogListAgain(typeof(T).Name, refused.Message);
             }
             catch (Exception failure) when (IsTrouble(failure))
             {
-                trouble = failure.Message;
+                trouble = failure;
+                _resourceVersion = CanResumeAfter(failure) ? _resourceVersion : null;
             }
 
             if (time.GetElapsedTime(start) >= UsualWatch)
@@ -76,8 +87,8 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
                 }
             }
 
-            TimeSpan pause = _backoff.Next();
-            LogTrouble(typeof(T).Name, trouble ?? "the watch ended at once", pause);
+            TimeSpan pause = _backoff.Next((trouble as KubeApiException)?.RetryAfter ?? TimeSpan.Zero);
+            LogTrouble(typeof(T).Name, trouble?.Message ?? "the watch ended at once", pause);
             await Task.Delay(pause, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -86,13 +97,77 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
         trouble is KubeApiException or HttpRequestException or IOException or TimeoutException or OperationCanceledException
             or System.Text.Json.JsonException or InvalidDataException;
 
-    private void Publish(IReadOnlyList<ObjectChange<T>> changes)
+    /// <summary>Other failures may be caused by the version or by the next event, and would repeat.</summary>
+    private static bool CanResumeAfter(Exception failure) =>
+        failure is HttpRequestException or IOException or TimeoutException or OperationCanceledException
+            or KubeApiException { Code: HttpStatusCode.TooManyRequests or HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable };
+
+    private async Task ListAndWatchAsync(CancellationToken stop)
     {
-        Interlocked.Exchange(ref _lastContact, time.GetTimestamp());
+        if (_resourceVersion is null || time.GetElapsedTime(_listedAt) >= RelistInterval)
+        {
+            ResourceList<T> list = await source.ListAsync(stop).ConfigureAwait(false);
+            (_resourceVersion, _listedAt) = (list.ResourceVersion, time.GetTimestamp());
+            IEnumerable<T> lastReadable = list.Unreadable.Select(item => LastReadable(item.Stub)).OfType<T>();
+            Publish(_cache.Replace(list.Items.Concat(lastReadable)), list.Unreadable.ToImmutableDictionary(bad => ObjectKey.Of(bad.Stub)));
+            _synced.TrySetResult();
+        }
+
+        await foreach (WatchEvent<T> received in source.WatchAsync(_resourceVersion, stop).ConfigureAwait(false))
+        {
+            _resourceVersion = received.Object.Metadata.ResourceVersion;
+            Apply(received);
+        }
+
+        RecordContact();
+    }
+
+    private T? LastReadable(T stub) =>
+        _objects.TryGetValue(ObjectKey.Of(stub), out T? known) && known.Metadata.Uid == stub.Metadata.Uid ? known : null;
+
+    private void Apply(WatchEvent<T> received)
+    {
+        var key = ObjectKey.Of(received.Object);
+        switch (received)
+        {
+            case { Type: WatchEventType.Bookmark }:
+                RecordContact();
+                break;
+            case { Type: not WatchEventType.Deleted, Error: { } error }:
+                Publish([], _unreadable.SetItem(key, new UnreadableObject<T>(received.Object, error)));
+                break;
+            default:
+                Publish(_cache.Apply(received) is { } change ? [change] : [], _unreadable.Remove(key));
+                break;
+        }
+    }
+
+    private void RecordContact() => Interlocked.Exchange(ref _lastContact, time.GetTimestamp());
+
+    private void Publish(IReadOnlyList<ObjectChange<T>> changes, ImmutableDictionary<ObjectKey, UnreadableObject<T>> unreadable)
+    {
+        RecordContact();
+        ImmutableDictionary<ObjectKey, UnreadableObject<T>> before = _unreadable;
         _objects = _cache.Objects;
+        _unreadable = unreadable;
         foreach (ObjectChange<T> change in changes)
         {
             Changed?.Invoke(change);
+        }
+
+        foreach (ObjectKey key in before.Keys.Union(unreadable.Keys))
+        {
+            UnreadableObject<T>? previous = before.GetValueOrDefault(key);
+            UnreadableObject<T>? current = unreadable.GetValueOrDefault(key);
+            if (current is not null && current.Error != previous?.Error)
+            {
+                LogUnreadable(typeof(T).Name, key, current.Error);
+            }
+
+            if (current != previous)
+            {
+                UnreadableChanged?.Invoke(key);
+            }
         }
     }
 
@@ -101,4 +176,7 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
 
     [LoggerMessage(2, LogLevel.Warning, "{Kind}: the API server cannot be watched: {Reason}; trying again in {Pause}")]
     private partial void LogTrouble(string kind, string reason, TimeSpan pause);
+
+    [LoggerMessage(3, LogLevel.Warning, "{Kind} {Key} cannot be read: {Reason}")]
+    private partial void LogUnreadable(string kind, ObjectKey key, string reason);
 }

@@ -10,10 +10,10 @@ namespace K8sConsul.Controllers.Caching;
 public sealed class KubeSource<T>(KubeApi api, KubeResource<T> resource, string? inNamespace, Selection selection, Random random) : IResourceSource<T>
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
-    /// <summary>Each watch begins with a list, which also finds what an earlier watch may have lost.</summary>
     private static readonly TimeSpan WatchMin = TimeSpan.FromMinutes(5);
 
-    public Task<ResourceList<T>> ListAsync(CancellationToken cancellation) => api.ListAsync(resource, inNamespace, selection, cancellation);
+    public Task<ResourceList<T>> ListAsync(CancellationToken cancellation) =>
+        api.ListWithUnreadableAsync(resource, inNamespace, selection, cancellation);
 
     public IAsyncEnumerable<WatchEvent<T>> WatchAsync(string resourceVersion, CancellationToken cancellation) =>
         api.WatchAsync(resource, inNamespace, selection, resourceVersion, WatchMin * (1 + random.NextDouble()), cancellation);

@@ -6,12 +6,13 @@ namespace K8sConsul.Controllers.Queueing;
 /// <remarks>
 /// A key that is added while it is worked on is given out once more afterwards: the worker may have read what it looks at before the change.
 /// </remarks>
-public sealed class WorkQueue<TKey>(TimeProvider time) : IDisposable
+/// <param name="jitter">For the backoff after failures. Null: none.</param>
+public sealed class WorkQueue<TKey>(TimeProvider time, Random? jitter = null) : IDisposable
     where TKey : notnull
 {
     private readonly Channel<TKey> _ready = Channel.CreateUnbounded<TKey>();
     private readonly Dictionary<TKey, Entry> _entries = [];
-    private readonly Backoff _backoff = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(60));
+    private readonly Backoff _backoff = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(60), jitter);
     private readonly Lock _lock = new();
 
     /// <summary>Keys that wait for a worker now.</summary>
@@ -71,9 +72,9 @@ public sealed class WorkQueue<TKey>(TimeProvider time) : IDisposable
 
     /// <summary>The work failed: it is tried again, after a longer pause each time.</summary>
     /// <returns>The pause.</returns>
-    public TimeSpan Failed(TKey key)
+    public TimeSpan Failed(TKey key, TimeSpan retryAfter = default)
     {
-        TimeSpan pause = _backoff.For(Release(key, failed: true) - 1);
+        TimeSpan pause = _backoff.For(Release(key, failed: true) - 1, retryAfter);
         AddAfter(key, pause);
         return pause;
     }

@@ -4,6 +4,7 @@ using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Caching;
+using K8sConsul.Controllers.Election;
 using K8sConsul.Controllers.Queueing;
 using Microsoft.Extensions.Logging;
 
@@ -17,7 +18,8 @@ public sealed partial class EntityHost<TEntity>(
     IController<TEntity> controller,
     IFinalizer<TEntity>? finalizer,
     TimeProvider time,
-    ILogger logger) : IDisposable
+    ILogger logger,
+    Random? random = null) : IDisposable
     where TEntity : class, IKubernetesObject<V1ObjectMeta>
 {
     private const int Workers = 4;
@@ -25,7 +27,15 @@ public sealed partial class EntityHost<TEntity>(
     /// <summary>Each entity is looked at this often although nothing is heard of it.</summary>
     private static readonly TimeSpan Resynchronisation = TimeSpan.FromMinutes(5);
 
-    private readonly WorkQueue<ObjectKey> _queue = new(time);
+    private static readonly TimeSpan ClaimInterval = TimeSpan.FromMinutes(1);
+
+    private readonly WorkQueue<ObjectKey> _queue = new(time, random ?? Random.Shared);
+
+    /// <summary>Gets a Warning Event for each failed reconcile and each unreadable entity.</summary>
+    public EventRecorder? Events { get; init; }
+
+    /// <summary>Null: every entity is reconciled.</summary>
+    public EntityClaims? Claims { get; init; }
 
     /// <summary>Something that belongs to the entity changed.</summary>
     public void Wake(ObjectKey key) => _queue.Add(key);
@@ -34,10 +44,11 @@ public sealed partial class EntityHost<TEntity>(
     {
         ReconcileMetrics.BeginAtZero(resource.Kind);
         entities.Changed += OnChanged;
+        entities.UnreadableChanged += Wake;
         try
         {
             await entities.Synced.WaitAsync(stop).ConfigureAwait(false);
-            foreach (ObjectKey key in entities.Objects.Keys)
+            foreach (ObjectKey key in entities.Objects.Keys.Concat(entities.Unreadable.Keys))
             {
                 _queue.Add(key);
             }
@@ -51,6 +62,7 @@ public sealed partial class EntityHost<TEntity>(
         finally
         {
             entities.Changed -= OnChanged;
+            entities.UnreadableChanged -= Wake;
         }
     }
 
@@ -93,7 +105,7 @@ public sealed partial class EntityHost<TEntity>(
             catch (Exception failure)
             {
                 // The top of the loop: whatever one entity meets, the others go on, and it is tried again.
-                TimeSpan pause = _queue.Failed(key);
+                TimeSpan pause = _queue.Failed(key, (failure as KubeApiException)?.RetryAfter ?? TimeSpan.Zero);
                 activity?.SetStatus(ActivityStatusCode.Error, failure.Message);
                 ReconcileMetrics.Total.WithLabels(resource.Kind, ReconcileMetrics.Failure).Inc();
                 if (failure is KubeApiException { IsConflict: true })
@@ -103,6 +115,8 @@ public sealed partial class EntityHost<TEntity>(
                 else
                 {
                     LogFailure(failure, resource.Kind, key, failure.Message, pause);
+                    TEntity? entity = entities.Objects.GetValueOrDefault(key);
+                    await WarnAsync(entity, "ReconcileFailed", failure.Message, stop).ConfigureAwait(false);
                 }
             }
             finally
@@ -116,7 +130,9 @@ public sealed partial class EntityHost<TEntity>(
     /// <returns>When to look again; null when it is gone.</returns>
     private async Task<TimeSpan?> HandleAsync(ObjectKey key, CancellationToken cancellation)
     {
-        TEntity? entity = entities.Objects.GetValueOrDefault(key);
+        // An unreadable entity can still be deleted: it is finalized as if its spec had only defaults.
+        UnreadableObject<TEntity>? unreadable = entities.Unreadable.GetValueOrDefault(key);
+        TEntity? entity = unreadable?.Stub ?? entities.Objects.GetValueOrDefault(key);
         bool isFinalized = finalizer is not null && entity?.Metadata.Finalizers?.Contains(finalizer.Identifier) == true;
         switch (entity)
         {
@@ -124,6 +140,14 @@ public sealed partial class EntityHost<TEntity>(
                 return null;
             case { Metadata.DeletionTimestamp: not null } when !isFinalized:
                 return null;
+            case not null when Claims?.Owns(entity.Metadata) == false:
+                // A successful claim changes the entity, which queues it again.
+                if (!await Claims.TryClaimAsync(resource, entity.Metadata, cancellation).ConfigureAwait(false))
+                {
+                    LogForeign(resource.Kind, key, EntityClaims.Annotation);
+                }
+
+                return ClaimInterval;
             case { Metadata.DeletionTimestamp: not null }:
                 if (await finalizer!.FinalizeAsync(entity, cancellation).ConfigureAwait(false) is { } pause)
                 {
@@ -132,6 +156,9 @@ public sealed partial class EntityHost<TEntity>(
 
                 await SetFinalizersAsync(entity, entity.Metadata.Finalizers.Where(name => name != finalizer.Identifier), cancellation).ConfigureAwait(false);
                 return null;
+            case not null when unreadable is not null:
+                await ReportAsync(unreadable, cancellation).ConfigureAwait(false);
+                return Resynchronisation;
             case not null when finalizer is not null && !isFinalized:
                 // Before anything is made that would have to be cleaned up.
                 await SetFinalizersAsync(entity, [.. entity.Metadata.Finalizers ?? [], finalizer.Identifier], cancellation).ConfigureAwait(false);
@@ -139,19 +166,24 @@ public sealed partial class EntityHost<TEntity>(
         }
 
         TimeSpan? again = await controller.ReconcileAsync(entity, cancellation).ConfigureAwait(false);
-        return again ?? Resynchronisation;
+        return again < Resynchronisation ? again : Resynchronisation;
     }
 
-    private Task<TEntity> SetFinalizersAsync(TEntity entity, IEnumerable<string> names, CancellationToken cancellation)
+    private async Task ReportAsync(UnreadableObject<TEntity> entity, CancellationToken cancellation)
     {
-        // The version makes it a conflict when another finalizer came or went in between: the list is replaced whole.
-        var metadata = new JsonObject
-        {
-            ["resourceVersion"] = entity.Metadata.ResourceVersion,
-            ["finalizers"] = new JsonArray([.. names.Select(name => (JsonNode)name)]),
-        };
-        return api.MergeAsync(
-            resource, entity.Metadata.NamespaceProperty, entity.Metadata.Name, new JsonObject { ["metadata"] = metadata }, cancellation);
+        string message = $"not reconciled until this value is corrected: {entity.Error}";
+        await WarnAsync(entity.Stub, UnreadableStatus.Reason, message, cancellation).ConfigureAwait(false);
+        await UnreadableStatus.WriteAsync(api, resource, entity.Stub.Metadata, message, time.GetUtcNow().UtcDateTime, cancellation)
+            .ConfigureAwait(false);
+    }
+
+    private Task WarnAsync(TEntity? entity, string reason, string message, CancellationToken cancellation) =>
+        entity is null || Events is null ? Task.CompletedTask : Events.RecordAsync(entity, reason, message, isWarning: true, cancellation);
+
+    private Task SetFinalizersAsync(TEntity entity, IEnumerable<string> names, CancellationToken cancellation)
+    {
+        var metadata = new JsonObject { ["finalizers"] = new JsonArray([.. names.Select(name => (JsonNode)name)]) };
+        return api.MergeMetadataAsync(resource, entity.Metadata, metadata, cancellation);
     }
 
     [LoggerMessage(10, LogLevel.Warning, "{Kind} {Key}: {Reason}; trying again in {Pause}")]
@@ -159,4 +191,7 @@ public sealed partial class EntityHost<TEntity>(
 
     [LoggerMessage(11, LogLevel.Debug, "{Kind} {Key}: somebody else changed it in between, looking again: {Reason}")]
     private partial void LogConflict(string kind, ObjectKey key, string reason);
+
+    [LoggerMessage(12, LogLevel.Information, "{Kind} {Key} is skipped: its annotation {Annotation} names another installation")]
+    private partial void LogForeign(string kind, ObjectKey key, string annotation);
 }

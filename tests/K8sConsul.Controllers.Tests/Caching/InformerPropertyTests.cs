@@ -15,8 +15,9 @@ public sealed class InformerPropertyTests
         {
             using var stop = new CancellationTokenSource();
             var server = new RandomHistory(seed, stop);
+            var time = new FakeTimeProvider();
             var rebuilt = new SortedDictionary<ObjectKey, V1Service>();
-            var informer = new Informer<V1Service>(server, new InstantTime(), NullLogger.Instance)
+            var informer = new Informer<V1Service>(server, time, NullLogger.Instance)
             {
                 Changed = change =>
                 {
@@ -28,7 +29,14 @@ public sealed class InformerPropertyTests
                     }
                 },
             };
-            await informer.RunAsync(stop.Token);
+            Task running = informer.RunAsync(stop.Token);
+            while (!running.IsCompleted)
+            {
+                time.Advance(TimeSpan.FromSeconds(15));
+                await Task.Yield();
+            }
+
+            await running;
             string expected = Text(server.Objects);
             Assert.True(expected == Text(informer.Objects.Values), $"seed {seed}: {expected} became {Text(informer.Objects.Values)}");
             Assert.True(expected == Text(rebuilt.Values), $"seed {seed}: {expected} was told as {Text(rebuilt.Values)}");
@@ -36,14 +44,4 @@ public sealed class InformerPropertyTests
     }
 
     private static string Text(IEnumerable<V1Service> services) => string.Join(' ', services.Select(TestServices.Describe));
-
-    /// <summary>Every pause is over as soon as it begins.</summary>
-    private sealed class InstantTime : TimeProvider
-    {
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            callback(state);
-            return base.CreateTimer(static _ => { }, null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        }
-    }
 }

@@ -14,7 +14,7 @@ public sealed class InformerTests : IAsyncDisposable
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(500);
     private static readonly KubeApiException Gone = new("GET services", HttpStatusCode.Gone, new V1Status { Reason = "Expired" }, "");
 
-    private readonly TestTime _time = new();
+    private readonly TimerSpy _time = new();
     private readonly ToldSource _source = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly Channel<string> _changes = Channel.CreateUnbounded<string>();
@@ -23,7 +23,7 @@ public sealed class InformerTests : IAsyncDisposable
 
     public InformerTests()
     {
-        _informer = new Informer<V1Service>(_source, _time, NullLogger.Instance)
+        _informer = new Informer<V1Service>(_source, _time, NullLogger.Instance, new NoJitter())
         {
             Changed = change => _changes.Writer.TryWrite($"{Describe(change.Before)} -> {Describe(change.After)}"),
         };
@@ -35,7 +35,7 @@ public sealed class InformerTests : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await _running.WaitAsync(TestTime.Patience);
+        await _running.WaitAsync(Eventually.Timeout);
         _stop.Dispose();
     }
 
@@ -45,7 +45,7 @@ public sealed class InformerTests : IAsyncDisposable
         Assert.False(_informer.Synced.IsCompleted);
         Assert.Equal(TimeSpan.MaxValue, _informer.Silence);
         _source.List(Create("a", 1));
-        await _informer.Synced.WaitAsync(TestTime.Patience);
+        await _informer.Synced.WaitAsync(Eventually.Timeout);
         Assert.Equal("a@1", Copy);
         _source.Tell(WatchEventType.Added, Create("b", 2));
         _source.Tell(WatchEventType.Modified, Create("a", 3));
@@ -55,11 +55,11 @@ public sealed class InformerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_deletion_that_was_never_told_is_found_by_the_list_after_the_watch()
+    public async Task A_deletion_that_was_never_told_is_found_by_the_hourly_list()
     {
         _source.List(Create("a", 1), Create("b", 2));
         await ChangesAsync(2);
-        _time.Advance(TimeSpan.FromMinutes(5));
+        _time.Advance(TimeSpan.FromHours(1));
         _source.List(Create("b", 2));
         _source.EndWatch();
         Assert.Equal(["a@1 -> -"], await ChangesAsync(1));
@@ -86,14 +86,14 @@ public sealed class InformerTests : IAsyncDisposable
         {
             TimeSpan pause = TimeSpan.FromSeconds(Math.Min(15, 0.5 * (1 << failure)));
             await _time.UntilArmedAsync(pause);
-            _source.FailList(new HttpRequestException("connection refused"));
+            _source.FailWatch(new HttpRequestException("connection refused"));
             _time.Advance(pause);
         }
 
         await _time.UntilArmedAsync(TimeSpan.FromSeconds(15));
         Assert.Equal("a@1", Copy);
         Assert.Equal(0.5 + 1 + 2 + 4 + 8 + 15 + 15 + 15, _informer.Silence.TotalSeconds);
-        _source.List(Create("a", 2));
+        _source.Tell(WatchEventType.Modified, Create("a", 2));
         _time.Advance(TimeSpan.FromSeconds(15));
         Assert.Equal(["a@1 -> a@2"], await ChangesAsync(1));
         Assert.Equal(TimeSpan.Zero, _informer.Silence);
@@ -120,7 +120,45 @@ public sealed class InformerTests : IAsyncDisposable
             _time.Advance(pause);
         }
 
-        Assert.InRange(_source.Lists, 3, 4);
+        Assert.InRange(_source.Lists, isGone ? 3 : 1, isGone ? 4 : 1);
+    }
+
+    [Theory]
+    [InlineData(WatchEventType.Bookmark, "a@1 b@10")]
+    [InlineData(WatchEventType.Modified, "a@9 b@10")]
+    [InlineData(WatchEventType.Deleted, "b@10")]
+    public async Task A_watch_resumes_from_the_last_event_without_a_list(WatchEventType last, string expected)
+    {
+        _source.List(Create("a", 1));
+        _source.Tell(last, Create("a", 9));
+        _source.EndWatch();
+        _source.Tell(WatchEventType.Added, Create("b", 10));
+        await _time.UntilArmedAsync(FirstPause);
+        _time.Advance(FirstPause);
+        await Eventually.TrueAsync(() => Copy == expected, expected);
+        Assert.Equal(("9", 1), (_source.WatchedFrom, _source.Lists));
+    }
+
+    [Fact]
+    public async Task Retry_After_delays_the_next_request()
+    {
+        var retryAfter = TimeSpan.FromSeconds(40);
+        _source.FailList(new KubeApiException("GET services", HttpStatusCode.TooManyRequests, null, "", retryAfter));
+        await _time.UntilArmedAsync(retryAfter + FirstPause);
+        Assert.Equal(1, _source.Lists);
+    }
+
+    [Fact]
+    public async Task An_unreadable_object_keeps_its_last_version_until_it_is_deleted()
+    {
+        _source.List(Create("a", 1));
+        _source.Tell(WatchEventType.Modified, Create("a", 2), "invalid");
+        _source.Tell(WatchEventType.Added, Create("b", 3));
+        Assert.Equal(["- -> a@1", "- -> b@3"], await ChangesAsync(2));
+        Assert.Equal("a", Assert.Single(_informer.Unreadable).Key.Name);
+        _source.Tell(WatchEventType.Deleted, Create("a", 4), "invalid");
+        Assert.Equal(["a@1 -> -"], await ChangesAsync(1));
+        Assert.Empty(_informer.Unreadable);
     }
 
     [Fact]
@@ -139,7 +177,7 @@ public sealed class InformerTests : IAsyncDisposable
         List<string> changes = [];
         while (changes.Count < count)
         {
-            changes.Add(await _changes.Reader.ReadAsync().AsTask().WaitAsync(TestTime.Patience));
+            changes.Add(await _changes.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout));
         }
 
         return changes;

@@ -14,11 +14,15 @@ internal sealed class ToldSource : IResourceSource<V1Service>
 
     public int Lists { get; private set; }
 
+    /// <summary>The version from which the last watch started.</summary>
+    public string? WatchedFrom { get; private set; }
+
     public void List(params V1Service[] services) => _lists.Writer.TryWrite(() => services);
 
     public void FailList(Exception trouble) => _lists.Writer.TryWrite(() => throw trouble);
 
-    public void Tell(WatchEventType type, V1Service service) => _events.Writer.TryWrite(() => new WatchEvent<V1Service>(type, service));
+    public void Tell(WatchEventType type, V1Service service, string? error = null) =>
+        _events.Writer.TryWrite(() => new WatchEvent<V1Service>(type, service, error));
 
     public void EndWatch() => _events.Writer.TryWrite(() => null);
 
@@ -32,6 +36,7 @@ internal sealed class ToldSource : IResourceSource<V1Service>
 
     public async IAsyncEnumerable<WatchEvent<V1Service>> WatchAsync(string resourceVersion, [EnumeratorCancellation] CancellationToken cancellation)
     {
+        WatchedFrom = resourceVersion;
         while ((await _events.Reader.ReadAsync(cancellation))() is { } told)
         {
             yield return told;

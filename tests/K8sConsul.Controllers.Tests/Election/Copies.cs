@@ -110,7 +110,7 @@ internal sealed class Copy : ITokenProvider
 
     public KubeApi Api { get; }
 
-    public TestTime Time { get; } = new();
+    public TimerSpy Time { get; } = new();
 
     public Task<bool> Running { get; }
 
@@ -124,7 +124,7 @@ internal sealed class Copy : ITokenProvider
     {
         IsHung = false;
         await _stop.CancelAsync();
-        return await Running.WaitAsync(TestTime.Patience);
+        return await Running.WaitAsync(Eventually.Timeout);
     }
 
     async Task<AuthenticationHeaderValue> ITokenProvider.GetAuthenticationHeaderAsync(CancellationToken cancellationToken)

@@ -63,7 +63,7 @@ public sealed class LeaderElectionTests : IAsyncLifetime
         Copy first = _copies.Start("a", done.Task);
         await first.RestAsync();
         done.SetResult();
-        Assert.True(await first.Running.WaitAsync(TestTime.Patience));
+        Assert.True(await first.Running.WaitAsync(Eventually.Timeout));
         await StartAsync("b");
         Assert.Equal("b", _copies.Working);
     }
@@ -81,7 +81,7 @@ public sealed class LeaderElectionTests : IAsyncLifetime
         Assert.Equal("a", _copies.Working);
         await _copies.PassAsync(4);
         Assert.Equal("", _copies.Working);
-        Assert.False(await first.Running.WaitAsync(TestTime.Patience));
+        Assert.False(await first.Running.WaitAsync(Eventually.Timeout));
         await _copies.PassAsync(5);
         Assert.Equal("b", _copies.Working);
     }
@@ -93,7 +93,7 @@ public sealed class LeaderElectionTests : IAsyncLifetime
         _server.Store.Handle("PATCH", Copies.Lease, """{"spec":{"holderIdentity":"b"}}""");
         await _copies.PassAsync(2);
         Assert.Equal("", _copies.Working);
-        Assert.False(await first.Running.WaitAsync(TestTime.Patience));
+        Assert.False(await first.Running.WaitAsync(Eventually.Timeout));
         Assert.Equal("b", (string?)_server.Store.Read(Copies.Lease)!["spec"]!["holderIdentity"]);
     }
 
@@ -102,7 +102,7 @@ public sealed class LeaderElectionTests : IAsyncLifetime
     {
         HeldAnswer answer = _server.HoldNext("POST");
         Copy late = _copies.Start("a");
-        await answer.Reached.Task.WaitAsync(TestTime.Patience);
+        await answer.Reached.Task.WaitAsync(Eventually.Timeout);
         _server.Faults["a"] = Fault.Refused;
         late.Time.Advance(LeaseRule.Duration * 2);
         await using var others = new Copies(_server);
@@ -120,7 +120,7 @@ public sealed class LeaderElectionTests : IAsyncLifetime
         Copy first = await StartAsync("a");
         HeldAnswer answer = _server.HoldNext("PUT");
         first.Time.Advance(LeaseRule.Retry);
-        await answer.Reached.Task.WaitAsync(TestTime.Patience);
+        await answer.Reached.Task.WaitAsync(Eventually.Timeout);
         first.Time.Advance(TimeSpan.FromSeconds(4));
         answer.Released.SetResult();
         await first.RestAsync();

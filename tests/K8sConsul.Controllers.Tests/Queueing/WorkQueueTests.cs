@@ -1,12 +1,11 @@
 using System.Collections.Concurrent;
 using K8sConsul.Controllers.Queueing;
-using K8sConsul.Controllers.Tests.Support;
 
 namespace K8sConsul.Controllers.Tests.Queueing;
 
 public sealed class WorkQueueTests : IDisposable
 {
-    private readonly TestTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly WorkQueue<string> _queue;
 
     public WorkQueueTests() => _queue = new WorkQueue<string>(_time);
@@ -101,7 +100,7 @@ public sealed class WorkQueueTests : IDisposable
         using var stop = new CancellationTokenSource();
         Task working = Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(WorkAsync)));
         await Task.WhenAll(Enumerable.Range(0, 2).Select(seed => Task.Run(() => ChangeAsync(new Random(seed)))));
-        await caughtUp.Task.WaitAsync(TestTime.Patience);
+        await caughtUp.Task.WaitAsync(Eventually.Timeout);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => working);
         Assert.Empty(shared);
@@ -148,5 +147,5 @@ public sealed class WorkQueueTests : IDisposable
         }
     }
 
-    private Task<string> TakeAsync() => _queue.TakeAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(TestTime.Patience);
+    private Task<string> TakeAsync() => _queue.TakeAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(Eventually.Timeout);
 }

@@ -16,7 +16,7 @@ public sealed class EntityHostTests : IAsyncLifetime
 
     private static readonly TimeSpan Resynchronisation = TimeSpan.FromMinutes(5);
 
-    private readonly TestTime _time = new();
+    private readonly TimerSpy _time = new();
     private readonly TestController _controller = new();
     private readonly CancellationTokenSource _stop = new();
     private FakeApiServer _server = null!;
@@ -31,14 +31,15 @@ public sealed class EntityHostTests : IAsyncLifetime
         _api = _server.Connect("host");
         var source = new KubeSource<V1Service>(_api, KubeResources.Services, TestServices.Namespace, Selection.All, new Random(1));
         _informer = new Informer<V1Service>(source, _time, NullLogger.Instance);
-        _host = new EntityHost<V1Service>(_api, KubeResources.Services, _informer, _controller, _controller, _time, NullLogger.Instance);
+        _host = new EntityHost<V1Service>(
+            _api, KubeResources.Services, _informer, _controller, _controller, _time, NullLogger.Instance, new NoJitter());
         _server.Store.Handle("POST", Services, """{"metadata":{"name":"a","namespace":"default"},"spec":{"clusterIP":"None"}}""");
     }
 
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await _running.WaitAsync(TestTime.Patience);
+        await _running.WaitAsync(Eventually.Timeout);
         _host.Dispose();
         _api.Dispose();
         _stop.Dispose();
@@ -89,7 +90,7 @@ public sealed class EntityHostTests : IAsyncLifetime
         var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _informer.Changed += _ => told.TrySetResult();
         _server.Store.Handle("PATCH", A, patch);
-        await told.Task.WaitAsync(TestTime.Patience);
+        await told.Task.WaitAsync(Eventually.Timeout);
         if (isWoken)
         {
             Assert.Equal("reconcile a", await _controller.NextCallAsync());
@@ -128,6 +129,26 @@ public sealed class EntityHostTests : IAsyncLifetime
         Assert.Equal("reconcile a", await _controller.NextCallAsync());
     }
 
+    [Fact]
+    public async Task A_delay_that_no_timer_can_hold_is_cut_to_the_resync_interval()
+    {
+        _controller.OnReconcile = _ => TimeSpan.FromDays(365);
+        await StartAndRestAsync();
+        _time.Advance(Resynchronisation);
+        Assert.Equal("reconcile a", await _controller.NextCallAsync());
+    }
+
+    [Fact]
+    public async Task Retry_After_of_the_API_server_delays_the_next_reconcile()
+    {
+        using KubeApi throttled = _server.Connect("throttled");
+        _server.Faults["throttled"] = Fault.Refused;
+        KubeApiException refused = await Assert.ThrowsAsync<KubeApiException>(() => throttled.VersionAsync(_stop.Token));
+        _controller.OnReconcile = _ => throw refused;
+        await StartAsync();
+        await _time.UntilArmedAsync(TimeSpan.FromMilliseconds(7200));
+    }
+
     private static string FinalizersOf(JsonNode? entity) => string.Join(' ', entity!["metadata"]!["finalizers"]!.AsArray());
 
     /// <summary>Ends with the first call, when the informer has heard of the entity's finalizer.</summary>
@@ -143,7 +164,7 @@ public sealed class EntityHostTests : IAsyncLifetime
         };
         _running = Task.WhenAll(_informer.RunAsync(_stop.Token), _host.RunAsync(_stop.Token));
         Assert.Equal("reconcile a", await _controller.NextCallAsync());
-        await known.Task.WaitAsync(TestTime.Patience);
+        await known.Task.WaitAsync(Eventually.Timeout);
     }
 
     private async Task StartAndRestAsync()

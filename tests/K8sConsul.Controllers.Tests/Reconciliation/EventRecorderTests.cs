@@ -11,7 +11,7 @@ public sealed class EventRecorderTests : IAsyncLifetime
 {
     private const string Events = "api/v1/namespaces/default/events";
 
-    private readonly TestTime _time = new();
+    private readonly FakeTimeProvider _time = new(new DateTimeOffset(2026, 3, 1, 12, 0, 0, TimeSpan.Zero));
     private readonly V1Service _about = TestServices.Create("a");
     private FakeApiServer _server = null!;
     private KubeApi _api = null!;

@@ -17,7 +17,7 @@ internal sealed class TestController : IController<V1Service>, IFinalizer<V1Serv
     public Func<V1Service, TimeSpan?> OnFinalize { get; set; } = _ => null;
 
     /// <summary>The next call that no one asked for yet, such as "reconcile a".</summary>
-    public Task<string> NextCallAsync() => _calls.Reader.ReadAsync().AsTask().WaitAsync(TestTime.Patience);
+    public Task<string> NextCallAsync() => _calls.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
 
     public Task<TimeSpan?> ReconcileAsync(V1Service entity, CancellationToken cancellation) => Call("reconcile", entity, OnReconcile);
 

@@ -65,6 +65,7 @@ internal sealed class FakeApiServer : IAsyncDisposable
         if (fault == Fault.Refused)
         {
             response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+            response.Headers.RetryAfter = "7";
             return;
         }
 

@@ -49,7 +49,7 @@ internal sealed class ObjectStore
                 return;
             }
 
-            await changed.WaitAsync(TestTime.Patience);
+            await changed.WaitAsync(Eventually.Timeout);
         }
     }
 
