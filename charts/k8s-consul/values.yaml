@@ -1,17 +1,24 @@
-# The chart installs the operator, which makes clusters of ConsulCluster objects: see crds/examples/cluster.yaml. It can make one such object as well,
-# from the values of global, server, client and dns. Their names, types and defaults are those of HashiCorp's chart, so that its users' values work
-# here. Where text is said to be a template, Helm's template language may be used in it, and it may as well be given as YAML.
+# The chart installs the operator and, if the values configure one, a ConsulCluster: see docs/chart.md. The sections global, server, client,
+# ui, dns and syncCatalog have the names of HashiCorp's chart. A "template" is YAML, or a string of YAML in Helm's template language.
 
 cluster:
-  # Whether the release has a ConsulCluster, called as global.name says. null: if global.image is set, or it had one so far.
+  # Whether the release has a ConsulCluster. null: if values configure one, if global.image is set, or if it had one so far.
   create: null
+  # Merged last into its spec, for fields that have no value here: {servers: {storage: {retention: Delete}}}.
+  spec: {}
+  # Instead: a ConsulCluster that you apply yourself, for ui, syncCatalog, networkPolicy and monitoring.podMonitor. Set global.tls,
+  # global.acls.manageSystemACLs and global.domain to match it.
+  existing:
+    name: null
+    # null: the release's.
+    namespace: null
 
 crds:
   # The kinds ConsulCluster, ConsulBackup and ConsulRestore. They outlive the release, and all clusters with them.
   install: true
 
 operator:
-  # Its image, such as registry.example.org/k8s-consul:1.8.7, which clusters have as well that name none. null: global.image, or else k8s-consul, as
+  # Its image, such as registry.example.org/k8s-consul:2.0.0, which clusters have as well that name none. null: global.image, or else k8s-consul, as
   # this repository's README builds it.
   image: null
   # One works, and the others are ready to go on.
@@ -21,6 +28,11 @@ operator:
     limits: {memory: 256Mi}
   nodeSelector: {}
   tolerations: []
+  priorityClassName: ""
+  # Limits the operator and the registrators to these namespaces, with Roles instead of a ClusterRole. They must exist. Empty: all.
+  watchNamespaces: []
+  # With watchNamespaces: adds the Role in kube-system that "dns.forwarding: manage" needs.
+  manageClusterDns: false
 
 global:
   # Whether parts whose own "enabled" is "-" are there.
@@ -29,7 +41,7 @@ global:
   # The cluster's name, with which the names of its objects begin. null: the release's name followed by "-consul".
   name: null
 
-  # The image of the release's cluster. null: the operator's.
+  # The image of the release's cluster. null, or an image of HashiCorp's: the operator's.
   image: null
   imagePullPolicy: IfNotPresent
   # Such as [{name: my-registry}].
@@ -46,6 +58,14 @@ global:
 
   # On every object and pod.
   extraLabels: {}
+
+  openshift:
+    # Leaves out the fixed UID and GID of all pods, so that OpenShift assigns them.
+    enabled: false
+
+  compat:
+    # Gives servers and agents the labels app, release and component of HashiCorp's chart.
+    legacyLabels: false
 
   gossipEncryption:
     # Whether the operator makes the key which all agents of the datacenter encrypt gossip with.
@@ -69,6 +89,12 @@ global:
     httpsOnly: true
     # Whether servers refuse connections of agents and servers without a certificate. false: only HTTPS uses the certificates.
     verify: true
+    # More names for the certificate of the servers.
+    serverAdditionalDNSSANs: []
+    serverAdditionalIPSANs: []
+    # Your own CA. The keys default to tls.crt and tls.key. Without caKey, set server.serverCert and client.clientCert.
+    caCert: {secretName: null, secretKey: null}
+    caKey: {secretName: null, secretKey: null}
 
   metrics:
     # Both: /v1/agent/metrics?format=prometheus, and annotations that have Prometheus read it.
@@ -83,10 +109,12 @@ global:
 
 server:
   enabled: "-"
-  # 1, 3 or 5: a cluster goes on without half of its servers less one.
-  replicas: 1
-  # Of each server's volume, which outlives the release.
-  storage: 10Gi
+  # 3 tolerate the loss of one server, 5 of two. null: bootstrapExpect, or 1.
+  replicas: null
+  # If set, it must equal replicas.
+  bootstrapExpect: null
+  # The size of each server's volume, which outlives the release. null: 10Gi.
+  storage: null
   # null: the cluster's default.
   storageClass: null
 
@@ -115,6 +143,19 @@ server:
   extraLabels: {}
   priorityClassName: ""
 
+  # Secrets and ConfigMaps to mount at /consul/userconfig/NAME: [{type: secret, name: NAME, load: true}]. "load" reads it as configuration.
+  extraVolumes: []
+  extraContainers: []
+  # Merged over the operator's, which meet the restricted Pod Security standard.
+  securityContext: null
+  containerSecurityContext:
+    server: null
+  serverCert:
+    # With global.tls: a Secret with tls.crt, tls.key and ca.crt, such as cert-manager writes. null: the operator issues the certificate.
+    secretName: null
+  # If set, it must equal global.image.
+  image: null
+
 # An agent on every node: it runs the health checks of what is there, and answers at its node's address.
 client:
   enabled: false
@@ -133,19 +174,113 @@ client:
     limits: {memory: 256Mi}
   extraConfig: "{}"
   extraEnvironmentVars: {}
+  # "": agents tolerate all taints. []: none.
   tolerations: ""
+  affinity: null
+  dnsPolicy: null
   nodeSelector: null
   annotations: null
   extraLabels: {}
   priorityClassName: ""
 
+  # Secrets and ConfigMaps to mount at /consul/userconfig/NAME: [{type: secret, name: NAME, load: true}]. "load" reads it as configuration.
+  extraVolumes: []
+  extraContainers: []
+  # Merged over the operator's, which meet the restricted Pod Security standard.
+  securityContext: null
+  containerSecurityContext:
+    client: null
+  clientCert:
+    # With global.tls: a Secret with tls.crt, tls.key and ca.crt, such as cert-manager writes. null: the operator issues the certificate.
+    secretName: null
+  # If set, it must equal global.image.
+  image: null
+
 # Puts annotated pods into the catalog, beside the agent of each node: it needs client.enabled.
 registrator:
   enabled: true
 
-# The web page: /ui/ at the Service of the servers.
+# The web UI. Its Service and Ingress also expose the HTTP API.
 ui:
   enabled: "-"
+  # NAME-ui, in front of the servers.
+  service:
+    enabled: true
+    # null: ClusterIP.
+    type: null
+    port: {http: 80, https: 443}
+    nodePort: {http: null, https: null}
+    # Templates.
+    annotations: null
+    additionalSpec: null
+  ingress:
+    enabled: false
+    ingressClassName: ""
+    pathType: Prefix
+    # Such as [{host: consul.example.org, paths: [/]}].
+    hosts: []
+    # As in an Ingress.
+    tls: []
+    annotations: null
+
+# Syncs Kubernetes Services and Consul's services in both directions: see docs/service-sync.md.
+syncCatalog:
+  enabled: false
+  # One holds the Lease, and the others stand by.
+  replicas: 1
+  # Changes are written at once. This is the time between full comparisons.
+  consulWriteInterval: 30s
+  # Part of the mark on everything that is synced. null: the UID of the namespace kube-system.
+  clusterId: null
+  # Whether "helm uninstall" removes everything that was synced.
+  cleanupNodeOnRemoval: false
+  # Your own ACL token. Without one the operator creates it.
+  aclSyncToken: {secretName: null, secretKey: null}
+
+  toConsul: true
+  # Whether Services without the annotation consul.hashicorp.com/service-sync are synced.
+  default: true
+  k8sAllowNamespaces: ["*"]
+  k8sDenyNamespaces: [kube-system, kube-public]
+  # Narrows the allowed namespaces to this one.
+  k8sSourceNamespace: null
+  consulPrefix: null
+  addK8SNamespaceSuffix: true
+  k8sTag: k8s
+  consulNodeName: k8s-sync
+  syncClusterIPServices: true
+  syncLoadBalancerEndpoints: false
+  # ExternalFirst, ExternalOnly or InternalOnly.
+  nodePortSyncType: ExternalFirst
+  ingress: {enabled: false, loadBalancerIPs: false}
+
+  toK8S: true
+  k8sPrefix: null
+  # null: the cluster's namespace.
+  k8sWriteNamespace: null
+  # ExternalName, or Headless for Services with EndpointSlices, which need no DNS forwarding.
+  k8sServiceType: ExternalName
+
+  resources:
+    requests: {memory: 64Mi, cpu: 50m}
+    limits: {memory: 256Mi}
+  # Templates.
+  nodeSelector: null
+  affinity: null
+  tolerations: null
+  annotations: null
+  extraLabels: {}
+  priorityClassName: ""
+
+# Limits who can connect to servers and agents. Each list holds peers, as in the "from" of a NetworkPolicy.
+networkPolicy:
+  enabled: false
+  # The HTTP API and the web UI. The default is all pods of the cluster's namespace.
+  apiFrom: [{podSelector: {}}]
+  # RPC and gossip, for other datacenters and for agents outside of Kubernetes.
+  membersFrom: []
+  # Prometheus.
+  metricsFrom: []
 
 # A Service at port 53, for names below the domain.
 dns:
@@ -163,6 +298,13 @@ federation: {}
 
 # For Prometheus and Grafana. Servers and agents have metrics with global.metrics.
 monitoring:
+  # For the Prometheus operator. It turns on the metrics of the release's cluster.
+  podMonitor:
+    enabled: false
+    labels: {}
+    interval: 30s
+    # With ACLs: a Secret in the cluster's namespace, with a token that has agent:read.
+    token: {secretName: null, secretKey: token}
   dashboard:
     # A ConfigMap with a dashboard, which the sidecar of Grafana's chart finds by its label.
     enabled: false

@@ -83,3 +83,17 @@ groups:
         annotations:
           summary: 'The Consul agent refuses what the registrator {{ $labels.instance }} asks for: {{ $labels.kind }}.'
           description: Pods of the node may be missing in the catalog. The registrator's log says why.
+      - alert: ConsulBackupOverdue
+        expr: max by (backup_namespace, backup, consul_cluster) (k8sconsul_backup_overdue_seconds) > 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The ConsulBackup {{ $labels.backup_namespace }}/{{ $labels.backup }} is overdue by {{ $value | humanizeDuration }}.
+          description: No snapshot has succeeded since one was scheduled. "kubectl describe consulbackup" says why.
+      - alert: ConsulServiceSyncFails
+        expr: sum by (namespace, direction) (increase(service_sync_failures_total[5m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Requests of Consul's service sync ({{ $labels.direction }}) keep failing.
+          description: Synced services may be missing or out of date. The log of the pod that holds the Lease says why.

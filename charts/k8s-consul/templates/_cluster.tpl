@@ -1,143 +1,143 @@
-{{- /*
-Text that HashiCorp's chart takes for a part of a pod is a template of YAML; YAML itself is as good. Takes a dict of root, name (for the message),
-value, and kind: map or slice. Gives JSON, and nothing for nothing.
-*/ -}}
-{{- define "consul.data" -}}
-{{- $value := .value -}}
-{{- if kindIs "string" $value -}}
-{{- $text := tpl $value .root -}}
-{{- $value = get (printf "value:\n%s" ($text | indent 2) | fromYaml) "value" -}}
-{{- if and (trim $text) (not (kindIs .kind $value)) -}}
-{{- fail (printf "%s: this is no YAML %s:\n%s" .name (eq .kind "map" | ternary "object" "list") $text) -}}
-{{- end -}}
-{{- end -}}
-{{- with $value }}{{ toJson . }}{{ end -}}
-{{- end -}}
-
-{{- /* The agent configuration of a part as JSON. Given by --set it comes with a pair of quotes around it. Takes a list of root and the part's name. */ -}}
-{{- define "consul.extraConfig" -}}
-{{- $root := index . 0 -}}
-{{- $text := tpl (index $root.Values (index . 1) "extraConfig" | default "{}") $root | trim -}}
-{{- if and (hasPrefix "\"" $text) (hasSuffix "\"" $text) -}}
-{{- $text = $text | trimPrefix "\"" | trimSuffix "\"" -}}
-{{- end -}}
-{{- $config := fromJson $text -}}
-{{- if and (hasKey $config "Error") (not (contains "\"Error\"" $text)) -}}
-{{- fail (printf "%s.extraConfig: this is no JSON object: %s\n%s" (index . 1) $config.Error $text) -}}
-{{- end -}}
-{{- toJson $config -}}
+{{- /* Sets .Consul.spec and .Consul.cluster. */ -}}
+{{- define "consul.prepareCluster" -}}
+  {{- $global := .Values.global -}}
+  {{- if .Consul.create -}}
+    {{- $_ := set .Consul "spec" dict -}}
+    {{- range list "common" "gossip" "acl" "tls" "servers" "agents" "dns" }}{{ include (print "consul.spec." .) $ }}{{ end -}}
+    {{- $spec := mergeOverwrite .Consul.spec (deepCopy .Values.cluster.spec) -}}
+    {{- $tls := has ($spec.tls).mode (list "auto" "secret") -}}
+    {{- $_ := set .Consul "cluster" (dict
+      "name" (include "consul.fullname" .) "namespace" .Release.Namespace
+      "tls" $tls "http" (not (and $tls ($spec.tls).httpsOnly)) "acls" ($spec.acl).enabled "domain" $spec.domain) -}}
+    {{- if not (regexMatch `^[a-z]([-a-z0-9]*[a-z0-9])?$` .Consul.cluster.name) -}}
+      {{- $message := printf "%q must begin with a letter and hold only a-z, 0-9 and '-'" .Consul.cluster.name -}}
+      {{- include "consul.refuse" (list . "global.name" $message) -}}
+    {{- end -}}
+    {{- if not (has .Release.Namespace (.Values.operator.watchNamespaces | default (list .Release.Namespace))) -}}
+      {{- include "consul.refuse" (list . "operator.watchNamespaces" "must include the release's namespace, where its cluster is") -}}
+    {{- end -}}
+  {{- else if .Values.cluster.existing.name -}}
+    {{- $_ := set .Consul "cluster" (dict
+      "name" .Values.cluster.existing.name "namespace" (.Values.cluster.existing.namespace | default .Release.Namespace)
+      "tls" (not (empty $global.tls.enabled)) "http" (not (and $global.tls.enabled $global.tls.httpsOnly))
+      "acls" $global.acls.manageSystemACLs "domain" $global.domain) -}}
+  {{- end -}}
 {{- end -}}
 
-{{- /* How the pods of a part are made, as JSON. Takes a list of root and the part's name. */ -}}
-{{- define "consul.pods" -}}
-{{- $root := index . 0 -}}
-{{- $part := index . 1 -}}
-{{- $values := index $root.Values $part -}}
-{{- $pods := dict "resources" ($values.resources | default dict) -}}
-{{- with include "consul.extraConfig" . | fromJson }}{{ $_ := set $pods "config" . }}{{ end -}}
-{{- with $values.extraEnvironmentVars -}}
-{{- $env := dict -}}
-{{- range $name, $value := . }}{{ $_ := set $env $name (toString $value) }}{{ end -}}
-{{- $_ := set $pods "env" $env -}}
-{{- end -}}
-{{- range $name, $kind := dict "nodeSelector" "map" "annotations" "map" "affinity" "map" "tolerations" "slice" "topologySpreadConstraints" "slice" -}}
-{{- with include "consul.data" (dict "root" $root "name" (printf "%s.%s" $part $name) "value" (get $values $name) "kind" $kind) -}}
-{{- $_ := set $pods $name (eq $kind "map" | ternary (fromJson .) (fromJsonArray .)) -}}
-{{- end -}}
-{{- end -}}
-{{- with $values.extraLabels }}{{ $_ := set $pods "labels" . }}{{ end -}}
-{{- with $values.priorityClassName }}{{ $_ := set $pods "priorityClassName" . }}{{ end -}}
-{{- toJson $pods -}}
+{{- /* The cluster is applied again only when this changes, so that an upgrade with the same values keeps a "kubectl scale". */ -}}
+{{- define "consul.specHash" -}}
+  {{- toJson .Consul.spec | sha256sum -}}
 {{- end -}}
 
-{{- /* The spec of the release's ConsulCluster, as JSON. */ -}}
-{{- define "consul.clusterSpec" -}}
-{{- $global := .Values.global -}}
-{{- $spec := dict
-  "imagePullPolicy" $global.imagePullPolicy
-  "datacenter" $global.datacenter
-  "domain" $global.domain
-  "logLevel" $global.logLevel
-  "logJson" $global.logJSON
-  "metrics" (dict "enabled" (and $global.metrics.enabled $global.metrics.enableAgentMetrics) "retentionTime" $global.metrics.agentMetricsRetentionTime)
-  "ui" (dict "enabled" (not (empty (include "consul.enabled" (list . "ui")))))
--}}
-{{- range $from, $to := dict "image" "image" "imagePullSecrets" "imagePullSecrets" "recursors" "recursors" "extraLabels" "labels" -}}
-{{- with get $global $from }}{{ $_ := set $spec $to . }}{{ end -}}
+{{- define "consul.spec.common" -}}
+  {{- $global := .Values.global -}}
+  {{- $hasMetrics := or .Values.monitoring.podMonitor.enabled (and $global.metrics.enabled $global.metrics.enableAgentMetrics) -}}
+  {{- $always := dict
+    "imagePullPolicy" $global.imagePullPolicy
+    "datacenter" $global.datacenter
+    "domain" $global.domain
+    "logLevel" ($global.logLevel | default "info" | lower)
+    "logJson" $global.logJSON
+    "metrics" (dict "enabled" $hasMetrics "retentionTime" $global.metrics.agentMetricsRetentionTime)
+    "ui" (dict "enabled" (not (empty (include "consul.enabled" (list . "ui")))))
+    "registrator" (dict "enabled" .Values.registrator.enabled)
+  -}}
+  {{- $unlessEmpty := dict
+    "image" (include "consul.clusterImage" .)
+    "imagePullSecrets" $global.imagePullSecrets
+    "recursors" $global.recursors
+    "labels" $global.extraLabels
+    "openShift" ($global.openshift).enabled
+    "federation" .Values.federation
+    "tracing" (and $global.tracing.endpoint (pick $global.tracing "endpoint"))
+  -}}
+  {{- range $key, $value := $always }}{{ $_ := set $.Consul.spec $key $value }}{{ end -}}
+  {{- range $key, $value := $unlessEmpty }}{{ with $value }}{{ $_ := set $.Consul.spec $key (deepCopy .) }}{{ end }}{{ end -}}
 {{- end -}}
 
-{{- $gossip := dict "encryption" (or (not (empty $global.gossipEncryption.secretName)) $global.gossipEncryption.autoGenerate) -}}
-{{- with $global.gossipEncryption.secretName -}}
-{{- $_ := set $gossip "secretName" . -}}
-{{- $_ := set $gossip "secretKey" (required "global.gossipEncryption.secretKey: which key of the Secret?" $global.gossipEncryption.secretKey) -}}
-{{- end -}}
-{{- $_ := set $spec "gossip" $gossip -}}
-
-{{- if $global.acls.manageSystemACLs -}}
-{{- $acl := dict "enabled" true -}}
-{{- with $global.acls.bootstrapToken.secretName -}}
-{{- $_ := set $acl "secretName" . -}}
-{{- $_ := set $acl "secretKey" (required "global.acls.bootstrapToken.secretKey: which key of the Secret?" $global.acls.bootstrapToken.secretKey) -}}
-{{- end -}}
-{{- $_ := set $spec "acl" $acl -}}
+{{- define "consul.spec.gossip" -}}
+  {{- $values := .Values.global.gossipEncryption -}}
+  {{- $gossip := dict "encryption" (or (not (empty $values.secretName)) $values.autoGenerate) -}}
+  {{- include "consul.copySecretRef" (list . "global.gossipEncryption" $values $gossip) -}}
+  {{- $_ := set .Consul.spec "gossip" $gossip -}}
 {{- end -}}
 
-{{- if $global.tls.enabled -}}
-{{- if $global.tls.enableAutoEncrypt -}}
-{{- fail "global.tls.enableAutoEncrypt: the operator gives all agents their certificates: take it out" -}}
-{{- end -}}
-{{- if or (dig "caCert" "secretName" "" $global.tls) (dig "caKey" "secretName" "" $global.tls) -}}
-{{- fail "global.tls.caCert, global.tls.caKey: the operator makes the certificate authority itself" -}}
-{{- end -}}
-{{- if or $global.tls.serverAdditionalDNSSANs $global.tls.serverAdditionalIPSANs -}}
-{{- fail "global.tls.serverAdditionalDNSSANs, global.tls.serverAdditionalIPSANs: certificates are for the names of the cluster's Services and pods" -}}
-{{- end -}}
-{{- $_ := set $spec "tls" (dict "mode" "auto" "verify" $global.tls.verify "httpsOnly" $global.tls.httpsOnly) -}}
+{{- define "consul.spec.acl" -}}
+  {{- if .Values.global.acls.manageSystemACLs -}}
+    {{- $acl := dict "enabled" true -}}
+    {{- include "consul.copySecretRef" (list . "global.acls.bootstrapToken" .Values.global.acls.bootstrapToken $acl) -}}
+    {{- $_ := set .Consul.spec "acl" $acl -}}
+  {{- end -}}
 {{- end -}}
 
-{{- $storage := dict "size" .Values.server.storage -}}
-{{- with .Values.server.storageClass }}{{ $_ := set $storage "storageClassName" . }}{{ end -}}
-{{- $servers := merge (dict "replicas" (int .Values.server.replicas) "storage" $storage "updatePartition" (int .Values.server.updatePartition)) (include "consul.pods" (list . "server") | fromJson) -}}
-{{- if not .Values.server.disruptionBudget.enabled -}}
-{{- $_ := set $servers "maxUnavailable" $servers.replicas -}}
-{{- else if not (kindIs "invalid" .Values.server.disruptionBudget.maxUnavailable) -}}
-{{- $_ := set $servers "maxUnavailable" (int .Values.server.disruptionBudget.maxUnavailable) -}}
+{{- define "consul.spec.tls" -}}
+  {{- $values := .Values.global.tls -}}
+  {{- if $values.enabled -}}
+    {{- $tls := dict -}}
+    {{- with (.Values.server.serverCert).secretName }}{{ $_ := set $tls "serverSecretName" . }}{{ end -}}
+    {{- with (.Values.client.clientCert).secretName }}{{ $_ := set $tls "agentSecretName" . }}{{ end -}}
+    {{- range $name, $key := dict "caCert" "tls.crt" "caKey" "tls.key" -}}
+      {{- $ref := get $values $name | default dict -}}
+      {{- with $ref.secretName }}{{ $_ := set $tls $name (dict "secretName" . "secretKey" ($ref.secretKey | default $key)) }}{{ end -}}
+    {{- end -}}
+    {{- if and $tls (not $tls.caKey) -}}
+      {{- $message := "required, unless global.tls.caKey lets the operator issue this certificate" -}}
+      {{- if not $tls.serverSecretName }}{{ include "consul.refuse" (list . "server.serverCert.secretName" $message) }}{{ end -}}
+      {{- if and (include "consul.enabled" (list . "client")) (not .Values.client.join) (not $tls.agentSecretName) -}}
+        {{- include "consul.refuse" (list . "client.clientCert.secretName" $message) -}}
+      {{- end -}}
+    {{- else if and $tls.caKey (not $tls.caCert) -}}
+      {{- include "consul.refuse" (list . "global.tls.caCert.secretName" "required with global.tls.caKey") -}}
+    {{- end -}}
+    {{- $_ := set $tls "mode" (empty $tls | ternary "auto" "secret") -}}
+    {{- range list "verify" "httpsOnly" }}{{ $_ := set $tls . (index $values .) }}{{ end -}}
+    {{- range $from, $to := dict "serverAdditionalDNSSANs" "extraDnsNames" "serverAdditionalIPSANs" "extraIpAddresses" -}}
+      {{- if and (get $values $from) $tls.serverSecretName -}}
+        {{- include "consul.warn" (list $ (print "global.tls." $from) "ignored; the certificate comes from server.serverCert") -}}
+      {{- else if get $values $from -}}
+        {{- $_ := set $tls $to (get $values $from) -}}
+      {{- end -}}
+    {{- end -}}
+    {{- $_ := set .Consul.spec "tls" $tls -}}
+  {{- end -}}
 {{- end -}}
-{{- $_ := set $spec "servers" $servers -}}
 
-{{- $agents := dict "enabled" false -}}
-{{- if include "consul.enabled" (list . "client") -}}
-{{- $agents = merge (dict "enabled" true "hostPort" .Values.client.hostPort) (include "consul.pods" (list . "client") | fromJson) -}}
-{{- with .Values.client.dataDirectoryHostPath }}{{ $_ := set $agents "dataDirectoryHostPath" . }}{{ end -}}
-{{- with .Values.client.join }}{{ $_ := set $agents "join" . }}{{ end -}}
+{{- define "consul.spec.servers" -}}
+  {{- $values := .Values.server -}}
+  {{- $storage := dict "size" $values.storage -}}
+  {{- with $values.storageClass }}{{ $_ := set $storage "storageClassName" . }}{{ end -}}
+  {{- $servers := dict "replicas" (int $values.replicas) "storage" $storage "updatePartition" (int $values.updatePartition) -}}
+  {{- include "consul.pods" (list . "server" $servers) -}}
+  {{- if not $values.disruptionBudget.enabled -}}
+    {{- $_ := set $servers "maxUnavailable" $servers.replicas -}}
+  {{- else if not (kindIs "invalid" $values.disruptionBudget.maxUnavailable) -}}
+    {{- $_ := set $servers "maxUnavailable" (int $values.disruptionBudget.maxUnavailable) -}}
+  {{- end -}}
+  {{- if and $values.bootstrapExpect (ne (int $values.bootstrapExpect) $servers.replicas) -}}
+    {{- include "consul.refuse" (list . "server.bootstrapExpect" "the first election waits for all server.replicas; remove it") -}}
+  {{- end -}}
+  {{- if not (include "consul.enabled" (list . "server")) -}}
+    {{- include "consul.refuse" (list . "server.enabled" "a ConsulCluster cannot consist of agents only") -}}
+  {{- end -}}
+  {{- $_ := set .Consul.spec "servers" $servers -}}
 {{- end -}}
-{{- $_ := set $spec "agents" $agents -}}
-{{- $_ := set $spec "registrator" (dict "enabled" .Values.registrator.enabled) -}}
 
-{{- $dns := dict "enabled" (not (empty (include "consul.enabled" (list . "dns")))) "type" .Values.dns.type "forwarding" .Values.dns.forwarding -}}
-{{- with .Values.dns.clusterIP }}{{ $_ := set $dns "clusterIP" . }}{{ end -}}
-{{- with include "consul.data" (dict "root" . "name" "dns.annotations" "value" .Values.dns.annotations "kind" "map") }}{{ $_ := set $dns "annotations" (fromJson .) }}{{ end -}}
-{{- $_ := set $spec "dns" $dns -}}
-{{- with .Values.federation }}{{ $_ := set $spec "federation" . }}{{ end -}}
-{{- with $global.tracing.endpoint }}{{ $_ := set $spec "tracing" (dict "endpoint" .) }}{{ end -}}
-{{- toJson $spec -}}
+{{- define "consul.spec.agents" -}}
+  {{- $agents := dict "enabled" false -}}
+  {{- if include "consul.enabled" (list . "client") -}}
+    {{- $agents = dict "enabled" true "hostPort" .Values.client.hostPort -}}
+    {{- include "consul.pods" (list . "client" $agents) -}}
+    {{- with .Values.client.dataDirectoryHostPath }}{{ $_ := set $agents "dataDirectoryHostPath" . }}{{ end -}}
+    {{- with .Values.client.join }}{{ $_ := set $agents "join" . }}{{ end -}}
+  {{- end -}}
+  {{- $_ := set .Consul.spec "agents" $agents -}}
 {{- end -}}
 
-{{- /* The beginning of a shell script that asks the API server for the release's ConsulCluster. */ -}}
-{{- define "consul.clusterCalls" -}}
-account=/var/run/secrets/kubernetes.io/serviceaccount
-case $KUBERNETES_SERVICE_HOST in
-  *:*) host="[$KUBERNETES_SERVICE_HOST]" ;;
-  *) host=$KUBERNETES_SERVICE_HOST ;;
-esac
-api=https://$host:$KUBERNETES_SERVICE_PORT
-cluster=$api/apis/k8sconsul.io/v1alpha1/namespaces/{{ .Release.Namespace }}/consulclusters/{{ include "consul.fullname" . }}
-# Prints the status, and leaves the answer in a file.
-answer() {
-  curl -sS --cacert "$account/ca.crt" -H "Authorization: Bearer $(cat "$account/token")" -o /tmp/answer -w '%{http_code}' "$@"
-}
-refused() {
-  cat /tmp/answer >&2
-  exit 1
-}
+{{- define "consul.spec.dns" -}}
+  {{- $dns := set (pick .Values.dns "type" "forwarding") "enabled" (not (empty (include "consul.enabled" (list . "dns")))) -}}
+  {{- /* YAML reads an unquoted off as false. */ -}}
+  {{- if kindIs "bool" $dns.forwarding }}{{ $_ := set $dns "forwarding" "off" }}{{ end -}}
+  {{- with .Values.dns.clusterIP }}{{ $_ := set $dns "clusterIP" . }}{{ end -}}
+  {{- include "consul.copy" (list . "dns" $dns (dict "annotations" "strings")) -}}
+  {{- $_ := set .Consul.spec "dns" $dns -}}
 {{- end -}}

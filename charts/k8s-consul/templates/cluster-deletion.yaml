@@ -1,14 +1,10 @@
-{{- /*
-The operator has to clean up behind a cluster, so the cluster goes first. Only in a release: who applies the output of "helm template" would have this
-job run at once.
-*/ -}}
-{{- if and (include "consul.hasCluster" .) (lookup "v1" "Namespace" "" "kube-system") }}
+{{- include "consul.prepare" . }}
+{{- /* The operator must clean up after the cluster, so the cluster is deleted first. */ -}}
+{{- if and .Consul.create (include "consul.isConnected" .) }}
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ include "consul.fullname" . }}-deletion
-  labels:
-    {{- include "consul.labels" (dict "root" . "component" "deletion") | nindent 4 }}
+  {{- include "consul.metadata" (dict "root" . "component" "deletion" "name" (print (include "consul.fullname" .) "-deletion")) }}
   annotations:
     helm.sh/hook: pre-delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -18,11 +14,10 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "consul.selectorLabels" (dict "root" . "component" "deletion") | nindent 8 }}
+        {{- include "consul.podLabels" (dict "root" . "component" "deletion") | nindent 8 }}
     spec:
       restartPolicy: Never
-      serviceAccountName: {{ include "consul.operator" . }}
-      {{- include "consul.podSecurity" . | nindent 6 }}
+      {{- include "consul.operatorPod" . | nindent 6 }}
       containers:
         - name: deletion
           {{- include "consul.container" . | nindent 10 }}

@@ -1,108 +1,60 @@
-{{- $labels := dict "root" . "component" "operator" }}
-{{- $name := include "consul.operator" . }}
+{{- include "consul.prepare" . }}
+{{- $account := dict "root" . "component" "operator" "name" (include "consul.operator" .) "namespace" .Release.Namespace }}
+{{- $qualified := print $account.namespace ":" $account.name }}
+{{- $watched := .Values.operator.watchNamespaces }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}
-  labels:
-    {{- include "consul.labels" $labels | nindent 4 }}
----
-# Clusters may be in any namespace.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
-metadata:
-  name: {{ .Release.Namespace }}:{{ $name }}
-  labels:
-    {{- include "consul.labels" $labels | nindent 4 }}
-rules:
+  {{- include "consul.metadata" $account }}
+
+{{- /* A Role in each watched namespace, or one ClusterRole. */}}
+{{- range $watched | default (list "") | uniq }}
+{{ include "consul.role" (list $account . $qualified) }}
   - apiGroups: [k8sconsul.io]
     resources: [consulclusters, consulbackups, consulrestores]
     verbs: [get, list, watch, patch]
-  # Parts of a cluster keep it from being gone before them, which some API servers ask this right for.
+  # The operator deletes the clusters of a terminating namespace, while it still runs.
+  - {apiGroups: [k8sconsul.io], resources: [consulclusters], verbs: [delete]}
+  # Some API servers require this for owner references with blockOwnerDeletion.
   - apiGroups: [k8sconsul.io]
     resources: [consulclusters/finalizers, consulbackups/finalizers, consulrestores/finalizers]
     verbs: [update]
   - apiGroups: [k8sconsul.io]
     resources: [consulclusters/status, consulbackups/status, consulrestores/status]
     verbs: [patch]
-  # What a cluster consists of.
-  - apiGroups: [apps]
-    resources: [daemonsets, statefulsets]
-    verbs: [get, list, watch, create, patch, delete]
-  - apiGroups: [""]
-    resources: [configmaps, serviceaccounts]
-    verbs: [get, create, patch, delete]
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims, services]
-    verbs: [get, list, create, patch, delete]
-  - apiGroups: [policy]
-    resources: [poddisruptionbudgets]
-    verbs: [list, create, patch, delete]
-  # The gossip key that the operator makes.
-  - apiGroups: [""]
-    resources: [secrets]
-    verbs: [get, create, patch, delete]
-  # Servers are restarted one by one.
-  - apiGroups: [""]
-    resources: [pods]
-    verbs: [get, list, watch, delete]
-  - apiGroups: [batch]
-    resources: [jobs]
-    verbs: [get, list, watch, create, patch, delete]
-  # Agents may list pods, and the registrator reads those of its node. Only who has a right himself can give it.
-  - apiGroups: [rbac.authorization.k8s.io]
-    resources: [clusterrolebindings, clusterroles, rolebindings, roles]
-    verbs: [create, patch, delete]
-  - apiGroups: [""]
-    resources: [namespaces]
-    verbs: [get, list, watch]
-  - apiGroups: [""]
-    resources: [nodes]
-    verbs: [get]
-  - apiGroups: [""]
-    resources: [events]
-    verbs: [create, patch]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata:
-  name: {{ .Release.Namespace }}:{{ $name }}
-  labels:
-    {{- include "consul.labels" $labels | nindent 4 }}
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: ClusterRole
-  name: {{ .Release.Namespace }}:{{ $name }}
-subjects:
-  - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace }}}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: {{ $name }}
-  labels:
-    {{- include "consul.labels" $labels | nindent 4 }}
-rules:
-  # Which of the operator's pods works.
-  - apiGroups: [coordination.k8s.io]
-    resources: [leases]
-    verbs: [get, create, update]
-  {{- if include "consul.hasCluster" . }}
-  # The release's own cluster.
-  - apiGroups: [k8sconsul.io]
-    resources: [consulclusters]
-    verbs: [get, create, patch, delete]
+  - {apiGroups: [apps], resources: [daemonsets, statefulsets], verbs: [get, list, watch, create, patch, delete]}
+  - {apiGroups: [batch], resources: [jobs], verbs: [get, list, watch, create, patch, delete]}
+  - {apiGroups: [""], resources: [configmaps, secrets, serviceaccounts], verbs: [get, create, patch, delete]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims, services], verbs: [get, list, create, patch, delete]}
+  - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, create, patch, delete]}
+  - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, delete]}
+  - {apiGroups: [""], resources: [events], verbs: [create, patch]}
+  # For agents and registrators. Kubernetes lets the operator grant only what it holds itself.
+  - {apiGroups: [rbac.authorization.k8s.io], resources: [rolebindings, roles], verbs: [get, create, patch, delete]}
+  {{- if $watched }}
+  - {apiGroups: [""], resources: [namespaces], verbs: [get]}
+  {{- else }}
+  - {apiGroups: [rbac.authorization.k8s.io], resources: [clusterrolebindings, clusterroles], verbs: [get, create, patch, delete]}
+  - {apiGroups: [""], resources: [namespaces], verbs: [get, list, watch]}
+  - {apiGroups: [""], resources: [nodes], verbs: [get]}
+  # Tells whether the operator of another namespace still runs.
+  - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [consul-operator], verbs: [get]}
   {{- end }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: {{ $name }}
-  labels:
-    {{- include "consul.labels" $labels | nindent 4 }}
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: {{ $name }}
-subjects:
-  - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace }}}
+{{- end }}
+
+{{ include "consul.role" (list $account $account.namespace $account.name) }}
+  - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update]}
+  - {apiGroups: [""], resources: [namespaces], verbs: [get]}
+  {{- if .Consul.create }}
+  # The release's own cluster.
+  - {apiGroups: [k8sconsul.io], resources: [consulclusters], verbs: [create]}
+  {{- end }}
+
+{{- if and $watched .Values.operator.manageClusterDns }}
+{{ include "consul.role" (list $account "kube-system" (print $qualified ":dns")) }}
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [coredns, coredns-custom], verbs: [get, patch]}
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [kube-dns, node-local-dns, rke2-coredns-rke2-coredns], verbs: [get]}
+  # For coredns-custom: RBAC cannot limit "create" to a name.
+  - {apiGroups: [""], resources: [configmaps], verbs: [create]}
+  - {apiGroups: [""], resources: [pods], verbs: [list]}
+{{- end }}

@@ -1,39 +1,28 @@
-{{- $labels := dict "root" . "component" "operator" }}
+{{- include "consul.prepare" . }}
+{{- $meta := dict "root" . "component" "operator" "name" (include "consul.operator" .) }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: {{ include "consul.operator" . }}
-  labels:
-    {{- include "consul.labels" $labels | nindent 4 }}
+  {{- include "consul.metadata" $meta }}
 spec:
   # One works, and another is ready to go on.
   replicas: {{ .Values.operator.replicas }}
   selector:
     matchLabels:
-      {{- include "consul.selectorLabels" $labels | nindent 6 }}
+      {{- include "consul.selectorLabels" $meta | nindent 6 }}
   template:
     metadata:
       labels:
-        {{- include "consul.selectorLabels" $labels | nindent 8 }}
-        {{- with .Values.global.extraLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "consul.podLabels" $meta | nindent 8 }}
       annotations:
         prometheus.io/scrape: "true"
         prometheus.io/port: "8080"
-        {{- if include "consul.hasCluster" . }}
+        {{- if .Consul.create }}
         # A new one has the pods apply the cluster.
-        k8sconsul.io/cluster: {{ include "consul.clusterSpec" . | sha256sum }}
+        k8sconsul.io/cluster: {{ include "consul.specHash" . | quote }}
         {{- end }}
     spec:
-      serviceAccountName: {{ include "consul.operator" . }}
-      {{- include "consul.podSecurity" . | nindent 6 }}
-      {{- range $name, $kind := dict "nodeSelector" "map" "tolerations" "slice" }}
-      {{- with get $.Values.operator $name }}
-      {{ $name }}:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- end }}
+      {{- include "consul.operatorPod" . | nindent 6 }}
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -42,8 +31,8 @@ spec:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels:
-                    {{- include "consul.selectorLabels" $labels | nindent 20 }}
-      {{- if include "consul.hasCluster" . }}
+                    {{- include "consul.selectorLabels" $meta | nindent 20 }}
+      {{- if .Consul.create }}
       initContainers:
         - name: cluster
           {{- include "consul.container" . | nindent 10 }}
@@ -53,7 +42,14 @@ spec:
               {{- include "consul.clusterCalls" . | nindent 14 }}
               case $(answer "$cluster") in
                 200)
-                  if [ "$(jq -r '.metadata.annotations["k8sconsul.io/values"]' /tmp/answer)" = {{ include "consul.clusterSpec" . | sha256sum }} ]; then
+                  applied=$(jq -r '.metadata.annotations["k8sconsul.io/values"]' /tmp/answer)
+                  {{- if and .Consul.inferred (not (include "consul.isConnected" .)) }}
+                  if [ "$applied" = null ]; then
+                    echo "The ConsulCluster is not this release's, and is left alone. Set cluster.create=true to take it over."
+                    exit 0
+                  fi
+                  {{- end }}
+                  if [ "$applied" = {{ include "consul.specHash" . }} ]; then
                     exit 0
                   fi ;;
                 # Of the cluster, or for a moment of its kind.
@@ -74,6 +70,9 @@ spec:
         - name: operator
           {{- include "consul.container" . | nindent 10 }}
           command: [consul-operator]
+          {{- with .Values.operator.watchNamespaces }}
+          args: [{{ print "--watch-namespaces=" (uniq . | join ",") | quote }}]
+          {{- end }}
           env:
             # Of clusters that name none.
             - name: OPERATOR_IMAGE
@@ -98,7 +97,7 @@ spec:
       volumes:
         - name: temporary
           emptyDir: {}
-        {{- if include "consul.hasCluster" . }}
+        {{- if .Consul.create }}
         - name: cluster
           configMap: {name: {{ include "consul.fullname" . }}-cluster}
         {{- end }}

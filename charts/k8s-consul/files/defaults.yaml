@@ -1,0 +1,192 @@
+# values.yaml without its comments; a test keeps them equal.
+# Templates cannot read that file, and need it to find unknown and changed values.
+cluster:
+  create: null
+  spec: {}
+  existing:
+    name: null
+    namespace: null
+crds:
+  install: true
+operator:
+  image: null
+  replicas: 2
+  resources:
+    requests: {memory: 64Mi, cpu: 50m}
+    limits: {memory: 256Mi}
+  nodeSelector: {}
+  tolerations: []
+  priorityClassName: ""
+  watchNamespaces: []
+  manageClusterDns: false
+global:
+  enabled: true
+  name: null
+  image: null
+  imagePullPolicy: IfNotPresent
+  imagePullSecrets: []
+  datacenter: dc1
+  domain: consul
+  logLevel: info
+  logJSON: false
+  recursors: []
+  extraLabels: {}
+  openshift:
+    enabled: false
+  compat:
+    legacyLabels: false
+  gossipEncryption:
+    autoGenerate: false
+    secretName: ""
+    secretKey: ""
+  acls:
+    manageSystemACLs: false
+    bootstrapToken:
+      secretName: null
+      secretKey: null
+  tls:
+    enabled: false
+    httpsOnly: true
+    verify: true
+    serverAdditionalDNSSANs: []
+    serverAdditionalIPSANs: []
+    caCert: {secretName: null, secretKey: null}
+    caKey: {secretName: null, secretKey: null}
+  metrics:
+    enabled: false
+    enableAgentMetrics: false
+    agentMetricsRetentionTime: 1m
+  tracing:
+    endpoint: null
+server:
+  enabled: "-"
+  replicas: null
+  bootstrapExpect: null
+  storage: null
+  storageClass: null
+  resources:
+    requests: {memory: 200Mi, cpu: 100m}
+    limits: {memory: 512Mi}
+  updatePartition: 0
+  disruptionBudget:
+    enabled: true
+    maxUnavailable: null
+  extraConfig: "{}"
+  extraEnvironmentVars: {}
+  affinity: null
+  topologySpreadConstraints: ""
+  tolerations: ""
+  nodeSelector: null
+  annotations: null
+  extraLabels: {}
+  priorityClassName: ""
+  extraVolumes: []
+  extraContainers: []
+  securityContext: null
+  containerSecurityContext:
+    server: null
+  serverCert:
+    secretName: null
+  image: null
+client:
+  enabled: false
+  join: null
+  hostPort: true
+  dataDirectoryHostPath: null
+  resources:
+    requests: {memory: 64Mi, cpu: 50m}
+    limits: {memory: 256Mi}
+  extraConfig: "{}"
+  extraEnvironmentVars: {}
+  tolerations: ""
+  affinity: null
+  dnsPolicy: null
+  nodeSelector: null
+  annotations: null
+  extraLabels: {}
+  priorityClassName: ""
+  extraVolumes: []
+  extraContainers: []
+  securityContext: null
+  containerSecurityContext:
+    client: null
+  clientCert:
+    secretName: null
+  image: null
+registrator:
+  enabled: true
+ui:
+  enabled: "-"
+  service:
+    enabled: true
+    type: null
+    port: {http: 80, https: 443}
+    nodePort: {http: null, https: null}
+    annotations: null
+    additionalSpec: null
+  ingress:
+    enabled: false
+    ingressClassName: ""
+    pathType: Prefix
+    hosts: []
+    tls: []
+    annotations: null
+syncCatalog:
+  enabled: false
+  replicas: 1
+  consulWriteInterval: 30s
+  clusterId: null
+  cleanupNodeOnRemoval: false
+  aclSyncToken: {secretName: null, secretKey: null}
+  toConsul: true
+  default: true
+  k8sAllowNamespaces: ["*"]
+  k8sDenyNamespaces: [kube-system, kube-public]
+  k8sSourceNamespace: null
+  consulPrefix: null
+  addK8SNamespaceSuffix: true
+  k8sTag: k8s
+  consulNodeName: k8s-sync
+  syncClusterIPServices: true
+  syncLoadBalancerEndpoints: false
+  nodePortSyncType: ExternalFirst
+  ingress: {enabled: false, loadBalancerIPs: false}
+  toK8S: true
+  k8sPrefix: null
+  k8sWriteNamespace: null
+  k8sServiceType: ExternalName
+  resources:
+    requests: {memory: 64Mi, cpu: 50m}
+    limits: {memory: 256Mi}
+  nodeSelector: null
+  affinity: null
+  tolerations: null
+  annotations: null
+  extraLabels: {}
+  priorityClassName: ""
+networkPolicy:
+  enabled: false
+  apiFrom: [{podSelector: {}}]
+  membersFrom: []
+  metricsFrom: []
+dns:
+  enabled: "-"
+  type: ClusterIP
+  clusterIP: null
+  annotations: null
+  forwarding: instructions
+federation: {}
+monitoring:
+  podMonitor:
+    enabled: false
+    labels: {}
+    interval: 30s
+    token: {secretName: null, secretKey: token}
+  dashboard:
+    enabled: false
+    labels: {grafana_dashboard: "1"}
+  alerts:
+    kind: none
+    labels: {}
+tests:
+  enabled: true

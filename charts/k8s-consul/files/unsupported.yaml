@@ -1,0 +1,36 @@
+# Values of HashiCorp's chart whose feature is missing. They are refused, or only cause a warning if they are marked harmless.
+# A value passes if it asks for nothing: null, false, "-", empty, or that chart's default, which is given as "unless".
+- {value: global.bootstrapACLs, why: "set global.acls.manageSystemACLs instead"}
+- {value: global.peering.enabled, why: "it needs mesh gateways, and there is no service mesh yet"}
+- {value: global.federation.enabled, why: "there are no mesh gateways; set federation.expose and federation.join instead"}
+- {value: global.adminPartitions.enabled, why: there are no admin partitions}
+- {value: global.secretsBackend.vault.enabled, why: secrets come from Kubernetes}
+- {value: externalServers.enabled, why: set client.join instead}
+- {value: connectInject.enabled, why: there is no service mesh yet}
+- {value: meshGateway.enabled, why: there is no service mesh yet}
+- {value: ingressGateways.enabled, why: there is no service mesh yet}
+- {value: terminatingGateways.enabled, why: there is no service mesh yet}
+- {value: apiGateway.enabled, why: there is no service mesh yet}
+- {value: server.snapshotAgent.enabled, why: create a ConsulBackup instead}
+- {value: server.exposeGossipAndRPCPorts, why: "servers advertise their pod IPs; for other datacenters see federation.expose"}
+- {value: server.exposeService.enabled, why: "ui.service exposes the HTTP API; for other datacenters see federation.expose"}
+- {value: server.ports.serflan.port, why: gossip uses port 8301, unless: 8301}
+- {value: server.limits.requestLimits.mode, why: the chart sets no request limits, unless: disabled}
+- {value: client.hostNetwork, why: "agents use the pod network; client.hostPort opens the API port on the node"}
+- {value: client.exposeGossipPorts, why: agents advertise their pod IPs}
+- {value: dns.proxy.enabled, why: "every agent answers DNS: see dns.enabled"}
+- {value: dns.additionalSpec, why: "see dns.type, dns.clusterIP and dns.annotations"}
+
+- {harmless: true, value: fullnameOverride, why: set global.name instead}
+- {harmless: true, value: global.imageK8S, why: "the operator and service sync use operator.image"}
+- {harmless: true, value: global.tls.enableAutoEncrypt, why: the operator gives agents their certificates}
+- {harmless: true, value: global.enableConsulNamespaces, why: there are no Consul namespaces}
+- {harmless: true, value: server.connect, why: there is no service mesh yet}
+- {harmless: true, value: server.persistentVolumeClaimRetentionPolicy, why: set cluster.spec.servers.storage.retention instead}
+- {harmless: true, value: client.grpc, why: there is no service mesh yet}
+- {harmless: true, value: client.nodeMeta, why: set node_meta in client.extraConfig instead}
+- {harmless: true, value: client.snapshotAgent.enabled, why: create a ConsulBackup instead}
+- {harmless: true, value: controller.enabled, why: there is no service mesh yet}
+- {harmless: true, value: prometheus.enabled, why: "the chart installs no Prometheus: see monitoring.podMonitor"}
+- {harmless: true, value: syncCatalog.image, why: service sync uses operator.image}
+- {harmless: true, value: ui.metrics.enabled, why: the web UI shows no metrics}

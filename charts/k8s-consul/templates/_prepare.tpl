@@ -1,0 +1,91 @@
+{{- /*
+Every template begins with this. It reads the values once, fails with all errors together, and leaves the result in .Consul:
+
+  changed          the paths of known values that differ from their defaults, with those values
+  create           whether the release has a ConsulCluster, and spec, its spec
+  inferred         whether only the presence of server values asks for that cluster
+  cluster          name, namespace, tls, http, acls and domain of the release's or an existing ConsulCluster; absent without one
+  crds, ui, sync   what their templates render; absent if they are off
+  errors, warnings
+*/ -}}
+{{- define "consul.prepare" -}}
+  {{- if not .Consul -}}
+    {{- $_ := set . "Consul" (dict "changed" dict "errors" list "warnings" list) -}}
+    {{- $defaults := .Files.Get "files/defaults.yaml" | fromYaml -}}
+    {{- if not (hasKey .Values.operator "manageClusterDns") -}}
+      {{- /* "helm upgrade --reuse-values" brings the defaults of chart 0.2.0, which must not look like a request for servers. */ -}}
+      {{- $_ := mergeOverwrite $defaults.server (dict "replicas" 1 "storage" "10Gi") -}}
+    {{- end -}}
+    {{- include "consul.checkKeys" (list . $defaults) -}}
+
+    {{- /* With --reuse-values, Helm also leaves out the defaults of sections that chart 0.2.0 did not have. */ -}}
+    {{- include "consul.fillDefaults" (list .Values (pick $defaults "cluster" "syncCatalog" "networkPolicy")) -}}
+    {{- include "consul.fillDefaults" (list .Values.ui (pick $defaults.ui "service" "ingress")) -}}
+    {{- include "consul.fillDefaults" (list .Values.monitoring (pick $defaults.monitoring "podMonitor")) -}}
+    {{- $_ := set .Values.server "replicas" (.Values.server.replicas | default .Values.server.bootstrapExpect | default 1) -}}
+    {{- $_ := set .Values.server "storage" (.Values.server.storage | default "10Gi") -}}
+    {{- $_ := set .Values.global "imagePullPolicy" (.Values.global.imagePullPolicy | default "IfNotPresent") -}}
+
+    {{- range list "decideCluster" "prepareCluster" "prepareCrds" "prepareUi" "prepareSync" "checkImages" "checkAddOns" "checkUnused" -}}
+      {{- include (print "consul." .) $ -}}
+    {{- end -}}
+    {{- with .Consul.errors -}}
+      {{- $lines := list "these values cannot be installed:" -}}
+      {{- range . }}{{ $lines = append $lines (print "ERROR: " .) }}{{ end -}}
+      {{- range $.Consul.warnings }}{{ $lines = append $lines (print "WARNING: " .) }}{{ end -}}
+      {{- fail (join "\n" $lines) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+
+{{- /* Takes values and their defaults. Absent resources stay absent: null is how a user removes a limit. */ -}}
+{{- define "consul.fillDefaults" -}}
+  {{- $values := first . -}}
+  {{- range $key, $default := omit (last .) "resources" -}}
+    {{- if kindIs "invalid" (index $values $key) -}}
+      {{- $_ := set $values $key $default -}}
+    {{- else if and (kindIs "map" $default) (kindIs "map" (get $values $key)) -}}
+      {{- include "consul.fillDefaults" (list (get $values $key) $default) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+
+{{- /* Sets .Consul.create and .Consul.inferred. */ -}}
+{{- define "consul.decideCluster" -}}
+  {{- $name := include "consul.fullname" . -}}
+  {{- $create := .Values.cluster.create -}}
+
+  {{- /* Running servers are never dropped because a value is missing. */ -}}
+  {{- $running := or
+    (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-cluster"))
+    (include "consul.before" (list . "apps/v1" "StatefulSet" "server")) -}}
+  {{- if .Values.cluster.existing.name -}}
+    {{- if or $create (and $running (kindIs "invalid" $create)) -}}
+      {{- include "consul.refuse" (list . "cluster.existing.name" "the release has its own cluster; set cluster.create to false") -}}
+    {{- end -}}
+  {{- else if kindIs "invalid" $create -}}
+    {{- $create = or .Values.global.image $running -}}
+    {{- if and (not $create) (include "consul.configuresCluster" .) -}}
+      {{- $live := dict -}}
+      {{- if .Capabilities.APIVersions.Has "k8sconsul.io/v1alpha1/ConsulCluster" -}}
+        {{- $live = lookup "k8sconsul.io/v1alpha1" "ConsulCluster" .Release.Namespace $name -}}
+      {{- end -}}
+      {{- $create = or (not $live) (dig "metadata" "annotations" "k8sconsul.io/values" "" $live) -}}
+      {{- $_ := set .Consul "inferred" true -}}
+      {{- if not $create -}}
+        {{- include "consul.warn" (list . "cluster.create" (printf "the ConsulCluster %s is not this release's, and is left alone" $name)) -}}
+      {{- end -}}
+    {{- end -}}
+  {{- end -}}
+  {{- $hasPods := or (include "consul.enabled" (list . "server")) (include "consul.enabled" (list . "client")) -}}
+  {{- $_ := set .Consul "create" (not (empty (and $create $hasPods))) -}}
+{{- end -}}
+
+{{- /* For "if": whether a value asks for something that only a cluster has. */ -}}
+{{- define "consul.configuresCluster" -}}
+  {{- $sections := `server|client|ui|dns|federation|syncCatalog\.enabled|cluster\.spec` -}}
+  {{- $globals := `name|datacenter|domain|recursors|gossipEncryption|acls|tls` -}}
+  {{- range $path, $value := .Consul.changed -}}
+    {{- if and $value (regexMatch (printf `^(%s|global\.(%s))(\.|$)` $sections $globals) $path) }}true{{ end -}}
+  {{- end -}}
+{{- end -}}
