@@ -48,10 +48,10 @@ internal sealed record Container
 
 internal enum ContainerStatus
 {
-    /// <summary>Running, paused or about to be restarted: its services are registered.</summary>
+    /// <summary>Running or paused: its services are registered.</summary>
     Running,
 
-    /// <summary>Created and never started, or ended.</summary>
+    /// <summary>Created and never started, ended, or waiting for its restart.</summary>
     Stopped,
 }
 

@@ -47,7 +47,10 @@ internal sealed class ContainerServices(ContainerOptions options, ContainerHost 
         string name = metadata["name"].Length > 0 ? metadata["name"] : ImageName.BaseOf(container.Image);
         string id = $"{host.Name}:{container.Name}:{number}{(port.IsUdp ? ":udp" : string.Empty)}";
         string address = AddressOf(container, networkOwner, binding);
-        int reachedAt = options.Internal ? port.Number : binding!.Port;
+
+        // A published port exists only at the host's addresses.
+        bool isOwnAddress = address.Length > 0 && (networkOwner ?? container).Addresses.Values.Contains(address, StringComparer.Ordinal);
+        int reachedAt = options.Internal || isOwnAddress ? port.Number : binding!.Port;
         return new ServiceRegistration
         {
             ID = metadata["id"].Length > 0 ? metadata["id"] : id,
@@ -90,7 +93,7 @@ internal sealed class ContainerServices(ContainerOptions options, ContainerHost 
         }
 
         string bound = binding!.Address.Length > 0 ? binding.Address : AnyAddress;
-        return bound == AnyAddress && host.Address.Length > 0 ? host.Address : bound;
+        return bound is AnyAddress or "::" && host.Address.Length > 0 ? host.Address : bound;
     }
 
     private Dictionary<string, string> MetaOf(ServiceMetadata metadata, Container container)

@@ -15,7 +15,9 @@ internal static class Inspected
             Id = response.ID,
             Name = response.Name.TrimStart('/'),
             Image = config.Image ?? string.Empty,
-            Status = state.Running || state.Paused || state.Restarting ? ContainerStatus.Running : ContainerStatus.Stopped,
+
+            // The engine also reports a container that waits for its restart as running.
+            Status = (state.Running || state.Paused) && !state.Restarting ? ContainerStatus.Running : ContainerStatus.Stopped,
             ExitCode = state.ExitCode,
             Environment = [.. config.Env ?? []],
             Labels = new Dictionary<string, string>(config.Labels ?? new Dictionary<string, string>(StringComparer.Ordinal), StringComparer.Ordinal),

@@ -159,7 +159,10 @@ public sealed class ContainerServicesTests
             NetworkMode = "shop",
             Addresses = new SortedDictionary<string, string>(StringComparer.Ordinal) { ["admin"] = "10.8.0.2", ["shop"] = "10.9.0.2" },
         };
-        Assert.Equal("10.9.0.2", Of(container)[0].Address);
+        ServiceRegistration own = Of(container with { Environment = ["SERVICE_CHECK_TCP=true"] })[0];
+        Assert.Equal(("10.9.0.2", 80, "10.9.0.2:80"), (own.Address, own.Port, own.Check!.TCP));
+        ServiceRegistration published = Of(container, new ContainerOptions { HostAddress = "10.0.0.7" })[0];
+        Assert.Equal(("10.0.0.7", 8080), (published.Address, published.Port));
         Assert.Equal("10.9.0.2", Of(container, new ContainerOptions { Internal = true })[0].Address);
     }
 

@@ -53,6 +53,15 @@ public sealed class ContainerSetTests
         Assert.Equal("ENGINE", _agent.State.Services["host1:web:80"].Meta!["docker-engine"]);
     }
 
+    [Fact]
+    public void A_container_that_waits_for_its_restart_has_no_services()
+    {
+        Reconcile(new ContainerOptions(), Web());
+        Container crashed = Inspected.ToContainer(new() { ID = "c1", Name = "/web", State = new() { Running = true, Restarting = true } });
+        Reconcile(new ContainerOptions(), Web() with { Status = crashed.Status });
+        Assert.Empty(_agent.State.Services);
+    }
+
     private static Container Web() => new()
     {
         Id = "c1",
