@@ -1,10 +1,11 @@
 using System.Net;
 using k8s.Exceptions;
 using k8s.Models;
+using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Controllers.Api;
-using K8sConsul.Controllers.Caching;
 using K8sConsul.Controllers.Reconciliation;
+using K8sConsul.Go;
 using K8sConsul.Registrator.Keeping;
 using K8sConsul.Registrator.Pods;
 using Microsoft.Extensions.Logging;
@@ -19,6 +20,8 @@ internal sealed partial class PodCommand(Surroundings surroundings)
     /// <summary>Watches end after ten minutes at most, and each new one is an answer.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromMinutes(15);
 
+    private static readonly TimeSpan DurationMax = TimeSpan.FromMinutes(5);
+
     private string _node = surroundings.Variable("NODE_NAME") ?? string.Empty;
     private IPEndPoint? _listen;
     private string _kubeconfig = string.Empty;
@@ -28,6 +31,10 @@ internal sealed partial class PodCommand(Surroundings surroundings)
     private bool _suffixAllPorts;
     private bool _allowScriptChecks;
     private string _tags = string.Empty;
+    private string[] _namespaces = [];
+    private RegistrationRules? _rules;
+    private TimeSpan _shutdownDelay;
+    private TimeSpan _registratorWait;
 
     public async Task<int> RunAsync(IReadOnlyList<string> arguments, CancellationToken stop)
     {
@@ -42,6 +49,13 @@ internal sealed partial class PodCommand(Surroundings surroundings)
         if (_node.Length == 0)
         {
             return await surroundings.FailAsync("set NODE_NAME (from spec.nodeName) or -node: only the pods of one node are registered").ConfigureAwait(false);
+        }
+
+        string? invalid = ReadDuration("K8SCONSUL_SHUTDOWN_DELAY", out _shutdownDelay)
+            ?? ReadDuration("K8SCONSUL_REGISTRATOR_WAIT", out _registratorWait);
+        if (invalid is not null)
+        {
+            return await surroundings.FailAsync(invalid).ConfigureAwait(false);
         }
 
         if (ConsulClient.TryCreate(ConsulConnection.FromEnvironment(surroundings.Variable), out error) is not { } client)
@@ -79,20 +93,54 @@ internal sealed partial class PodCommand(Surroundings surroundings)
             SuffixAllPorts = _suffixAllPorts,
             AllowScriptChecks = _allowScriptChecks,
             Tags = TagList.Split(_tags),
+            Namespaces = _namespaces,
+            Rules = _rules,
         };
-        var ofNode = new KubeSource<V1Pod>(kube, KubeResources.Pods, inNamespace: null, new Selection(Fields: "spec.nodeName=" + _node), new Random());
-        var pods = new Informer<V1Pod>(new ConfirmedPods(ofNode, surroundings.Time, logger), surroundings.Time, logger);
-        var namespaces = new Informer<V1Namespace>(
-            new KubeSource<V1Namespace>(kube, KubeResources.Namespaces, inNamespace: null, Selection.All, new Random()), surroundings.Time, logger);
-        var events = new WarningEvents(new EventRecorder(kube, Component, surroundings.Time, logger));
-        var source = new PodSource(pods, namespaces, settings, events);
-        var keeper = new Keeper(source, new HttpAgent(client, surroundings.Time), surroundings.Time, logger);
-        await StatusServer.RunBesideAsync(_listen, keeper.RunAsync, () => Silence(pods), () => keeper.Trouble, stop).ConfigureAwait(false);
+        TimeProvider time = surroundings.Time;
+        var agent = new HttpAgent(client, time);
+        var source = new PodSource(kube, settings, new WarningEvents(new EventRecorder(kube, Component, time, logger)), time, logger);
+        bool agentWaits = _registratorWait > TimeSpan.Zero;
+        var keeper = new Keeper(source, agent, time, logger)
+        {
+            Catalog = new CatalogAgent(agent, _node),
+            OnSynced = agentWaits ? token => agent.SendAsync(RegistratorApi.Synced(), token) : null,
+        };
+        StandIn? standIn = agentWaits ? new StandIn(token => agent.SendAsync(RegistratorApi.StandIn(), token), Follow, time, logger) : null;
+        await StatusServer.RunBesideAsync(_listen, Work, () => Silence(source), () => keeper.Trouble, stop).ConfigureAwait(false);
         return 0;
+
+        Task Work(CancellationToken token) => WorkAsync(keeper, standIn, token);
+
+        Task Follow(string node, CancellationToken token)
+        {
+            var pods = new PodSource(kube, settings with { Node = node }, events: null, time, logger);
+            return new Keeper(pods, new CatalogAgent(agent, node), time, logger) { IsStandIn = true }.RunAsync(token);
+        }
     }
 
-    private static string? Silence(Informer<V1Pod> pods) =>
-        pods.Synced.IsCompleted && pods.Silence > SilenceMax ? $"the API server has been silent for {pods.Silence.TotalMinutes:0} minutes" : null;
+    /// <summary>Continues after the signal to stop for as long as the agent does, so that another node has time to stand in.</summary>
+    private async Task WorkAsync(Keeper keeper, StandIn? standIn, CancellationToken stop)
+    {
+        using var end = new CancellationTokenSource(Timeout.InfiniteTimeSpan, surroundings.Time);
+        await using CancellationTokenRegistration delayed = stop.Register(() => end.CancelAfter(_shutdownDelay));
+        Task[] work = standIn is null ? [keeper.RunAsync(end.Token)] : [keeper.RunAsync(end.Token), standIn.RunAsync(end.Token)];
+        await Task.WhenAny(work).ConfigureAwait(false);
+        await end.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(work).ConfigureAwait(false);
+    }
+
+    private static string? Silence(PodSource pods) =>
+        pods.Silence > SilenceMax ? $"the API server has been silent for {pods.Silence.TotalMinutes:0} minutes" : null;
+
+    /// <returns>What is wrong with the variable, or null.</returns>
+    private string? ReadDuration(string variable, out TimeSpan value)
+    {
+        value = TimeSpan.Zero;
+        return surroundings.Variable(variable) is not { Length: > 0 } text
+            || (GoDuration.TryParse(text, out value, out _) && value >= TimeSpan.Zero && value <= DurationMax)
+                ? null
+                : $"{variable} must be a duration from 0s to {GoDuration.Format(DurationMax)}, not {GoText.Quote(text)}";
+    }
 
     /// <summary>Waits for the API server: without it nothing can be registered anyway.</summary>
     private async Task<string> ReadClusterIdAsync(KubeApi kube, ILogger logger, CancellationToken stop)
@@ -126,9 +174,19 @@ internal sealed partial class PodCommand(Surroundings surroundings)
         flags.Text("kubeconfig", "Outside of a cluster: the file that says how it is reached (default: as kubectl)", string.Empty, value => _kubeconfig = value);
         flags.CheckedText("listen", "Address for /metrics, /livez and /readyz, such as \":8504\"", value =>
             StatusServer.TryParse(value, out _listen) ? string.Empty : "no address:port");
+        flags.CheckedText("namespaces", "Comma list of the namespaces whose pods are registered (default: all)", value =>
+        {
+            _namespaces = [.. value.Split(',', StringSplitOptions.TrimEntries).Distinct(StringComparer.Ordinal)];
+            return _namespaces.All(PodNames.IsDnsLabel) ? string.Empty : "not a list of namespaces";
+        });
         flags.Text("node", "Whose pods (default: $NODE_NAME)", string.Empty, value => _node = value);
         flags.Bool("read-env", "Also take SERVICE_* from the containers' environment", value => _readEnvironment = value);
         flags.Bool("register-all", "Register pods that do not ask for it, too", value => _registerAll = value);
+        flags.CheckedText("rules", "JSON list of the names, addresses and check targets that namespaces may register", value =>
+        {
+            _rules = RegistrationRules.TryParse(value, out string error);
+            return error;
+        });
         flags.Bool("suffix-all-ports", "Call the services of a pod with several ports NAME-PORT, the first one too", value => _suffixAllPorts = value);
         flags.Text("tags", "Comma list of tags for all services", string.Empty, value => _tags = value);
         return flags;

@@ -10,28 +10,53 @@ internal static class AgentPlan
     /// Deregistrations first: an address that went from one container to another must never belong to both. Nothing for what is already so,
     /// because each write wakes everybody who watches the service.
     /// </returns>
-    public static IReadOnlyList<AgentWrite> Make(DesiredState desired, AgentState agent)
+    /// <param name="catalog">Says who had an <see cref="Undecided"/> ID before the agent lost its data. Without it the first wins.</param>
+    public static IReadOnlyList<AgentWrite> Make(DesiredState desired, AgentState agent, AgentState? catalog = null)
     {
+        IOwnership ownership = desired.Ownership;
+        ILookup<string, AgentService> present = ById(agent);
+        ILookup<string, AgentService> former = catalog is null ? present : ById(catalog);
         Dictionary<string, DesiredService> wanted = new(StringComparer.Ordinal);
         List<AgentWrite> refused = [];
-        foreach (DesiredService service in desired.Services)
+        foreach (IGrouping<string, DesiredService> claims in Claims(desired))
         {
-            string id = service.Registration.ID!;
-            if (!wanted.TryAdd(id, service))
+            if (present[claims.Key].Any(service => ownership.OwnerOf(service) is null && !ownership.MayTakeOver(service)))
             {
-                refused.Add(new Refused(id, $"{wanted[id].Owner} has a service with this ID", service.Owner));
+                refused.AddRange(claims.Select(claim => Refuse(claim, "somebody else has registered a service with this ID")));
+                continue;
             }
-            else if (agent.Services.TryGetValue(id, out AgentService? present)
-                && desired.Ownership.OwnerOf(present) is null
-                && !desired.Ownership.MayTakeOver(present))
-            {
-                refused.Add(new Refused(id, "somebody else has registered a service with this ID", service.Owner));
-                wanted.Remove(id);
-            }
+
+            string? holder = present[claims.Key].Concat(former[claims.Key]).Select(ownership.RegistrantOf).FirstOrDefault();
+            DesiredService winner = claims.FirstOrDefault(claim => claim.Owner == holder) ?? claims.First();
+            wanted.Add(winner.Registration.ID!, winner);
+            refused.AddRange(claims
+                .Where(claim => !ReferenceEquals(claim, winner))
+                .Select(claim => Refuse(claim, $"{winner.OwnerName ?? winner.Owner} has a service with this ID")));
         }
 
         return [.. Removals(desired, agent, wanted), .. wanted.Values.SelectMany(service => Changes(service, agent)), .. refused];
     }
+
+    /// <summary>The services whose ID several owners want, and that the agent does not have.</summary>
+    public static IReadOnlyList<DesiredService> Undecided(DesiredState desired, AgentState agent)
+    {
+        ILookup<string, AgentService> present = ById(agent);
+        return
+        [
+            .. Claims(desired)
+                .Where(claims => !present.Contains(claims.Key) && claims.Any(claim => claim.Owner != claims.First().Owner))
+                .SelectMany(claims => claims),
+        ];
+    }
+
+    /// <summary>The agent tells IDs apart by case, but in the catalog one would replace the other.</summary>
+    private static IEnumerable<IGrouping<string, DesiredService>> Claims(DesiredState desired) =>
+        desired.Services.GroupBy(service => service.Registration.ID!, StringComparer.OrdinalIgnoreCase);
+
+    private static ILookup<string, AgentService> ById(AgentState agent) =>
+        agent.Services.ToLookup(pair => pair.Key, pair => pair.Value, StringComparer.OrdinalIgnoreCase);
+
+    private static Refused Refuse(DesiredService service, string reason) => new(service.Registration.ID!, reason, service.Owner);
 
     private static IEnumerable<AgentWrite> Removals(DesiredState desired, AgentState agent, Dictionary<string, DesiredService> wanted)
     {
@@ -61,10 +86,15 @@ internal static class AgentPlan
             yield return new Register(id, difference, registration);
         }
 
+        string? reportedName = registration.Checks?.Find(check => check.CheckID == wanted.Reported?.CheckId)?.Name;
+
         // The agent keeps the checks that a new registration does not name.
         foreach (HealthCheck check in agent.Checks.Values)
         {
-            if (check.ServiceID == id && IsGenerated(check.CheckID, id) && !checks.Contains(check.CheckID))
+            // The reported check of the ID's former owner has the same name, but may have another ID.
+            if (check.ServiceID == id
+                && (IsGenerated(check.CheckID, id) || check.Name == reportedName)
+                && !checks.Contains(check.CheckID))
             {
                 yield return new DropCheck(id, "no longer wanted", check.CheckID);
             }

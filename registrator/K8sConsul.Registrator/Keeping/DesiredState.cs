@@ -9,6 +9,9 @@ internal sealed record DesiredState
 
     public IReadOnlyList<DesiredService> Services { get; init; } = [];
 
+    /// <summary>A part of the source has not been listed yet; <see cref="Ownership"/> leaves its services alone.</summary>
+    public bool IsPartial { get; init; }
+
     /// <summary>Owners whose services stay as the agent has them, although they are not among <see cref="Services"/>.</summary>
     public IReadOnlySet<string> KeptOwners { get; init; } = new HashSet<string>(StringComparer.Ordinal);
 
@@ -21,6 +24,9 @@ internal sealed record DesiredState
 /// <param name="Reported">The check whose result the source itself knows; null for none. It is among the registration's checks.</param>
 internal sealed record DesiredService(string Owner, ServiceRegistration Registration, ReportedCheck? Reported = null)
 {
+    /// <summary>What messages call the owner; null for its ID.</summary>
+    public string? OwnerName { get; init; }
+
     /// <summary>Register it only once its reported check passes; after that it stays.</summary>
     public bool StartsPassing { get; init; }
 }
@@ -33,6 +39,9 @@ internal interface IOwnership
 {
     /// <summary>Null for a service that this source has not registered.</summary>
     string? OwnerOf(AgentService service);
+
+    /// <summary>Like <see cref="OwnerOf"/>, but also for a service that the source must not remove.</summary>
+    string? RegistrantOf(AgentService service) => OwnerOf(service);
 
     /// <summary>Whether a service that is not this source's may be overwritten by one with the same ID.</summary>
     bool MayTakeOver(AgentService service);

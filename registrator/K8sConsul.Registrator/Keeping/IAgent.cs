@@ -16,7 +16,7 @@ internal interface IAgent
 /// <summary>An agent behind its HTTP API.</summary>
 internal sealed class HttpAgent(ConsulClient client, TimeProvider time) : IAgent
 {
-    /// <summary>None of these requests waits for anything but the agent itself.</summary>
+    /// <summary>None of the requests is a blocking query.</summary>
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(10);
 
     public async Task<AgentState> ReadAsync(CancellationToken stop) =>
@@ -35,7 +35,8 @@ internal sealed class HttpAgent(ConsulClient client, TimeProvider time) : IAgent
     /// <summary>Any answer will do: an agent without a leader can take registrations.</summary>
     public Task PingAsync(CancellationToken stop) => SendAsync(StatusApi.Leader(), stop);
 
-    private async Task<T> SendAsync<T>(ConsulRequest<T> request, CancellationToken stop)
+    /// <exception cref="ConsulException">The agent refused, or did not answer.</exception>
+    public async Task<T> SendAsync<T>(ConsulRequest<T> request, CancellationToken stop)
     {
         using var late = new CancellationTokenSource(AnswerWithin, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, stop);

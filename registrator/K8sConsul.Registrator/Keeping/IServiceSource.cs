@@ -9,4 +9,10 @@ internal interface IServiceSource
     /// <summary>Follows the source until it is cancelled.</summary>
     /// <param name="changed">Called after each change, from any thread; returns at once.</param>
     Task RunAsync(Action changed, CancellationToken stop);
+
+    /// <summary>Tells an owner why one of its services is not registered, if the source has a way to. The caller logs it.</summary>
+    /// <param name="reason">One word for programs.</param>
+    void Warn(string owner, string reason, string message)
+    {
+    }
 }

@@ -24,6 +24,15 @@ internal sealed partial class Keeper(IServiceSource source, IAgent agent, TimePr
     /// <summary>Why the agent does not have what the source wants; null when it does.</summary>
     public string? Trouble => _trouble;
 
+    /// <summary>The node as the catalog has it: see <see cref="AgentPlan.Undecided"/>.</summary>
+    public IAgent? Catalog { get; init; }
+
+    /// <summary>Called after each pass that found everything registered that can be. May throw <see cref="ConsulException"/>.</summary>
+    public Func<CancellationToken, Task>? OnSynced { get; init; }
+
+    /// <summary>Works for another node, and leaves this node's gauges alone.</summary>
+    public bool IsStandIn { get; init; }
+
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
@@ -41,7 +50,7 @@ internal sealed partial class Keeper(IServiceSource source, IAgent agent, TimePr
         {
             try
             {
-                TimeSpan pause = await PassAsync(stop).ConfigureAwait(false);
+                TimeSpan pause = await TryPassAsync(stop).ConfigureAwait(false);
                 await _wake.WaitAsync(pause, stop).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -52,6 +61,23 @@ internal sealed partial class Keeper(IServiceSource source, IAgent agent, TimePr
     }
 
     /// <returns>After how long to look again if nothing happens.</returns>
+    internal async Task<TimeSpan> TryPassAsync(CancellationToken stop)
+    {
+        try
+        {
+            TimeSpan pause = await PassAsync(stop).ConfigureAwait(false);
+            _unreachable.Reset();
+            return pause;
+        }
+        catch (ConsulException failure)
+        {
+            _trouble = failure.Message;
+            LogUnreachable(failure.Message);
+            KeeperMetrics.Failures.WithLabels(KeeperMetrics.Read).Inc();
+            return _unreachable.Next();
+        }
+    }
+
     private async Task<TimeSpan> PassAsync(CancellationToken stop)
     {
         DateTimeOffset now = time.GetUtcNow();
@@ -60,44 +86,67 @@ internal sealed partial class Keeper(IServiceSource source, IAgent agent, TimePr
             return LookEvery;
         }
 
-        AgentState present;
-        try
-        {
-            present = await agent.ReadAsync(stop).ConfigureAwait(false);
-        }
-        catch (ConsulException failure)
-        {
-            TimeSpan pause = _unreachable.Next();
-            _trouble = failure.Message;
-            LogUnreachable(failure.Message);
-            KeeperMetrics.Failures.WithLabels(KeeperMetrics.Read).Inc();
-            return pause;
-        }
-
-        _unreachable.Reset();
-        IReadOnlyList<AgentWrite> writes = AgentPlan.Make(desired, present);
+        AgentState present = await agent.ReadAsync(stop).ConfigureAwait(false);
+        (desired, AgentState? catalog) = await ConsultCatalogAsync(desired, present, stop).ConfigureAwait(false);
+        IReadOnlyList<AgentWrite> writes = AgentPlan.Make(desired, present, catalog);
         foreach (AgentWrite write in writes)
         {
-            await CarryOutAsync(write, now, stop).ConfigureAwait(false);
+            await CarryOutAsync(write, desired, now, stop).ConfigureAwait(false);
         }
 
         _retries.KeepOnly(writes);
-        _trouble = _retries.NextAt is null ? null : "some writes have failed and will be tried again";
+        _trouble = _retries.NextAt is not null ? "some writes have failed and will be tried again"
+            : desired.IsPartial ? "some services are not known yet"
+            : null;
         _refusalsTold.IntersectWith(writes);
-        KeeperMetrics.Services.Set(desired.Services.Count);
-        KeeperMetrics.LastPass.Set(now.ToUnixTimeSeconds());
+        if (!IsStandIn)
+        {
+            KeeperMetrics.Services.Set(desired.Services.Count);
+            KeeperMetrics.LastPass.Set(now.ToUnixTimeSeconds());
+        }
 
         // What a check says can be written only once its service is there. A write that has to be repeated waits, lest two programs fight at full speed.
         HashSet<(string, string)> written = [.. writes.Where(write => write is not Refused).Select(write => (write.ServiceId, write.Reason))];
         bool isNew = !written.IsSubsetOf(_lastWrites);
         _lastWrites = written;
-        return isNew && _retries.NextAt is null ? TimeSpan.Zero : Soonest(now, desired.ChangesAt, _retries.NextAt);
+        if (isNew)
+        {
+            return TimeSpan.Zero;
+        }
+
+        if (OnSynced is not null && !desired.IsPartial && _retries.AreAllPersistent)
+        {
+            await OnSynced(stop).ConfigureAwait(false);
+        }
+
+        return Soonest(now, desired.ChangesAt, _retries.NextAt);
     }
 
-    private async Task CarryOutAsync(AgentWrite write, DateTimeOffset now, CancellationToken stop)
+    /// <summary>Reads the catalog if an ID is undecided. If that fails, only the services with such an ID wait.</summary>
+    private async Task<(DesiredState Desired, AgentState? Catalog)> ConsultCatalogAsync(
+        DesiredState desired, AgentState present, CancellationToken stop)
+    {
+        if (Catalog is null || AgentPlan.Undecided(desired, present) is not { Count: > 0 } undecided)
+        {
+            return (desired, null);
+        }
+
+        try
+        {
+            return (desired, await Catalog.ReadAsync(stop).ConfigureAwait(false));
+        }
+        catch (ConsulException failure)
+        {
+            LogUndecided(failure.Message);
+            return (desired with { Services = [.. desired.Services.Except(undecided)], IsPartial = true }, null);
+        }
+    }
+
+    private async Task CarryOutAsync(AgentWrite write, DesiredState desired, DateTimeOffset now, CancellationToken stop)
     {
         if (write is Refused refused)
         {
+            source.Warn(refused.Owner, "DuplicateServiceId", $"{refused.ServiceId} is not registered: {refused.Reason}");
             if (_refusalsTold.Add(refused))
             {
                 LogRefused(refused.ServiceId, refused.Owner, refused.Reason);
@@ -127,6 +176,11 @@ internal sealed partial class Keeper(IServiceSource source, IAgent agent, TimePr
             span?.SetStatus(ActivityStatusCode.Error, failure.Message);
             KeeperMetrics.Failures.WithLabels(kind).Inc();
             LogFailed(kind, write.ServiceId, failure.Message);
+            if (write is Register register && failure.StatusCode != 0)
+            {
+                string owner = desired.Services.First(service => ReferenceEquals(service.Registration, register.Registration)).Owner;
+                source.Warn(owner, "RegistrationFailed", $"the agent refused {write.ServiceId}: {failure.Body}");
+            }
         }
     }
 
@@ -149,6 +203,9 @@ internal sealed partial class Keeper(IServiceSource source, IAgent agent, TimePr
 
     [LoggerMessage(3, LogLevel.Warning, "the Consul agent cannot be asked for its services: {Failure}")]
     private partial void LogUnreachable(string failure);
+
+    [LoggerMessage(5, LogLevel.Warning, "services with a duplicate ID wait until the catalog can be read: {Failure}")]
+    private partial void LogUndecided(string failure);
 
     [LoggerMessage(4, LogLevel.Warning, "{ServiceId} of {Owner} is not registered: {Reason}")]
     private partial void LogRefused(string serviceId, string owner, string reason);

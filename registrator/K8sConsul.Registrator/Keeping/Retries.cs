@@ -6,12 +6,17 @@ namespace K8sConsul.Registrator.Keeping;
 /// <summary>Pauses between attempts at a write that fails, each write with its own, so that one bad registration holds up no other.</summary>
 internal sealed class Retries
 {
+    private const int PersistentFailures = 3;
+
     private static readonly Controllers.Backoff Pauses = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(30));
 
     private readonly Dictionary<(Type Kind, string ServiceId), (string Content, int Failures, DateTimeOffset NextAt)> _failed = [];
 
     /// <summary>When the next attempt is due; null when nothing has failed.</summary>
     public DateTimeOffset? NextAt => _failed.Count == 0 ? null : _failed.Values.Min(failed => failed.NextAt);
+
+    /// <summary>Every write that still fails has failed so often that it is probably invalid.</summary>
+    public bool AreAllPersistent => _failed.Values.All(failed => failed.Failures >= PersistentFailures);
 
     /// <summary>A write of something else than what failed is due at once: somebody may just have corrected it.</summary>
     public bool IsDue(AgentWrite write, DateTimeOffset now) =>

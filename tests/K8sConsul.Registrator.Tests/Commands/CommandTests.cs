@@ -24,11 +24,13 @@ public sealed class CommandTests
     [InlineData("consul-tls://localhost:8501", 1, "consul-tls needs CONSUL_CACERT, CONSUL_CLIENT_CERT and CONSUL_CLIENT_KEY")]
     [InlineData("-tags {{ consul://localhost", 1, "-tags: template: tags:1: unclosed action")]
     [InlineData("pods", 1, "set NODE_NAME (from spec.nodeName) or -node: only the pods of one node are registered")]
+    [InlineData("pods -namespaces=", 2, "invalid value \"\" for flag -namespaces: not a list of namespaces")]
+    [InlineData("pods -rules=[{}]", 2, "invalid value \"[{}]\" for flag -rules: every rule needs namespaces")]
     [InlineData("pods consul://", 2, "unexpected argument: consul://")]
     public async Task A_wrong_call_is_explained(string arguments, int code, string expected)
     {
         using var error = new StringWriter();
-        var surroundings = new Surroundings(_ => null, TextWriter.Null, error, NullLoggerFactory.Instance, TimeProvider.System);
+        var surroundings = new Surroundings(_ => null, TextWriter.Null, error, NullLoggerFactory.Instance, new FakeTimeProvider());
         int ended = await RegistratorProgram.RunAsync(arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries), surroundings, TestContext.Current.CancellationToken);
         Assert.Equal(code, ended);
         Assert.StartsWith(expected, error.ToString(), StringComparison.Ordinal);

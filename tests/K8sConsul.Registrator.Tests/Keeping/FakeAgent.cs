@@ -103,6 +103,7 @@ internal sealed class FakeAgent : IAgent
             _checks[checkId] = new HealthCheck
             {
                 CheckID = checkId,
+                Name = checks[index].Name ?? string.Empty,
                 ServiceID = id,
                 Status = before?.Status ?? checks[index].Status ?? HealthCheck.Critical,
                 Output = before?.Output ?? string.Empty,

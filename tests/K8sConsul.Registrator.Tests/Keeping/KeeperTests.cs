@@ -1,3 +1,4 @@
+using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Registrator.Keeping;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -30,16 +31,49 @@ public sealed class KeeperTests
         var agent = new FakeAgent();
         agent.Fails = write => write.ServiceId == "a" && refusals++ < 2 ? "not now" : null;
         var source = new FakeSource();
-        await using Running _ = Run(source, agent);
         source.Want("a", "b");
-        await agent.UntilAsync(() => agent.Written.Count == 2, Patience);
+        await PassUntilSyncedAsync(source, agent);
         Assert.Equal(["b", "a"], agent.Written.Select(write => write.ServiceId));
+    }
+
+    [Fact]
+    public async Task A_service_that_is_always_refused_does_not_keep_the_agent_waiting()
+    {
+        var agent = new FakeAgent { Fails = write => write.ServiceId == "a" ? "invalid" : null };
+        var source = new FakeSource();
+        source.Want("a", "b");
+        await PassUntilSyncedAsync(source, agent);
+        Assert.Equal(["b"], agent.State.Services.Keys);
+    }
+
+    [Fact]
+    public async Task While_the_catalog_cannot_be_read_only_services_with_a_duplicate_id_wait()
+    {
+        var agent = new FakeAgent();
+        var source = new FakeSource();
+        source.Want("a", "A", "b");
+        var keeper = new Keeper(source, agent, new FakeTimeProvider(), NullLogger.Instance) { Catalog = new Unreachable() };
+        await keeper.TryPassAsync(TestContext.Current.CancellationToken);
+        Assert.Equal(["b"], agent.State.Services.Keys);
+        Assert.NotNull(keeper.Trouble);
+    }
+
+    private static async Task PassUntilSyncedAsync(FakeSource source, FakeAgent agent)
+    {
+        var time = new FakeTimeProvider();
+        bool isSynced = false;
+        var keeper = new Keeper(source, agent, time, NullLogger.Instance) { OnSynced = _ => Task.FromResult(isSynced = true) };
+        for (int pass = 0; !isSynced; pass++)
+        {
+            Assert.InRange(pass, 0, 10);
+            time.Advance(await keeper.TryPassAsync(TestContext.Current.CancellationToken));
+        }
     }
 
     private static Running Run(FakeSource source, FakeAgent agent)
     {
         var stop = new CancellationTokenSource();
-        return new Running(stop, new Keeper(source, agent, TimeProvider.System, NullLogger.Instance).RunAsync(stop.Token));
+        return new Running(stop, new Keeper(source, agent, new FakeTimeProvider(), NullLogger.Instance).RunAsync(stop.Token));
     }
 
     private static ServiceRegistration Registration(string id) =>
@@ -53,6 +87,13 @@ public sealed class KeeperTests
             await work;
             stop.Dispose();
         }
+    }
+
+    private sealed class Unreachable : IAgent
+    {
+        public Task<AgentState> ReadAsync(CancellationToken stop) => throw new ConsulException("No known Consul servers");
+
+        public Task WriteAsync(AgentWrite write, CancellationToken stop) => ReadAsync(stop);
     }
 
     private sealed class FakeSource : IServiceSource, IOwnership
