@@ -1,4 +1,3 @@
-using K8sConsul.Go;
 using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Filtering;
 using K8sConsul.Server.Api.Reading;
@@ -114,69 +113,22 @@ public sealed class HealthEndpoints(StateReader reader, RepeatedAnswers repeated
     private ValueTask<ApiResponse> ListInstancesAsync(
         ApiRequest request, string[] tags, StateQuery<IReadOnlyList<HealthRecord>> query, ServiceQueryMetrics counters, CancellationToken cancellationToken)
     {
-        Predicate<HealthRecord>? keep = FilterSchemas.Bind(FilterSchemas.Health, request);
-        IReadOnlyList<(string, string)> meta = NodeMetaFilter.Parse(request);
+        var filter = new InstanceFilter(request, tags);
         string? near = NearSorting.Source(request);
-        bool passingOnly = PassingOnly(request);
-        bool all = keep is null && meta.Count == 0 && tags.Length == 0 && near is null && !passingOnly;
         return reader.ReadAsync(
             request,
             (state, watches) =>
             {
                 (ulong index, IReadOnlyList<HealthRecord> instances) = query(state, watches);
-                if (all)
-                {
-                    return (index, instances);
-                }
-
-                var kept = new List<HealthRecord>();
-                foreach (HealthRecord instance in instances)
-                {
-                    if (Tags.All(instance.Service, tags)
-                        && NodeMetaFilter.Matches(instance.Node, meta)
-                        && (keep is null || keep(instance))
-                        && (!passingOnly || IsPassing(instance)))
-                    {
-                        kept.Add(instance);
-                    }
-                }
-
-                return (index, NearSorting.Sort(state.Whole, near, kept, h => h.Node.Node));
+                return (index, NearSorting.Sort(state.Whole, near, filter.Apply(instances), h => h.Node.Node));
             },
             instances => instances.Count == 0,
             instances =>
             {
                 counters.Answered(request.Argument, tags, isFound: instances.Count > 0);
-                IReadOnlyList<HealthRecord> shown = WanAddresses.For(request, instances, WanAddresses.Of);
-                return ApiResponse.Json(request, json => CatalogEndpoints.WriteList(json, shown, RecordJson.WriteHealth));
+                return InstanceFilter.Render(request, WanAddresses.For(request, instances, WanAddresses.Of));
             },
             tellConsistency: true,
             cancellationToken);
-    }
-
-    private static bool IsPassing(HealthRecord instance)
-    {
-        foreach (CheckRecord check in instance.Checks)
-        {
-            if (!string.Equals(check.Status, CheckStatus.Passing, StringComparison.Ordinal))
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
-
-    /// <summary><c>?passing</c> alone means true; with a value it is one of Go's booleans.</summary>
-    private static bool PassingOnly(ApiRequest request)
-    {
-        if (!request.Query.Has("passing"))
-        {
-            return false;
-        }
-
-        string text = request.Query["passing"];
-        return text.Length == 0
-            || (GoNumber.TryParseBool(text, out bool isPassing) ? isPassing : throw ApiRefusedException.BadRequest("Invalid value for ?passing"));
     }
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Server.Subscriptions;
 using Microsoft.AspNetCore.Connections;
 
 namespace K8sConsul.Server.Rpc;
@@ -23,6 +24,9 @@ internal sealed record RpcHostOptions
 
     /// <summary>Whether the servers signed a certificate for a client agent (<c>auto_encrypt</c>).</summary>
     public Predicate<X509Certificate2> IsAutoEncryptCertificate { get; init; } = static _ => false;
+
+    /// <summary>Null refuses subscriptions, as servers of earlier releases do.</summary>
+    public SubscriptionService? Subscriptions { get; init; }
 
     /// <summary>Stands between TLS and the calls.</summary>
     public Func<ConnectionDelegate, ConnectionDelegate> Guard { get; init; } = static next => next;

@@ -1,0 +1,76 @@
+using Grpc.Core;
+using K8sConsul.Server.Subscriptions.Wire;
+
+namespace K8sConsul.Server.Subscriptions;
+
+/// <summary>Runs a <see cref="SubscriptionSession"/> for each gRPC stream.</summary>
+/// <param name="catchUp">Waits until this server has applied what its leader has committed; false without a leader.</param>
+public sealed class SubscriptionService(SubscriptionHub hub, Func<CancellationToken, ValueTask<bool>> catchUp, TimeProvider time)
+    : Subscriber.SubscriberBase
+{
+    /// <summary>
+    /// Over all streams. With many agents each stream pauses between polls and sends several changes together, so that a rollout leaves
+    /// CPU time for Raft.
+    /// </summary>
+    private const int PollsPerSecondMax = 5000;
+
+    /// <summary>Well below the second within which an ACL change has to arrive.</summary>
+    private const int PauseMsMax = 250;
+
+    private int _streams;
+
+    public override async Task Subscribe(
+        IAsyncStreamReader<SubscribeRequest> requestStream, IServerStreamWriter<SubscribeResponse> responseStream, ServerCallContext context)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
+        Task<bool> received = requestStream.MoveNext(ended.Token);
+        if (!await received.ConfigureAwait(false))
+        {
+            return;
+        }
+
+        // A server that has caught up is right even if its index is still lower: the cluster was then rebuilt or recovered.
+        if (!hub.HasReached(requestStream.Current.MinAppliedIndex) && !await catchUp(ended.Token).ConfigureAwait(false))
+        {
+            throw new RpcException(new Status(StatusCode.Unavailable, "No cluster leader"));
+        }
+
+        using SubscriptionSession session = hub.OpenSession();
+        Interlocked.Increment(ref _streams);
+        try
+        {
+            while (true)
+            {
+                if (received.IsCompleted)
+                {
+                    if (!await received.ConfigureAwait(false))
+                    {
+                        return;
+                    }
+
+                    session.Handle(requestStream.Current);
+                    received = requestStream.MoveNext(ended.Token);
+                }
+
+                Task changed = session.Changed;
+                foreach (SubscribeResponse response in session.Poll())
+                {
+                    await responseStream.WriteAsync(response, context.CancellationToken).ConfigureAwait(false);
+                }
+
+                var pause = TimeSpan.FromMilliseconds(Math.Min(Volatile.Read(ref _streams) * 1000 / PollsPerSecondMax, PauseMsMax));
+                await Task.WhenAny(received, Task.Delay(pause, time, ended.Token)).ConfigureAwait(false);
+                await Task.WhenAny(received, changed).ConfigureAwait(false);
+                ended.Token.ThrowIfCancellationRequested();
+            }
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _streams);
+
+            // No read may outlive the call.
+            await ended.CancelAsync().ConfigureAwait(false);
+            await ((Task)received).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+}

@@ -1,0 +1,215 @@
+using K8sConsul.Acl;
+using K8sConsul.Server.Acl;
+using K8sConsul.Server.Api.Reading;
+using K8sConsul.Server.Subscriptions.Wire;
+using K8sConsul.State;
+using K8sConsul.State.Watching;
+
+namespace K8sConsul.Server.Subscriptions;
+
+/// <summary>The subscriptions of one agent: requests in, responses out, without I/O. Used by one task at a time.</summary>
+public sealed class SubscriptionSession : IDisposable
+{
+    private readonly SubscriptionHub _hub;
+    private readonly StateStore _store;
+    private readonly TokenAuthorities _authorities;
+    private readonly Func<ReadFreshness> _freshness;
+    private readonly TimeProvider _time;
+    private readonly ulong _minAppliedIndex;
+    private readonly ITimer _heartbeat;
+    private readonly ChangeSignal _changed = new();
+    private readonly Dictionary<ulong, (FeedCursor Cursor, SessionToken Token)> _subscriptions = [];
+    private readonly Dictionary<string, SessionToken> _tokens = new(StringComparer.Ordinal);
+    private SubscribeResponse _response = new();
+    private int _responseBytes;
+    private WatchSet? _aclWatches;
+    private volatile bool _isHeartbeatDue = true;
+
+    internal SubscriptionSession(
+        SubscriptionHub hub, StateStore store, TokenAuthorities authorities, Func<ReadFreshness> freshness, TimeProvider time)
+    {
+        (_hub, _store, _authorities, _freshness, _time) = (hub, store, authorities, freshness, time);
+        _minAppliedIndex = store.Current.AppliedIndex;
+        _heartbeat = time.CreateTimer(_ => OnHeartbeat(), null, SubscriptionLimits.HeartbeatInterval, SubscriptionLimits.HeartbeatInterval);
+    }
+
+    /// <summary>Taken before <see cref="Poll"/>: completes when there may be more to send.</summary>
+    public Task Changed => _changed.Next;
+
+    public void Handle(SubscribeRequest request)
+    {
+        foreach (ulong id in request.Remove)
+        {
+            Remove(id);
+        }
+
+        foreach (Subscription subscription in request.Add)
+        {
+            Remove(subscription.Id);
+            if (!TryAdd(subscription))
+            {
+                _response.Closed.Add(subscription.Id);
+            }
+        }
+    }
+
+    /// <summary>The responses that bring the agent up to date. Each is built when the caller has sent the one before.</summary>
+    public IEnumerable<SubscribeResponse> Poll()
+    {
+        WatchAcls();
+        foreach (SessionToken token in _tokens.Values)
+        {
+            Resolve(token);
+        }
+
+        foreach ((ulong id, (FeedCursor cursor, SessionToken token)) in _subscriptions)
+        {
+            FeedVersion? version = cursor.Feed.TryRead(_minAppliedIndex);
+
+            // The token is resolved again after the read: data written after a revocation never meets the rights from before it.
+            if (version is null || (token.Authority is { } known && cursor.IsAt(version, known)) || !Resolve(token))
+            {
+                continue;
+            }
+
+            if (token.Authority is not { } authority)
+            {
+                Remove(id);
+                _response.Closed.Add(id);
+                continue;
+            }
+
+            (bool isSnapshot, List<Entry> entries) = cursor.Advance(version, authority);
+            _response.Updates.Add(new Update { Id = id, Reset = isSnapshot });
+            foreach (Entry entry in entries)
+            {
+                if (_responseBytes >= SubscriptionLimits.ResponseBytes)
+                {
+                    yield return TakeResponse();
+                    _response.Updates.Add(new Update { Id = id });
+                }
+
+                _response.Updates[^1].Entries.Add(entry);
+                _responseBytes += entry.Key.Length + entry.Value.Length;
+            }
+
+            var commit = new Commit { Index = version.Index, FilteredByAcls = cursor.HasHidden };
+            if (_store.Current.AclTokenBySecret(token.Secret)?.ExpirationTime is { } expiry)
+            {
+                commit.TokenExpiresInMs = (long)(expiry - _time.GetUtcNow()).TotalMilliseconds;
+            }
+
+            _response.Updates[^1].Commit = commit;
+        }
+
+        if (_isHeartbeatDue || _response.Updates.Count + _response.Closed.Count > 0)
+        {
+            yield return TakeResponse();
+        }
+    }
+
+    public void Dispose()
+    {
+        _heartbeat.Dispose();
+        _aclWatches?.Dispose();
+        foreach (ulong id in _subscriptions.Keys)
+        {
+            Remove(id);
+        }
+    }
+
+    private bool TryAdd(Subscription subscription)
+    {
+        if (_subscriptions.Count >= SubscriptionLimits.SubscriptionsPerStreamMax
+            || Math.Max(subscription.Subject.Length, subscription.Token.Length) > SubscriptionLimits.TextLengthMax
+            || Topics.Find(subscription.Topic) is not { } topic)
+        {
+            return false;
+        }
+
+        if (!_tokens.TryGetValue(subscription.Token, out SessionToken? token))
+        {
+            token = new SessionToken(new TrackedToken(_authorities, subscription.Token, _time));
+            _tokens.Add(token.Secret, token);
+        }
+
+        token.Subscriptions++;
+        _subscriptions.Add(subscription.Id, (_hub.Subscribe(topic, subscription.Subject, _changed), token));
+        return true;
+    }
+
+    private void Remove(ulong id)
+    {
+        if (!_subscriptions.Remove(id, out (FeedCursor Cursor, SessionToken Token) removed))
+        {
+            return;
+        }
+
+        _hub.Unsubscribe(removed.Cursor);
+        if (--removed.Token.Subscriptions == 0)
+        {
+            _tokens.Remove(removed.Token.Secret);
+        }
+    }
+
+    /// <returns>False while the primary datacenter is being asked; the session is woken afterwards.</returns>
+    private bool Resolve(SessionToken token)
+    {
+        if (token.Rights.TryGet(out Authority? authority))
+        {
+            token.Authority = authority;
+            return true;
+        }
+
+        WakeAfter(token.Rights.Settled);
+        return false;
+    }
+
+    private void WatchAcls()
+    {
+        if (!_authorities.IsEnabled || _aclWatches is { Signalled.IsCompleted: false })
+        {
+            return;
+        }
+
+        _aclWatches?.Dispose();
+        _aclWatches = new WatchSet();
+        StateSnapshot state = _store.Current;
+        state.WatchRestore(_aclWatches);
+        _ = state.AclTokens(_aclWatches);
+        _ = state.AclPolicies(_aclWatches);
+        _ = state.AclRoles(_aclWatches);
+        WakeAfter(_aclWatches.Signalled);
+    }
+
+    private void WakeAfter(Task task) => task.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(_changed.Set);
+
+    private void OnHeartbeat()
+    {
+        _isHeartbeatDue = true;
+        _changed.Set();
+    }
+
+    private SubscribeResponse TakeResponse()
+    {
+        SubscribeResponse response = _response;
+        (_response, _responseBytes, _isHeartbeatDue) = (new SubscribeResponse(), 0, false);
+        ReadFreshness freshness = _freshness();
+        response.AppliedIndex = _store.Current.AppliedIndex;
+        response.KnownLeader = freshness.KnownLeader;
+        response.LastContactMs = (long)freshness.LastContact.TotalMilliseconds;
+        response.AclsEnabled = _authorities.IsEnabled;
+        return response;
+    }
+
+    private sealed class SessionToken(TrackedToken rights)
+    {
+        public string Secret => rights.Secret;
+
+        public TrackedToken Rights => rights;
+
+        public Authority? Authority { get; set; }
+
+        public int Subscriptions { get; set; }
+    }
+}
