@@ -2,15 +2,17 @@ using System.Runtime.CompilerServices;
 using K8sConsul.Crds;
 using K8sConsul.Entities;
 
-// dotnet run --project operator/K8sConsul.Crds: writes crds/*.yaml anew.
+// dotnet run --project operator/K8sConsul.Crds: regenerates crds/*.yaml and their copies in the chart.
 EntityJson.Register();
-string folder = args.Length > 0 ? args[0] : Path.GetFullPath(Path.Combine(Path.GetDirectoryName(Here())!, "../../crds"));
-Directory.CreateDirectory(folder);
-foreach (Type entity in DefinitionWriter.Entities)
+string root = Path.GetFullPath(Path.Combine(Path.GetDirectoryName(Here())!, "../.."));
+foreach (string folder in args.Length > 0 ? args : [Path.Combine(root, "crds"), Path.Combine(root, "charts/k8s-consul/files/crds")])
 {
-    (string name, string yaml) = DefinitionWriter.Write(entity);
-    File.WriteAllText(Path.Combine(folder, name), yaml);
-    Console.WriteLine(Path.Combine(folder, name));
+    Directory.CreateDirectory(folder);
+    foreach ((string name, string yaml) in DefinitionWriter.Entities.Select(DefinitionWriter.Write))
+    {
+        File.WriteAllText(Path.Combine(folder, name), yaml);
+        Console.WriteLine(Path.Combine(folder, name));
+    }
 }
 
 static string Here([CallerFilePath] string path = "") => path;

@@ -151,10 +151,21 @@ internal sealed class SchemaWriter(Comments comments)
             _ when type == typeof(long) => new JsonObject { ["type"] = "integer", ["format"] = "int64" },
             _ when type == typeof(DateTime) => new JsonObject { ["type"] = "string", ["format"] = "date-time" },
 
-            // Parts of a pod, which the API server checks when the pod is made: `kubectl explain pod.spec` tells of them.
-            _ when type.Namespace == typeof(V1Pod).Namespace => Free(),
+            _ when type.Namespace == typeof(V1Pod).Namespace => KubernetesModel(type),
             _ => throw new InvalidOperationException($"no schema is known for {type}"),
         };
+    }
+
+    /// <summary>Lists every field of the model, because the API server prunes those that a schema omits.</summary>
+    private JsonObject KubernetesModel(Type type)
+    {
+        var properties = new JsonObject();
+        foreach (PropertyInfo property in type.GetProperties().OrderBy(property => property.Name, StringComparer.Ordinal))
+        {
+            properties[property.GetCustomAttribute<JsonPropertyNameAttribute>()!.Name] = TypeSchema(property.PropertyType);
+        }
+
+        return new JsonObject { ["type"] = "object", ["properties"] = properties };
     }
 
     private static JsonObject Free() => new() { ["type"] = "object", ["x-kubernetes-preserve-unknown-fields"] = true };

@@ -14,10 +14,14 @@ namespace K8sConsul.Entities;
 [PrinterColumn("Age", "date", ".metadata.creationTimestamp", "")]
 [PrinterColumn("Message", "string", ".status.message", "What the operator waits for, or why it stopped", Priority = 1)]
 [Rule("self.spec.datacenter == oldSelf.spec.datacenter", "the datacenter's name cannot change: it is in all data and in every name")]
-[Rule("self.spec.domain == oldSelf.spec.domain", "the domain cannot change while the cluster runs")]
-[Rule("quantity(string(self.spec.servers.storage.size)).compareTo(quantity(string(oldSelf.spec.servers.storage.size))) >= 0", "volumes cannot shrink")]
+[Rule(
+    "self.spec.domain == oldSelf.spec.domain || (oldSelf.spec.tls.mode == 'off' && oldSelf.spec.domain.matches('" + UnusableDomain + "'))",
+    "the domain cannot change while the cluster runs")]
 public sealed class ConsulCluster : IKubernetesObject<V1ObjectMeta>
 {
+    /// <summary>Matches domains that cluster DNS can never forward. Such a mistake may be corrected.</summary>
+    public const string UnusableDomain = "[.][.]|(^|[.])cluster[.]local[.]?$";
+
     public static KubeResource<ConsulCluster> Resource { get; } = new("k8sconsul.io", "v1alpha1", "consulclusters", "ConsulCluster");
 
     [JsonPropertyName("apiVersion")]
@@ -64,6 +68,16 @@ public sealed class ConsulClusterSpec
     [Pattern("^[A-Za-z0-9_.-]+$")]
     [Length(1, 253)]
     public string Domain { get; set; } = "consul";
+
+    /// <summary>The DNS domain of Kubernetes, such as cluster.local. Default: that of the operator's pod.</summary>
+    [JsonPropertyName("clusterDomain")]
+    [Pattern("^[a-z0-9-]+([.][a-z0-9-]+)*$")]
+    [Length(1, 253)]
+    public string? ClusterDomain { get; set; }
+
+    /// <summary>Sets no user and group IDs in pods, so that OpenShift can assign them.</summary>
+    [JsonPropertyName("openShift")]
+    public bool? OpenShift { get; set; }
 
     /// <summary>How much servers and agents log.</summary>
     [JsonPropertyName("logLevel")]
@@ -146,13 +160,24 @@ public abstract class PodsSpec
     [JsonPropertyName("nodeSelector")]
     public IDictionary<string, string>? NodeSelector { get; set; }
 
-    /// <summary>Taints of nodes that the pods accept.</summary>
+    /// <summary>Taints that the pods tolerate. Default: none for servers, all for agents.</summary>
     [JsonPropertyName("tolerations")]
     public IList<V1Toleration>? Tolerations { get; set; }
 
     /// <summary>The PriorityClass of the pods.</summary>
     [JsonPropertyName("priorityClassName")]
     public string? PriorityClassName { get; set; }
+
+    /// <summary>Additional arguments of consul agent.</summary>
+    [JsonPropertyName("extraArgs")]
+    public IList<string>? ExtraArgs { get; set; }
+
+    /// <summary>
+    /// A partial pod template (metadata and spec) that is merged into the generated one. Containers, volumes, ports and environment
+    /// variables are matched by name, and mounts by path. The containers are named consul and registrator.
+    /// </summary>
+    [JsonPropertyName("podTemplate")]
+    public System.Text.Json.Nodes.JsonObject? PodTemplate { get; set; }
 
     /// <summary>Annotations of the pods.</summary>
     [JsonPropertyName("annotations")]
@@ -254,6 +279,10 @@ public sealed class RegistratorSpec
     [JsonPropertyName("args")]
     public IList<string>? Args { get; set; }
 
+    /// <summary>Which namespaces may register which services. Default: no restriction.</summary>
+    [JsonPropertyName("rules")]
+    public IList<RegistrationRuleSpec>? Rules { get; set; }
+
     /// <summary>Processor time and memory of a registrator.</summary>
     [JsonPropertyName("resources")]
     public V1ResourceRequirements Resources { get; set; } = new()
@@ -296,13 +325,20 @@ public sealed class AclSpec
     /// <summary>Which entry of that Secret is the token.</summary>
     [JsonPropertyName("secretKey")]
     public string SecretKey { get; set; } = "token";
+
+    /// <summary>If present, the operator creates a token for service sync, as the entry sync of its ACL Secret.</summary>
+    [JsonPropertyName("serviceSync")]
+    public ServiceSyncSpec? ServiceSync { get; set; }
 }
 
 public sealed class TlsSpec
 {
-    /// <summary>auto: the operator makes a certificate authority, issues the certificates of servers and agents and renews them. They serve HTTPS at port 8501, beside HTTP at 8500. "off", in quotes: connections are not encrypted. A running cluster can change from one to the other.</summary>
+    /// <summary>
+    /// auto: the operator creates a CA, and issues and renews the certificates. secret: the certificates or the CA come from your Secrets.
+    /// Both serve HTTPS at port 8501. "off", in quotes: connections are not encrypted. A running cluster can change its mode.
+    /// </summary>
     [JsonPropertyName("mode")]
-    [OneOf("auto", "off")]
+    [OneOf("auto", "secret", "off")]
     public string Mode { get; set; } = "off";
 
     /// <summary>Whether servers refuse connections of agents and servers without a certificate. false: such connections may be plain, and only the port for HTTPS uses the certificates.</summary>
@@ -312,6 +348,30 @@ public sealed class TlsSpec
     /// <summary>Whether HTTPS is the only way to the API: HTTP at port 8500 then answers within the pods of servers and agents alone.</summary>
     [JsonPropertyName("httpsOnly")]
     public bool HttpsOnly { get; set; }
+
+    /// <summary>Additional DNS names in the certificates that the operator issues.</summary>
+    [JsonPropertyName("extraDnsNames")]
+    public IList<string>? ExtraDnsNames { get; set; }
+
+    /// <summary>Additional IP addresses in the certificates that the operator issues.</summary>
+    [JsonPropertyName("extraIpAddresses")]
+    public IList<string>? ExtraIpAddresses { get; set; }
+
+    /// <summary>With mode secret: a Secret with tls.crt and tls.key, valid for server.DATACENTER.DOMAIN.</summary>
+    [JsonPropertyName("serverSecretName")]
+    public string? ServerSecretName { get; set; }
+
+    /// <summary>With mode secret: a Secret with tls.crt and tls.key, valid for client.DATACENTER.DOMAIN.</summary>
+    [JsonPropertyName("agentSecretName")]
+    public string? AgentSecretName { get; set; }
+
+    /// <summary>With mode secret: the CA certificates to trust. Default: ca.crt of the servers' Secret.</summary>
+    [JsonPropertyName("caCert")]
+    public SecretEntrySpec? CaCert { get; set; }
+
+    /// <summary>With mode secret: the private key of the CA. The operator then issues each certificate that has no Secret.</summary>
+    [JsonPropertyName("caKey")]
+    public SecretEntrySpec? CaKey { get; set; }
 }
 
 public sealed class DnsSpec
@@ -363,7 +423,7 @@ public sealed class FederationSpec
 
 public sealed class UiSpec
 {
-    /// <summary>Whether the servers serve the page, at /ui/ of their HTTP or HTTPS port.</summary>
+    /// <summary>Whether servers and agents serve the web UI, at /ui/ of their HTTP or HTTPS port.</summary>
     [JsonPropertyName("enabled")]
     public bool Enabled { get; set; }
 }
@@ -386,4 +446,46 @@ public sealed class MetricsSpec
     [JsonPropertyName("retentionTime")]
     [Pattern("^([0-9]+(ms|s|m|h))+$")]
     public string RetentionTime { get; set; } = "1m";
+}
+
+public sealed class SecretEntrySpec
+{
+    /// <summary>A Secret in the cluster's namespace.</summary>
+    [JsonPropertyName("secretName")]
+    [Required]
+    [Length(1, 253)]
+    public string SecretName { get; set; } = "";
+
+    /// <summary>Its entry. Default: tls.crt for a certificate, tls.key for a key.</summary>
+    [JsonPropertyName("secretKey")]
+    public string? SecretKey { get; set; }
+}
+
+public sealed class ServiceSyncSpec
+{
+    /// <summary>The catalog node that holds the synced services. Without it the token can only read.</summary>
+    [JsonPropertyName("nodeName")]
+    [Pattern("^[A-Za-z0-9][A-Za-z0-9.-]*$")]
+    [Length(1, 253)]
+    public string? NodeName { get; set; }
+}
+
+public sealed class RegistrationRuleSpec
+{
+    /// <summary>The namespaces that the rule applies to. * matches any text.</summary>
+    [JsonPropertyName("namespaces")]
+    [Required]
+    public IList<string> Namespaces { get; set; } = [];
+
+    /// <summary>Allowed service names. $NAMESPACE is the pod's namespace. Default: any name.</summary>
+    [JsonPropertyName("services")]
+    public IList<string>? Services { get; set; }
+
+    /// <summary>Allowed service addresses besides the pod's own: CIDR ranges or host patterns.</summary>
+    [JsonPropertyName("addresses")]
+    public IList<string>? Addresses { get; set; }
+
+    /// <summary>Allowed health check targets besides the pod itself: CIDR ranges or host patterns.</summary>
+    [JsonPropertyName("checkTargets")]
+    public IList<string>? CheckTargets { get; set; }
 }

@@ -50,6 +50,26 @@ public sealed class ConsulClusterStatus
     [JsonPropertyName("accessControl")]
     public bool? AccessControl { get; set; }
 
+    /// <summary>The stage of ACLs: Off, Servers, Agents or On.</summary>
+    [JsonPropertyName("aclStage")]
+    public string? AclStage { get; set; }
+
+    /// <summary>The stage of gossip encryption: Off, Accept, Send or On.</summary>
+    [JsonPropertyName("gossipStage")]
+    public string? GossipStage { get; set; }
+
+    /// <summary>A fingerprint of the gossip key that all members use.</summary>
+    [JsonPropertyName("gossipKeyId")]
+    public string? GossipKeyId { get; set; }
+
+    /// <summary>The datacenter that the cluster was bootstrapped with.</summary>
+    [JsonPropertyName("datacenter")]
+    public string? Datacenter { get; set; }
+
+    /// <summary>The domain that the cluster was bootstrapped with.</summary>
+    [JsonPropertyName("domain")]
+    public string? Domain { get; set; }
+
     /// <summary>How far TLS is turned on. Left out: it is off, and was never on.</summary>
     [JsonPropertyName("tls")]
     public TlsStatus? Tls { get; set; }
@@ -70,7 +90,7 @@ public sealed class ConsulClusterStatus
     [JsonPropertyName("dnsInstructions")]
     public string? DnsInstructions { get; set; }
 
-    /// <summary>Ready, QuorumHealthy, Progressing, Degraded, ReconcilePaused, DnsForwarding, Federated.</summary>
+    /// <summary>Ready, QuorumHealthy, AgentsReady, SpecApplied, Progressing, Degraded, ReconcilePaused, DnsForwarding, Federated.</summary>
     [JsonPropertyName("conditions")]
     [MapKey("type")]
     public IList<V1Condition>? Conditions { get; set; }

@@ -31,6 +31,8 @@ public sealed partial class ClusterController(
     private readonly DnsForwarder _forwarder = new(api, time);
     private bool? _servesBudgets;
 
+    public Platform Platform { get; init; } = Platform.Default;
+
     public string Identifier => "k8sconsul.io/cleanup";
 
     public async Task<TimeSpan?> ReconcileAsync(ConsulCluster entity, CancellationToken cancellation)
@@ -228,7 +230,7 @@ public sealed partial class ClusterController(
             wanted.Add(ClusterCertificates.Authorities(layout, certificates.Authorities));
         }
 
-        if (ServerObjects.DisruptionBudget(layout) is { } budget && await ServesBudgetsAsync(cancellation).ConfigureAwait(false))
+        if (ServerObjects.NeedsDisruptionBudget(spec.Servers) && ServerObjects.DisruptionBudget(layout) is { } budget && await ServesBudgetsAsync(cancellation).ConfigureAwait(false))
         {
             wanted.Add(budget);
         }
@@ -245,7 +247,7 @@ public sealed partial class ClusterController(
 
         if (state.Servers is { } servers)
         {
-            await _objects.ApplyAsync(ServerObjects.StatefulSet(layout, image, servers.Spec.Replicas ?? 1, servers), cancellation).ConfigureAwait(false);
+            await _objects.ApplyAsync(ServerObjects.StatefulSet(layout, image, servers.Spec.Replicas ?? 1, servers, Recovery.Of(servers.Spec.Template.Metadata), state.Observed.IsBootstrapped), cancellation).ConfigureAwait(false);
         }
 
         return isChangingKey;

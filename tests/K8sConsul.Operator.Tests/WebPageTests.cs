@@ -12,7 +12,7 @@ public sealed class WebPageTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Servers_serve_the_web_page_when_the_cluster_wants_it(bool isWanted)
+    public void Servers_and_agents_serve_the_web_UI_when_the_cluster_wants_it(bool isWanted)
     {
         var cluster = new ConsulCluster
         {
@@ -21,6 +21,6 @@ public sealed class WebPageTests
         };
         var layout = new ClusterLayout(cluster, "consul");
         Assert.Equal(isWanted ? "{\"enabled\":true}" : null, AgentConfiguration.Server(layout, null)["ui_config"]?.ToJsonString());
-        Assert.False(AgentConfiguration.Agent(layout).ContainsKey("ui_config"));
+        Assert.Equal(isWanted, AgentConfiguration.Agent(layout).ContainsKey("ui_config"));
     }
 }

@@ -64,7 +64,7 @@ public sealed class StepExecutor(KubeApi api, ConsulGateway consul)
             case RecoverQuorum recover:
                 // The template does it: each server without a leader is not ready and now outdated, so the next steps restart all of them.
                 var recovery = new Recovery(Guid.NewGuid().ToString("N")[..12], recover.Survivor);
-                await ServerObjects.StatefulSet(layout, image, state.Servers!.Spec.Replicas ?? 1, state.Servers, recovery).ApplyAsync(api, cancellation).ConfigureAwait(false);
+                await ServerObjects.StatefulSet(layout, image, state.Servers!.Spec.Replicas ?? 1, state.Servers, recovery, isBootstrapped: true).ApplyAsync(api, cancellation).ConfigureAwait(false);
                 await api.MergeAsync(
                     ConsulCluster.Resource,
                     layout.Namespace,
@@ -81,5 +81,5 @@ public sealed class StepExecutor(KubeApi api, ConsulGateway consul)
         state.Consul?.Address ?? throw new InvalidOperationException("a step that needs the leader was planned without one");
 
     private Task ApplyServersAsync(ClusterState state, string image, int replicas, CancellationToken cancellation) =>
-        ServerObjects.StatefulSet(state.Layout, image, replicas, state.Servers).ApplyAsync(api, cancellation);
+        ServerObjects.StatefulSet(state.Layout, image, replicas, state.Servers, Recovery.Of(state.Servers?.Spec.Template.Metadata), state.Observed.IsBootstrapped).ApplyAsync(api, cancellation);
 }

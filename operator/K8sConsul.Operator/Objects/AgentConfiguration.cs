@@ -11,6 +11,9 @@ namespace K8sConsul.Operator.Objects;
 /// <summary>The configuration files of servers and agents.</summary>
 public static class AgentConfiguration
 {
+    /// <summary>Node metadata with the cluster's UID. It distinguishes the DaemonSet's agents from members that run elsewhere.</summary>
+    public const string ClusterMetaKey = "k8sconsul-cluster";
+
     // Users read these files with kubectl: a "+" should be one.
     private static readonly JsonWriterOptions s_readable = new() { Indented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
@@ -24,11 +27,6 @@ public static class AgentConfiguration
         ClusterCertificates.Configure(file, layout.ServersTls);
         file["server"] = true;
         file["retry_join"] = new JsonArray(RetryJoin(layout));
-        if (layout.Cluster.Spec.Ui.Enabled)
-        {
-            file["ui_config"] = new JsonObject { ["enabled"] = true };
-        }
-
         if (expected is not null)
         {
             file["bootstrap_expect"] = expected;
@@ -41,6 +39,7 @@ public static class AgentConfiguration
     {
         JsonObject file = Common(layout, AccessPlan.OfAgents(layout.Access));
         ClusterCertificates.Configure(file, layout.AgentsTls);
+        file["node_meta"] = new JsonObject { [ClusterMetaKey] = layout.Cluster.Metadata.Uid };
         IList<string>? join = layout.Cluster.Spec.Agents.Join;
         file["retry_join"] = join is { Count: > 0 } ? new JsonArray([.. join.Select(address => (JsonNode)address)]) : new JsonArray(RetryJoin(layout));
         return file;
@@ -76,9 +75,20 @@ public static class AgentConfiguration
             ["domain"] = spec.Domain,
             ["log_level"] = spec.LogLevel.ToUpperInvariant(),
             ["log_json"] = spec.LogJson,
-            ["client_addr"] = "0.0.0.0",
+            ["client_addr"] = layout.Platform.IsIPv6 ? "::" : "0.0.0.0",
             ["retry_interval"] = "2s",
         };
+        if (layout.Platform.IsIPv6)
+        {
+            file["bind_addr"] = "::";
+        }
+
+        // On agents too: the Service of the HTTP API selects both.
+        if (spec.Ui.Enabled)
+        {
+            file["ui_config"] = new JsonObject { ["enabled"] = true };
+        }
+
         if (spec.Recursors is { Count: > 0 } recursors)
         {
             file["recursors"] = new JsonArray([.. recursors.Select(address => (JsonNode)address)]);

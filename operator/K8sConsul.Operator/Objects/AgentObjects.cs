@@ -1,3 +1,4 @@
+using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
@@ -8,6 +9,8 @@ namespace K8sConsul.Operator.Objects;
 /// <summary>The agents of the nodes, with the registrator beside them.</summary>
 public static class AgentObjects
 {
+    private static V1EnvVar RegistratorWait => PodParts.Variable("K8SCONSUL_REGISTRATOR_WAIT", "30s");
+
     public static IEnumerable<DesiredObject> All(ClusterLayout layout, string image, V1DaemonSet? existing)
     {
         AgentsSpec agents = layout.Cluster.Spec.Agents;
@@ -20,20 +23,55 @@ public static class AgentObjects
                 ["client.local.json"] = AgentConfiguration.Text(agents.Config ?? []),
             },
         });
-        string fingerprint = AgentConfiguration.Fingerprint(AgentConfiguration.Agent(layout), agents.Config);
         yield return new DesiredObject<V1DaemonSet>(KubeResources.DaemonSets, new V1DaemonSet
         {
             Metadata = layout.Metadata(layout.AgentsName, "client"),
             Spec = new V1DaemonSetSpec
             {
                 Selector = existing?.Spec.Selector ?? new V1LabelSelector { MatchLabels = layout.SelectorLabels("client") },
-                Template = new V1PodTemplateSpec
-                {
-                    Metadata = PodParts.TemplateMetadata(layout, "client", agents, fingerprint, layout.AgentsTls),
-                    Spec = Pod(layout, image),
-                },
+                Template = Template(layout, image),
             },
         });
+    }
+
+    public static V1PodTemplateSpec Template(ClusterLayout layout, string image)
+    {
+        AgentsSpec agents = layout.Cluster.Spec.Agents;
+        string fingerprint = AgentConfiguration.Fingerprint(AgentConfiguration.Agent(layout), agents.Config);
+        var generated = new V1PodTemplateSpec
+        {
+            Metadata = PodParts.TemplateMetadata(layout, "client", agents, fingerprint, layout.AgentsTls),
+            Spec = Pod(layout, image),
+        };
+        V1PodTemplateSpec template = PodTemplateOverride.Apply(generated, agents.PodTemplate, "agents.podTemplate");
+        V1PodSpec pod = template.Spec;
+        pod.InitContainers = [.. HostPathOwner(pod), .. layout.Gossip.InitContainers(PodParts.AgentOf(pod)), .. pod.InitContainers ?? []];
+        return template;
+    }
+
+    /// <summary>The kubelet creates a host path for root, and does not apply fsGroup to it.</summary>
+    private static IEnumerable<V1Container> HostPathOwner(V1PodSpec pod)
+    {
+        V1Container agent = PodParts.AgentOf(pod);
+        long? user = agent.SecurityContext?.RunAsUser ?? pod.SecurityContext?.RunAsUser;
+        if (user is null || pod.Volumes?.Any(volume => volume is { Name: "data", HostPath: not null }) != true)
+        {
+            yield break;
+        }
+
+        // Only an empty directory of root's: a mistyped path such as /var/lib keeps its owner.
+        string script = $"""
+            if [ `stat -c %u /consul/data` = 0 ] && ! ls -A /consul/data | grep -qvx lost+found; then chown {user} /consul/data; fi
+            """;
+        yield return PodParts.InitContainer("chown-data", agent, script) with
+        {
+            SecurityContext = PodParts.ContainerSecurity with
+            {
+                RunAsUser = 0,
+                RunAsNonRoot = false,
+                Capabilities = new V1Capabilities { Drop = ["ALL"], Add = ["CHOWN"] },
+            },
+        };
     }
 
     private static V1PodSpec Pod(ClusterLayout layout, string image)
@@ -62,11 +100,15 @@ public static class AgentObjects
 
             // A Service called "consul" would set variables such as CONSUL_PORT.
             EnableServiceLinks = false,
-            TerminationGracePeriodSeconds = 10,
-            SecurityContext = PodParts.PodSecurity,
+            TerminationGracePeriodSeconds = 20,
+
+            // On OpenShift a host path needs a security context constraint that assigns no user.
+            SecurityContext = data.HostPath is null ? PodParts.PodSecurityOf(spec) : PodParts.PodSecurity,
             ImagePullSecrets = spec.ImagePullSecrets,
-            NodeSelector = agents.NodeSelector,
-            Tolerations = agents.Tolerations,
+
+            // Pods on a node without an agent are not registered, so by default every node that can run the image gets one.
+            NodeSelector = agents.NodeSelector ?? new Dictionary<string, string>(StringComparer.Ordinal) { ["kubernetes.io/os"] = "linux" },
+            Tolerations = agents.Tolerations ?? [new V1Toleration { OperatorProperty = "Exists" }],
             PriorityClassName = agents.PriorityClassName,
             Containers = containers,
             Volumes = [data, .. PodParts.Volumes(layout.AgentsName + "-config"), .. ClusterCertificates.Volumes(layout.AgentsTls, layout.AgentCertificateSecretName)],
@@ -87,12 +129,12 @@ public static class AgentObjects
 
         return new V1Container
         {
-            Name = "consul",
+            Name = PodParts.AgentContainer,
             Image = image,
             ImagePullPolicy = spec.ImagePullPolicy,
             SecurityContext = PodParts.ContainerSecurity,
-            Args = ["agent", "-config-dir=/consul/operator", "-advertise=$(POD_IP)", "-node=$(NODE_NAME)"],
-            Env = PodParts.Environment(layout, spec.Agents),
+            Args = ["agent", "-config-dir=/consul/operator", "-advertise=$(POD_IP)", "-node=$(NODE_NAME)", .. spec.Agents.ExtraArgs ?? []],
+            Env = PodParts.Environment(layout, spec.Agents, RestartVariables(layout)),
             Ports =
             [
                 .. api, PodParts.Port("serflan-tcp", 8301), PodParts.Port("serflan-udp", 8301, "UDP"),
@@ -100,16 +142,43 @@ public static class AgentObjects
             ],
             LivenessProbe = new V1Probe { TcpSocket = new V1TCPSocketAction { Port = api[0].Name }, InitialDelaySeconds = 10, PeriodSeconds = 10, FailureThreshold = 6 },
 
-            // Asks a server: an agent that has not joined answers nobody's questions.
+            // Ready from the first sync with the catalog until termination. A lost quorum does not empty the Services.
             ReadinessProbe = new V1Probe
             {
-                HttpGet = ClusterCertificates.Probe(layout.AgentsTls, "/v1/status/leader"),
-                PeriodSeconds = 2,
+                HttpGet = ClusterCertificates.Probe(layout.AgentsTls, "/v1/status/leader?ready"),
+                PeriodSeconds = 1,
+                FailureThreshold = 2,
                 TimeoutSeconds = 5,
             },
             Resources = spec.Agents.Resources,
             VolumeMounts = [.. PodParts.Mounts, .. ClusterCertificates.Mounts(layout.AgentsTls)],
         };
+    }
+
+    /// <summary>Keep a node's services in DNS while its agent restarts. Unlike flags, variables are harmless to older images.</summary>
+    private static IEnumerable<V1EnvVar> RestartVariables(ClusterLayout layout) =>
+    [
+        PodParts.Variable("K8SCONSUL_NODE_ID_SEED", $"{layout.Namespace}/{layout.Name}/$(NODE_NAME)"),
+        PodParts.Variable("K8SCONSUL_RESTART_GRACE", "30s"),
+        PodParts.ShutdownDelay,
+        .. layout.Cluster.Spec.Registrator.Enabled ? [RegistratorWait] : Array.Empty<V1EnvVar>(),
+    ];
+
+    private static List<string> RegistratorArguments(ClusterLayout layout)
+    {
+        RegistratorSpec registrator = layout.Cluster.Spec.Registrator;
+        List<string> arguments = [];
+        if (layout.Platform.Namespaces is { } namespaces)
+        {
+            arguments.AddRange("-namespaces=" + string.Join(',', namespaces), $"-cluster-id={layout.Namespace}.{layout.Name}");
+        }
+
+        if (registrator.Rules is { } rules)
+        {
+            arguments.Add($"-rules=[{string.Join(',', rules.Select(rule => KubernetesJson.Serialize(rule)))}]");
+        }
+
+        return [.. arguments, .. registrator.Args ?? []];
     }
 
     private static V1Container Registrator(ClusterLayout layout, string image) => new()
@@ -118,12 +187,14 @@ public static class AgentObjects
         Image = image,
         ImagePullPolicy = layout.Cluster.Spec.ImagePullPolicy,
         SecurityContext = PodParts.ContainerSecurity,
-        Command = ["consul-registrator", "pods", "-listen=:8504", .. layout.Cluster.Spec.Registrator.Args ?? []],
+        Command = ["consul-registrator", "pods", "-listen=:8504", .. RegistratorArguments(layout)],
         Env =
         [
             PodParts.FromField("NODE_NAME", "spec.nodeName"),
             .. AccessPlan.OfAgents(layout.Access) == AccessMode.On ? [PodParts.FromSecret("CONSUL_HTTP_TOKEN", layout.AclSecretName, ClusterTokens.Registrator)] : Array.Empty<V1EnvVar>(),
             .. PodParts.Tracing(layout),
+            PodParts.ShutdownDelay,
+            RegistratorWait,
         ],
         Ports = [PodParts.Port("metrics", 8504)],
         LivenessProbe = new V1Probe { HttpGet = new V1HTTPGetAction { Path = "/livez", Port = "metrics" }, InitialDelaySeconds = 10, PeriodSeconds = 10, FailureThreshold = 6 },

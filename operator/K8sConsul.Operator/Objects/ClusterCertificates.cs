@@ -24,6 +24,9 @@ public static class ClusterCertificates
     /// <summary>On the pods: the stage that they were started with.</summary>
     public const string StageAnnotation = "k8sconsul.io/tls";
 
+    /// <summary>On the certificate Secrets and on pods: see <see cref="ClusterLayout.TrustRevision"/>.</summary>
+    public const string TrustAnnotation = "k8sconsul.io/trust";
+
     private const string Volume = "tls";
     private const string Folder = "/consul/tls";
 
@@ -35,7 +38,7 @@ public static class ClusterCertificates
 
     /// <summary>Where the cluster is to be in the end.</summary>
     public static TlsStage Wanted(TlsSpec tls) =>
-        tls.Mode != "auto" ? TlsStage.Off
+        tls.Mode == "off" ? TlsStage.Off
         : tls.Verify ? TlsStage.VerifyIncoming
         : TlsStage.Certificates;
 
@@ -115,16 +118,16 @@ public static class ClusterCertificates
     {
         ConsulClusterSpec spec = layout.Cluster.Spec;
         string role = RoleName(spec, isServer);
-        IEnumerable<string> names = NamesOf(layout.Name, layout.Namespace);
+        IEnumerable<string> names = NamesOf(layout.Name, layout);
         if (isServer)
         {
-            names = names.Concat(NamesOf(layout.ServersName, layout.Namespace)).Concat(NamesOf("*." + layout.ServersName, layout.Namespace));
+            names = names.Concat(NamesOf(layout.ServersName, layout)).Concat(NamesOf("*." + layout.ServersName, layout));
         }
 
         return new CertificateWish(
             role,
-            [role, "localhost", .. names],
-            [IPAddress.Loopback],
+            [role, "localhost", .. names, .. spec.Tls.ExtraDnsNames ?? []],
+            [IPAddress.Loopback, .. (spec.Tls.ExtraIpAddresses ?? []).Select(IPAddress.Parse)],
             [s_serverAuthentication, s_clientAuthentication],
             days);
     }
@@ -133,6 +136,9 @@ public static class ClusterCertificates
     public static string RoleName(ConsulClusterSpec spec, bool isServer) => $"{(isServer ? "server" : "client")}.{spec.Datacenter}.{spec.Domain.Trim('.')}";
 
     /// <summary>As other pods write it, from the same namespace and from others.</summary>
-    private static IEnumerable<string> NamesOf(string service, string inNamespace) =>
-        [service, $"{service}.{inNamespace}", $"{service}.{inNamespace}.svc", $"{service}.{inNamespace}.svc.cluster.local"];
+    private static IEnumerable<string> NamesOf(string service, ClusterLayout layout)
+    {
+        string qualified = $"{service}.{layout.Namespace}";
+        return [service, qualified, $"{qualified}.svc", $"{qualified}.svc.{layout.ClusterDomain}"];
+    }
 }

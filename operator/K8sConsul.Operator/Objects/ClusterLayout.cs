@@ -18,9 +18,22 @@ public sealed record ClusterLayout(ConsulCluster Cluster, string Instance)
 {
     public const string ClusterLabel = "k8sconsul.io/cluster";
 
-    private const string NameLabel = "app.kubernetes.io/name";
-    private const string InstanceLabel = "app.kubernetes.io/instance";
-    private const string ComponentLabel = "app.kubernetes.io/component";
+    public const string NameLabel = "app.kubernetes.io/name";
+    public const string InstanceLabel = "app.kubernetes.io/instance";
+    public const string ComponentLabel = "app.kubernetes.io/component";
+
+    public Platform Platform { get; init; } = Platform.Default;
+
+    public string ClusterDomain => Cluster.Spec.ClusterDomain ?? Platform.ClusterDomain;
+
+    /// <summary>The gossip settings that pods get at the moment.</summary>
+    public PodGossip Gossip { get; init; } = PodGossip.Wanted(Cluster);
+
+    /// <summary>Changes when pods must restart to load another CA bundle. Null: that was never necessary.</summary>
+    public string? TrustRevision { get; init; }
+
+    /// <summary>Whether the pod template already has no HTTP port. A change of the TLS stage then does not reopen it.</summary>
+    public bool IsHttpClosed { get; init; }
 
     /// <summary>What pods are told about TLS at the moment.</summary>
     public TlsStage Tls { get; init; }
@@ -35,7 +48,10 @@ public sealed record ClusterLayout(ConsulCluster Cluster, string Instance)
     public string? Primary =>
         Cluster.Spec.Federation?.PrimaryDatacenter is { Length: > 0 } primary && primary != Cluster.Spec.Datacenter ? primary : null;
 
-    public PodTls ServersTls => new(Tls, Tls != TlsStage.Off && Cluster.Spec.Tls.HttpsOnly && Tls == ClusterCertificates.Wanted(Cluster.Spec.Tls));
+    public PodTls ServersTls => new(
+        Tls,
+        Tls != TlsStage.Off && Cluster.Spec.Tls is { HttpsOnly: true, Mode: not "off" }
+        && (IsHttpClosed || Tls == ClusterCertificates.Wanted(Cluster.Spec.Tls)));
 
     /// <summary>Agents that join servers elsewhere have no use for the certificates of this cluster.</summary>
     public PodTls AgentsTls => Cluster.Spec.Agents.Join is { Count: > 0 } ? new PodTls(TlsStage.Off, IsHttpsOnly: false) : ServersTls;
@@ -119,6 +135,21 @@ public sealed record ClusterLayout(ConsulCluster Cluster, string Instance)
         }
 
         return labels;
+    }
+
+    /// <summary>For an object that outlives the cluster, or that is outside of its namespace and so cannot have it as the owner.</summary>
+    public V1ObjectMeta OwnerlessMetadata(string? inNamespace, string name, string component)
+    {
+        // Argo CD tracks its own objects by the instance label.
+        Dictionary<string, string> labels = Labels(component);
+        labels.Remove(InstanceLabel);
+        return new V1ObjectMeta
+        {
+            Name = name,
+            NamespaceProperty = inNamespace,
+            Labels = labels,
+            Annotations = Ownership.RetainedAnnotations,
+        };
     }
 
     public V1ObjectMeta Metadata(string name, string component, IDictionary<string, string>? annotations = null) => new()

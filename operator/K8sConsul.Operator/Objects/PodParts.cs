@@ -13,6 +13,13 @@ internal static class PodParts
 
     public const string ConfigAnnotation = "k8sconsul.io/config";
 
+    public const string AgentContainer = "consul";
+
+    public const string LocalConfigVariable = "CONSUL_LOCAL_CONFIG";
+
+    /// <summary>A terminating pod keeps answering until Services have stopped routing to it.</summary>
+    public static V1EnvVar ShutdownDelay => Variable("K8SCONSUL_SHUTDOWN_DELAY", "5s");
+
     /// <summary>The restricted Pod Security standard: the image's user, and nothing that a process may not have.</summary>
     public static V1PodSecurityContext PodSecurity => new()
     {
@@ -30,10 +37,30 @@ internal static class PodParts
         Capabilities = new V1Capabilities { Drop = ["ALL"] },
     };
 
+    /// <summary>OpenShift assigns IDs from the namespace's range, and rejects others.</summary>
+    public static V1PodSecurityContext PodSecurityOf(ConsulClusterSpec spec) =>
+        spec.OpenShift == true ? PodSecurity with { RunAsUser = null, RunAsGroup = null, FsGroup = null } : PodSecurity;
+
+    /// <summary>Runs a script on the data volume. It has the agent's resources, so it fits every quota that the agent fits.</summary>
+    public static V1Container InitContainer(string name, V1Container agent, string script) => new()
+    {
+        Name = name,
+        Image = agent.Image,
+        ImagePullPolicy = agent.ImagePullPolicy,
+        SecurityContext = agent.SecurityContext,
+        Resources = agent.Resources,
+        Command = ["sh", "-c", script],
+        VolumeMounts = [Mount("data", "/consul/data")],
+    };
+
+    public static V1Container AgentOf(V1PodSpec pod) => pod.Containers.First(container => container.Name == AgentContainer);
+
+    public static V1EnvVar? VariableOf(V1PodSpec pod, string name) => AgentOf(pod).Env?.FirstOrDefault(variable => variable.Name == name);
+
+    public static string LocalConfigurationOf(V1PodSpec pod) => VariableOf(pod, LocalConfigVariable)?.Value ?? "";
+
     /// <param name="tls">What these pods are told about it.</param>
-    /// <param name="further">One more annotation, or null.</param>
-    public static V1ObjectMeta TemplateMetadata(
-        ClusterLayout layout, string component, PodsSpec pods, string fingerprint, PodTls tls, KeyValuePair<string, string>? further = null)
+    public static V1ObjectMeta TemplateMetadata(ClusterLayout layout, string component, PodsSpec pods, string fingerprint, PodTls tls)
     {
         Dictionary<string, string> labels = layout.Labels(component);
         labels["hasDNS"] = "true";
@@ -60,9 +87,9 @@ internal static class PodParts
             annotations[WanObjects.RevisionAnnotation] = wan.Revision;
         }
 
-        if (further is { } more)
+        if (tls.Stage != TlsStage.Off && layout.TrustRevision is { } trust)
         {
-            annotations[more.Key] = more.Value;
+            annotations[ClusterCertificates.TrustAnnotation] = trust;
         }
 
         if (layout.Cluster.Spec.Metrics.Enabled)
@@ -80,11 +107,11 @@ internal static class PodParts
         return new V1ObjectMeta { Labels = labels, Annotations = annotations };
     }
 
-    public static List<V1EnvVar> Environment(ClusterLayout layout, PodsSpec pods)
+    /// <param name="defaults">Variables that the user's own replace.</param>
+    public static List<V1EnvVar> Environment(ClusterLayout layout, PodsSpec pods, IEnumerable<V1EnvVar> defaults)
     {
         bool isServer = pods is ServersSpec;
         AccessMode access = isServer ? AccessPlan.OfServers(layout.Access) : AccessPlan.OfAgents(layout.Access);
-        GossipSpec gossip = layout.Cluster.Spec.Gossip;
 
         // All of them, needed or not: Kubernetes puts into a variable only those that stand before it, and one that is added to a running cluster
         // stands behind the others.
@@ -92,17 +119,12 @@ internal static class PodParts
         [
             FromField("POD_IP", "status.podIP"),
             FromField("NODE_NAME", "spec.nodeName"),
-            FromSecret("GOSSIP_KEY", string.IsNullOrEmpty(gossip.SecretName) ? layout.GossipSecretName : gossip.SecretName, gossip.SecretKey, isOptional: !gossip.Encryption),
+            layout.Gossip.Variable,
             .. ClusterTokens.Of(layout, access, isServer),
         ];
 
         // By the environment into a file: a secret in the arguments would show in the node's list of processes.
-        List<string> secrets = [];
-        if (gossip.Encryption)
-        {
-            secrets.Add("\"encrypt\": \"$(GOSSIP_KEY)\"");
-        }
-
+        List<string> secrets = [.. layout.Gossip.Configuration];
         if (access != AccessMode.Off)
         {
             secrets.Add(ClusterTokens.Configuration(access, isServer, layout.Primary is not null));
@@ -110,10 +132,10 @@ internal static class PodParts
 
         if (secrets.Count > 0)
         {
-            variables.Add(new V1EnvVar { Name = "CONSUL_LOCAL_CONFIG", Value = $"{{{string.Join(", ", secrets)}}}" });
+            variables.Add(new V1EnvVar { Name = LocalConfigVariable, Value = $"{{{string.Join(", ", secrets)}}}" });
         }
 
-        variables.AddRange(Tracing(layout).Where(variable => pods.Env?.ContainsKey(variable.Name) != true));
+        variables.AddRange(Tracing(layout).Concat(defaults).Where(variable => pods.Env?.ContainsKey(variable.Name) != true));
         foreach ((string name, string value) in (pods.Env ?? new Dictionary<string, string>(StringComparer.Ordinal)).OrderBy(pair => pair.Key, StringComparer.Ordinal))
         {
             variables.Add(new V1EnvVar { Name = name, Value = value });
@@ -125,6 +147,8 @@ internal static class PodParts
     /// <summary>For every program of the cluster.</summary>
     public static IEnumerable<V1EnvVar> Tracing(ClusterLayout layout) =>
         layout.Cluster.Spec.Tracing is { Endpoint: { Length: > 0 } endpoint } ? [new V1EnvVar { Name = "OTEL_EXPORTER_OTLP_ENDPOINT", Value = endpoint }] : [];
+
+    public static V1EnvVar Variable(string name, string value) => new() { Name = name, Value = value };
 
     public static V1EnvVar FromField(string name, string field) =>
         new() { Name = name, ValueFrom = new V1EnvVarSource { FieldRef = new V1ObjectFieldSelector { FieldPath = field } } };

@@ -10,6 +10,12 @@ public sealed record Recovery(string Id, string Survivor)
     /// <summary>On the ConsulCluster, with its uid as the value: the user gives up the servers that cannot come back.</summary>
     public const string ConsentAnnotation = "k8sconsul.io/recover-quorum";
 
+    /// <summary>
+    /// The hash of the pod template without the recovery, on the StatefulSet and on recovered pods. A pod with the StatefulSet's hash is
+    /// not restarted when the init container leaves the template.
+    /// </summary>
+    public const string BaseTemplateAnnotation = "k8sconsul.io/base-template";
+
     private const string TemplateAnnotation = "k8sconsul.io/recovery";
 
     /// <summary>Consul's own way: a server that finds raft/peers.json takes it as the configuration. What others held is kept beside.</summary>
@@ -17,34 +23,33 @@ public sealed record Recovery(string Id, string Survivor)
         set -e
         cd /consul/data
         if [ -e "recovered-$RECOVERY_ID" ]; then exit 0; fi
-        if [ "$HOSTNAME" = "$RECOVERY_SURVIVOR" ]; then
-          printf '[{"id": "%s", "address": "%s:8300", "non_voter": false}]\n' "$(cat node-id)" "$POD_IP" > raft/peers.json
+        if [ "$POD_NAME" = "$RECOVERY_SURVIVOR" ]; then
+          case "$POD_IP" in *:*) host="[$POD_IP]" ;; *) host=$POD_IP ;; esac
+          if [ -d raft ]; then
+            printf '[{"id": "%s", "address": "%s:8300", "non_voter": false}]\n' "$(cat node-id)" "$host" > raft/peers.json
+          fi
         elif [ -d raft ]; then
           mv raft "raft-before-$RECOVERY_ID"
         fi
         touch "recovered-$RECOVERY_ID"
         """;
 
-    public KeyValuePair<string, string> Annotation => new(TemplateAnnotation, $"{Id} {Survivor}");
+    public static Recovery? Of(V1ObjectMeta? podOrTemplate) =>
+        podOrTemplate?.Annotation(TemplateAnnotation)?.Split(' ') is [var id, var survivor] ? new Recovery(id, survivor) : null;
 
-    public static Recovery? Of(V1PodTemplateSpec? template) =>
-        template?.Metadata?.Annotations?.TryGetValue(TemplateAnnotation, out string? text) == true && text.Split(' ') is [var id, var survivor]
-            ? new Recovery(id, survivor)
-            : null;
-
-    public V1Container Container(string image, string pullPolicy) => new()
+    public void AddTo(V1PodTemplateSpec template, string baseHash)
     {
-        Name = "recover",
-        Image = image,
-        ImagePullPolicy = pullPolicy,
-        SecurityContext = PodParts.ContainerSecurity,
-        Command = ["sh", "-c", Script],
-        Env =
-        [
-            PodParts.FromField("POD_IP", "status.podIP"),
-            new V1EnvVar { Name = "RECOVERY_ID", Value = Id },
-            new V1EnvVar { Name = "RECOVERY_SURVIVOR", Value = Survivor },
-        ],
-        VolumeMounts = [PodParts.Mount("data", "/consul/data")],
-    };
+        template.Metadata.Annotations[TemplateAnnotation] = $"{Id} {Survivor}";
+        template.Metadata.Annotations[BaseTemplateAnnotation] = baseHash;
+        template.Spec.InitContainers.Add(PodParts.InitContainer("recover", PodParts.AgentOf(template.Spec), Script) with
+        {
+            Env =
+            [
+                PodParts.FromField("POD_IP", "status.podIP"),
+                PodParts.FromField("POD_NAME", "metadata.name"),
+                PodParts.Variable("RECOVERY_ID", Id),
+                PodParts.Variable("RECOVERY_SURVIVOR", Survivor),
+            ],
+        });
+    }
 }

@@ -1,3 +1,6 @@
+using System.Security.Cryptography;
+using System.Text;
+using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
@@ -7,6 +10,9 @@ namespace K8sConsul.Operator.Objects;
 /// <summary>The servers: a StatefulSet, one name for each of them and one for all, their configuration.</summary>
 public static class ServerObjects
 {
+    /// <summary>On the StatefulSet: a copy of status.bootstrapped, which backup tools do not restore.</summary>
+    public const string BootstrappedAnnotation = "k8sconsul.io/bootstrapped";
+
     /// <summary>
     /// A leader that is told to stop, by a drain of its node for example, lets another one lead first: nobody waits for an election.
     /// </summary>
@@ -45,15 +51,13 @@ public static class ServerObjects
         });
     }
 
-    /// <summary>Keeps a drain of nodes from taking the quorum away. Null: with fewer than three it would only keep nodes from being drained.</summary>
-    public static DesiredObject? DisruptionBudget(ClusterLayout layout)
+    /// <summary>With fewer than three servers a budget would only block drains.</summary>
+    public static bool NeedsDisruptionBudget(ServersSpec servers) => servers.Replicas >= 3 || servers.MaxUnavailable is not null;
+
+    /// <summary>Keeps a drain of nodes from taking the quorum away.</summary>
+    public static DesiredObject DisruptionBudget(ClusterLayout layout)
     {
         ServersSpec servers = layout.Cluster.Spec.Servers;
-        if (servers.Replicas < 3 && servers.MaxUnavailable is null)
-        {
-            return null;
-        }
-
         return new DesiredObject<V1PodDisruptionBudget>(KubeResources.PodDisruptionBudgets, new V1PodDisruptionBudget
         {
             Metadata = layout.Metadata(layout.ServersName, "server"),
@@ -69,16 +73,23 @@ public static class ServerObjects
     /// <param name="image">What they run.</param>
     /// <param name="replicas">How many there are to be now; the plan decides that, one at a time.</param>
     /// <param name="existing">The StatefulSet as it is: some of its fields can never change.</param>
-    /// <param name="recovery">A recovery that begins now. Null: the last one, if there was any, stays written in the template.</param>
+    /// <param name="recovery">The quorum recovery that is in progress, or null.</param>
+    /// <param name="isBootstrapped">Whether the cluster has ever had a leader.</param>
     public static DesiredObject<V1StatefulSet> StatefulSet(
-        ClusterLayout layout, string image, int replicas, V1StatefulSet? existing, Recovery? recovery = null)
+        ClusterLayout layout, string image, int replicas, V1StatefulSet? existing, Recovery? recovery = null, bool isBootstrapped = false)
     {
-        recovery ??= Recovery.Of(existing?.Spec.Template);
         ServersSpec servers = layout.Cluster.Spec.Servers;
-        string fingerprint = AgentConfiguration.Fingerprint(AgentConfiguration.Server(layout, expected: null), servers.Config);
+        V1PodTemplateSpec template = Template(layout, image);
+        string hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(KubernetesJson.Serialize(template))))[..16];
+        recovery?.AddTo(template, hash);
+        var annotations = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            [Recovery.BaseTemplateAnnotation] = hash,
+            [BootstrappedAnnotation] = isBootstrapped ? "true" : "false",
+        };
         return new DesiredObject<V1StatefulSet>(KubeResources.StatefulSets, new V1StatefulSet
         {
-            Metadata = layout.Metadata(layout.ServersName, "server"),
+            Metadata = layout.Metadata(layout.ServersName, "server", annotations),
             Spec = new V1StatefulSetSpec
             {
                 ServiceName = existing?.Spec.ServiceName ?? layout.ServersName,
@@ -90,17 +101,28 @@ public static class ServerObjects
 
                 // The operator restarts pods itself: it knows who leads and whether the others can do without one.
                 UpdateStrategy = new V1StatefulSetUpdateStrategy { Type = "OnDelete" },
-                Template = new V1PodTemplateSpec
-                {
-                    Metadata = PodParts.TemplateMetadata(layout, "server", servers, fingerprint, layout.ServersTls, recovery?.Annotation),
-                    Spec = Pod(layout, image, recovery),
-                },
+                Template = template,
                 VolumeClaimTemplates = existing?.Spec.VolumeClaimTemplates.Select(Claim).ToList() ?? [NewClaim(servers.Storage)],
             },
         });
     }
 
-    private static V1PodSpec Pod(ClusterLayout layout, string image, Recovery? recovery)
+    public static V1PodTemplateSpec Template(ClusterLayout layout, string image)
+    {
+        ServersSpec servers = layout.Cluster.Spec.Servers;
+        string fingerprint = AgentConfiguration.Fingerprint(AgentConfiguration.Server(layout, expected: null), servers.Config);
+        var generated = new V1PodTemplateSpec
+        {
+            Metadata = PodParts.TemplateMetadata(layout, "server", servers, fingerprint, layout.ServersTls),
+            Spec = Pod(layout, image),
+        };
+        V1PodTemplateSpec template = PodTemplateOverride.Apply(generated, servers.PodTemplate, "servers.podTemplate");
+        V1PodSpec pod = template.Spec;
+        pod.InitContainers = [.. layout.Gossip.InitContainers(PodParts.AgentOf(pod)), .. pod.InitContainers ?? []];
+        return template;
+    }
+
+    private static V1PodSpec Pod(ClusterLayout layout, string image)
     {
         ConsulClusterSpec spec = layout.Cluster.Spec;
         ServersSpec servers = spec.Servers;
@@ -114,24 +136,27 @@ public static class ServerObjects
 
             // Long enough to hand the leadership over and to write what is under way.
             TerminationGracePeriodSeconds = 30,
-            SecurityContext = PodParts.PodSecurity,
+            SecurityContext = PodParts.PodSecurityOf(spec),
             ImagePullSecrets = spec.ImagePullSecrets,
             NodeSelector = servers.NodeSelector,
             Tolerations = servers.Tolerations,
             PriorityClassName = servers.PriorityClassName,
             Affinity = servers.Affinity ?? Apart(layout),
             TopologySpreadConstraints = servers.TopologySpreadConstraints,
-            InitContainers = recovery is null ? null : [recovery.Container(image, spec.ImagePullPolicy)],
             Containers =
             [
                 new V1Container
                 {
-                    Name = "consul",
+                    Name = PodParts.AgentContainer,
                     Image = image,
                     ImagePullPolicy = spec.ImagePullPolicy,
                     SecurityContext = PodParts.ContainerSecurity,
-                    Args = ["agent", "-config-dir=/consul/operator", "-advertise=$(POD_IP)", .. WanObjects.Arguments(layout.Wan)],
-                    Env = [.. PodParts.Environment(layout, servers), .. WanObjects.Variables(layout.Wan)],
+                    Args =
+                    [
+                        "agent", "-config-dir=/consul/operator", "-advertise=$(POD_IP)",
+                        .. WanObjects.Arguments(layout.Wan), .. servers.ExtraArgs ?? [],
+                    ],
+                    Env = [.. PodParts.Environment(layout, servers, [PodParts.ShutdownDelay]), .. WanObjects.Variables(layout.Wan)],
                     Ports =
                     [
                         .. ClusterCertificates.ApiPorts(layout.ServersTls).Select(port => PodParts.Port(port.Name, port.Number)), PodParts.Port("server", 8300),
@@ -149,8 +174,8 @@ public static class ServerObjects
                     // A default read: it needs a leader, and this server to have applied what the leader has committed.
                     ReadinessProbe = new V1Probe
                     {
-                        HttpGet = ClusterCertificates.Probe(layout.ServersTls, "/v1/catalog/service/consul"),
-                        PeriodSeconds = 2,
+                        HttpGet = ClusterCertificates.Probe(layout.ServersTls, "/v1/catalog/service/consul?ready"),
+                        PeriodSeconds = 1,
                         TimeoutSeconds = 5,
                         FailureThreshold = 3,
                     },

@@ -9,6 +9,9 @@ public static class SharedObjects
 {
     private const string RbacGroup = "rbac.authorization.k8s.io";
 
+    /// <summary>The longest idle time that Kubernetes allows.</summary>
+    private const int AffinitySecondsMax = 86_400;
+
     /// <summary>Agents find the servers by asking for their pods: this is all that they may ask for.</summary>
     public static IEnumerable<DesiredObject> Access(ClusterLayout layout)
     {
@@ -39,11 +42,33 @@ public static class SharedObjects
     /// The registrator reads the pods of its node, which may be in any namespace. Nothing that belongs to a namespace can own objects of the whole
     /// cluster, so these go with the finalizer.
     /// </summary>
-    public static IEnumerable<DesiredObject> RegistratorAccess(ClusterLayout layout)
+    public static IEnumerable<DesiredObject> RegistratorAccess(ClusterLayout layout) =>
+        layout.Platform.Namespaces?.SelectMany(watched => RegistratorRole(layout, watched)) ?? RegistratorClusterRole(layout);
+
+    private static IEnumerable<DesiredObject> RegistratorRole(ClusterLayout layout, string inNamespace)
     {
-        V1ObjectMeta metadata = layout.Metadata(layout.RegistratorRoleName, "registrator");
-        metadata.NamespaceProperty = null;
-        metadata.OwnerReferences = null;
+        V1ObjectMeta metadata = layout.OwnerlessMetadata(inNamespace, layout.RegistratorRoleName, "registrator");
+        yield return new DesiredObject<V1Role>(KubeResources.Roles, new V1Role
+        {
+            Metadata = metadata,
+            Rules =
+            [
+                new V1PolicyRule { ApiGroups = [""], Resources = ["pods"], Verbs = ["get", "list", "watch"] },
+                new V1PolicyRule { ApiGroups = [""], Resources = ["namespaces"], Verbs = ["get"] },
+                new V1PolicyRule { ApiGroups = [""], Resources = ["events"], Verbs = ["create", "patch"] },
+            ],
+        });
+        yield return new DesiredObject<V1RoleBinding>(KubeResources.RoleBindings, new V1RoleBinding
+        {
+            Metadata = metadata,
+            RoleRef = new V1RoleRef { ApiGroup = RbacGroup, Kind = "Role", Name = layout.RegistratorRoleName },
+            Subjects = [Subject(layout, layout.AgentsName)],
+        });
+    }
+
+    private static IEnumerable<DesiredObject> RegistratorClusterRole(ClusterLayout layout)
+    {
+        V1ObjectMeta metadata = layout.OwnerlessMetadata(inNamespace: null, layout.RegistratorRoleName, "registrator");
         yield return new DesiredObject<V1ClusterRole>(KubeResources.ClusterRoles, new V1ClusterRole
         {
             Metadata = metadata,
@@ -83,12 +108,14 @@ public static class SharedObjects
         });
     }
 
-    /// <summary>The HTTP API for pods that ask and do not register: any agent answers.</summary>
+    /// <summary>The HTTP API. A pod keeps reaching the same agent, because only that one knows the checks it registered.</summary>
     public static DesiredObject Http(ClusterLayout layout) => new DesiredObject<V1Service>(KubeResources.Services, new V1Service
     {
         Metadata = layout.Metadata(layout.Name, "http"),
         Spec = new V1ServiceSpec
         {
+            SessionAffinity = "ClientIP",
+            SessionAffinityConfig = new V1SessionAffinityConfig { ClientIP = new V1ClientIPConfig { TimeoutSeconds = AffinitySecondsMax } },
             Selector = layout.DnsSelector,
             Ports =
             [

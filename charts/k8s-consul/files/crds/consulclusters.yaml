@@ -83,7 +83,9 @@ spec:
                   type: array
                   items:
                     type: object
-                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      name:
+                        type: string
                 datacenter:
                   description: The datacenter's name. It cannot change later.
                   type: string
@@ -98,6 +100,15 @@ spec:
                   maxLength: 253
                   pattern: ^[A-Za-z0-9_.-]+$
                   default: consul
+                clusterDomain:
+                  description: "The DNS domain of Kubernetes, such as cluster.local. Default: that of the operator's pod."
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                  pattern: ^[a-z0-9-]+([.][a-z0-9-]+)*$
+                openShift:
+                  description: Sets no user and group IDs in pods, so that OpenShift can assign them.
+                  type: boolean
                 logLevel:
                   description: How much servers and agents log.
                   type: string
@@ -191,13 +202,379 @@ spec:
                     affinity:
                       description: 'Where the servers run. Left out: on different nodes and zones where there are such.'
                       type: object
-                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        nodeAffinity:
+                          type: object
+                          properties:
+                            preferredDuringSchedulingIgnoredDuringExecution:
+                              type: array
+                              items:
+                                type: object
+                                properties:
+                                  preference:
+                                    type: object
+                                    properties:
+                                      matchExpressions:
+                                        type: array
+                                        items:
+                                          type: object
+                                          properties:
+                                            key:
+                                              type: string
+                                            operator:
+                                              type: string
+                                            values:
+                                              type: array
+                                              items:
+                                                type: string
+                                      matchFields:
+                                        type: array
+                                        items:
+                                          type: object
+                                          properties:
+                                            key:
+                                              type: string
+                                            operator:
+                                              type: string
+                                            values:
+                                              type: array
+                                              items:
+                                                type: string
+                                  weight:
+                                    type: integer
+                                    format: int32
+                            requiredDuringSchedulingIgnoredDuringExecution:
+                              type: object
+                              properties:
+                                nodeSelectorTerms:
+                                  type: array
+                                  items:
+                                    type: object
+                                    properties:
+                                      matchExpressions:
+                                        type: array
+                                        items:
+                                          type: object
+                                          properties:
+                                            key:
+                                              type: string
+                                            operator:
+                                              type: string
+                                            values:
+                                              type: array
+                                              items:
+                                                type: string
+                                      matchFields:
+                                        type: array
+                                        items:
+                                          type: object
+                                          properties:
+                                            key:
+                                              type: string
+                                            operator:
+                                              type: string
+                                            values:
+                                              type: array
+                                              items:
+                                                type: string
+                        podAffinity:
+                          type: object
+                          properties:
+                            preferredDuringSchedulingIgnoredDuringExecution:
+                              type: array
+                              items:
+                                type: object
+                                properties:
+                                  podAffinityTerm:
+                                    type: object
+                                    properties:
+                                      labelSelector:
+                                        type: object
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                operator:
+                                                  type: string
+                                                values:
+                                                  type: array
+                                                  items:
+                                                    type: string
+                                          matchLabels:
+                                            type: object
+                                            additionalProperties:
+                                              type: string
+                                      matchLabelKeys:
+                                        type: array
+                                        items:
+                                          type: string
+                                      mismatchLabelKeys:
+                                        type: array
+                                        items:
+                                          type: string
+                                      namespaceSelector:
+                                        type: object
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                operator:
+                                                  type: string
+                                                values:
+                                                  type: array
+                                                  items:
+                                                    type: string
+                                          matchLabels:
+                                            type: object
+                                            additionalProperties:
+                                              type: string
+                                      namespaces:
+                                        type: array
+                                        items:
+                                          type: string
+                                      topologyKey:
+                                        type: string
+                                  weight:
+                                    type: integer
+                                    format: int32
+                            requiredDuringSchedulingIgnoredDuringExecution:
+                              type: array
+                              items:
+                                type: object
+                                properties:
+                                  labelSelector:
+                                    type: object
+                                    properties:
+                                      matchExpressions:
+                                        type: array
+                                        items:
+                                          type: object
+                                          properties:
+                                            key:
+                                              type: string
+                                            operator:
+                                              type: string
+                                            values:
+                                              type: array
+                                              items:
+                                                type: string
+                                      matchLabels:
+                                        type: object
+                                        additionalProperties:
+                                          type: string
+                                  matchLabelKeys:
+                                    type: array
+                                    items:
+                                      type: string
+                                  mismatchLabelKeys:
+                                    type: array
+                                    items:
+                                      type: string
+                                  namespaceSelector:
+                                    type: object
+                                    properties:
+                                      matchExpressions:
+                                        type: array
+                                        items:
+                                          type: object
+                                          properties:
+                                            key:
+                                              type: string
+                                            operator:
+                                              type: string
+                                            values:
+                                              type: array
+                                              items:
+                                                type: string
+                                      matchLabels:
+                                        type: object
+                                        additionalProperties:
+                                          type: string
+                                  namespaces:
+                                    type: array
+                                    items:
+                                      type: string
+                                  topologyKey:
+                                    type: string
+                        podAntiAffinity:
+                          type: object
+                          properties:
+                            preferredDuringSchedulingIgnoredDuringExecution:
+                              type: array
+                              items:
+                                type: object
+                                properties:
+                                  podAffinityTerm:
+                                    type: object
+                                    properties:
+                                      labelSelector:
+                                        type: object
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                operator:
+                                                  type: string
+                                                values:
+                                                  type: array
+                                                  items:
+                                                    type: string
+                                          matchLabels:
+                                            type: object
+                                            additionalProperties:
+                                              type: string
+                                      matchLabelKeys:
+                                        type: array
+                                        items:
+                                          type: string
+                                      mismatchLabelKeys:
+                                        type: array
+                                        items:
+                                          type: string
+                                      namespaceSelector:
+                                        type: object
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                operator:
+                                                  type: string
+                                                values:
+                                                  type: array
+                                                  items:
+                                                    type: string
+                                          matchLabels:
+                                            type: object
+                                            additionalProperties:
+                                              type: string
+                                      namespaces:
+                                        type: array
+                                        items:
+                                          type: string
+                                      topologyKey:
+                                        type: string
+                                  weight:
+                                    type: integer
+                                    format: int32
+                            requiredDuringSchedulingIgnoredDuringExecution:
+                              type: array
+                              items:
+                                type: object
+                                properties:
+                                  labelSelector:
+                                    type: object
+                                    properties:
+                                      matchExpressions:
+                                        type: array
+                                        items:
+                                          type: object
+                                          properties:
+                                            key:
+                                              type: string
+                                            operator:
+                                              type: string
+                                            values:
+                                              type: array
+                                              items:
+                                                type: string
+                                      matchLabels:
+                                        type: object
+                                        additionalProperties:
+                                          type: string
+                                  matchLabelKeys:
+                                    type: array
+                                    items:
+                                      type: string
+                                  mismatchLabelKeys:
+                                    type: array
+                                    items:
+                                      type: string
+                                  namespaceSelector:
+                                    type: object
+                                    properties:
+                                      matchExpressions:
+                                        type: array
+                                        items:
+                                          type: object
+                                          properties:
+                                            key:
+                                              type: string
+                                            operator:
+                                              type: string
+                                            values:
+                                              type: array
+                                              items:
+                                                type: string
+                                      matchLabels:
+                                        type: object
+                                        additionalProperties:
+                                          type: string
+                                  namespaces:
+                                    type: array
+                                    items:
+                                      type: string
+                                  topologyKey:
+                                    type: string
                     topologySpreadConstraints:
                       description: How the servers are spread over zones and nodes.
                       type: array
                       items:
                         type: object
-                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          labelSelector:
+                            type: object
+                            properties:
+                              matchExpressions:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    key:
+                                      type: string
+                                    operator:
+                                      type: string
+                                    values:
+                                      type: array
+                                      items:
+                                        type: string
+                              matchLabels:
+                                type: object
+                                additionalProperties:
+                                  type: string
+                          matchLabelKeys:
+                            type: array
+                            items:
+                              type: string
+                          maxSkew:
+                            type: integer
+                            format: int32
+                          minDomains:
+                            type: integer
+                            format: int32
+                          nodeAffinityPolicy:
+                            type: string
+                          nodeTaintsPolicy:
+                            type: string
+                          topologyKey:
+                            type: string
+                          whenUnsatisfiable:
+                            type: string
                     maxUnavailable:
                       description: 'How many servers a drain of nodes may take away at once. Left out: 1 of three and more, and no limit for fewer.'
                       type: integer
@@ -226,14 +603,34 @@ spec:
                       additionalProperties:
                         type: string
                     tolerations:
-                      description: Taints of nodes that the pods accept.
+                      description: 'Taints that the pods tolerate. Default: none for servers, all for agents.'
                       type: array
                       items:
                         type: object
-                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          effect:
+                            type: string
+                          key:
+                            type: string
+                          operator:
+                            type: string
+                          tolerationSeconds:
+                            type: integer
+                            format: int64
+                          value:
+                            type: string
                     priorityClassName:
                       description: The PriorityClass of the pods.
                       type: string
+                    extraArgs:
+                      description: Additional arguments of consul agent.
+                      type: array
+                      items:
+                        type: string
+                    podTemplate:
+                      description: A partial pod template (metadata and spec) that is merged into the generated one. Containers, volumes, ports and environment variables are matched by name, and mounts by path. The containers are named consul and registrator.
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
                     annotations:
                       description: Annotations of the pods.
                       type: object
@@ -308,14 +705,34 @@ spec:
                       additionalProperties:
                         type: string
                     tolerations:
-                      description: Taints of nodes that the pods accept.
+                      description: 'Taints that the pods tolerate. Default: none for servers, all for agents.'
                       type: array
                       items:
                         type: object
-                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          effect:
+                            type: string
+                          key:
+                            type: string
+                          operator:
+                            type: string
+                          tolerationSeconds:
+                            type: integer
+                            format: int64
+                          value:
+                            type: string
                     priorityClassName:
                       description: The PriorityClass of the pods.
                       type: string
+                    extraArgs:
+                      description: Additional arguments of consul agent.
+                      type: array
+                      items:
+                        type: string
+                    podTemplate:
+                      description: A partial pod template (metadata and spec) that is merged into the generated one. Containers, volumes, ports and environment variables are matched by name, and mounts by path. The containers are named consul and registrator.
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
                     annotations:
                       description: Annotations of the pods.
                       type: object
@@ -340,6 +757,34 @@ spec:
                       type: array
                       items:
                         type: string
+                    rules:
+                      description: 'Which namespaces may register which services. Default: no restriction.'
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          namespaces:
+                            description: The namespaces that the rule applies to. * matches any text.
+                            type: array
+                            items:
+                              type: string
+                          services:
+                            description: "Allowed service names. $NAMESPACE is the pod's namespace. Default: any name."
+                            type: array
+                            items:
+                              type: string
+                          addresses:
+                            description: "Allowed service addresses besides the pod's own: CIDR ranges or host patterns."
+                            type: array
+                            items:
+                              type: string
+                          checkTargets:
+                            description: 'Allowed health check targets besides the pod itself: CIDR ranges or host patterns.'
+                            type: array
+                            items:
+                              type: string
+                        required:
+                          - namespaces
                     resources:
                       description: Processor time and memory of a registrator.
                       type: object
@@ -407,16 +852,27 @@ spec:
                       description: Which entry of that Secret is the token.
                       type: string
                       default: token
+                    serviceSync:
+                      description: If present, the operator creates a token for service sync, as the entry sync of its ACL Secret.
+                      type: object
+                      properties:
+                        nodeName:
+                          description: The catalog node that holds the synced services. Without it the token can only read.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[A-Za-z0-9][A-Za-z0-9.-]*$
                   default: {}
                 tls:
                   description: Certificates for servers and agents, with which they prove to each other who they are.
                   type: object
                   properties:
                     mode:
-                      description: 'auto: the operator makes a certificate authority, issues the certificates of servers and agents and renews them. They serve HTTPS at port 8501, beside HTTP at 8500. "off", in quotes: connections are not encrypted. A running cluster can change from one to the other.'
+                      description: 'auto: the operator creates a CA, and issues and renews the certificates. secret: the certificates or the CA come from your Secrets. Both serve HTTPS at port 8501. "off", in quotes: connections are not encrypted. A running cluster can change its mode.'
                       type: string
                       enum:
                         - auto
+                        - secret
                         - "off"
                       default: "off"
                     verify:
@@ -427,6 +883,50 @@ spec:
                       description: 'Whether HTTPS is the only way to the API: HTTP at port 8500 then answers within the pods of servers and agents alone.'
                       type: boolean
                       default: false
+                    extraDnsNames:
+                      description: Additional DNS names in the certificates that the operator issues.
+                      type: array
+                      items:
+                        type: string
+                    extraIpAddresses:
+                      description: Additional IP addresses in the certificates that the operator issues.
+                      type: array
+                      items:
+                        type: string
+                    serverSecretName:
+                      description: 'With mode secret: a Secret with tls.crt and tls.key, valid for server.DATACENTER.DOMAIN.'
+                      type: string
+                    agentSecretName:
+                      description: 'With mode secret: a Secret with tls.crt and tls.key, valid for client.DATACENTER.DOMAIN.'
+                      type: string
+                    caCert:
+                      description: "With mode secret: the CA certificates to trust. Default: ca.crt of the servers' Secret."
+                      type: object
+                      properties:
+                        secretName:
+                          description: A Secret in the cluster's namespace.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                        secretKey:
+                          description: 'Its entry. Default: tls.crt for a certificate, tls.key for a key.'
+                          type: string
+                      required:
+                        - secretName
+                    caKey:
+                      description: 'With mode secret: the private key of the CA. The operator then issues each certificate that has no Secret.'
+                      type: object
+                      properties:
+                        secretName:
+                          description: A Secret in the cluster's namespace.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                        secretKey:
+                          description: 'Its entry. Default: tls.crt for a certificate, tls.key for a key.'
+                          type: string
+                      required:
+                        - secretName
                   default: {}
                 dns:
                   description: How pods resolve names below the domain.
@@ -494,7 +994,7 @@ spec:
                   type: object
                   properties:
                     enabled:
-                      description: Whether the servers serve the page, at /ui/ of their HTTP or HTTPS port.
+                      description: Whether servers and agents serve the web UI, at /ui/ of their HTTP or HTTPS port.
                       type: boolean
                       default: false
                   default: {}
@@ -561,6 +1061,21 @@ spec:
                 accessControl:
                   description: Whether the servers have access control. That is so from the first step of turning it on.
                   type: boolean
+                aclStage:
+                  description: 'The stage of ACLs: Off, Servers, Agents or On.'
+                  type: string
+                gossipStage:
+                  description: 'The stage of gossip encryption: Off, Accept, Send or On.'
+                  type: string
+                gossipKeyId:
+                  description: A fingerprint of the gossip key that all members use.
+                  type: string
+                datacenter:
+                  description: The datacenter that the cluster was bootstrapped with.
+                  type: string
+                domain:
+                  description: The domain that the cluster was bootstrapped with.
+                  type: string
                 tls:
                   description: 'How far TLS is turned on. Left out: it is off, and was never on.'
                   type: object
@@ -634,7 +1149,7 @@ spec:
                   description: How the cluster's DNS is told of the domain, where that is left to you.
                   type: string
                 conditions:
-                  description: Ready, QuorumHealthy, Progressing, Degraded, ReconcilePaused, DnsForwarding, Federated.
+                  description: Ready, QuorumHealthy, AgentsReady, SpecApplied, Progressing, Degraded, ReconcilePaused, DnsForwarding, Federated.
                   type: array
                   items:
                     type: object
@@ -669,7 +1184,5 @@ spec:
           x-kubernetes-validations:
             - rule: self.spec.datacenter == oldSelf.spec.datacenter
               message: "the datacenter's name cannot change: it is in all data and in every name"
-            - rule: self.spec.domain == oldSelf.spec.domain
+            - rule: self.spec.domain == oldSelf.spec.domain || (oldSelf.spec.tls.mode == 'off' && oldSelf.spec.domain.matches('[.][.]|(^|[.])cluster[.]local[.]?$'))
               message: the domain cannot change while the cluster runs
-            - rule: quantity(string(self.spec.servers.storage.size)).compareTo(quantity(string(oldSelf.spec.servers.storage.size))) >= 0
-              message: volumes cannot shrink

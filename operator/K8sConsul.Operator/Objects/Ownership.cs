@@ -1,0 +1,60 @@
+using System.Globalization;
+using k8s;
+using k8s.Models;
+using K8sConsul.Entities;
+
+namespace K8sConsul.Operator.Objects;
+
+/// <summary>Decides which existing objects a cluster may change or delete. A matching name is never enough.</summary>
+public static class Ownership
+{
+    /// <summary>For objects without an owner reference, which Argo CD would take for leftovers of an application.</summary>
+    public static Dictionary<string, string> RetainedAnnotations => new(StringComparer.Ordinal)
+    {
+        ["argocd.argoproj.io/sync-options"] = "Prune=false,Delete=false",
+        ["argocd.argoproj.io/compare-options"] = "IgnoreExtraneous",
+    };
+
+    /// <summary>An object belongs to its controller. Without one, it belongs to the cluster that its labels name.</summary>
+    /// <param name="component">The component that the cluster has under this object's name.</param>
+    public static bool IsOwned(IMetadata<V1ObjectMeta> live, string cluster, string component)
+    {
+        if (live.Metadata.OwnerReferences?.FirstOrDefault(owner => owner.Controller == true) is { } controller)
+        {
+            // By name: a cluster that was created again, or restored from a backup, has another UID.
+            return controller.ApiVersion == ConsulCluster.Resource.ApiVersion && controller.Kind == ConsulCluster.Resource.Kind
+                && controller.Name == cluster;
+        }
+
+        if (live.Metadata.Label(ClusterLayout.ClusterLabel) is { } label)
+        {
+            return label == cluster;
+        }
+
+        // Chart 0.1.0 had no operator, and created these objects itself.
+        return IsComponent(live, component) && live.Metadata.Label("app.kubernetes.io/part-of") == "k8s-consul";
+    }
+
+    /// <summary>Whether the servers' StatefulSet created this claim, in which case it has the labels of the selector.</summary>
+    public static bool IsOwnedClaim(V1PersistentVolumeClaim claim, ClusterLayout layout) =>
+        OrdinalOf(claim, layout) is not null && (IsComponent(claim, "server") || IsOwned(claim, layout.Name, "server"));
+
+    /// <returns>The server that mounts this claim, or null.</returns>
+    public static int? OrdinalOf(V1PersistentVolumeClaim claim, ClusterLayout layout) =>
+        OrdinalOf(claim.Metadata.Name, "data-" + layout.ServersName);
+
+    /// <returns>N if the name is exactly PREFIX-N, otherwise null.</returns>
+    public static int? OrdinalOf(string name, string prefix) =>
+        int.TryParse(name.AsSpan(name.LastIndexOf('-') + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int ordinal)
+        && name == $"{prefix}-{ordinal}"
+            ? ordinal
+            : null;
+
+    public static ReconcileException Conflict(IKubernetesObject<V1ObjectMeta> live, string cluster) => new(
+        "NameConflict",
+        $"{live.Kind} {live.Metadata.Name} exists and does not belong to this cluster: delete it, use another name for the cluster, "
+        + $"or, if it has no owner, hand it over with the label {ClusterLayout.ClusterLabel}={cluster}");
+
+    private static bool IsComponent(IMetadata<V1ObjectMeta> live, string component) =>
+        live.Metadata.Label(ClusterLayout.NameLabel) == "consul" && live.Metadata.Label(ClusterLayout.ComponentLabel) == component;
+}

@@ -1,0 +1,36 @@
+namespace K8sConsul.Operator.Objects;
+
+/// <summary>Properties of the Kubernetes cluster and of the operator's installation that affect the rendered objects.</summary>
+public sealed record Platform
+{
+    private const string ResolverFile = "/etc/resolv.conf";
+
+    public static Platform Default { get; } = new();
+
+    public string ClusterDomain { get; init; } = "cluster.local";
+
+    /// <summary>Whether the primary address of pods and Services is an IPv6 address.</summary>
+    public bool IsIPv6 { get; init; }
+
+    /// <summary>The only namespaces in which the operator has permissions. Null: it has cluster-wide permissions.</summary>
+    public IReadOnlyList<string>? Namespaces { get; init; }
+
+    /// <summary>Reads the environment of the operator's pod. Outside of a pod, the defaults apply.</summary>
+    public static Platform Detect(IReadOnlyList<string>? namespaces)
+    {
+        string? apiServer = Environment.GetEnvironmentVariable("KUBERNETES_SERVICE_HOST");
+        Platform found = apiServer is null ? Default : Parse(File.Exists(ResolverFile) ? File.ReadAllText(ResolverFile) : "", apiServer);
+        return found with { Namespaces = namespaces };
+    }
+
+    /// <param name="resolvConf">The kubelet writes the search path "NAMESPACE.svc.DOMAIN svc.DOMAIN DOMAIN".</param>
+    /// <param name="apiServer">The address of the Service "kubernetes", which is of the primary IP family.</param>
+    public static Platform Parse(string resolvConf, string apiServer)
+    {
+        string? domain = resolvConf.Split('\n')
+            .Select(line => line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
+            .Select(words => words is ["search", _, var services, var root, ..] && services == "svc." + root ? root.TrimEnd('.') : null)
+            .FirstOrDefault(found => found is not null);
+        return new Platform { ClusterDomain = domain ?? Default.ClusterDomain, IsIPv6 = apiServer.Contains(':', StringComparison.Ordinal) };
+    }
+}
