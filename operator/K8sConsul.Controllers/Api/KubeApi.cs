@@ -170,12 +170,19 @@ public sealed class KubeApi : IDisposable
 
     /// <summary>Server-side apply: what is in <paramref name="entity"/> becomes so, what this manager set before and is no longer in it goes.</summary>
     /// <param name="force">Take fields over from other managers.</param>
-    public async Task<T> ApplyAsync<T>(KubeResource<T> resource, T entity, CancellationToken cancellation, bool force = true, string? subresource = null)
+    /// <param name="dryRun">Validate only.</param>
+    public async Task<T> ApplyAsync<T>(
+        KubeResource<T> resource,
+        T entity,
+        CancellationToken cancellation,
+        bool force = true,
+        string? subresource = null,
+        bool dryRun = false)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         ObjectDecoder.WithKind(resource, entity);
         string path = resource.Path(entity.Metadata.NamespaceProperty, entity.Metadata.Name, subresource) +
-            $"?fieldManager={Uri.EscapeDataString(FieldManager)}&force={(force ? "true" : "false")}";
+            $"?fieldManager={Uri.EscapeDataString(FieldManager)}&force={(force ? "true" : "false")}{(dryRun ? "&dryRun=All" : "")}";
         byte[] answer = await SendAsync(HttpMethod.Patch, path, KubernetesJson.Serialize(entity), "application/apply-patch+yaml", cancellation)
             .ConfigureAwait(false);
         return Read(resource, answer);

@@ -102,6 +102,12 @@ public sealed partial class EntityHost<TEntity>(
             {
                 throw;
             }
+            catch (ReportedFailureException reported)
+            {
+                _queue.Succeeded(key, reported.RetryAfter);
+                activity?.SetStatus(ActivityStatusCode.Error, reported.Message);
+                ReconcileMetrics.Total.WithLabels(resource.Kind, ReconcileMetrics.Failure).Inc();
+            }
             catch (Exception failure)
             {
                 // The top of the loop: whatever one entity meets, the others go on, and it is tried again.

@@ -149,6 +149,18 @@ public sealed class EntityHostTests : IAsyncLifetime
         await _time.UntilArmedAsync(TimeSpan.FromMilliseconds(7200));
     }
 
+    [Fact]
+    public async Task A_reported_failure_is_retried_without_backoff()
+    {
+        var delay = TimeSpan.FromSeconds(3);
+        _controller.OnReconcile = _ => throw new ReportedFailureException("reported", delay);
+        await StartAsync();
+        await _time.UntilArmedAsync(delay);
+        _time.Advance(delay);
+        Assert.Equal("reconcile a", await _controller.NextCallAsync());
+        await _time.UntilArmedAsync(delay);
+    }
+
     private static string FinalizersOf(JsonNode? entity) => string.Join(' ', entity!["metadata"]!["finalizers"]!.AsArray());
 
     /// <summary>Ends with the first call, when the informer has heard of the entity's finalizer.</summary>
