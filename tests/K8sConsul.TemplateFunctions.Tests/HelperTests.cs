@@ -81,7 +81,7 @@ public sealed class HelperTests
     [InlineData("{{$w := parseJSON \"[\\\"a\\\",\\\"b\\\"]\"}}{{containsAll $w .ls}}{{containsAny $w .ls}}{{containsNone $w .ls}}{{containsNotAll $w .ls}}", "truetruefalsefalse")]
     [InlineData("{{$w := sprig_list \"a\" \"z\"}}{{containsAll $w .ls}}{{containsAny $w .ls}}{{containsNone $w .ls}}{{containsNotAll $w .ls}}", "falsetruefalsetrue")]
     [InlineData("{{containsAll .ls .ls}}", "! wrong type for value; expected []interface {}; got []string")]
-    [InlineData("{{range $k, $g := byKey .pairs}}{{$k}}:{{range $r, $p := $g}}{{$r}}={{$p.Value}},{{$p.Key}},{{$p.Path}};{{end}} {{end}}", "db:z=3,z,root/db/z; top:=4,,root/top; web:a/x=1,a/x,root/web/a/x;b=2,b,root/web/b; ")]
+    [InlineData("{{range $k, $g := byKey .pairs}}{{$k}}:{{range $r, $p := $g}}{{$r}}={{$p.Value}},{{$p.Key}},{{$p.Path}};{{end}} {{end}}", "db:z=3,z,root/db/z; web:a/x=1,a/x,root/web/a/x;b=2,b,root/web/b; ")]
     [InlineData("{{range $t, $g := byTag .services}}{{$t}}:{{range $g}}{{.Name}},{{end}} {{end}}", "a:web, b:web,api, ")]
     [InlineData("{{range $p, $g := byPort .services}}{{$p}}:{{range $g}}{{.Name}},{{end}} {{end}}", "80:web,old, 81:api, ")]
     [InlineData("{{range $k, $g := byMeta \"version,shard|int\" .services}}{{$k}}:{{range $g}}{{.Name}},{{end}} {{end}}", "2_00000:api, _no_version__00000:old, v1_2_00007:web, ")]
@@ -112,6 +112,7 @@ public sealed class HelperTests
 
     [Theory]
     [InlineData("{{env \"SET\"}}|{{env \"UNSET\"}}|{{envOrDefault \"UNSET\" \"d\"}}|{{envOrDefault \"SET\" \"d\"}}|{{mustEnv \"SET\"}}", "value||d|value|value")]
+    [InlineData("[{{envOrDefault \"EMPTY\" \"d\"}}]", "[]")]
     [InlineData("{{mustEnv \"UNSET\"}}", "! error calling mustEnv: required environment variable UNSET is empty")]
     [InlineData("{{timestamp}} {{timestamp \"unix\"}} {{timestamp \"2006-01-02 Mon Jan _2 3:04PM\"}}", "2024-02-29T13:04:05Z 1709211845 2024-02-29 Thu Feb 29 1:04PM")]
     [InlineData("{{timestamp \"Monday January 2 15.000 pm 002 06 -07:00 Z07:00 MST Janet\"}}", "Thursday February 29 13.000 pm 060 24 +00:00 Z UTC Janet")]

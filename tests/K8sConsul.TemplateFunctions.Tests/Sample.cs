@@ -10,6 +10,7 @@ internal static class Sample
         Environment = name => name switch
         {
             "SET" => "value",
+            "EMPTY" => "",
             "HOME" => "/root",
             _ => null,
         },

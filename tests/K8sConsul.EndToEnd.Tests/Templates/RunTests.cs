@@ -76,7 +76,7 @@ public sealed class RunTests : IAsyncDisposable
         Assert.Equal(
             """
             A false d a a
-            a=A;b/c=C; app/a;app/b/c; map[a:A b:map[c:C]] ab
+            a=A;b/c=C; app/a;app/b/c; map[a:A b:map[c:C]] b
             web1 10.0.0.1:80 [v1] passing z1 
             consul[] web[v1] templates consul web templates
             [dc1] true v1=1 z1 80

@@ -24,8 +24,14 @@ internal static class GroupHelpers
         {
             string key = Text("byKey", pair, "Key");
             int slash = key.IndexOf('/', StringComparison.Ordinal);
-            string rest = slash < 0 ? "" : key[(slash + 1)..];
-            string first = slash < 0 ? key : key[..slash];
+            if (slash < 0 || slash == key.Length - 1)
+            {
+                // Only keys inside a folder belong to a group.
+                continue;
+            }
+
+            string rest = key[(slash + 1)..];
+            string first = key[..slash];
             if (!groups.TryGetValue(first, out Dictionary<string, object?>? group))
             {
                 groups[first] = group = new Dictionary<string, object?>(StringComparer.Ordinal);

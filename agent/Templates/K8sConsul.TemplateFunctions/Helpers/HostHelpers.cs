@@ -11,7 +11,7 @@ internal static class HostHelpers
         {
             functions
                 .Add("env", (string name) => environment(name) ?? "")
-                .Add("envOrDefault", (string name, string fallback) => environment(name) is { Length: > 0 } value ? value : fallback)
+                .Add("envOrDefault", (string name, string fallback) => environment(name) ?? fallback)
                 .Add("mustEnv", (string name) => environment(name) is { Length: > 0 } value
                     ? value
                     : throw new TemplateFunctionException($"required environment variable {name} is empty"));
