@@ -43,6 +43,18 @@ public sealed class ProbeTests
         Assert.Equal(CheckResult.Critical($"HTTP GET {url}: 302 Found Output: "), result);
     }
 
+    [Theory]
+    [InlineData("redirect", new[] { true, true })]
+    [InlineData("elsewhere", new[] { true, false, false })]
+    public async Task Only_a_relative_redirect_keeps_the_Host_header(string path, bool[] expected)
+    {
+        await using CheckTargets targets = await CheckTargets.StartAsync();
+        using HttpProbe probe = new(ProbeTls.System, TimeProvider.System);
+        var check = new CheckDefinitionRecord { Http = $"http://{targets.Http}/{path}", Header = [new("Host", ["shop.test"])] };
+        await probe.RunAsync(check, 4096, default);
+        Assert.Equal(expected, targets.Requests.Select(request => request.Contains("Host: shop.test", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task A_redirect_carries_credentials_only_to_the_same_host()
     {

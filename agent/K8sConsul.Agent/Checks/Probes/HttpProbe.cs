@@ -41,11 +41,12 @@ public sealed class HttpProbe(ProbeTls tls, TimeProvider time) : IProbe, IDispos
         string shownUrl = WithoutPassword(check.Http, url);
         Uri origin = url;
         bool withCredentials = true;
+        bool withHost = true;
         try
         {
             for (int redirects = 0; ; redirects++)
             {
-                using HttpRequestMessage request = Request(check, url, method, first: redirects == 0, withCredentials);
+                using HttpRequestMessage request = Request(check, url, method, first: redirects == 0, withCredentials, withHost);
                 using HttpResponseMessage response = await _handlers.For(check).SendAsync(request, limit.Token).ConfigureAwait(false);
                 if (!check.DisableRedirects && Redirect(response, url, ref method) is { } next)
                 {
@@ -57,6 +58,7 @@ public sealed class HttpProbe(ProbeTls tls, TimeProvider time) : IProbe, IDispos
 
                     url = next;
                     withCredentials &= IsSameHost(origin, next);
+                    withHost &= IsRelative(location) && IsSameHost(origin, next);
                     shownUrl = next.AbsoluteUri;
                     continue;
                 }
@@ -85,7 +87,8 @@ public sealed class HttpProbe(ProbeTls tls, TimeProvider time) : IProbe, IDispos
         _ => CheckStatus.Critical,
     };
 
-    private static HttpRequestMessage Request(CheckDefinitionRecord check, Uri url, string method, bool first, bool withCredentials)
+    private static HttpRequestMessage Request(
+        CheckDefinitionRecord check, Uri url, string method, bool first, bool withCredentials, bool withHost)
     {
         HttpRequestMessage request = new(new HttpMethod(method), url) { Version = HttpVersion.Version11, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
         if (check.Body.Length > 0 && method is not ("GET" or "HEAD") || (first && check.Body.Length > 0))
@@ -102,8 +105,8 @@ public sealed class HttpProbe(ProbeTls tls, TimeProvider time) : IProbe, IDispos
 
             if (string.Equals(name, "Host", StringComparison.OrdinalIgnoreCase))
             {
-                // A redirect may lead to another host, which must not get this name.
-                request.Headers.Host = first && values.Count > 0 ? values[0] : null;
+                // A relative redirect stays on the virtual host. Any other names its own.
+                request.Headers.Host = withHost && values.Count > 0 ? values[0] : null;
             }
             else if (!request.Headers.TryAddWithoutValidation(name, values))
             {
@@ -137,6 +140,9 @@ public sealed class HttpProbe(ProbeTls tls, TimeProvider time) : IProbe, IDispos
             request.Headers.TryAddWithoutValidation(name, value);
         }
     }
+
+    private static bool IsRelative(string location) =>
+        !location.StartsWith("//", StringComparison.Ordinal) && Uri.TryCreate(location, UriKind.Relative, out _);
 
     /// <summary>Go's rule for credentials: the same host and port, or a subdomain of it. Another port is another server.</summary>
     private static bool IsSameHost(Uri origin, Uri next) =>
