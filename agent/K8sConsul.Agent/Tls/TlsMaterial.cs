@@ -91,7 +91,7 @@ internal sealed class TlsMaterial
     };
 
     /// <summary>What is wrong with a peer's certificate.</summary>
-    public SslPolicyErrors Judge(X509Chain? chain, SslPolicyErrors errors) => _authorities?.Judge(chain, errors) ?? errors;
+    public SslPolicyErrors Judge(X509Chain? chain, SslPolicyErrors errors) => (_authorities ?? TrustedAuthorities.None).Judge(chain, errors);
 
     private static SslStreamCertificateContext? ReadCertificate(TlsEndpointConfig config)
     {

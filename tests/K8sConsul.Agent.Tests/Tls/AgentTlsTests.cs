@@ -2,13 +2,21 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Tests.Telemetry;
 using K8sConsul.Agent.Tls;
+using K8sConsul.Contracts.Api;
+using K8sConsul.Contracts.Client;
 
 namespace K8sConsul.Agent.Tests.Tls;
 
 public sealed class AgentTlsTests : IDisposable
 {
+    private const string AnyUsage = "2.5.29.37.0";
+    private const string ClientAuth = "1.3.6.1.5.5.7.3.2";
+
     private readonly TestAuthority _authority = new();
 
     private string OfServer => $"ca_file = \"{_authority.PathOf("ca.pem")}\" cert_file = \"{_authority.PathOf("server.dc1.consul.pem")}\" key_file = \"{_authority.PathOf("server.dc1.consul-key.pem")}\"";
@@ -111,6 +119,90 @@ public sealed class AgentTlsTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData(AnyUsage, null, true)]
+    [InlineData(null, AnyUsage, true)]
+    [InlineData(AnyUsage, ClientAuth, false)]
+    [InlineData(ClientAuth, AnyUsage, false)]
+    public async Task Every_certificate_of_a_chain_must_allow_the_usage_or_any(string? ofIssuer, string? ofLeaf, bool accepted)
+    {
+        using var issuer = new TestAuthority("Issuer", _authority, Usage(ofIssuer));
+        foreach (TestAuthority trusted in new[] { _authority, issuer })
+        {
+            AgentTls tls = Mutual(issuer, trusted, Usage(ofLeaf));
+            Task shaking = ShakeHandsAsync(tls.RpcServer(), tls.RpcClient("dc1"));
+            await (accepted ? shaking : Assert.ThrowsAsync<AuthenticationException>(() => shaking));
+        }
+    }
+
+    [Fact]
+    public async Task The_usage_any_does_not_excuse_a_CA_that_may_not_sign()
+    {
+        using var issuer = new TestAuthority("Issuer", _authority, new X509KeyUsageExtension(X509KeyUsageFlags.CrlSign, critical: true));
+        AgentTls tls = Mutual(issuer, _authority, Usage(AnyUsage));
+        await Assert.ThrowsAsync<AuthenticationException>(() => ShakeHandsAsync(tls.RpcServer(), tls.RpcClient("dc1")));
+    }
+
+    [Fact]
+    public async Task A_CA_with_the_issuer_and_serial_number_of_a_trusted_one_is_not_trusted()
+    {
+        using var trusted = new TestAuthority("Issuer", _authority, serial: [7]);
+        using var otherRoot = new TestAuthority();
+        using var lookalike = new TestAuthority("Other", otherRoot, serial: [7]);
+        AgentTls tls = Mutual(lookalike, trusted, usage: null);
+        await Assert.ThrowsAsync<AuthenticationException>(() => ShakeHandsAsync(tls.RpcServer(), tls.RpcClient("dc1")));
+    }
+
+    [Fact]
+    public async Task A_client_names_the_key_usage_that_a_server_lacks()
+    {
+        _authority.Issue("server.dc1.consul", Usage(ClientAuth)).Dispose();
+        int port = Ports.Take();
+        await using OurAgent agent = await OurAgent.StartAsync($"{OfServer} ports {{ https = {port} }}");
+        using ConsulClient client = ConsulClient.TryCreate(
+            new ConsulClientOptions { Address = $"https://127.0.0.1:{port}", CaFile = _authority.PathOf("ca.pem") }, out _)!;
+        ConsulException refused = await Assert.ThrowsAsync<ConsulException>(async () => await client.SendAsync(AgentApi.Self(), default));
+        Assert.EndsWith("x509: certificate specifies an incompatible key usage", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("1.3.101.112", 32, "Ed25519")]
+    [InlineData("1.3.101.113", 57, "Ed448")]
+    public void An_unsupported_key_is_refused_by_name(string algorithm, int keyBytes, string name)
+    {
+        using var signer = ECDsa.Create();
+        var key = new PublicKey(new Oid(algorithm), parameters: null, new AsnEncodedData(new byte[keyBytes]));
+        var request = new CertificateRequest(new X500DistinguishedName("CN=own"), key, HashAlgorithmName.SHA256);
+        using X509Certificate2 own = request.Create(
+            request.SubjectName, X509SignatureGenerator.CreateForECDsa(signer), DateTimeOffset.UnixEpoch, DateTimeOffset.UtcNow, [1]);
+        File.WriteAllText(_authority.PathOf("server.dc1.consul.pem"), own.ExportCertificatePem());
+        Assert.Contains(name, Assert.Throws<TlsRefusedException>(() => new AgentTls(Config(OfServer))).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_self_test_names_why_a_certificate_cannot_serve()
+    {
+        TlsConfig config = Config(OfServer);
+        DateTimeOffset now = DateTimeOffset.UtcNow;
+        Assert.Empty(await CertificateSelfTest.RunAsync(config, TimeProvider.System));
+        Assert.Matches("expired", Assert.Single(await CertificateSelfTest.RunAsync(config, new FakeTimeProvider(now.AddDays(9)))));
+
+        using var key = RSA.Create(512);
+        using X509Certificate2 weak = new CertificateRequest("CN=own", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1)
+            .CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
+        await File.WriteAllTextAsync(config.Https.CertFile, weak.ExportCertificatePem());
+        await File.WriteAllTextAsync(config.Https.KeyFile, key.ExportPkcs8PrivateKeyPem());
+        Assert.Matches("RSA of 512 bits", Assert.Single(await CertificateSelfTest.RunAsync(config, TimeProvider.System)));
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("internal_rpc { verify_server_hostname = false }", false)]
+    public void The_defaults_may_ask_to_verify_server_names(string more, bool expected)
+    {
+        Assert.Equal(expected, Config($"tls {{ defaults {{ verify_server_hostname = true }} {more} }}").VerifyServerHostname);
+    }
+
     [Fact]
     public async Task Cipher_suites_are_those_that_were_chosen()
     {
@@ -142,6 +234,20 @@ public sealed class AgentTlsTests : IDisposable
         Assert.Null(new AgentTls(Config(OfServer)).CheckClient());
         Assert.Equal("n1", new AgentTls(Config(OfServer + " enable_agent_tls_for_checks = true")).CheckClient()!.TargetHost);
         Assert.Equal("x", new AgentTls(Config(OfServer + " enable_agent_tls_for_checks = true server_name = \"x\"")).CheckClient()!.TargetHost);
+    }
+
+    private static X509EnhancedKeyUsageExtension? Usage(string? oid) =>
+        oid is null ? null : new X509EnhancedKeyUsageExtension(new OidCollection { new Oid(oid) }, critical: false);
+
+    /// <summary>Verifies in both directions, and sends the issuer's certificate with its own.</summary>
+    private static AgentTls Mutual(TestAuthority issuer, TestAuthority trusted, X509Extension? usage)
+    {
+        issuer.Issue("own", usage).Dispose();
+        File.AppendAllText(issuer.PathOf("own.pem"), "\n" + File.ReadAllText(issuer.PathOf("ca.pem")));
+        return new AgentTls(Config($"""
+            ca_file = "{trusted.PathOf("ca.pem")}" cert_file = "{issuer.PathOf("own.pem")}" key_file = "{issuer.PathOf("own-key.pem")}"
+            verify_incoming = true verify_outgoing = true
+            """));
     }
 
     private static TlsConfig Config(string settings)

@@ -11,13 +11,18 @@ internal sealed class TestAuthority : IDisposable
     private readonly X509Certificate2 _certificate;
 
     /// <param name="above">Has signed this authority; null for a root.</param>
-    public TestAuthority(string name = "Test CA", TestAuthority? above = null)
+    public TestAuthority(string name = "Test CA", TestAuthority? above = null, X509Extension? extension = null, byte[]? serial = null)
     {
         var request = new CertificateRequest($"CN={name}", _key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: true, hasPathLengthConstraint: false, 0, critical: true));
+        if (extension is not null)
+        {
+            request.CertificateExtensions.Add(extension);
+        }
+
         using X509Certificate2 certificate = request.Create(
             above?._certificate.SubjectName ?? request.SubjectName, X509SignatureGenerator.CreateForECDsa(above?._key ?? _key),
-            DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(2), RandomNumberGenerator.GetBytes(8));
+            DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(2), serial ?? RandomNumberGenerator.GetBytes(8));
         _certificate = certificate.CopyWithPrivateKey(_key);
         File.WriteAllText(PathOf("ca.pem"), _certificate.ExportCertificatePem());
     }
@@ -27,7 +32,7 @@ internal sealed class TestAuthority : IDisposable
     public string PathOf(string file) => Path.Combine(Folder, file);
 
     /// <summary>For its name, for <c>localhost</c> and 127.0.0.1; takes the place of one that has its name.</summary>
-    public X509Certificate2 Issue(string name)
+    public X509Certificate2 Issue(string name, X509Extension? extension = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
@@ -36,7 +41,14 @@ internal sealed class TestAuthority : IDisposable
         names.AddDnsName("localhost");
         names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
-        X509Certificate2 issued = request.Create(_certificate, DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1), RandomNumberGenerator.GetBytes(8));
+        if (extension is not null)
+        {
+            request.CertificateExtensions.Add(extension);
+        }
+
+        X509Certificate2 issued = request.Create(
+            _certificate.SubjectName, X509SignatureGenerator.CreateForECDsa(_key),
+            DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1), RandomNumberGenerator.GetBytes(8));
         File.WriteAllText(PathOf($"{name}.pem"), issued.ExportCertificatePem());
         File.WriteAllText(PathOf($"{name}-key.pem"), key.ExportECPrivateKeyPem());
         return issued;

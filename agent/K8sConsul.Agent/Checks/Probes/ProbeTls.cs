@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Contracts.Client;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Checks.Probes;
@@ -16,6 +17,8 @@ public sealed class ProbeTls(Func<SslClientAuthenticationOptions?> agent)
         SslClientAuthenticationOptions options = agent() ?? new SslClientAuthenticationOptions();
         options.TargetHost = serverName.Length > 0 ? serverName : options.TargetHost ?? host;
         options.CertificateRevocationCheckMode = X509RevocationMode.NoCheck;
+        options.RemoteCertificateValidationCallback ??=
+            static (_, _, chain, errors) => TrustedAuthorities.None.Judge(chain, errors) == SslPolicyErrors.None;
         if (skipVerify)
         {
             options.RemoteCertificateValidationCallback = static (_, _, _, _) => true;

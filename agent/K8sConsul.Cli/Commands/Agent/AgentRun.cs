@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Logging;
+using K8sConsul.Agent.Tls;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Cli.Commands.Agent;
@@ -45,7 +46,7 @@ internal sealed class AgentRun
         }
 
         _log.Output.Open();
-        foreach (string warning in warnings)
+        foreach (string warning in warnings.Concat(await CertificateSelfTest.RunAsync(_config.Tls, _terminal.Clock)))
         {
             _logger.ConfigWarning(warning);
         }

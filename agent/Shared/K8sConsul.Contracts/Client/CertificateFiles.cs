@@ -35,7 +35,9 @@ public static class CertificateFiles
     public static X509Certificate2? TryJoin(string certificates, string key, out X509Certificate2Collection intermediates, out string error)
     {
         intermediates = [];
-        error = MistakeIn(Labels(certificates), Labels(key)) ?? string.Empty;
+        error = IsEncrypted(key)
+            ? "tls: the private key is encrypted; store it without a passphrase"
+            : MistakeIn(Labels(certificates), Labels(key)) ?? string.Empty;
         return error.Length > 0 ? null : Join(certificates, key, intermediates, out error);
     }
 
@@ -71,6 +73,12 @@ public static class CertificateFiles
 
         using X509Certificate2 own = intermediates[0];
         intermediates.RemoveAt(0);
+        if (UnsupportedAlgorithm(own.PublicKey.Oid) is { } algorithm)
+        {
+            error = $"tls: {algorithm} keys are not supported; use an ECDSA or RSA key";
+            return null;
+        }
+
         try
         {
             return X509Certificate2.CreateFromPem(own.ExportCertificatePem(), key);
@@ -85,6 +93,17 @@ public static class CertificateFiles
 
         return null;
     }
+
+    /// <returns>The name of a key algorithm that .NET cannot use for TLS, or null.</returns>
+    private static string? UnsupportedAlgorithm(Oid algorithm) => algorithm.Value switch
+    {
+        // RSA and ECDSA.
+        "1.2.840.113549.1.1.1" or "1.2.840.10045.2.1" => null,
+        "1.2.840.113549.1.1.10" => "RSA-PSS",
+        "1.3.101.112" => "Ed25519",
+        "1.3.101.113" => "Ed448",
+        _ => algorithm.FriendlyName ?? algorithm.Value,
+    };
 
     private static string? MistakeIn(List<string> certificate, List<string> key)
     {
@@ -112,6 +131,9 @@ public static class CertificateFiles
             _ => $"tls: failed to find PEM block with type ending in \"PRIVATE KEY\" in key input after skipping PEM blocks of the following types: [{string.Join(' ', key)}]",
         };
     }
+
+    private static bool IsEncrypted(string key) =>
+        Labels(key).FindAll(IsKey) is ["ENCRYPTED PRIVATE KEY"] || key.Contains("Proc-Type: 4,ENCRYPTED", StringComparison.Ordinal);
 
     private static bool IsKey(string label) => label == "PRIVATE KEY" || label.EndsWith(" PRIVATE KEY", StringComparison.Ordinal);
 

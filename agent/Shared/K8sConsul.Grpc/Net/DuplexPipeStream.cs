@@ -4,7 +4,7 @@ using System.IO.Pipelines;
 namespace K8sConsul.Grpc.Net;
 
 /// <summary>A connection's pipes as the stream that <see cref="System.Net.Security.SslStream"/> wants. Asynchronous only.</summary>
-internal sealed class DuplexPipeStream(IDuplexPipe pipe) : Stream
+public sealed class DuplexPipeStream(IDuplexPipe pipe) : Stream
 {
     public override bool CanRead => true;
 

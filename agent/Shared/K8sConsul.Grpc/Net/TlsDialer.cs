@@ -68,9 +68,16 @@ public static class TlsDialer
             flags |= status.Status;
         }
 
-        return flags.HasFlag(X509ChainStatusFlags.NotTimeValid)
-            ? "x509: certificate has expired or is not yet valid"
-            : "x509: certificate signed by unknown authority";
+        // The caller may trust an intermediate CA, so that an incomplete chain need not be the cause: all errors are named.
+        const X509ChainStatusFlags Untrusted =
+            X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.NotSignatureValid;
+        return flags switch
+        {
+            _ when flags.HasFlag(X509ChainStatusFlags.NotTimeValid) => "x509: certificate has expired or is not yet valid",
+            _ when (flags & ~Untrusted) == X509ChainStatusFlags.NoError => "x509: certificate signed by unknown authority",
+            X509ChainStatusFlags.NotValidForUsage => "x509: certificate specifies an incompatible key usage",
+            _ => $"x509: invalid certificate chain: {flags}",
+        };
     }
 
     private static string NameMismatch(string host, X509Certificate2 certificate)

@@ -22,6 +22,8 @@ internal sealed class ClientTls
         _certificate = certificate;
     }
 
+    private TrustedAuthorities Trusted => _authorities ?? TrustedAuthorities.None;
+
     public static bool IsWanted(ConsulClientOptions options)
     {
         return options.CaPem.Length > 0 || options.CaFile.Length > 0 || options.CaPath.Length > 0 || options.ClientCertFile.Length > 0
@@ -72,7 +74,7 @@ internal sealed class ClientTls
         string name = options.TargetHost;
         options.RemoteCertificateValidationCallback = (_, certificate, chain, all) =>
         {
-            SslPolicyErrors errors = _authorities?.Judge(chain, all) ?? all;
+            SslPolicyErrors errors = Trusted.Judge(chain, all);
             return errors == SslPolicyErrors.None || _options.SkipTlsVerification
                 ? true
                 : throw new CertificateRefusedException(Reason(name, certificate as X509Certificate2, chain, errors));
@@ -80,7 +82,7 @@ internal sealed class ClientTls
         return options;
     }
 
-    private static string Reason(string name, X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors)
+    private string Reason(string name, X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         if (certificate is null)
         {
@@ -97,7 +99,12 @@ internal sealed class ClientTls
 
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors))
         {
-            return "x509: certificate signed by unknown authority";
+            const X509ChainStatusFlags Untrusted =
+                X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.NotSignatureValid;
+            X509ChainStatusFlags flags = chain is null ? Untrusted : Trusted.ErrorsOf(chain);
+            return (flags & Untrusted) != X509ChainStatusFlags.NoError ? "x509: certificate signed by unknown authority"
+                : flags.HasFlag(X509ChainStatusFlags.NotValidForUsage) ? "x509: certificate specifies an incompatible key usage"
+                : $"x509: invalid certificate chain: {flags}";
         }
 
         bool isIp = IPAddress.TryParse(name, out _);
