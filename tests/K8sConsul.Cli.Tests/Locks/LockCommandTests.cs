@@ -99,6 +99,29 @@ public sealed partial class LockCommandTests : IAsyncLifetime
         Assert.Equal(("Error running handler: signal: terminated\n", 0), (error, code));
     }
 
+    /// <summary>Every process of the job holds the output pipe, so that the output ends only when all have exited.</summary>
+    [Theory]
+    [Tier(Tier.Ci)]
+    [InlineData(0, "(sleep 100 &); setsid sh -c 'echo held; exec sleep 100'; echo survived")]
+    [InlineData(0, "(trap '' TERM; echo held; sleep 100); echo survived")]
+    [InlineData(Programs.SignalKill, "(sleep 100 &); echo held; sleep 100; echo survived")]
+    public async Task No_process_of_a_job_outlives_the_session_or_the_holder(int signal, string job)
+    {
+        using LockRun run = LockRun.Start(Program(Ours), Address, "job", job);
+        await run.AwaitLineAsync("held");
+        if (signal == 0)
+        {
+            await EndSessionAsync();
+        }
+        else
+        {
+            await AwaitMonitorAsync();
+            run.Signal(signal);
+        }
+
+        Assert.Empty((await run.EndAsync()).Output);
+    }
+
     [Fact]
     public async Task A_child_that_does_not_end_when_it_is_asked_to_is_killed()
     {
@@ -150,6 +173,14 @@ public sealed partial class LockCommandTests : IAsyncLifetime
     private static string Program(string whose)
     {
         return whose == Ours ? Path.Combine(AppContext.BaseDirectory, "consul") : RealConsulProgram.Locate();
+    }
+
+    /// <summary>The holder watches its lock once the job and its watchdog are set up.</summary>
+    private async Task AwaitMonitorAsync()
+    {
+        using var http = new HttpClient { BaseAddress = new Uri($"http://{Address}") };
+        await Eventually.TrueAsync("the lock is watched", async () =>
+            (await http.GetStringAsync("/v1/agent/metrics")).Contains("rpc.consistentRead", StringComparison.Ordinal));
     }
 
     /// <summary>That of the only lock there is.</summary>

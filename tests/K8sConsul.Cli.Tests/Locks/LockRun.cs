@@ -23,7 +23,8 @@ internal sealed class LockRun : IDisposable
 
     public static LockRun Start(string program, string agent, params string[] arguments)
     {
-        var start = new ProcessStartInfo(program, ["lock", .. arguments])
+        // Without a controlling terminal, also when the tests run in one.
+        var start = new ProcessStartInfo("setsid", [program, "lock", .. arguments])
         {
             UseShellExecute = false,
             RedirectStandardInput = true,

@@ -9,6 +9,7 @@ namespace K8sConsul.Cli.Commands.Handlers;
 internal sealed class KeptSession
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan RenewalInterval = Ttl / 3;
     private static readonly TimeSpan RenewalRetry = TimeSpan.FromSeconds(1);
 
     private readonly PatientClient _client;
@@ -16,11 +17,15 @@ internal sealed class KeptSession
     private readonly CancellationTokenSource _closed = new();
     private readonly Task _renewal;
 
-    private KeptSession(PatientClient client, TimeProvider time, string id)
+    /// <summary>When the last successful renewal was sent. The servers count the TTL from a later moment.</summary>
+    private long _renewed;
+
+    private KeptSession(PatientClient client, TimeProvider time, string id, long created)
     {
         _client = client;
         _time = time;
         Id = id;
+        _renewed = created;
         _renewal = RenewAsync();
     }
 
@@ -33,10 +38,20 @@ internal sealed class KeptSession
     public static async Task<KeptSession> OpenAsync(PatientClient client, SessionRequest request, TimeProvider time)
     {
         request.TTL = GoDuration.Format(Ttl);
+        long sent = time.GetTimestamp();
 
         // Not cancelled: nobody could close a session whose ID has not arrived.
         ConsulReply<CreatedId> created = await client.SendAsync(SessionApi.Create(request), CancellationToken.None).ConfigureAwait(false);
-        return new KeptSession(client, time, created.Value.ID);
+        return new KeptSession(client, time, created.Value.ID, sent);
+    }
+
+    /// <summary>Completes when no renewal has succeeded for a whole TTL. From then on the servers may invalidate the session.</summary>
+    public async Task AwaitExpiryAsync(CancellationToken cancellationToken)
+    {
+        while (Ttl - _time.GetElapsedTime(Volatile.Read(ref _renewed)) is { Ticks: > 0 } left)
+        {
+            await Task.Delay(left, _time, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Ends it on the servers, and with it whatever it still locks.</summary>
@@ -51,7 +66,7 @@ internal sealed class KeptSession
 
     private async Task RenewAsync()
     {
-        TimeSpan pause = Ttl / 2;
+        TimeSpan pause = RenewalInterval;
         try
         {
             while (true)
@@ -59,13 +74,15 @@ internal sealed class KeptSession
                 await Task.Delay(pause, _time, _closed.Token).ConfigureAwait(false);
                 try
                 {
+                    long sent = _time.GetTimestamp();
                     if ((await _client.SendAsync(SessionApi.Renew(Id), _closed.Token).ConfigureAwait(false)).Value is null)
                     {
                         // It has ended: whoever uses its keys sees that there.
                         return;
                     }
 
-                    pause = Ttl / 2;
+                    Volatile.Write(ref _renewed, sent);
+                    pause = RenewalInterval;
                 }
                 catch (ConsulException)
                 {

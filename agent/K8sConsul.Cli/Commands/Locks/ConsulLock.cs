@@ -57,9 +57,21 @@ internal abstract class ConsulLock(PatientClient client, LockSettings settings, 
         return isHeld;
     }
 
-    /// <summary>Ends when the lock is no longer ours, or can no longer be read.</summary>
+    /// <summary>Ends when the lock is no longer ours, can no longer be read, or its session may have expired.</summary>
     /// <returns>Why it cannot be read; empty when it was lost.</returns>
     public async Task<string> AwaitLossAsync(CancellationToken released)
+    {
+        using var done = CancellationTokenSource.CreateLinkedTokenSource(released);
+        Task<string> monitor = MonitorAsync(done.Token);
+        Task expiry = _session!.AwaitExpiryAsync(done.Token);
+        Task first = await Task.WhenAny(monitor, expiry).ConfigureAwait(false);
+        await done.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(monitor, expiry).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        released.ThrowIfCancellationRequested();
+        return first == monitor ? await monitor.ConfigureAwait(false) : "the session could not be renewed within its TTL";
+    }
+
+    private async Task<string> MonitorAsync(CancellationToken released)
     {
         ulong index = 0;
         long retries = settings.MonitorRetries;

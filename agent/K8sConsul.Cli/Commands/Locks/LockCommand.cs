@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using K8sConsul.Cli.Commands.Handlers;
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.Contracts.Api;
@@ -52,9 +53,8 @@ internal sealed class LockCommand : ClientCommand
 
               $ consul lock service/backup/lock ./backup.sh
 
-          When the lock is lost the command gets SIGTERM, and SIGKILL if it still
-          runs after 5 seconds. A shell does not pass signals on: put "exec" before
-          its last program.
+          When the lock may be lost, the command and all that it has started get
+          SIGTERM, and SIGKILL if they still run after 5 seconds.
 
           With -n that many may hold it at the same time:
 
@@ -102,7 +102,7 @@ internal sealed class LockCommand : ClientCommand
             return Fail("Lock setup failed: missing prefix");
         }
 
-        using var signals = new StopSignals();
+        using var signals = new StopSignals(PosixSignal.SIGHUP, PosixSignal.SIGQUIT);
         return RunAsync(wanted, command, signals.Token).GetAwaiter().GetResult();
     }
 
@@ -157,12 +157,13 @@ internal sealed class LockCommand : ClientCommand
     /// <returns>False when the child has failed by itself.</returns>
     private async Task<bool> WorkAsync(ConsulLock held, string[] command, CancellationToken stop)
     {
-        if (Start(command) is not { } child)
+        if (await StartAsync(command).ConfigureAwait(false) is not { } job)
         {
             Tell("Child terminated, releasing lock");
             return false;
         }
 
+        SpawnedProgram child = job.Program;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         Task<string> loss = held.AwaitLossAsync(ended.Token);
         try
@@ -170,6 +171,12 @@ internal sealed class LockCommand : ClientCommand
             await Task.WhenAny(child.Ended, loss).ConfigureAwait(false);
             if (child.Ended.IsCompleted)
             {
+                // A command that exits may leave a daemon on purpose. One that was killed leaves its unfinished work.
+                if ((await child.Ended.ConfigureAwait(false)).Signal != 0)
+                {
+                    await StopAsync(job).ConfigureAwait(false);
+                }
+
                 bool succeeded = await ReportEndAsync(child).ConfigureAwait(false);
                 Tell("Child terminated, releasing lock");
                 return succeeded;
@@ -189,19 +196,21 @@ internal sealed class LockCommand : ClientCommand
                 Tell("Lock lost, killing child");
             }
 
-            await KillAsync(child).ConfigureAwait(false);
+            await StopAsync(job).ConfigureAwait(false);
+            await ReportEndAsync(child).ConfigureAwait(false);
+            Tell("Child terminated");
             return true;
         }
         finally
         {
             // Whatever happens, nothing runs on without the lock.
-            await child.EndAsync().ConfigureAwait(false);
+            await job.DisposeAsync().ConfigureAwait(false);
             await ended.CancelAsync().ConfigureAwait(false);
             await ((Task)loss).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private SpawnedProgram? Start(string[] command)
+    private async Task<SupervisedJob?> StartAsync(string[] command)
     {
         Tell("Starting handler");
         if (_passInput.Value)
@@ -212,7 +221,7 @@ internal sealed class LockCommand : ClientCommand
         try
         {
             SpawnRequest request = HandlerProgram.Request(command, _shell.Value, Terminal, "CONSUL_LOCK_HELD", "true");
-            return SpawnedProgram.Start(request with { EmptyInput = !_passInput.Value });
+            return await SupervisedJob.StartAsync(request with { EmptyInput = !_passInput.Value }, Terminal.Clock).ConfigureAwait(false);
         }
         catch (SpawnException failure)
         {
@@ -221,23 +230,15 @@ internal sealed class LockCommand : ClientCommand
         }
     }
 
-    private async Task KillAsync(SpawnedProgram child)
+    private async Task StopAsync(SupervisedJob job)
     {
-        Tell(string.Create(CultureInfo.InvariantCulture, $"Terminating child pid {child.Pid}"));
-        child.Signal(Programs.SignalTerminate);
-        try
-        {
-            await child.Ended.WaitAsync(KillGrace, Terminal.Clock).ConfigureAwait(false);
-        }
-        catch (TimeoutException)
+        Tell(string.Create(CultureInfo.InvariantCulture, $"Terminating child pid {job.Program.Pid}"));
+        if (!await job.TerminateAsync(KillGrace).ConfigureAwait(false))
         {
             Tell($"Child did not exit after grace period of {GoDuration.Format(KillGrace)}");
-            Tell(string.Create(CultureInfo.InvariantCulture, $"Killing child pid {child.Pid}"));
-            await child.EndAsync().ConfigureAwait(false);
+            Tell(string.Create(CultureInfo.InvariantCulture, $"Killing child pid {job.Program.Pid}"));
+            await job.KillAsync().ConfigureAwait(false);
         }
-
-        await ReportEndAsync(child).ConfigureAwait(false);
-        Tell("Child terminated");
     }
 
     private async Task<bool> ReportEndAsync(SpawnedProgram child)
