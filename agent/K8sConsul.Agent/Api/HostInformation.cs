@@ -145,7 +145,7 @@ internal static class HostInformation
         json.EndObject();
     }
 
-    private static Dictionary<string, ulong> MemoryKilobytes()
+    internal static Dictionary<string, ulong> MemoryKilobytes()
     {
         var memory = new Dictionary<string, ulong>(StringComparer.Ordinal);
         foreach (string line in File.ReadLines("/proc/meminfo"))
@@ -162,7 +162,7 @@ internal static class HostInformation
 
     private static ulong Kilobytes(Dictionary<string, ulong> memory, string name) => memory.GetValueOrDefault(name) * 1024;
 
-    private static double Uptime() =>
+    internal static double Uptime() =>
         double.TryParse(ReadLine("/proc/uptime").Split(' ')[0], CultureInfo.InvariantCulture, out double seconds) ? seconds : 0;
 
     private static string Release(string name)

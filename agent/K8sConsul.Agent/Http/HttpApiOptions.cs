@@ -1,4 +1,5 @@
 using System.Net;
+using K8sConsul.Agent.Configuration;
 
 namespace K8sConsul.Agent.Http;
 
@@ -45,6 +46,14 @@ public sealed record HttpApiOptions
 
     /// <summary>For the TLS handshake of a connection (<c>limits.https_handshake_timeout</c>); read at the start.</summary>
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(5);
+
+    public HttpTimeouts Timeouts { get; init; } = HttpTimeouts.Default;
+
+    /// <inheritdoc cref="HttpConfig.ValidatesKvKeys"/>
+    public bool ValidatesKvKeys { get; init; }
+
+    /// <summary>For the header <c>X-Consul-Default-ACL-Policy</c>.</summary>
+    public string DefaultAclPolicy { get; init; } = "allow";
 
     /// <summary>Who may use the unix sockets (<c>unix_sockets</c>); read at the start.</summary>
     public UnixSocketAccess UnixSockets { get; init; } = UnixSocketAccess.Usual;

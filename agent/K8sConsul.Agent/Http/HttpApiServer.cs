@@ -6,6 +6,7 @@ using System.Text;
 using K8sConsul.Agent.Acl;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Go;
 using K8sConsul.Grpc.Net;
 using K8sConsul.Server.Api;
 using K8sConsul.Server.Telemetry;
@@ -86,7 +87,8 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         options.AllowHostHeaderOverride = true;
         options.Limits.Http2.MaxRequestHeaderFieldSize = Options.HeaderBytesMax;
         options.Limits.Http2.MaxStreamsPerConnection = StreamsPerConnectionMax;
-        options.Limits.KeepAliveTimeout = TimeSpan.FromMinutes(10);
+        options.Limits.KeepAliveTimeout = Options.Timeouts.Idle;
+        options.Limits.RequestHeadersTimeout = Options.Timeouts.ReadHeader;
         var connections = new ConnectionsPerClient(() => Options.ConnectionsPerClientMax);
         foreach (HttpEndpoint listener in listeners)
         {
@@ -153,11 +155,12 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
     public async Task ProcessRequestAsync(IFeatureCollection context)
     {
         var response = context.GetRequiredFeature<IHttpResponseFeature>();
+        using RequestDeadlines? deadlines = RequestDeadlines.Start(context, Options.Timeouts, _time);
         try
         {
             await HandleAsync(context, response).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (IsGone(context))
+        catch (OperationCanceledException) when (IsGone(context) || deadlines is { HasExpired: true })
         {
             // The client has gone, or we stop: there is nobody to answer.
             context.Get<IHttpRequestLifetimeFeature>()?.Abort();
@@ -246,6 +249,13 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         await WriteAsync(context, response, answer, options, wrapped: true).ConfigureAwait(false);
         span?.SetTag("http.response.status_code", answer.Status);
         _metrics.Served(route, request.Method, started, answer.Status);
+        if (_logger.IsEnabled(LogLevel.Debug))
+        {
+            string url = LoggedUrl.Of(path, rawQuery);
+            string from = RequestReader.ClientAddress(context);
+            string latency = GoDuration.Format(_time.GetElapsedTime(started));
+            LogFinished(request.Method, url, from, latency);
+        }
     }
 
     private async ValueTask<ApiResponse> DispatchAsync(
@@ -289,6 +299,12 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         if (NamespaceRule.Refuse(path, query, request.Headers) is { } refused)
         {
             return ApiResponse.Text(400, refused);
+        }
+
+        // Such keys can still be read and deleted.
+        if (options.ValidatesKvKeys && route.Path == "/v1/kv/" && request.Method == "PUT" && argument.Trim() != argument)
+        {
+            return ApiResponse.Text(400, "Invalid key name: leading or trailing spaces are not allowed");
         }
 
         CancellationToken aborted = context.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
@@ -379,6 +395,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         if (wrapped)
         {
             response.Headers.Vary = "Accept-Encoding";
+            response.Headers["X-Consul-Default-Acl-Policy"] = options.DefaultAclPolicy;
             if (options.TranslatesAddresses)
             {
                 response.Headers["X-Consul-Translate-Addresses"] = "true";
@@ -398,6 +415,12 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             {
                 response.Headers[name] = value;
             }
+        }
+
+        // Added here, so that it also covers responses of older servers.
+        if (response.Headers.ContainsKey("X-Consul-Knownleader"))
+        {
+            response.Headers.TryAdd("X-Consul-Query-Backend", "blocking-query");
         }
 
         if (answer.ContentType is { } type)
@@ -489,8 +512,11 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         _stopping.IsCancellationRequested || context.Get<IHttpRequestLifetimeFeature>() is { RequestAborted.IsCancellationRequested: true };
 
     /// <summary>Without the query, which may hold a token.</summary>
-    private static string SafePath(IFeatureCollection context) => context.GetRequiredFeature<IHttpRequestFeature>().Path;
+    private static string SafePath(IFeatureCollection context) => LoggedUrl.Of(context.GetRequiredFeature<IHttpRequestFeature>().Path, "");
 
     [LoggerMessage(2001, LogLevel.Error, "Request error: method={Method} url={Path}")]
     private partial void LogFailed(string method, string path, Exception error);
+
+    [LoggerMessage(2002, LogLevel.Debug, "Request finished: method={Method} url={Url} from={From} latency={Latency}")]
+    private partial void LogFinished(string method, string url, string from, string latency);
 }

@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle.Parts;
+using K8sConsul.Contracts;
 using K8sConsul.Server.Telemetry;
 using Microsoft.Extensions.Logging;
 
@@ -10,12 +11,17 @@ internal sealed class AgentTelemetry : IAgentPart
 {
     private readonly TimeProvider _time;
     private readonly IReadOnlyList<MetricsPusher> _pushers;
+    private readonly LoopPart? _host;
     private RuntimeMetrics? _runtime;
 
     public AgentTelemetry(TelemetryConfig config, TimeProvider time, ILogger logger)
     {
         _time = time;
         Registry = new MetricsRegistry(Options(config), time);
+        Registry.Gauge("version", static () => 1, new MetricLabel("version", ConsulVersion.Number), new MetricLabel("pre_release", ""));
+        _host = config.HostMetricsPath is { } path
+            ? new LoopPart("host metrics", new HostMetrics(Registry, path, time, logger).RunAsync)
+            : null;
         _pushers = [.. Pushers(config, time, logger)];
         if (_pushers.Count > 0)
         {
@@ -36,7 +42,7 @@ internal sealed class AgentTelemetry : IAgentPart
             pusher.Start();
         }
 
-        return Task.CompletedTask;
+        return _host?.StartAsync(cancellationToken) ?? Task.CompletedTask;
     }
 
     /// <summary>Only the prefix filter follows a reload, as in Consul.</summary>
@@ -44,6 +50,7 @@ internal sealed class AgentTelemetry : IAgentPart
 
     public async Task StopAsync()
     {
+        await (_host?.StopAsync() ?? Task.CompletedTask).ConfigureAwait(false);
         _runtime?.Dispose();
         Registry.Dispose();
         foreach (MetricsPusher pusher in _pushers)

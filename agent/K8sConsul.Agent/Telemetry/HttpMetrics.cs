@@ -5,7 +5,8 @@ using K8sConsul.Server.Telemetry;
 namespace K8sConsul.Agent.Telemetry;
 
 /// <summary>
-/// <c>http.METHOD.path</c>: the time of each answer, by endpoint, the part after a path's last slash being <c>_</c>; and
+/// <c>http.METHOD.path</c>: the time of each answer, by endpoint, the part after a path's last slash being <c>_</c>;
+/// <c>api.http</c>: the same with the labels <c>method</c> and <c>path</c>; and
 /// <c>client.api.*</c>, which Consul counts for the catalog alone.
 /// </summary>
 public sealed class HttpMetrics
@@ -42,7 +43,9 @@ public sealed class HttpMetrics
 
     private sealed class RouteMetrics
     {
-        private readonly Sample[] _times;
+        /// <summary>By method, created on first use: most pairs of method and path never occur.</summary>
+        private readonly Sample[]?[] _times = new Sample[Methods.Length][];
+        private readonly Func<string, Sample[]> _createTimes;
         private readonly Counter? _calls;
         private readonly Counter? _successes;
         private readonly Counter? _errors;
@@ -50,7 +53,12 @@ public sealed class HttpMetrics
         public RouteMetrics(MetricsRegistry registry, string path, string node)
         {
             bool isHot = path is "/v1/kv/" or "/v1/health/service/" or "/v1/catalog/service/";
-            _times = [.. Methods.Select(method => registry.Sample($"http.{method}.{NameOf(path)}", isHot && method is ("GET" or "PUT")))];
+            var pathLabel = new MetricLabel("path", path.Split('*')[0][1..].Replace('/', '_'));
+            _createTimes = method =>
+            [
+                registry.Sample($"http.{method}.{NameOf(path)}", isHot),
+                registry.Sample("api.http", isHot, new MetricLabel("method", method), pathLabel),
+            ];
             if (CatalogCalls.TryGetValue(path, out (string Name, string SuccessName) call))
             {
                 var label = new MetricLabel("node", node);
@@ -66,7 +74,11 @@ public sealed class HttpMetrics
             int index = Array.IndexOf(Methods, method);
             if (index >= 0)
             {
-                _times[index].Since(started);
+                // Threads that race here get the same samples from the registry.
+                foreach (Sample sample in _times[index] ??= _createTimes(method))
+                {
+                    sample.Since(started);
+                }
             }
 
             if (_calls is null || status == 405 || method is "OPTIONS")

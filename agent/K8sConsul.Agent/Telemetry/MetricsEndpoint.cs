@@ -28,7 +28,8 @@ internal sealed class MetricsEndpoint(MetricsRegistry registry, ProcessFigures p
 
         return registry.ServesPrometheus
             ? ApiResponse.Bytes(200, PrometheusType, PrometheusText.Write(registry.Totals(PrometheusText.Ranks), process.Read()))
-            : ApiResponse.Text(415, "Prometheus is not enabled since its retention time is not positive");
+            : ApiResponse.Bytes(200, PrometheusType, [])
+                .WithHeader("X-Consul-Reason", "Prometheus is not enabled since its retention time is not positive");
     }
 
     private ApiResponse Follow() => new()

@@ -93,13 +93,8 @@ public sealed class RuntimeConfigTests
     [InlineData("ports { serf_lan = 0 }", "ports.serf_lan = 0: the LAN pool cannot be switched off and listens on any free port")]
     [InlineData("enable_central_service_config = true config_entries { bootstrap { kind = \"proxy-defaults\" name = \"global\" } }", "config_entries.bootstrap: this build does not implement config entries yet; the agent runs without it")]
     [InlineData("default_intention_policy = \"allow\"", "default_intention_policy: this build does not implement intentions yet; the agent runs without it")]
-    [InlineData("auto_reload_config = true", "auto_reload_config: this build does not implement reloading when files change yet; the agent runs without it")]
     [InlineData("log_sublevels { agent = \"DEBUG\" }", "log_sublevels: this build does not implement log levels by part yet; the agent runs without it")]
-    [InlineData("telemetry { enable_host_metrics = true }", "telemetry.enable_host_metrics: this build does not implement metrics of the host yet; the agent runs without it")]
     [InlineData("license_path = \"x\"", "license_path: this build does not implement Consul Enterprise yet; the agent runs without it")]
-    [InlineData("locality { region = \"eu\" }", "locality: this build does not implement localities yet; the agent runs without it")]
-    [InlineData("advertise_reconnect_timeout = \"1h\"", "advertise_reconnect_timeout: this build does not implement reconnect timeouts that clients advertise yet; the agent runs without it")]
-    [InlineData("limits { request_limits { mode = \"permissive\" read_rate = 9 } }", "limits.request_limits.mode: this build does not implement limits on request rates yet; the agent runs without it")]
     [InlineData("services { name = \"a\" } services { name = \"b\" connect { sidecar_service {} } }", "services[1].connect.sidecar_service: this build does not implement Connect sidecars yet; the agent runs without it")]
     public void What_the_agent_can_do_without_is_one_warning(string source, string warning)
     {
@@ -121,9 +116,8 @@ public sealed class RuntimeConfigTests
     [Theory]
     [InlineData("telemetry { circonus_api_token = \"x\" }", "telemetry.circonus_api_token")]
     [InlineData("retry_join = [\"a\", \"provider=aws x=y\"]", "retry_join")]
-    [InlineData("start_join = [\"provider=k8s\"]", "start_join")]
+    [InlineData("start_join = [\"provider=aws\"]", "start_join")]
     [InlineData("services { name = \"a\" } services { name = \"b\" proxy { mode = \"transparent\" } }", "services[1].proxy.mode")]
-    [InlineData("limits { request_limits { mode = \"enforcing\" } }", "limits.request_limits.mode")]
     public void A_feature_that_is_not_built_is_refused_by_name(string source, string key)
     {
         ConfigOutcome outcome = Load(source);

@@ -81,7 +81,7 @@ public sealed class AgentMetricsTests
         // What we have besides must be a name that Consul has as well, at another time.
         string[] others = [.. found.Except(await FamiliesAsync(real.Http)).Order(StringComparer.Ordinal)];
         Assert.All(others, name => Assert.Matches(
-            "^consul_(autopilot_|leader_|memberlist_|serf_|raft_|rpc_|http_GET_v1_agent_metrics|client_rpc|runtime_(alloc_bytes|sys_bytes|total_gc_|gc_pause_ns)|dns_|fsm_|session|catalog_|health_)", name));
+            "^consul_(api_http|version|server_isLeader|state_|autopilot_|leader_|memberlist_|serf_|raft_|rpc_|http_GET_v1_agent_metrics|client_rpc|runtime_(alloc_bytes|sys_bytes|total_gc_|gc_pause_ns)|dns_|fsm_|session|catalog_|health_)", name));
     }
 
     [Fact]
@@ -98,9 +98,9 @@ public sealed class AgentMetricsTests
         await agent.UntilAsync(
             "SIGUSR1's text tells the finished interval",
             () => Task.FromResult(agent.DescribeMetrics().Contains("[C] 'consul.raft.apply': Count: ", StringComparison.Ordinal)));
-        using HttpResponseMessage refused = await agent.Http.GetAsync("/v1/agent/metrics?format=prometheus");
-        Assert.Equal(HttpStatusCode.UnsupportedMediaType, refused.StatusCode);
-        Assert.Equal("Prometheus is not enabled since its retention time is not positive", await refused.Content.ReadAsStringAsync());
+        using HttpResponseMessage disabled = await agent.Http.GetAsync("/v1/agent/metrics?format=prometheus");
+        Assert.Equal((HttpStatusCode.OK, ""), (disabled.StatusCode, await disabled.Content.ReadAsStringAsync()));
+        Assert.Equal(["Prometheus is not enabled since its retention time is not positive"], disabled.Headers.GetValues("X-Consul-Reason"));
     }
 
     [Fact]

@@ -48,10 +48,7 @@ public sealed record ReloadPlan(ReloadScope Scope, RuntimeConfig Config)
         Note(ReloadScope.CheckOutput, running.Checks.DiscardOutput == wanted.Checks.DiscardOutput);
         Note(ReloadScope.CacheRates, running.Cache == wanted.Cache);
         Note(ReloadScope.RaftSnapshots, Snapshots(running.Raft) == Snapshots(wanted.Raft));
-        Note(
-            ReloadScope.Tokens,
-            string.Equals(running.Acl.DefaultToken, wanted.Acl.DefaultToken, StringComparison.Ordinal)
-            && string.Equals(running.Acl.AgentToken, wanted.Acl.AgentToken, StringComparison.Ordinal));
+        Note(ReloadScope.Tokens, running.Acl == WithTokens(running.Acl, wanted.Acl));
 
         // Files change under the same name, and reading them again is cheap.
         Note(ReloadScope.Certificates, wanted.Tls is { Https.HasFiles: false, InternalRpc.HasFiles: false });
@@ -79,6 +76,7 @@ public sealed record ReloadPlan(ReloadScope Scope, RuntimeConfig Config)
                 HttpConnectionsPerClientMax = wanted.Limits.HttpConnectionsPerClientMax,
                 RpcRate = wanted.Limits.RpcRate,
                 RpcBurstMax = wanted.Limits.RpcBurstMax,
+                Requests = wanted.Limits.Requests,
                 RpcConnectionsPerClientMax = wanted.Limits.RpcConnectionsPerClientMax,
             },
             Tls = wanted.Tls with { AutoEncrypt = running.Tls.AutoEncrypt },
@@ -96,9 +94,19 @@ public sealed record ReloadPlan(ReloadScope Scope, RuntimeConfig Config)
                 SnapshotInterval = wanted.Raft.SnapshotInterval,
                 TrailingLogs = wanted.Raft.TrailingLogs,
             },
-            Acl = running.Acl with { DefaultToken = wanted.Acl.DefaultToken, AgentToken = wanted.Acl.AgentToken },
+            Acl = WithTokens(running.Acl, wanted.Acl),
         };
     }
+
+    private static AclConfig WithTokens(AclConfig running, AclConfig wanted) => running with
+    {
+        DefaultToken = wanted.DefaultToken,
+        AgentToken = wanted.AgentToken,
+        RecoveryToken = wanted.RecoveryToken,
+        ReplicationToken = wanted.ReplicationToken,
+        ConfigFileToken = wanted.ConfigFileToken,
+        DnsToken = wanted.DnsToken,
+    };
 
     private static bool SameDns(DnsConfig running, DnsConfig wanted)
     {
@@ -125,9 +133,9 @@ public sealed record ReloadPlan(ReloadScope Scope, RuntimeConfig Config)
             && left.All(pair => right.TryGetValue(pair.Key, out T? value) && EqualityComparer<T>.Default.Equals(value, pair.Value));
     }
 
-    private static (double Rate, int Burst, int Connections) RpcLimits(LimitsConfig limits)
+    private static (double Rate, int Burst, int Connections, RequestLimits Requests) RpcLimits(LimitsConfig limits)
     {
-        return (limits.RpcRate, limits.RpcBurstMax, limits.RpcConnectionsPerClientMax);
+        return (limits.RpcRate, limits.RpcBurstMax, limits.RpcConnectionsPerClientMax, limits.Requests);
     }
 
     private static (int Threshold, TimeSpan Interval, int Trailing) Snapshots(RaftConfig raft)

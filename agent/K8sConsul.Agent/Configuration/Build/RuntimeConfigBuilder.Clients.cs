@@ -8,6 +8,9 @@ internal sealed partial class RuntimeConfigBuilder
 {
     private const string DefaultUiPath = "/ui/";
 
+    /// <summary>Timers take no more than about 49 days.</summary>
+    private static readonly TimeSpan _httpTimeoutMax = TimeSpan.FromDays(30);
+
     private DnsConfig Dns()
     {
         Settings dns = _settings.Section("dns_config");
@@ -72,6 +75,10 @@ internal sealed partial class RuntimeConfigBuilder
             UnixSocketGroup = sockets.Text("group") ?? string.Empty,
             UnixSocketMode = sockets.Text("mode") ?? string.Empty,
             DisableUnprintableCharFilter = Flag("disable_http_unprintable_char_filter"),
+
+            // Unlike in Consul it is off unless asked for, because applications may already write such keys.
+            ValidatesKvKeys = _settings.Flag("disable_kv_key_validation") == false,
+            Timeouts = Timeouts(),
         };
     }
 
@@ -91,20 +98,61 @@ internal sealed partial class RuntimeConfigBuilder
     private LimitsConfig Limits()
     {
         Settings limits = _settings.Section("limits");
-        double rate = limits.Real("rpc_rate") ?? -1;
         return new LimitsConfig
         {
             HttpConnectionsPerClientMax = Integer(limits, "http_max_conns_per_client"),
             HttpsHandshakeTimeout = Duration("limits", "https_handshake_timeout"),
             RpcHandshakeTimeout = Duration("limits", "rpc_handshake_timeout"),
             RpcClientTimeout = Duration("limits", "rpc_client_timeout"),
-            RpcRate = rate < 0 ? double.PositiveInfinity : rate,
+            RpcRate = Rate(limits, "rpc_rate"),
             RpcBurstMax = Integer(limits, "rpc_max_burst"),
             RpcConnectionsPerClientMax = Integer(limits, "rpc_max_conns_per_client"),
             KvValueBytesMax = (ulong)(limits.Integer("kv_max_value_size") ?? 0),
             TxnRequestBytesMax = (ulong)(limits.Integer("txn_max_req_len") ?? 0),
+            Requests = RequestLimitsOf(limits.Section("request_limits")),
         };
     }
+
+    private HttpTimeouts Timeouts()
+    {
+        HttpTimeouts usual = HttpTimeouts.Default;
+        TimeSpan read = HttpTimeout("read_timeout", usual.Read);
+        TimeSpan write = HttpTimeout("write_timeout", usual.Write);
+        if (write > TimeSpan.Zero && GoDuration.TryParse(Text("max_query_time"), out TimeSpan longest, out _) && write <= longest)
+        {
+            _warnings.Add("http_config.write_timeout is not longer than max_query_time: it will cut off blocking queries");
+        }
+
+        TimeSpan header = HttpTimeout("read_header_timeout", read > TimeSpan.Zero && read < usual.ReadHeader ? read : usual.ReadHeader);
+        return new HttpTimeouts(header, read, write, HttpTimeout("idle_timeout", usual.Idle));
+    }
+
+    /// <summary>Zero or less is no timeout, as in Go.</summary>
+    private TimeSpan HttpTimeout(string key, TimeSpan usual)
+    {
+        TimeSpan timeout = _settings.Section("http_config").Has(key) ? Duration("http_config", key) : usual;
+        return timeout > TimeSpan.Zero && timeout <= _httpTimeoutMax ? timeout : Timeout.InfiniteTimeSpan;
+    }
+
+    private RequestLimits RequestLimitsOf(Settings limits)
+    {
+        RequestLimitMode mode = limits.Text("mode") switch
+        {
+            null or "" or "disabled" => RequestLimitMode.Disabled,
+            "permissive" => RequestLimitMode.Permissive,
+            "enforcing" => RequestLimitMode.Enforcing,
+            string other => throw new ConfigRefusedException(
+                $"limits.request_limits.mode: invalid mode {GoText.Quote(other)}; use disabled, permissive or enforcing"),
+        };
+        if (mode != RequestLimitMode.Disabled && !Flag("server"))
+        {
+            _warnings.Add("limits.request_limits has no effect on a client agent; use limits.rpc_rate");
+        }
+
+        return new RequestLimits(mode, Rate(limits, "read_rate"), Rate(limits, "write_rate"));
+    }
+
+    private static double Rate(Settings limits, string key) => limits.Real(key) is >= 0 and var rate ? rate : double.PositiveInfinity;
 
     private static uint Seconds(Settings soa, string key)
     {

@@ -88,6 +88,7 @@ internal sealed partial class RuntimeConfigBuilder
             ServiceDefinitions = services,
             CheckDefinitions = checks,
             RunsRemoteJobs = !Flag("disable_remote_exec"),
+            AutoReload = Flag("auto_reload_config"),
             Watches = [.. _settings.Trees("watches").Select(OpaqueJson.Of)],
         };
     }
@@ -395,9 +396,16 @@ internal sealed partial class RuntimeConfigBuilder
             }
         }
 
+        string prefix = telemetry.Text("metrics_prefix") ?? string.Empty;
+        if (telemetry.Flag("disable_compat_1.9") == true)
+        {
+            blocked.Add(prefix.Length == 0 ? "http." : prefix + ".http.");
+        }
+
+        string disk = _devMode ? "/" : Text("data_dir");
         return new TelemetryConfig
         {
-            MetricsPrefix = telemetry.Text("metrics_prefix") ?? string.Empty,
+            MetricsPrefix = prefix,
             DisableHostname = telemetry.Flag("disable_hostname") ?? false,
             FilterDefault = telemetry.Flag("filter_default") ?? false,
             AllowedPrefixes = allowed,
@@ -407,6 +415,7 @@ internal sealed partial class RuntimeConfigBuilder
             StatsiteAddress = telemetry.Text("statsite_address") ?? string.Empty,
             DogstatsdAddress = telemetry.Text("dogstatsd_addr") ?? string.Empty,
             DogstatsdTags = [.. telemetry.Texts("dogstatsd_tags")],
+            HostMetricsPath = telemetry.Flag("enable_host_metrics") == true ? disk : null,
         };
     }
 

@@ -25,13 +25,12 @@ internal static class UnbuiltFeatures
         new("cloud", "HashiCorp's cloud service", Asks),
         new("connect.enable_mesh_gateway_wan_federation", "mesh gateways", Asks),
         new("experiments", "experiments", Asks),
-        new("limits.request_limits.mode", "limits on request rates", value => value is not ("" or "disabled" or "permissive")),
         new("partition", "admin partitions", value => value is not ("" or "default")),
         new("primary_gateways", "mesh gateways", Asks),
         new("retry_join", "auto-join by other providers than k8s", AsksForOtherProvider),
         new("retry_join_wan", "auto-join by other providers than k8s", AsksForOtherProvider),
-        new("start_join", "auto-join but by retry_join", AsksForProvider),
-        new("start_join_wan", "auto-join but by retry_join_wan", AsksForProvider),
+        new("start_join", "auto-join by other providers than k8s", AsksForOtherProvider),
+        new("start_join_wan", "auto-join by other providers than k8s", AsksForOtherProvider),
         new("telemetry.circonus_api_token", "telemetry to Circonus", Asks),
         new("telemetry.circonus_submission_url", "telemetry to Circonus", Asks),
     ];
@@ -39,14 +38,12 @@ internal static class UnbuiltFeatures
     /// <summary>The agent does all else without these. Test harnesses, charts and tutorials set them for everybody.</summary>
     private static readonly Row[] _spared =
     [
-        new("auto_reload_config", "reloading when files change", Asks),
         new("config_entries.bootstrap", "config entries", AsksForMesh),
         new("connect.enabled", Connect, Asks),
         new("default_intention_policy", "intentions", Asks),
         new("enable_central_service_config", "config entries", Asks),
         new("enable_debug", "Go's profiles below /debug/pprof", Asks),
         new("license_path", "Consul Enterprise", Asks),
-        new("limits.request_limits.mode", "limits on request rates", value => value is "permissive"),
         new("log_sublevels", "log levels by part", Asks),
         new("performance.enable_xds_load_balancing", ProxyPort, Asks),
         new("ports.grpc", ProxyPort, value => value is > 0L),
@@ -60,8 +57,6 @@ internal static class UnbuiltFeatures
         new("raft_protocol", "this Raft protocol version (it speaks 3)", value => value is 1L or 2L),
         new("reporting", "reports on its use", Asks),
         new("rpc.enable_streaming", "the streaming backend", Asks),
-        new("telemetry.disable_compat_1.9", "the names that metrics have since Consul 1.9", Asks),
-        new("telemetry.enable_host_metrics", "metrics of the host", Asks),
         new("tls.defaults.tls_min_version", OldTls, AsksForOldTls),
         new("tls.grpc", ProxyPort, Asks),
         new("tls.https.tls_min_version", OldTls, AsksForOldTls),
@@ -139,11 +134,11 @@ internal static class UnbuiltFeatures
         return null;
     }
 
-    /// <summary>A dot parts a section from its key, but for one key that has a dot of its own.</summary>
+    /// <summary>A dot parts a section from its key.</summary>
     private static object? ValueAt(Settings settings, string path)
     {
         int dot = path.IndexOf('.', StringComparison.Ordinal);
-        return dot < 0 || settings.Has(path) ? settings.Raw(path) : ValueAt(settings.Section(path[..dot]), path[(dot + 1)..]);
+        return dot < 0 ? settings.Raw(path) : ValueAt(settings.Section(path[..dot]), path[(dot + 1)..]);
     }
 
     /// <summary>True, a text, or anything with something in it.</summary>
@@ -169,11 +164,6 @@ internal static class UnbuiltFeatures
         value is List<object> entries && entries.Exists(static entry => !ExportsBody.IsMeantBy(OpaqueJson.Of((ConfigObject)entry)));
 
     private static bool AsksForOldTls(object value) => value is string name && TlsVersion.IsOutdated(name);
-
-    private static bool AsksForProvider(object value)
-    {
-        return value is List<string> entries && entries.Exists(ProviderArguments.AreIn);
-    }
 
     /// <summary>An entry that is not well formed is told by the attempt to join, as Consul does.</summary>
     private static bool AsksForOtherProvider(object value)

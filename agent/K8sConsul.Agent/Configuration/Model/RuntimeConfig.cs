@@ -54,6 +54,9 @@ public sealed record RuntimeConfig
     /// <summary>Whether whoever may fire the event <c>_rexec</c> can run programs here, with <c>consul exec</c>.</summary>
     public required bool RunsRemoteJobs { get; init; }
 
+    /// <summary>The agent reloads when a configuration file or a certificate changes.</summary>
+    public required bool AutoReload { get; init; }
+
     /// <summary>From files, in their order; a file's single <c>service</c> comes after its <c>services</c>.</summary>
     public required IReadOnlyList<ServiceDefinition> ServiceDefinitions { get; init; }
 
@@ -134,7 +137,7 @@ public sealed record LeaveConfig
 
 public sealed record JoinConfig
 {
-    /// <summary>One attempt at start; failure ends the agent.</summary>
+    /// <summary>Of <c>start_join</c>. Retried like <see cref="RetryLan"/>, and independently of it.</summary>
     public required IReadOnlyList<string> StartLan { get; init; }
 
     public required IReadOnlyList<string> StartWan { get; init; }

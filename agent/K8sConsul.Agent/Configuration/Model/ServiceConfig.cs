@@ -78,6 +78,22 @@ public sealed record HttpConfig
     public required string UnixSocketMode { get; init; }
 
     public required bool DisableUnprintableCharFilter { get; init; }
+
+    /// <summary>Keys that begin or end with white space cannot be written.</summary>
+    public required bool ValidatesKvKeys { get; init; }
+
+    public required HttpTimeouts Timeouts { get; init; }
+}
+
+/// <summary>Each is positive, or <see cref="Timeout.InfiniteTimeSpan"/>.</summary>
+/// <param name="ReadHeader">For the request line and headers.</param>
+/// <param name="Read">From the end of the headers to the end of the request body.</param>
+/// <param name="Write">From the end of the headers to the end of the response, including the wait of a blocking query.</param>
+/// <param name="Idle">Between two requests on a connection.</param>
+public sealed record HttpTimeouts(TimeSpan ReadHeader, TimeSpan Read, TimeSpan Write, TimeSpan Idle)
+{
+    public static HttpTimeouts Default { get; } =
+        new(TimeSpan.FromSeconds(30), Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan, TimeSpan.FromMinutes(10));
 }
 
 /// <summary>The web page.</summary>
@@ -115,6 +131,21 @@ public sealed record LimitsConfig
     public required ulong KvValueBytesMax { get; init; }
 
     public required ulong TxnRequestBytesMax { get; init; }
+
+    public required RequestLimits Requests { get; init; }
+}
+
+/// <summary>The requests per second that one server accepts; infinity is no limit.</summary>
+public sealed record RequestLimits(RequestLimitMode Mode, double ReadRate, double WriteRate);
+
+public enum RequestLimitMode
+{
+    Disabled,
+
+    /// <summary>Requests over the limit are counted and logged, and still served.</summary>
+    Permissive,
+
+    Enforcing,
 }
 
 public sealed record QueryConfig
@@ -205,4 +236,7 @@ public sealed record TelemetryConfig
 
     /// <summary>Tags of everything that DogStatsD is sent.</summary>
     public required IReadOnlyList<string> DogstatsdTags { get; init; }
+
+    /// <summary>The path whose file system the host metrics describe; null turns host metrics off.</summary>
+    public string? HostMetricsPath { get; init; }
 }

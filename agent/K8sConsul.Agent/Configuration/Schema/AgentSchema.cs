@@ -84,7 +84,7 @@ internal static partial class AgentSchema
             + "encrypt_verify_incoming encrypt_verify_outgoing leave_on_terminate log_json non_voting_server read_replica "
             + "rejoin_after_leave server skip_leave_on_interrupt tls_prefer_server_cipher_suites translate_wan_addrs ui "
             + "use_streaming_backend verify_incoming verify_incoming_https verify_incoming_rpc verify_outgoing "
-            + "verify_server_hostname raft_prevote_disabled"));
+            + "verify_server_hostname raft_prevote_disabled disable_kv_key_validation"));
         members.AddRange(All(
             _integer,
             "bootstrap_expect check_output_max_size log_rotate_bytes log_rotate_max_files protocol raft_protocol "
@@ -189,7 +189,8 @@ internal static partial class AgentSchema
     {
         return Object(
             Key("block_endpoints", _texts), Key("response_headers", _textMap), Key("allow_write_http_from", _texts),
-            Key("use_cache", _flag), Key("max_header_bytes", _integer));
+            Key("use_cache", _flag), Key("max_header_bytes", _integer),
+            Key("read_timeout", _text), Key("read_header_timeout", _text), Key("write_timeout", _text), Key("idle_timeout", _text));
     }
 
     private static ObjectSchema Limits()

@@ -84,7 +84,7 @@ internal static class ConfigFiles
         sources.Add(new ConfigSource(path, isJson, File.ReadAllBytes(path)));
     }
 
-    private static bool HasFormat(string name)
+    public static bool HasFormat(string name)
     {
         return name.EndsWith(".json", StringComparison.OrdinalIgnoreCase) || name.EndsWith(".hcl", StringComparison.OrdinalIgnoreCase);
     }

@@ -17,21 +17,21 @@ internal sealed partial class ClusterJoin(AgentContext agent, GossipPools gossip
         JoinConfig join = agent.Config.Join;
         List<Task> joins =
         [
-            JoinAsync(gossip.Lan, "LAN", join.StartLan, TimeSpan.Zero, retriesMax: null, cancellationToken),
+            JoinAsync(gossip.Lan, "LAN", join.StartLan, join.RetryIntervalLan, join.RetryMaxLan, cancellationToken),
             JoinAsync(gossip.Lan, "LAN", join.RetryLan, join.RetryIntervalLan, join.RetryMaxLan, cancellationToken),
         ];
         if (gossip.Wan is { } wan)
         {
-            joins.Add(JoinAsync(wan, "WAN", join.StartWan, TimeSpan.Zero, retriesMax: null, cancellationToken));
+            joins.Add(JoinAsync(wan, "WAN", join.StartWan, join.RetryIntervalWan, join.RetryMaxWan, cancellationToken));
             joins.Add(JoinAsync(wan, "WAN", join.RetryWan, join.RetryIntervalWan, join.RetryMaxWan, cancellationToken));
         }
 
         return Task.WhenAll(joins);
     }
 
-    /// <param name="retriesMax">Null: no retry at all. 0: for ever.</param>
+    /// <param name="retriesMax">0 is no limit.</param>
     private async Task JoinAsync(
-        GossipPool pool, string cluster, IReadOnlyList<string> addresses, TimeSpan interval, int? retriesMax, CancellationToken cancellationToken)
+        GossipPool pool, string cluster, IReadOnlyList<string> addresses, TimeSpan interval, int retriesMax, CancellationToken cancellationToken)
     {
         if (addresses.Count == 0)
         {
@@ -45,13 +45,6 @@ internal sealed partial class ClusterJoin(AgentContext agent, GossipPools gossip
             IReadOnlyList<string> targets = await known.FindAsync(cluster, addresses, cancellationToken).ConfigureAwait(false);
             if (await JoinOnceAsync(pool, cluster, targets, cancellationToken).ConfigureAwait(false) is not { } reason)
             {
-                return;
-            }
-
-            if (retriesMax is null)
-            {
-                LogGivenUp(reason);
-                end(AgentEnd.Failed);
                 return;
             }
 
@@ -95,9 +88,6 @@ internal sealed partial class ClusterJoin(AgentContext agent, GossipPools gossip
 
     [LoggerMessage(3006, LogLevel.Warning, "Join cluster failed, will retry: cluster={Cluster} retry_interval={Interval} error={Error}")]
     private partial void LogFailed(string cluster, string interval, string error);
-
-    [LoggerMessage(3007, LogLevel.Error, "{Error}")]
-    private partial void LogGivenUp(string error);
 
     [LoggerMessage(3031, LogLevel.Error, "Retry join failed: error={Error}")]
     private partial void LogRetriesExhausted(string error);

@@ -66,7 +66,7 @@ internal sealed class AgentCommand : Command
         using (log)
         using (IAgentSignals signals = _takeSignals())
         {
-            var reloader = new AgentReloader(loader, inputs, config, log!.Hub);
+            var reloader = new AgentReloader(loader, inputs, config, log!.Hub, Terminal.Clock);
             var setup = new AgentSetup(config, log.Hub, Terminal.Clock, reloader.ReloadAsync) { Environment = Terminal.Environment };
             if (!_factory.TryCreate(setup, out IAgentProcess? process, out error))
             {

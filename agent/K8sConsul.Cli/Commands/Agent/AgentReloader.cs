@@ -1,20 +1,50 @@
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Logging;
+using K8sConsul.Agent.Tls;
 using K8sConsul.Logging;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Cli.Commands.Agent;
 
 /// <summary>Reads the configuration again and hands the process what may change. SIGHUP and the HTTP API both come here.</summary>
-internal sealed class AgentReloader(ConfigLoader loader, ConfigInputs inputs, RuntimeConfig config, LogHub log)
+internal sealed class AgentReloader(ConfigLoader loader, ConfigInputs inputs, RuntimeConfig config, LogHub log, TimeProvider time)
 {
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+
     // Two reloads at a time would compare with the same running configuration; the later one waits.
     private readonly SemaphoreSlim _one = new(1);
     private readonly ILogger _logger = log.CreateLogger(LogNames.Agent);
+    private readonly ConfigWatcher? _watcher = config.AutoReload ? new ConfigWatcher(inputs, config.Tls) : null;
     private RuntimeConfig _running = config;
+
+    /// <summary>Also of a reload that failed: the certificate that it lacked may appear later.</summary>
+    private volatile TlsConfig _watchedTls = config.Tls;
 
     /// <summary>Set once the process is made, which needs this object to be made itself.</summary>
     public IAgentProcess? Process { get; set; }
+
+    /// <summary>Reloads whenever files change, until it is stopped. Completes at once without <c>auto_reload_config</c>.</summary>
+    public async Task WatchAsync(CancellationToken stop)
+    {
+        if (_watcher is null)
+        {
+            return;
+        }
+
+        using var timer = new PeriodicTimer(PollInterval, time);
+        await using CancellationTokenRegistration stopping = stop.Register(timer.Dispose);
+        while (await timer.WaitForNextTickAsync(CancellationToken.None))
+        {
+            if (_watcher.Poll(_watchedTls))
+            {
+                _logger.AutoReloading();
+                if (await ReloadAsync(CancellationToken.None) is { } error)
+                {
+                    _logger.ReloadFailed(error);
+                }
+            }
+        }
+    }
 
     /// <summary>Null, or what is wrong; the agent then runs on as before.</summary>
     public async Task<string?> ReloadAsync(CancellationToken stop)
@@ -38,12 +68,18 @@ internal sealed class AgentReloader(ConfigLoader loader, ConfigInputs inputs, Ru
                 _logger.ConfigWarning(warning);
             }
 
+            _watchedTls = outcome.Config.Tls;
             var plan = ReloadPlan.Between(_running, outcome.Config);
             await Process!.ReloadAsync(plan, stop);
 
             // Only now, as a refused reload must change nothing.
             log.Level = level;
             _running = plan.Config;
+            foreach (string warning in await CertificateSelfTest.RunAsync(_running.Tls, time))
+            {
+                _logger.ConfigWarning(warning);
+            }
+
             return null;
         }
         catch (AgentFailedException failed)

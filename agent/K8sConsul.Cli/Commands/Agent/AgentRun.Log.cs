@@ -17,6 +17,9 @@ internal static partial class AgentRunLog
     [LoggerMessage(EventId = 103, Level = LogLevel.Error, Message = "Reload config failed: error={Error}")]
     public static partial void ReloadFailed(this ILogger logger, string error);
 
+    [LoggerMessage(EventId = 113, Level = LogLevel.Information, Message = "Configuration files or certificates changed, reloading")]
+    public static partial void AutoReloading(this ILogger logger);
+
     [LoggerMessage(EventId = 104, Level = LogLevel.Information, Message = "Graceful shutdown disabled. Exiting")]
     public static partial void GracefulShutdownDisabled(this ILogger logger);
 

@@ -63,7 +63,11 @@ internal sealed class AgentRun
 
             // The start leaves garbage that an idle agent would keep for hours: it allocates too little for a collection to come.
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive);
+            using var stopWatching = new CancellationTokenSource();
+            Task watching = _reloader.WatchAsync(stopWatching.Token);
             code = await ServeAsync();
+            await stopWatching.CancelAsync();
+            await watching;
         }
 
         WarnIfUntold(_manager.TryTellStopping());

@@ -1,0 +1,71 @@
+using K8sConsul.Agent.Configuration;
+using K8sConsul.Server.Api;
+using K8sConsul.Server.Telemetry;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Agent.Lifecycle;
+
+/// <summary>
+/// Rate limits of a server: <c>limits.rpc_rate</c> for requests made at this agent, <c>limits.request_limits</c> for requests from
+/// anywhere. Both follow a reload.
+/// </summary>
+internal sealed partial class ServerRateLimiter(AgentContext agent, Func<bool> isLeader)
+{
+    /// <summary>A burst may use the allowance of this many seconds, as in Consul.</summary>
+    private const int BurstSeconds = 10;
+
+    private readonly ILogger _logger = agent.Logs.CreateLogger("agent.server.rpc-rate-limit");
+    private readonly CallPace _local = new(agent.Time);
+    private readonly CallPace _reads = new(agent.Time);
+    private readonly CallPace _writes = new(agent.Time);
+    private readonly Counter _localExceeded = agent.Telemetry.Registry.Counter("client.rpc.exceeded");
+
+    private readonly CounterFamily<(string Limit, string Path, bool Enforced)> _exceeded =
+        agent.Telemetry.Registry.Counters<(string Limit, string Path, bool Enforced)>(
+            "rpc.rate_limit.exceeded",
+            static key => [new("limit_type", key.Limit), new("op", key.Path), new("mode", key.Enforced ? "enforcing" : "permissive")]);
+
+    /// <returns>The response that rejects the request, or null to serve it.</returns>
+    public ApiResponse? Throttle(ApiRequest request, ApiRoute route)
+    {
+        LimitsConfig limits = agent.Config.Limits;
+        if ((double.IsPositiveInfinity(limits.RpcRate) && limits.Requests.Mode == RequestLimitMode.Disabled) || IsExempt(route))
+        {
+            return null;
+        }
+
+        bool isLocal = request.Source.Node == agent.Source.Node && request.Source.Datacenter == agent.Source.Datacenter;
+        if (isLocal && !_local.TryTake(limits.RpcRate, limits.RpcBurstMax))
+        {
+            _localExceeded.Increment();
+            return ApiResponse.EmptyWithStatus(429);
+        }
+
+        return limits.Requests.Mode == RequestLimitMode.Disabled ? null : ThrottleGlobal(limits.Requests, route, request.Method == "GET");
+    }
+
+    private ApiResponse? ThrottleGlobal(RequestLimits limits, ApiRoute route, bool isRead)
+    {
+        (CallPace bucket, double rate, string limit) =
+            isRead ? (_reads, limits.ReadRate, "global/read") : (_writes, limits.WriteRate, "global/write");
+        if (bucket.TryTake(rate, double.ConvertToInteger<int>(Math.Ceiling(rate * BurstSeconds))))
+        {
+            return null;
+        }
+
+        bool enforced = limits.Mode == RequestLimitMode.Enforcing;
+        _exceeded.Increment((limit, route.Path, enforced));
+        LogExceeded(route.Path, limit, enforced);
+        return !enforced ? null
+            : !isRead && isLeader() ? ApiResponse.Text(503, "rate limit exceeded, try again later")
+            : ApiResponse.Text(429, "rate limit exceeded, try a different server");
+    }
+
+    /// <summary>An overloaded cluster must still resolve tokens, pass readiness probes and be repairable.</summary>
+    private static bool IsExempt(ApiRoute route) => route.IsInternal
+        || route.Path.StartsWith("/v1/status/", StringComparison.Ordinal)
+        || route.Path.StartsWith("/v1/operator/", StringComparison.Ordinal);
+
+    [LoggerMessage(3090, LogLevel.Debug, "RPC exceeded allowed rate limit: rpc={Path} limit_type={Limit} limit_enforced={Enforced}")]
+    private partial void LogExceeded(string path, string limit, bool enforced);
+}
