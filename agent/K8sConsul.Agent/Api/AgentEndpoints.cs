@@ -2,10 +2,12 @@ using System.Globalization;
 using K8sConsul.Acl;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Membership;
+using K8sConsul.Contracts;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Gossip;
 using K8sConsul.Logging;
 using K8sConsul.Server.Api;
+using K8sConsul.Server.Api.Filtering;
 using K8sConsul.Server.Api.Shapes;
 using Microsoft.Extensions.Logging;
 
@@ -40,6 +42,8 @@ internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs)
             json.BeginObject();
             json.Name("Datacenter"u8);
             json.String(self.Datacenter);
+            json.Name("PrimaryDatacenter"u8);
+            json.String(self.PrimaryDatacenter);
             json.Name("NodeName"u8);
             json.String(self.NodeName);
             json.Name("NodeID"u8);
@@ -50,6 +54,8 @@ internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs)
             json.Bool(self.IsServer);
             json.Name("Version"u8);
             json.String(self.Version);
+            json.Name("BuildDate"u8);
+            json.String(ConsulVersion.BuildDate);
             json.EndObject();
             json.Name("DebugConfig"u8);
             PlainJson.Write(json, agent.DebugConfig());
@@ -65,18 +71,19 @@ internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs)
         });
     }
 
-    /// <summary>Builds are reproducible and record no date, which Go shows as the first day of its calendar.</summary>
     private ApiResponse Version(ApiRequest request) => ApiResponse.Json(request, json =>
     {
         json.BeginObject();
         json.Name("SHA"u8);
         json.String(agent.Self.Revision);
         json.Name("BuildDate"u8);
-        json.String("0001-01-01T00:00:00Z");
+        json.String(ConsulVersion.BuildDate);
         json.Name("HumanVersion"u8);
         json.String(agent.Self.Version);
         json.Name("FIPS"u8);
         json.String(string.Empty);
+        json.Name("K8sConsulVersion"u8);
+        json.String(ConsulVersion.Product);
         json.EndObject();
     });
 
@@ -106,6 +113,7 @@ internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs)
         }
 
         MemberList? members = wan ? agent.Wan?.Members : agent.Lan.Members;
+        Predicate<Member>? matches = FilterSchemas.Bind(MemberJson.Selectors, request);
         return ApiResponse.Json(request, json =>
         {
             if (members is null)
@@ -117,7 +125,10 @@ internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs)
             json.BeginArray();
             foreach (Member member in members.All.Where(member => request.Authority.May(AclAccess.Read, AclResource.Node, member.Name)))
             {
-                MemberJson.Write(json, member);
+                if (matches?.Invoke(member) != false)
+                {
+                    MemberJson.Write(json, member);
+                }
             }
 
             json.EndArray();
@@ -158,8 +169,10 @@ internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs)
     {
         string node = request.Argument;
         bool prune = request.Query.Has("prune");
-        bool known = await agent.Lan.ForceLeaveAsync(node, prune, cancellationToken).ConfigureAwait(false);
-        if (agent.Wan is { } wan)
+        bool wanOnly = request.Query.Has("wan");
+        GossipPool pool = wanOnly ? agent.Wan ?? throw ApiRefusedException.Failed("Must be a server to remove a WAN member") : agent.Lan;
+        bool known = await pool.ForceLeaveAsync(node, prune, cancellationToken).ConfigureAwait(false);
+        if (!wanOnly && agent.Wan is { } wan)
         {
             await wan.ForceLeaveAsync($"{node}.{agent.Self.Datacenter}", prune, cancellationToken).ConfigureAwait(false);
         }

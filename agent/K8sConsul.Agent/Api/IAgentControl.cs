@@ -36,4 +36,7 @@ internal interface IAgentControl
 
 /// <summary>Who the agent is.</summary>
 internal sealed record SelfDescription(
-    string Datacenter, string NodeName, string NodeId, bool IsServer, string Version, string Revision, IReadOnlyDictionary<string, string> Meta, bool CoordinatesEnabled);
+    string Datacenter, string NodeName, string NodeId, bool IsServer, string Version, string Revision, IReadOnlyDictionary<string, string> Meta, bool CoordinatesEnabled)
+{
+    public required string PrimaryDatacenter { get; init; }
+}

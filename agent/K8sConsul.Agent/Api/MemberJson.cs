@@ -1,4 +1,5 @@
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Filter;
 using K8sConsul.Gossip;
 
 namespace K8sConsul.Agent.Api;
@@ -6,6 +7,20 @@ namespace K8sConsul.Agent.Api;
 /// <summary>A gossip member as <c>/v1/agent/members</c> and <c>/v1/agent/self</c> show it.</summary>
 internal static class MemberJson
 {
+    /// <summary>What <c>?filter</c> may select.</summary>
+    public static FilterSchema<Member> Selectors { get; } = new FilterSchema<Member>()
+        .Text("Name", member => member.Name)
+        .Text("Addr", member => member.Ip.ToString())
+        .Int("Port", member => member.Port)
+        .TextMap("Tags", member => member.Tags)
+        .Int("Status", member => (int)member.Status)
+        .Int("ProtocolMin", member => member.ProtocolMin)
+        .Int("ProtocolMax", member => member.ProtocolMax)
+        .Int("ProtocolCur", member => member.ProtocolCur)
+        .Int("DelegateMin", member => member.DelegateMin)
+        .Int("DelegateMax", member => member.DelegateMax)
+        .Int("DelegateCur", member => member.DelegateCur);
+
     public static void Write(GoJsonWriter json, Member member)
     {
         json.BeginObject();

@@ -3,8 +3,10 @@ using System.Runtime.InteropServices;
 using K8sConsul.Agent.Api;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle.Parts;
+using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Membership;
+using K8sConsul.Contracts;
 using K8sConsul.Go;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
@@ -29,9 +31,12 @@ internal sealed class AgentControl(
         agent.NodeId,
         agent.Config.Server.Enabled,
         ProductVersion.Compatible,
-        Revision: string.Empty,
-        Sorted.Of(agent.Config.Identity.NodeMeta.Append(new("consul-network-segment", string.Empty))),
-        !agent.Config.Gossip.DisableCoordinates);
+        ConsulVersion.Revision,
+        LocalSettings.NodeMeta(agent.Config),
+        !agent.Config.Gossip.DisableCoordinates)
+    {
+        PrimaryDatacenter = agent.Config.Identity.PrimaryDatacenter,
+    };
 
     public Task LeaveAsync() => departure.LeaveAsync();
 
@@ -49,7 +54,7 @@ internal sealed class AgentControl(
                 ("check_ttls", Number(local.Checks.Values.Count(c => c.Definition is { Ttl.Ticks: > 0 }))),
                 ("checks", Number(local.Checks.Count)),
                 ("services", Number(local.Services.Count))),
-            ["build"] = Group(("prerelease", string.Empty), ("revision", string.Empty), ("version", ProductVersion.Compatible)),
+            ["build"] = Group(("prerelease", string.Empty), ("revision", ConsulVersion.Revision), ("version", ProductVersion.Compatible)),
             ["runtime"] = Group(
                 ("arch", RuntimeInformation.ProcessArchitecture == Architecture.X64 ? "amd64" : "arm64"),
                 ("cpu_count", Number(Environment.ProcessorCount)),

@@ -106,6 +106,7 @@ internal static class DebugConfig
         values["RetryJoinWAN"] = config.Join.RetryWan;
         values["StartJoinAddrsLAN"] = config.Join.StartLan;
         values["StartJoinAddrsWAN"] = config.Join.StartWan;
+        values["NonVotingServer"] = config.Server.ReadReplica;
     }
 
     /// <summary>Where both endpoints have the same, it stands for the older key that sets both.</summary>
@@ -370,6 +371,7 @@ internal static class DebugConfig
             ["DisableUpdateCheck"] = true,
             ["EnterpriseRuntimeConfig"] = new Values(StringComparer.Ordinal),
             ["GRPCPort"] = -1,
+            ["GRPCTLSPort"] = -1,
             ["PrimaryGatewaysInterval"] = TimeSpan.FromSeconds(30),
             ["SegmentLimit"] = 64,
             ["SegmentNameLimit"] = 64,
@@ -380,7 +382,7 @@ internal static class DebugConfig
             values,
             value: false,
             "AutopilotDisableUpgradeMigration ConnectEnabled ConnectMeshGatewayWANFederationEnabled "
-            + "EnableCentralServiceConfig EnableDebug NonVotingServer TLSPreferServerCipherSuites");
+            + "EnableCentralServiceConfig EnableDebug TLSPreferServerCipherSuites");
         AddAll(
             values,
             string.Empty,

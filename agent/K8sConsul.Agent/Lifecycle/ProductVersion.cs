@@ -4,5 +4,5 @@ namespace K8sConsul.Agent.Lifecycle;
 public static class ProductVersion
 {
     /// <summary>The release of Consul whose API and gossip this program speaks; peers and clients choose features by it.</summary>
-    public const string Compatible = "1.8.7";
+    public const string Compatible = Contracts.ConsulVersion.Number;
 }

@@ -21,6 +21,8 @@ internal sealed class VersionCommand : Command
         {
             case "pretty":
                 Terminal.Print($"Consul v{ConsulVersion.Number}\n"
+                    + $"K8sConsul {ConsulVersion.Product}\n"
+                    + (ConsulVersion.Revision.Length > 0 ? $"Revision {ConsulVersion.Revision}\n" : string.Empty)
                     + $"Protocol {ConsulVersion.Protocol} spoken by default, understands {ConsulVersion.ProtocolMin} to {ConsulVersion.ProtocolMax} "
                     + $"(agent will automatically use protocol >{ConsulVersion.Protocol} when speaking to compatible agents)\n");
                 return ExitCode.Success;
@@ -28,7 +30,8 @@ internal sealed class VersionCommand : Command
                 Terminal.Print($$"""
                     {
                        "Version": "{{ConsulVersion.Number}}",
-                       "Revision": "",
+                       "K8sConsulVersion": "{{ConsulVersion.Product}}",
+                       "Revision": "{{ConsulVersion.Revision}}",
                        "Prerelease": "",
                        "RPC": {
                           "Default": {{ConsulVersion.Protocol}},

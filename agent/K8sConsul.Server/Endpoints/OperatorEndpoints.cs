@@ -3,12 +3,16 @@ using K8sConsul.Raft;
 using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Leader;
 
 namespace K8sConsul.Server.Endpoints;
 
 /// <summary><c>/v1/operator/raft/…</c></summary>
 public sealed class OperatorEndpoints(RaftHost raft, IServerDirectory directory, IConsistencyGate gate)
 {
+    /// <summary>Autopilot's last view of the servers. Only the leader has one; elsewhere each <c>LastIndex</c> is 0.</summary>
+    public Func<ClusterHealth> Health { get; init; } = static () => ClusterHealth.Unknown;
+
     /// <summary>With <c>?stale</c> as this server has it in its log, which is all that an operator has while there is no leader.</summary>
     internal ValueTask<ApiResponse> ConfigurationAsync(ApiRequest request, CancellationToken cancellationToken) =>
         ReadOptions.Parse(request).Consistency == Consistency.Stale
@@ -18,6 +22,7 @@ public sealed class OperatorEndpoints(RaftHost raft, IServerDirectory directory,
     private ValueTask<ApiResponse> DescribeAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         ConsensusView view = raft.View;
+        IReadOnlyList<ServerHealth> health = Health().Servers;
         return ValueTask.FromResult(ApiResponse.Json(request, json =>
         {
             json.BeginObject();
@@ -38,6 +43,8 @@ public sealed class OperatorEndpoints(RaftHost raft, IServerDirectory directory,
                 json.String("3");
                 json.Name("Voter"u8);
                 json.Bool(server.IsVoter);
+                json.Name("LastIndex"u8);
+                json.Number(health.FirstOrDefault(one => one.Id == server.Id)?.Stats?.LastEntry.Index.Value ?? 0);
                 json.EndObject();
             }
 
@@ -82,6 +89,12 @@ public sealed class OperatorEndpoints(RaftHost raft, IServerDirectory directory,
         if (!target.IsNone && raft.View.Configuration.Find(target) is null)
         {
             throw ApiRefusedException.Failed($"id {GoText.Quote(id)} was not found in the Raft configuration");
+        }
+
+        ConsensusView view = raft.View;
+        if (target.IsNone ? view.Configuration.Servers.Count(static server => server.IsVoter) < 2 : target == view.Leader)
+        {
+            throw ApiRefusedException.Failed(target.IsNone ? "cannot find peer" : "cannot transfer leadership to itself");
         }
 
         string? failure = await raft.TransferLeadershipAsync(target, cancellationToken).ConfigureAwait(false);

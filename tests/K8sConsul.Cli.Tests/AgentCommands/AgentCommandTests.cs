@@ -62,7 +62,7 @@ public sealed class AgentCommandTests : IDisposable
         Assert.Equal(
             """
             ==> Starting Consul agent...
-                       Version: '1.8.7'
+                       Version: '1.22.0'
                        Node ID: '49f0dab9-7784-f993-4a9a-f20cc001760e'
                      Node name: 'n1'
                     Datacenter: 'dc1' (Segment: '<all>')

@@ -27,8 +27,12 @@ internal static class LocalSettings
         Name = config.Identity.NodeName,
         Address = config.Addresses.AdvertiseLan.ToString(),
         TaggedAddresses = config.Addresses.Tagged.ToImmutableSortedDictionary(StringComparer.Ordinal),
-        Meta = config.Identity.NodeMeta
-            .ToImmutableSortedDictionary(StringComparer.Ordinal)
-            .SetItem("consul-network-segment", string.Empty),
+        Meta = NodeMeta(config),
     };
+
+    /// <summary>The configured metadata, and the keys that Consul reserves.</summary>
+    public static ImmutableSortedDictionary<string, string> NodeMeta(RuntimeConfig config) => config.Identity.NodeMeta
+        .ToImmutableSortedDictionary(StringComparer.Ordinal)
+        .SetItem("consul-network-segment", string.Empty)
+        .SetItem("consul-version", ProductVersion.Compatible);
 }

@@ -45,7 +45,7 @@ internal sealed class TemplateCommand : Command
                 Terminal.Print(Help);
                 return RunnerExit.Success;
             case ConfigOutcome.Version:
-                Terminal.Print($"consul-template v{CompatibleVersion} (K8sConsul v{ConsulVersion.Number})");
+                Terminal.Print($"consul-template v{CompatibleVersion} (K8sConsul v{ConsulVersion.Product})");
                 return RunnerExit.Success;
             case ConfigOutcome.FlagRefused:
                 Terminal.Error(read.Error);
@@ -83,7 +83,7 @@ internal sealed class TemplateCommand : Command
         }
 
         log.WarnOfWhatIsNotThere(config);
-        log.Logger.Starting(CompatibleVersion, ConsulVersion.Number);
+        log.Logger.Starting(CompatibleVersion, ConsulVersion.Product);
         using PosixSignals signals = _takeSignals();
         var output = new StreamWriter(Terminal.Output, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false)) { AutoFlush = true };
         await using (output)

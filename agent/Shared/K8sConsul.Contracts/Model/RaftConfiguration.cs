@@ -22,4 +22,7 @@ public sealed class RaftServer
     public string ProtocolVersion { get; set; } = string.Empty;
 
     public bool Voter { get; set; }
+
+    /// <summary>The end of the server's log; 0 if it is not known, null from servers that do not report it.</summary>
+    public ulong? LastIndex { get; set; }
 }
