@@ -124,6 +124,7 @@ internal static class CommandTable
         new("services imported-services", "Lists imported services"),
         new("services register", "Register services with the local agent"),
         new("snapshot", "Saves, restores and inspects snapshots of Consul server state"),
+        new("snapshot decode", "Decodes a Consul snapshot file to JSON"),
         new("snapshot inspect", "Displays information about a Consul snapshot file"),
         new("snapshot restore", "Restores snapshot of Consul server state"),
         new("snapshot save", "Saves snapshot of Consul server state"),
@@ -133,6 +134,8 @@ internal static class CommandTable
         new("tls ca create", "Create a new consul CA"),
         new("tls cert", "Helpers for certificates"),
         new("tls cert create", "Create a new certificate"),
+        new("troubleshoot", "Diagnose network problems"),
+        new("troubleshoot ports", "Prints open and closed ports of an agent"),
         new("validate", "Validate config files/directories"),
         new("version", "Prints the Consul version"),
         new("watch", "Watch for changes in Consul"),
@@ -188,6 +191,8 @@ internal static class CommandTable
             "monitor" => new MonitorCommand(terminal),
             "reload" => new ReloadCommand(terminal),
             "rtt" => new RttCommand(terminal),
+            "troubleshoot" => new CommandGroup(terminal, GroupTexts.Troubleshoot),
+            "troubleshoot ports" => new TroubleshootPortsCommand(terminal),
             "version" => new VersionCommand(terminal),
             "watch" => new WatchCommand(terminal),
             _ => null,
@@ -350,6 +355,7 @@ internal static class CommandTable
         return name switch
         {
             "snapshot" => new CommandGroup(terminal, GroupTexts.Snapshot),
+            "snapshot decode" => new SnapshotDecodeCommand(terminal),
             "snapshot inspect" => new SnapshotInspectCommand(terminal),
             "snapshot restore" => new SnapshotRestoreCommand(terminal),
             "snapshot save" => new SnapshotSaveCommand(terminal),

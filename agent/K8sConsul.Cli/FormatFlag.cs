@@ -10,6 +10,8 @@ internal sealed class FormatFlag(FlagSet flags)
 
     private readonly Flag<string> _flag = flags.String("format", "How to print it: pretty or json.", Pretty);
 
+    public bool IsSet => _flag.IsSet;
+
     public bool IsJson => string.Equals(_flag.Value, Json, StringComparison.Ordinal);
 
     /// <summary>Why the value is refused; null when it is fine.</summary>

@@ -131,6 +131,12 @@ internal static class GroupTexts
           Each subcommand has a help of its own.
         """;
 
+    public const string Troubleshoot = """
+        Usage: consul troubleshoot <subcommand> [options]
+
+          Diagnoses network problems between this machine and an agent.
+        """;
+
     public const string Tls = """
         Usage: consul tls <subcommand> <subcommand> [options]
 

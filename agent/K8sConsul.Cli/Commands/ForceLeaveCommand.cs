@@ -7,11 +7,13 @@ namespace K8sConsul.Cli.Commands;
 internal sealed class ForceLeaveCommand : ClientCommand
 {
     private readonly Flag<bool> _prune;
+    private readonly Flag<bool> _wan;
 
     public ForceLeaveCommand(Terminal terminal)
         : base(terminal, ClientFlagSets.Client)
     {
         _prune = Flags.Bool("prune", "Also take the member off the list of members");
+        _wan = Flags.Bool("wan", "Remove it from the WAN pool only. The name is NODE.DATACENTER.");
     }
 
     protected override string UsageText => """
@@ -33,7 +35,7 @@ internal sealed class ForceLeaveCommand : ClientCommand
 
         using ConsulClient? client = TryConnect();
         return client is not null
-            && TrySend(client, AgentApi.ForceLeave(arguments[0], _prune.Value), "Error force leaving", out _)
+            && TrySend(client, AgentApi.ForceLeave(arguments[0], _prune.Value, _wan.Value), "Error force leaving", out _)
                 ? ExitCode.Success
                 : ExitCode.Failure;
     }

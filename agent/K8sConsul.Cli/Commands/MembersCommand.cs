@@ -13,6 +13,7 @@ internal sealed class MembersCommand : ClientCommand
     private const string AnyStatus = ".*";
 
     private readonly Flag<bool> _detailed;
+    private readonly Flag<string> _filter;
     private readonly Flag<string> _segment;
     private readonly Flag<string> _status;
     private readonly Flag<bool> _wan;
@@ -21,6 +22,7 @@ internal sealed class MembersCommand : ClientCommand
         : base(terminal, ClientFlagSets.Client)
     {
         _detailed = Flags.Bool("detailed", "Show all that members say about themselves.");
+        _filter = Flags.String("filter", "Only members that match this filter expression.");
         _segment = Flags.String("segment", "Only members of this network segment (Consul Enterprise).", AgentApi.AllSegments);
         _status = Flags.String("status", "Only members whose status matches this regular expression.", AnyStatus);
         _wan = Flags.Bool("wan", "The servers of all datacenters. Only servers know them.");
@@ -43,8 +45,8 @@ internal sealed class MembersCommand : ClientCommand
         }
 
         using ConsulClient? client = TryConnect();
-        if (client is null
-            || !TrySend(client, AgentApi.Members(_segment.Value, _wan.Value), "Error retrieving members", out List<AgentMember>? members))
+        ConsulRequest<List<AgentMember>?> request = AgentApi.Members(_segment.Value, _wan.Value, _filter.Value);
+        if (client is null || !TrySend(client, request, "Error retrieving members", out List<AgentMember>? members))
         {
             return ExitCode.Failure;
         }

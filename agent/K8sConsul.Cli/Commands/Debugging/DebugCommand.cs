@@ -19,6 +19,7 @@ internal sealed class DebugCommand : ClientCommand
     private readonly Flag<TimeSpan> _duration;
     private readonly Flag<TimeSpan> _interval;
     private readonly Flag<string> _output;
+    private readonly Flag<TimeSpan> _since;
 
     public DebugCommand(Terminal terminal)
         : base(terminal, ClientFlagSets.Client)
@@ -28,6 +29,7 @@ internal sealed class DebugCommand : ClientCommand
         _duration = Flags.Duration("duration", "How long to collect, 10s at least.", TimeSpan.FromMinutes(2));
         _interval = Flags.Duration("interval", "Metrics, logs and profiles are kept by intervals of this length, 5s at least.", TimeSpan.FromSeconds(30));
         _output = Flags.String("output", "Path of the archive, to which .tar.gz is added, or of the folder.", DefaultOutput(terminal));
+        _since = Flags.Duration("since", "Also collect the agent's log files of this past period. Run the command on the agent's machine.");
     }
 
     protected override string UsageText => """
@@ -81,6 +83,11 @@ internal sealed class DebugCommand : ClientCommand
 
         string version = self["Config"]["Version"].Text;
         Describe(version, targets);
+        if (_since.Value > TimeSpan.Zero && PastLogs.Copy(self, _since.Value, _output.Value, Terminal.Clock.GetUtcNow()) is { } problem)
+        {
+            Terminal.Error($"[WARN] Unable to capture past logs: {problem}");
+        }
+
         using var signals = new StopSignals();
         var plan = new DebugPlan(version, _interval.Value, _duration.Value, targets);
         CollectAsync(new DebugCollector(client, plan, _output.Value, Terminal), signals.Token).GetAwaiter().GetResult();
@@ -97,6 +104,7 @@ internal sealed class DebugCommand : ClientCommand
     private string? MistakeInTimes()
     {
         return _duration.Value < DurationMin ? $"duration must be longer than {GoDuration.Format(DurationMin)}"
+            : _since.Value < TimeSpan.Zero ? "since must not be negative"
             : _interval.Value < IntervalMin ? "interval must be longer than 10s"
             : _duration.Value < _interval.Value ? $"duration ({GoDuration.Format(_duration.Value)}) must be longer than interval ({GoDuration.Format(_interval.Value)})"
             : null;

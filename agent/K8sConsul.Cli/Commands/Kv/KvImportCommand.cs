@@ -1,13 +1,21 @@
 using System.Text;
+using K8sConsul.Cli.GoFlags;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Go;
 
 namespace K8sConsul.Cli.Commands.Kv;
 
-internal sealed class KvImportCommand(Terminal terminal)
-    : ClientCommand(terminal, ClientFlagSets.Server | ClientFlagSets.Namespace)
+internal sealed class KvImportCommand : ClientCommand
 {
+    private readonly Flag<string> _prefix;
+
+    public KvImportCommand(Terminal terminal)
+        : base(terminal, ClientFlagSets.Server | ClientFlagSets.Namespace)
+    {
+        _prefix = Flags.String("prefix", "A folder to import the keys into.");
+    }
+
     protected override string UsageText => """
         Usage: consul kv import [DATA]
 
@@ -51,6 +59,12 @@ internal sealed class KvImportCommand(Terminal terminal)
             Terminal.Error($"Warning: {warning}");
         }
 
+        // The agent redirects to the normalized path, which would be outside the prefix.
+        if (_prefix.Value.Length > 0 && entries.Exists(static entry => $"/{entry.Key}/".Contains("/../", StringComparison.Ordinal)))
+        {
+            return Fail("Error! With -prefix, no key may contain a \"..\" segment");
+        }
+
         return TryDecode(entries) is { } values ? Write(client, entries, values) : ExitCode.Failure;
     }
 
@@ -77,18 +91,19 @@ internal sealed class KvImportCommand(Terminal terminal)
     {
         foreach ((KvImportEntry entry, byte[] value) in entries.Zip(values))
         {
-            string failed = $"Error! Failed writing data for key {entry.Key}";
-            if (KvKey.Reason(entry.Key) is { } reason)
+            string key = _prefix.Value.Trim('/') is { Length: > 0 } folder ? $"{folder}/{entry.Key.TrimStart('/')}" : entry.Key;
+            string failed = $"Error! Failed writing data for key {key}";
+            if (KvKey.Reason(key) is { } reason)
             {
                 return Fail($"{failed}: {reason}");
             }
 
-            if (!TrySend(client, KvApi.Put(entry.Key, value, new KvWriteOptions { Flags = entry.Flags }), failed, out _))
+            if (!TrySend(client, KvApi.Put(key, value, new KvWriteOptions { Flags = entry.Flags }), failed, out _))
             {
                 return ExitCode.Failure;
             }
 
-            Terminal.Print($"Imported: {entry.Key}");
+            Terminal.Print($"Imported: {key}");
         }
 
         return ExitCode.Success;

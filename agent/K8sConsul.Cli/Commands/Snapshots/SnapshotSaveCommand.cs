@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography;
+using K8sConsul.Cli.GoFlags;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
@@ -9,8 +10,18 @@ using K8sConsul.Posix;
 
 namespace K8sConsul.Cli.Commands.Snapshots;
 
-internal sealed class SnapshotSaveCommand(Terminal terminal) : ClientCommand(terminal, ClientFlagSets.Server)
+internal sealed class SnapshotSaveCommand : ClientCommand
 {
+    private static readonly string[] _suffixes = ["version", "dc", "node", "status"];
+
+    private readonly Flag<string> _append;
+
+    public SnapshotSaveCommand(Terminal terminal)
+        : base(terminal, ClientFlagSets.Server)
+    {
+        _append = Flags.String("append-filename", "What to add to the file name, separated by commas: version, dc, node, status.");
+    }
+
     protected override string UsageText => """
         Usage: consul snapshot save [options] FILE
 
@@ -31,7 +42,7 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClientCommand(ter
 
     protected override int Execute(IReadOnlyList<string> arguments)
     {
-        if (SnapshotFiles.TryOneFile(arguments, Terminal) is not { } file)
+        if (SnapshotFiles.TryOneFile(arguments, Terminal) is not { } given || TryAppendToName(given) is not { } file)
         {
             return ExitCode.Failure;
         }
@@ -57,6 +68,38 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClientCommand(ter
         {
             return Fail($"Error saving snapshot: {failure.Message}");
         }
+    }
+
+    /// <returns>The name with the suffixes of <c>-append-filename</c> before its extension, or null after printing an error.</returns>
+    private string? TryAppendToName(string file)
+    {
+        string[] wanted = _append.Value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        if (wanted.Length == 0)
+        {
+            return file;
+        }
+
+        if (wanted.Except(_suffixes, StringComparer.Ordinal).FirstOrDefault() is { } unknown)
+        {
+            Terminal.Error($"Invalid -append-filename \"{unknown}\": expected {string.Join(", ", _suffixes)}");
+            return null;
+        }
+
+        using ConsulClient? client = TryConnect();
+        if (client is null || !TrySend(client, AgentApi.Self(), "Error querying Consul agent", out AgentSelf self))
+        {
+            return null;
+        }
+
+        IEnumerable<string> values = _suffixes.Intersect(wanted, StringComparer.Ordinal).Select(suffix => suffix switch
+        {
+            "version" => self.Config.Version,
+            "dc" => Http.ToOptions(Terminal).Datacenter is { Length: > 0 } asked ? asked : self.Config.Datacenter,
+            "node" => self.Config.NodeName,
+            _ => self.Stats?.GetValueOrDefault("consul")?.GetValueOrDefault("leader") == "true" ? "leader" : "follower",
+        });
+        string extension = Path.GetExtension(file);
+        return $"{file[..^extension.Length]}-{string.Join('-', values).Replace('/', '_')}{extension}";
     }
 
     /// <summary>The file of that name appears only when it is whole and verified.</summary>

@@ -6,6 +6,8 @@ namespace K8sConsul.Cli.Commands.Tls;
 internal sealed class TlsCaCreateCommand : TlsCommand
 {
     private readonly ListFlag<string> _additional;
+    private readonly Flag<string> _clusterId;
+    private readonly Flag<string> _commonName;
     private readonly Flag<long> _days;
     private readonly Flag<string> _domain;
     private readonly Flag<bool> _constrained;
@@ -14,6 +16,8 @@ internal sealed class TlsCaCreateCommand : TlsCommand
         : base(terminal)
     {
         _additional = Flags.Strings("additional-name-constraint", "One more DNS name that the CA may certify, with all names below it. Can be given several times. Only together with -name-constraint.");
+        _clusterId = Flags.String("cluster-id", "ID of the cluster. The CA gets the URI spiffe://ID.DOMAIN as an alternative name.");
+        _commonName = Flags.String("common-name", "The CA's common name. By default \"Consul Agent CA\" and the serial number.");
         _days = Flags.Int("days", "How many days the CA is valid from now on.", 1825);
         _domain = Flags.String("domain", "The DNS domain of the cluster. The names of the files begin with it.", "consul");
         _constrained = Flags.Bool("name-constraint", "Limit the CA to names of the domain, localhost and those of -additional-name-constraint. Certificates for other names are refused everywhere. This cannot be changed afterwards.");
@@ -47,9 +51,16 @@ internal sealed class TlsCaCreateCommand : TlsCommand
             return Fail(mistake);
         }
 
+        string host = $"{_clusterId.Value}.{_domain.Value}";
+        if (_clusterId.Value.Length > 0 && (!System.Text.Ascii.IsValid(host) || Uri.CheckHostName(host) != UriHostNameType.Dns))
+        {
+            return Fail($"Invalid -cluster-id: \"{host}\" is not a DNS name");
+        }
+
+        Uri? trustDomain = _clusterId.Value.Length > 0 ? new Uri($"spiffe://{host}") : null;
         string[] permitted = _constrained.Value ? [.. _additional.Values, _domain.Value, "localhost"] : [];
         return Array.Find(permitted, static name => !System.Text.Ascii.IsValid(name)) is { } foreign
             ? Fail($"x509: \"{foreign}\" cannot be encoded as an IA5String")
-            : Save(certificateFile, keyFile, CertificateAuthority.Create((int)_days.Value, permitted, now));
+            : Save(certificateFile, keyFile, CertificateAuthority.Create((int)_days.Value, permitted, now, _commonName.Value, trustDomain));
     }
 }

@@ -29,6 +29,7 @@ internal sealed class WatchCommand : ClientCommand
         _parameters =
         [
             _type,
+            Flags.String("filter", "A filter expression, for the types services, nodes, service and checks."),
             Flags.String("key", "The key, for the type key."),
             Flags.String("name", "The name of the events, for the type event. All without it."),
             Flags.String("prefix", "What the keys begin with, for the type keyprefix."),

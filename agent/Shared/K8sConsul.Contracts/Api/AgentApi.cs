@@ -44,6 +44,10 @@ public static class AgentApi
         return request.With("wan", wan ? "1" : null);
     }
 
+    /// <summary>The members that match a filter expression; all if it is empty.</summary>
+    public static ConsulRequest<List<AgentMember>?> Members(string segment, bool wan, string filter) =>
+        Members(segment, wan).With("filter", filter);
+
     public static ConsulRequest<Nothing> Join(string address, bool wan)
     {
         return ApiRequest.Put("/v1/agent/join/" + address).With("wan", wan ? "1" : null);
@@ -61,6 +65,10 @@ public static class AgentApi
         ConsulRequest<Nothing> request = ApiRequest.Put("/v1/agent/force-leave/" + node);
         return prune ? request.With("prune", "1") : request;
     }
+
+    /// <summary>With <paramref name="wan"/>, only in the WAN pool, where names have the form <c>NODE.DATACENTER</c>.</summary>
+    public static ConsulRequest<Nothing> ForceLeave(string node, bool prune, bool wan) =>
+        ForceLeave(node, prune).With("wan", wan ? "1" : null);
 
     public static ConsulRequest<Nothing> Reload()
     {

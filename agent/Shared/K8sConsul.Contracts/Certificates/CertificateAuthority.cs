@@ -24,15 +24,26 @@ public sealed class CertificateAuthority : IDisposable
     }
 
     /// <param name="permitted">Names that it may certify; none permits all.</param>
-    public static IssuedCertificate Create(int days, IReadOnlyList<string> permitted, DateTimeOffset now)
+    public static IssuedCertificate Create(int days, IReadOnlyList<string> permitted, DateTimeOffset now) =>
+        Create(days, permitted, now, commonName: string.Empty, trustDomain: null);
+
+    /// <param name="permitted">Names that it may certify; none permits all.</param>
+    /// <param name="commonName">Empty for the usual one.</param>
+    /// <param name="trustDomain">A SPIFFE ID to add as an alternative name, or null.</param>
+    public static IssuedCertificate Create(int days, IReadOnlyList<string> permitted, DateTimeOffset now, string commonName, Uri? trustDomain)
     {
         byte[] serial = RandomNumberGenerator.GetBytes(SerialBytes);
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest(NameOf(serial), key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest(NameOf(serial, commonName), key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509KeyUsageExtension(
             X509KeyUsageFlags.DigitalSignature | X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
         AddKeyIds(request, KeyId(request.PublicKey));
+        if (trustDomain is not null)
+        {
+            request.CertificateExtensions.Add(GeneralNames.AlternativeNames([], [], trustDomain));
+        }
+
         if (permitted.Count > 0)
         {
             request.CertificateExtensions.Add(GeneralNames.Permitted(permitted));
@@ -130,15 +141,19 @@ public sealed class CertificateAuthority : IDisposable
             : $"x509: {string.Join("; ", chain.ChainStatus.Select(status => status.StatusInformation))}";
     }
 
-    private static X500DistinguishedName NameOf(byte[] serial)
+    private static X500DistinguishedName NameOf(byte[] serial, string commonName)
     {
         var number = new BigInteger(serial, isUnsigned: true, isBigEndian: true);
         var name = new X500DistinguishedNameBuilder();
 
         // The builder writes what is added last first.
+        name.Add(
+            "2.5.4.3",
+            commonName.Length > 0 ? commonName : string.Create(CultureInfo.InvariantCulture, $"Consul Agent CA {number}"),
+            commonName.Length > 0 ? UniversalTagNumber.UTF8String : UniversalTagNumber.PrintableString);
         foreach ((string oid, string value) in new[]
         {
-            ("2.5.4.3", string.Create(CultureInfo.InvariantCulture, $"Consul Agent CA {number}")), ("2.5.4.10", "HashiCorp Inc."),
+            ("2.5.4.10", "HashiCorp Inc."),
             ("2.5.4.17", "94105"), ("2.5.4.9", "101 Second Street"), ("2.5.4.7", "San Francisco"), ("2.5.4.8", "CA"), ("2.5.4.6", "US"),
         })
         {

@@ -34,7 +34,8 @@ internal static class GeneralNames
 
             if (identity is not null)
             {
-                writer.WriteCharacterString(UniversalTagNumber.IA5String, identity.AbsoluteUri, _uri);
+                // A SPIFFE ID never ends with a slash, which Uri adds to an empty path.
+                writer.WriteCharacterString(UniversalTagNumber.IA5String, identity.AbsoluteUri.TrimEnd('/'), _uri);
             }
         }
 

@@ -12,6 +12,7 @@ public sealed class WatchQuery
     private readonly KeyValuePair<string, string>[] _query;
     private readonly bool _isKeyRead;
     private readonly ShapeWriter _shape;
+    private string? _filter;
 
     private WatchQuery(string type, string path, ShapeWriter shape, bool isKeyRead = false, params KeyValuePair<string, string>[] query)
     {
@@ -48,7 +49,7 @@ public sealed class WatchQuery
         }
 
         bool allowStale = parameters.TakeBool("stale");
-        return type switch
+        WatchQuery query = type switch
         {
             "key" => new WatchQuery(type, "/v1/kv/" + parameters.TakeNeeded("key"), AnswerShapes.Key, isKeyRead: true) { AllowStale = allowStale },
             "keyprefix" => new WatchQuery(type, "/v1/kv/" + parameters.TakeNeeded("prefix"), AnswerShapes.Keys, isKeyRead: true, KeyValuePair.Create("recurse", string.Empty)) { AllowStale = allowStale },
@@ -57,6 +58,8 @@ public sealed class WatchQuery
             "service" => OfService(parameters, allowStale),
             _ => OfChecks(parameters, allowStale),
         };
+        query._filter = query._isKeyRead ? null : parameters.TakeText("filter");
+        return query;
     }
 
     /// <summary>An answer as Go's client shows it: its members in the order of the type, those that were left out with their defaults.</summary>
@@ -90,7 +93,7 @@ public sealed class WatchQuery
             request.Query.Add(name, value);
         }
 
-        return request.With(new QueryOptions { AllowStale = AllowStale, WaitIndex = index });
+        return request.With("filter", _filter).With(new QueryOptions { AllowStale = AllowStale, WaitIndex = index });
     }
 
     private static WatchQuery OfEvents(WatchParameters parameters)
