@@ -89,6 +89,8 @@ internal sealed partial class RuntimeConfigBuilder
             CheckDefinitions = checks,
             RunsRemoteJobs = !Flag("disable_remote_exec"),
             AutoReload = Flag("auto_reload_config"),
+            UseStreamingBackend = _settings.Flag("use_streaming_backend") ?? true,
+            EnableStreaming = _settings.Section("rpc").Flag("enable_streaming") ?? true,
             Watches = [.. _settings.Trees("watches").Select(OpaqueJson.Of)],
         };
     }

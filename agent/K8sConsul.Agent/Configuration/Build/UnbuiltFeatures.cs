@@ -56,7 +56,6 @@ internal static class UnbuiltFeatures
         new("raft_logstore.wal", "settings of the log store", Asks),
         new("raft_protocol", "this Raft protocol version (it speaks 3)", value => value is 1L or 2L),
         new("reporting", "reports on its use", Asks),
-        new("rpc.enable_streaming", "the streaming backend", Asks),
         new("tls.defaults.tls_min_version", OldTls, AsksForOldTls),
         new("tls.grpc", ProxyPort, Asks),
         new("tls.https.tls_min_version", OldTls, AsksForOldTls),
@@ -67,7 +66,6 @@ internal static class UnbuiltFeatures
         new("ui_config.metrics_provider_files", UiMetrics, Asks),
         new("ui_config.metrics_provider_options_json", UiMetrics, Asks),
         new("ui_config.metrics_proxy", UiMetrics, Asks),
-        new("use_streaming_backend", "the streaming backend", Asks),
     ];
 
     /// <summary>Such keys of a service definition.</summary>

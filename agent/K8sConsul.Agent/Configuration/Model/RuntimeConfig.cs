@@ -57,6 +57,12 @@ public sealed record RuntimeConfig
     /// <summary>The agent reloads when a configuration file or a certificate changes.</summary>
     public required bool AutoReload { get; init; }
 
+    /// <summary>A client agent follows services by subscriptions instead of blocking queries.</summary>
+    public required bool UseStreamingBackend { get; init; }
+
+    /// <summary>A server accepts such subscriptions.</summary>
+    public required bool EnableStreaming { get; init; }
+
     /// <summary>From files, in their order; a file's single <c>service</c> comes after its <c>services</c>.</summary>
     public required IReadOnlyList<ServiceDefinition> ServiceDefinitions { get; init; }
 
