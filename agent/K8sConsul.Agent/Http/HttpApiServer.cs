@@ -377,10 +377,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
     {
         try
         {
-            call.Authority = await _authorities.OfAsync(call.Token, cancellationToken).ConfigureAwait(false);
-            return route.NeedsAcls && call.Authority.IsUnlimited
-                ? ApiResponse.Text(401, "ACL support disabled")
-                : await operation.RunAsync(call, cancellationToken).ConfigureAwait(false);
+            return await _authorities.RunAsync(route, operation, call, cancellationToken).ConfigureAwait(false);
         }
         catch (ApiRefusedException refused)
         {

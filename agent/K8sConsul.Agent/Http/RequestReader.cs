@@ -14,6 +14,9 @@ internal static class RequestReader
 {
     private const string BearerScheme = "Bearer ";
 
+    /// <summary>Memory follows the bytes that arrive, not the length that a client announces.</summary>
+    private const int InitialBufferBytesMax = 64 * 1024;
+
     /// <summary>The caller's secret: query, then header, then bearer token.</summary>
     public static string Token(ApiQuery query, IHttpRequestFeature request, string fallback)
     {
@@ -62,7 +65,7 @@ internal static class RequestReader
             return (null, announced);
         }
 
-        var body = new PooledBuffer((int)Math.Clamp(announced, 256, int.MaxValue));
+        var body = new PooledBuffer((int)Math.Clamp(announced, 256, InitialBufferBytesMax));
         while (true)
         {
             ReadResult read = await input.ReadAsync(cancellationToken).ConfigureAwait(false);
