@@ -13,7 +13,7 @@ public sealed class LaterEndpointTests
 
         JsonElement version = await ReadAsync(agent, "/v1/agent/version");
         JsonElement self = await ReadAsync(agent, "/v1/agent/self");
-        Assert.Equal(["SHA", "BuildDate", "HumanVersion", "FIPS"], version.EnumerateObject().Select(static member => member.Name));
+        Assert.Equal(["SHA", "BuildDate", "HumanVersion", "FIPS", "K8sConsulVersion"], version.EnumerateObject().Select(static member => member.Name));
         Assert.Equal(self.GetProperty("Config").GetProperty("Version").GetString(), version.GetProperty("HumanVersion").GetString());
 
         using HttpResponseMessage registered = await agent.Http.PutAsync(

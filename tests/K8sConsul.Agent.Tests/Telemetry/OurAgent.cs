@@ -68,6 +68,12 @@ internal sealed class OurAgent : IAsyncDisposable
     /// <summary>With the same settings: only files can have changed.</summary>
     public Task ReloadAsync() => _agent.ReloadAsync(ReloadPlan.Between(_config, _config), CancellationToken.None);
 
+    public Task ReloadAsync(string settings)
+    {
+        ConfigOutcome outcome = new ConfigLoader(ConfigHost.System()).Load(new ConfigInputs { DevMode = true, HclFragments = [settings] });
+        return _agent.ReloadAsync(ReloadPlan.Between(_config, outcome.Config!), CancellationToken.None);
+    }
+
     public async Task UntilAsync(string what, Func<Task<bool>> ask)
     {
         long started = TimeProvider.System.GetTimestamp();

@@ -11,7 +11,10 @@ internal static partial class HelpSkeleton
 {
     /// <summary>Sub-commands of releases after 1.8.7 and of other programs, which the real program's listings cannot have.</summary>
     private static readonly string[] _later =
-        ["dev", "exported-services", "imported-services", "peering", "state", "template", "templated-policy", "transfer-leader", "usage"];
+    [
+        "decode", "dev", "exported-services", "imported-services", "peering", "state", "template", "templated-policy", "transfer-leader",
+        "troubleshoot", "usage",
+    ];
 
     /// <summary>The label of one whose name an earlier one has as well, below <c>kv</c>.</summary>
     private const string LaterExport = "Export a service from one peer to another";
@@ -20,11 +23,16 @@ internal static partial class HelpSkeleton
     private static readonly string[] _laterFlags =
     [
         "accessor-id", "append-policy-id", "append-policy-name", "append-role-id", "append-role-name", "append-service-identity", "append-node-identity",
-        "bind-vars", "templated-policy", "templated-policy-file", "var",
+        "bind-vars", "templated-policy", "templated-policy-file", "var", "expanded", "append-filename", "kvdepth", "kvdetails", "kvfilter",
+        "since", "cluster-id", "common-name", "auto-reload-config", "grpc-tls-port", "read-replica",
     ];
 
+    /// <summary>Later flags whose names other commands already had.</summary>
+    private static readonly (string Command, string Flag)[] _laterFlagsByCommand =
+        [("members", "filter"), ("watch", "filter"), ("force-leave", "wan"), ("kv import", "prefix"), ("snapshot inspect", "format")];
+
     /// <summary>Texts without a help in them stay as they are.</summary>
-    public static string Of(string text)
+    public static string Of(string text, string commandLine = "")
     {
         var skeleton = new StringBuilder();
         bool inHelp = false;
@@ -49,12 +57,19 @@ internal static partial class HelpSkeleton
         }
 
         // Each line brought a newline, the last one too many.
-        return WithoutLater(WithoutLaterFlags(skeleton.ToString(0, skeleton.Length - 1)));
+        return WithoutLater(WithoutLaterFlags(skeleton.ToString(0, skeleton.Length - 1), commandLine));
     }
 
-    private static string WithoutLaterFlags(string skeleton)
+    private static string WithoutLaterFlags(string skeleton, string commandLine)
     {
-        string kept = FlagRow().Replace(skeleton, row => _laterFlags.Contains(row.Groups["name"].Value, StringComparer.Ordinal) ? string.Empty : row.Value);
+        HashSet<string> later =
+        [
+            .. _laterFlags,
+            .. _laterFlagsByCommand.Where(row => commandLine.Contains(row.Command, StringComparison.Ordinal)).Select(row => row.Flag),
+        ];
+        string kept = FlagRow().Replace(skeleton, row => later.Contains(row.Groups["name"].Value) ? string.Empty : row.Value);
+        const string EmptySection = "Command Options\n\n";
+        kept = kept.EndsWith(EmptySection, StringComparison.Ordinal) ? kept[..^EmptySection.Length] : kept;
 
         // The last flag of a help has no empty line behind it.
         return kept.EndsWith("\n\n", StringComparison.Ordinal) && !skeleton.EndsWith("\n\n", StringComparison.Ordinal) ? kept[..^1] : kept;

@@ -34,7 +34,7 @@ internal static class Runs
         using var input = new MemoryStream(Encoding.UTF8.GetBytes(invocation.Input ?? string.Empty));
         var terminal = new Terminal(output, error, () => input, environment.GetValueOrDefault, TimeProvider.System);
         int code = CommandLine.Run([.. invocation.Arguments.Select(words.Restore)], terminal);
-        return Normalise(words, Encoding.UTF8.GetString(output.ToArray()), Encoding.UTF8.GetString(error.ToArray()), code);
+        return Normalise(invocation, words, Encoding.UTF8.GetString(output.ToArray()), Encoding.UTF8.GetString(error.ToArray()), code);
     }
 
     public static async Task<RunResult> RealAsync(ProgramRun invocation, Normaliser words, string address)
@@ -62,11 +62,13 @@ internal static class Runs
         await process.StandardInput.WriteAsync(invocation.Input ?? string.Empty);
         process.StandardInput.Close();
         await process.WaitForExitAsync(limit.Token);
-        return Normalise(words, await output, await error, process.ExitCode);
+        return Normalise(invocation, words, await output, await error, process.ExitCode);
     }
 
-    private static RunResult Normalise(Normaliser words, string output, string error, int code)
+    private static RunResult Normalise(ProgramRun invocation, Normaliser words, string output, string error, int code)
     {
-        return new RunResult(HelpSkeleton.Of(words.Apply(output)), HelpSkeleton.Of(words.Apply(error)), code);
+        return new RunResult(Of(output), Of(error), code);
+
+        string Of(string text) => HelpSkeleton.Of(words.Apply(LaterOutput.Remove(text)), string.Join(' ', invocation.Arguments));
     }
 }

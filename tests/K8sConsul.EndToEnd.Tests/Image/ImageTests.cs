@@ -7,10 +7,10 @@ public sealed class ImageTests
     private const string Zombies = "sh -c 'grep -l \"^State:.Z\" /proc/[0-9]*/status | wc -l'";
 
     [Theory]
-    [InlineData("version", "Consul v1.8.7")]
+    [InlineData("version", "Consul v1.22.0")]
     [InlineData("kv get -h", "Usage: consul kv get")]
-    [InlineData("-version", "Consul v1.8.7")]
-    [InlineData("/bin/consul version", "Consul v1.8.7")]
+    [InlineData("-version", "Consul v1.22.0")]
+    [InlineData("/bin/consul version", "Consul v1.22.0")]
     [InlineData("consul-template -version", "consul-template v")]
     [InlineData("sh -c 'id -u && curl --version && jq --version'", "0\ncurl ")]
     public async Task The_command_line_and_other_programs_run(string command, string expected)

@@ -9,7 +9,7 @@ internal static partial class Masks
 
     public static string Apply(string text)
     {
-        text = Uuid().Replace(text, "{uuid}");
+        text = Uuid().Replace(LaterOutput.Remove(text), "{uuid}");
         if (BodyIndex().IsMatch(text))
         {
             // The length of what holds indexes depends on how many digits they have.

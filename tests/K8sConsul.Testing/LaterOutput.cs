@@ -1,0 +1,43 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace K8sConsul.Testing;
+
+/// <summary>
+/// Rewrites terminal output to the form of Consul 1.8.7, from which transcripts are recorded. Other tests assert what is removed here.
+/// </summary>
+public static class LaterOutput
+{
+    private const string VersionRecord = @"^\S+\s+\d+\s+IN\s+TXT\s+""consul-version=1\.22\.0""\n";
+
+    private static readonly (Regex Pattern, string Replacement)[] Rules =
+    [
+        // Node metadata in JSON, tables and DNS.
+        (Pattern(@",\s*""consul-version"": ?""1\.22\.0""|, consul-version=1\.22\.0|^""consul-version=1\.22\.0""\n|" + VersionRecord), ""),
+        (Pattern(@"^X-Consul-(Default-Acl-Policy|Query-Backend): .*\n"), ""),
+
+        // The version is one character wider in the table of members.
+        (Pattern("Build   Protocol"), "Build  Protocol"),
+        (Pattern(@"\b(v?)1\.22\.0\b"), "${1}1.8.7"),
+        (Pattern(@"^(K8sConsul [\d.]+|Revision [0-9a-f]+| +""K8sConsulVersion"": .*)\n"), ""),
+        (Pattern(@"(?<=""Revision"": ?""|\trevision = )[0-9a-f]+"), ""),
+
+        // The last columns of `operator raft list-peers`.
+        (Pattern(@"(?<=RaftProtocol) +Commit Index +Trails Leader By$|(?<=(true|false) +3) +\d+ +(-|unknown|\d+ commits?)$"), ""),
+    ];
+
+    public static string Remove(string text)
+    {
+        // The header of dig counts the records of each section.
+        foreach (Match section in Pattern(@"^;; (\w+) SECTION:\n(.+\n)+").Matches(text))
+        {
+            int removed = Pattern(VersionRecord).Count(section.Value);
+            text = Pattern($@"(?<={section.Groups[1].Value}: )\d+").Replace(
+                text, count => (int.Parse(count.Value, CultureInfo.InvariantCulture) - removed).ToString(CultureInfo.InvariantCulture));
+        }
+
+        return Rules.Aggregate(text, static (rest, rule) => rule.Pattern.Replace(rest, rule.Replacement));
+    }
+
+    private static Regex Pattern(string text) => new(text, RegexOptions.Multiline, Eventually.Timeout);
+}
