@@ -279,6 +279,12 @@ public sealed partial class MemberReconciler(
         RaftConfiguration configuration = raft.Configuration;
         string address = server.RpcAddress.ToString();
         var id = new ServerId(server.Id);
+        if (server.NonVoter && configuration.IsVoter(id))
+        {
+            // Lowering the failure tolerance is an operator's decision.
+            LogReplicaVotes(server.Name);
+        }
+
         if (server.Id.Length == 0
             || (configuration.Find(id) is { } present && string.Equals(present.Address, address, StringComparison.Ordinal))
             || IsBootstrapConflict(server))
@@ -380,6 +386,9 @@ public sealed partial class MemberReconciler(
             ("serf_protocol_max", member.ProtocolMax.ToString(CultureInfo.InvariantCulture)),
             ("version", server.Build.ToString())),
     };
+
+    [LoggerMessage(1208, LogLevel.Warning, "read replica stays a voter until it leaves the cluster and joins again: server={Server}")]
+    private partial void LogReplicaVotes(string server);
 
     [LoggerMessage(1209, LogLevel.Information, "member is restarting, keeping its services: member={Member}")]
     private partial void LogRestarting(string member);
