@@ -184,6 +184,15 @@ public sealed partial class RaftHost
         Volatile.Write(ref _leaseEnd, end);
     }
 
+    /// <summary>For tests: completes when the loop has carried out all that the inputs so far, and the present time, call for.</summary>
+    internal async Task FinishRoundAsync()
+    {
+        // A round takes its inputs before its reports, so the last call runs in a later round than the report.
+        await CallAsync(static _ => true).ConfigureAwait(false);
+        await ReportAsync(static _ => { }).ConfigureAwait(false);
+        await CallAsync(static _ => true).ConfigureAwait(false);
+    }
+
     /// <summary>Gives the core an answer that it waits for.</summary>
     private void Report(Action<RaftNode> report) => _ = ReportAsync(report);
 

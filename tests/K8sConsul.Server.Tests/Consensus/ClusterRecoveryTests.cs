@@ -145,19 +145,19 @@ public sealed class ClusterRecoveryTests : IDisposable
             Assert.True(await peer.Host.BootstrapAsync(configuration));
         }
 
-        await Eventually.TrueAsync(() => peers.Any(peer => peer.Host.HoldsLease(out _)), "one of three leads");
+        await network.RunUntilAsync(() => peers.Any(peer => peer.Host.HoldsLease(out _)), "one of three leads");
         TestPeer leader = peers.First(peer => peer.Host.HoldsLease(out _));
         for (int i = 0; i < entries; i++)
         {
             await leader.Host.ApplyAsync(TestPeer.Put($"k{i}", $"v{i}")).InTimeAsync();
             if (snapshotAfter == (ulong)i + 1)
             {
-                await Eventually.TrueAsync(() => peers[0].Value($"k{i}") is not null, "the survivor has it");
+                await network.RunUntilAsync(() => peers[0].Value($"k{i}") is not null, "the survivor has it");
                 await peers[0].Host.TakeSnapshotAsync(Token).InTimeAsync();
             }
         }
 
-        await Eventually.TrueAsync(() => peers[0].Value($"k{entries - 1}") is not null, "the survivor has all of it");
+        await network.RunUntilAsync(() => peers[0].Value($"k{entries - 1}") is not null, "the survivor has all of it");
         foreach (TestPeer peer in peers)
         {
             await peer.DisposeAsync();

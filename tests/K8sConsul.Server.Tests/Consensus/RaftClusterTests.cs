@@ -17,13 +17,14 @@ public sealed class RaftClusterTests
         await cluster.PutAsync("a", "1");
         TestPeer old = await cluster.LeaderAsync();
         cluster.Network.Cut(old.Id);
-        ConsensusException lost = await Assert.ThrowsAsync<ConsensusException>(() => old.Host.ApplyAsync(TestPeer.Put("a", "lost")).InTimeAsync());
+        ConsensusException lost = await Assert.ThrowsAsync<ConsensusException>(
+            () => cluster.Network.RunAsync(old.Host.ApplyAsync(TestPeer.Put("a", "lost")).AsTask()));
         Assert.Contains(lost.Failure, new[] { ConsensusFailure.LeadershipLost, ConsensusFailure.NoLeader });
-        await Eventually.TrueAsync(() => !old.Host.View.IsLeader && !old.Host.HoldsLease(out _), "the old leader steps down");
+        await cluster.Network.RunUntilAsync(() => !old.Host.View.IsLeader && !old.Host.HoldsLease(out _), "the old leader steps down");
         await cluster.PutAsync("a", "2");
         Assert.Equal("1", old.Value("a"));
         cluster.Network.Heal();
-        await Eventually.TrueAsync(() => cluster.Peers.TrueForAll(p => p.Value("a") == "2"), "all have the same");
+        await cluster.Network.RunUntilAsync(() => cluster.Peers.TrueForAll(p => p.Value("a") == "2"), "all have the same");
     }
 
     [Theory]
@@ -50,22 +51,8 @@ public sealed class RaftClusterTests
     [Fact]
     public async Task A_lease_is_worth_nothing_before_the_leader_has_applied_what_a_follower_may_show()
     {
-        bool isSeen = false;
-        for (int attempt = 0; !isSeen && attempt < 5; attempt++)
-        {
-            isSeen = await SeesWorthlessLeaseAsync();
-        }
-
-        Assert.True(isSeen, "leadership moved each time");
-    }
-
-    /// <returns>False when leadership moved, as it may on a busy machine: the former leader gets no lease any more.</returns>
-    private static async Task<bool> SeesWorthlessLeaseAsync()
-    {
         await using TestCluster cluster = await TestCluster.StartAsync();
         TestPeer leader = await cluster.LeaderAsync();
-        ulong term = leader.Host.View.Term;
-        bool HasMoved() => leader.Host.View is var view && (!view.IsLeader || view.Term != term);
         await leader.Host.ApplyAsync(new RegisterCommand { Node = new NodeRecord { Node = "n", Address = "10.0.0.9" } });
         var session = new SessionRecord { Id = "11111111-0000-4000-8000-000000000000", Node = "n", LockDelay = TimeSpan.FromSeconds(1) };
         await leader.Host.ApplyAsync(new SessionCommand(Destroy: false, session));
@@ -76,14 +63,9 @@ public sealed class RaftClusterTests
         {
             Task<ApplyOutcome> ended = leader.Host.ApplyAsync(new SessionCommand(Destroy: true, session)).AsTask();
             TestPeer follower = cluster.Peers.First(peer => peer != leader);
-            await Eventually.TrueAsync(() => follower.Store.Current.KvGet("held").Entry is { Session.Length: 0 } || HasMoved(), "a follower shows that the lock is free");
-            ulong index = 0;
-            await Eventually.TrueAsync(() => leader.Host.HoldsLease(out index) || HasMoved(), "the leader has a lease, which it may lose for a moment on a busy machine");
-            if (HasMoved())
-            {
-                return false;
-            }
-
+            await cluster.Network.RunUntilAsync(
+                () => follower.Store.Current.KvGet("held").Entry is { Session.Length: 0 }, "a follower shows that the lock is free");
+            Assert.True(leader.Host.HoldsLease(out ulong index));
             Assert.True(index > leader.Host.AppliedIndex, $"commit index {index}, applied {leader.Host.AppliedIndex}");
             Assert.False(ended.IsCompleted);
         }
@@ -92,14 +74,12 @@ public sealed class RaftClusterTests
             mayGoOn.Set();
         }
 
-        ulong committed = 0;
-        await Eventually.TrueAsync(() => leader.Host.HoldsLease(out committed) || HasMoved(), "the leader has a lease");
+        Assert.True(leader.Host.HoldsLease(out ulong committed));
         await leader.Host.WaitAppliedAsync(committed, CancellationToken.None);
         Assert.Equal(string.Empty, leader.Store.Current.KvGet("held").Entry!.Session);
-        return true;
     }
 
-    /// <summary>Reads are as cheap as design.md says: a follower asks its leader, and the leader asks nobody.</summary>
+    /// <summary>Default reads are cheap: a follower asks its leader, and the leader asks nobody.</summary>
     [Fact]
     public async Task Default_reads_on_a_follower_cost_no_round_and_consistent_ones_do()
     {
@@ -118,28 +98,17 @@ public sealed class RaftClusterTests
             }
         };
 
-        // On a busy machine a lease may run out in between: then the sure way is right. Once in a few times it must be the quick one.
-        bool isQuick = false;
-        for (int attempt = 0; attempt < 20 && !isQuick; attempt++)
+        TestPeer leader = await cluster.LeaderAsync();
+        await cluster.Network.RunUntilAsync(() => !rounds.IsEmpty, "a heartbeat is sent");
+        int quick = rounds.Count;
+        for (int i = 0; i < 20; i++)
         {
-            TestPeer leader = await cluster.LeaderAsync();
-            TestPeer follower = cluster.Follower(leader);
-            await Eventually.TrueAsync(() => rounds.Keys.Any(k => k.Item1 == leader.Id), "a heartbeat is sent");
-            int before = rounds.Count;
-            int asked = questions;
-            for (int i = 0; i < 20; i++)
-            {
-                await ReadAsync(follower, ReadMode.Lease);
-            }
-
-            isQuick = rounds.Count == before && questions > asked;
+            await ReadAsync(cluster.Follower(leader), ReadMode.Lease);
         }
 
-        Assert.True(isQuick, "default reads on a follower took rounds of heartbeats");
-        int quick = rounds.Count;
+        Assert.Equal((quick, 20), (rounds.Count, questions));
         for (int i = 0; i < 5; i++)
         {
-            TestPeer leader = await cluster.LeaderAsync();
             await ReadAsync(cluster.Follower(leader), ReadMode.Quorum);
             await ReadAsync(leader, ReadMode.Quorum);
         }
@@ -154,11 +123,11 @@ public sealed class RaftClusterTests
         await using TestCluster cluster = await TestCluster.StartAsync();
         TestPeer leader = await cluster.LeaderAsync();
         cluster.Network.Cut(leader.Id);
-        leader.Time.Skip(TimeSpan.FromSeconds(30));
+        cluster.Network.Time.Advance(TimeSpan.FromSeconds(30));
         Assert.False(leader.Host.HoldsLease(out _));
         ConsensusException failure = await Assert.ThrowsAsync<ConsensusException>(() => leader.Host.ReadBarrierAsync(ReadMode.Lease, default).InTimeAsync());
         Assert.Contains(failure.Failure, new[] { ConsensusFailure.NotLeader, ConsensusFailure.NoLeader });
-        await Eventually.TrueAsync(() => !leader.Host.View.IsLeader, "it steps down");
+        await cluster.Network.RunUntilAsync(() => !leader.Host.View.IsLeader, "it steps down");
     }
 
     [Fact]
@@ -167,7 +136,8 @@ public sealed class RaftClusterTests
         await using TestCluster cluster = await TestCluster.StartAsync();
         TestPeer leader = await cluster.LeaderAsync();
         cluster.Network.Cut(leader.Id);
-        await Assert.ThrowsAsync<ConsensusException>(() => leader.Host.ReadBarrierAsync(ReadMode.Quorum, default).InTimeAsync());
+        await Assert.ThrowsAsync<ConsensusException>(
+            () => cluster.Network.RunAsync(leader.Host.ReadBarrierAsync(ReadMode.Quorum, default).AsTask()));
     }
 
     [Fact]
@@ -183,14 +153,14 @@ public sealed class RaftClusterTests
 
         foreach (TestPeer peer in cluster.Peers.Where(p => p != late))
         {
-            await Eventually.TrueAsync(() => peer.Value("k59") is not null, "what a snapshot should have is applied"); // A follower applies later.
+            await cluster.Network.RunUntilAsync(() => peer.Value("k59") is not null, "what a snapshot should have is applied");
             await peer.Host.TakeSnapshotAsync(default).InTimeAsync();
-            await Eventually.TrueAsync(() => peer.Storage.Log.Start.Index.Value > 30, "the old entries are let go");
+            await cluster.Network.RunUntilAsync(() => peer.Storage.Log.Start.Index.Value > 30, "the old entries are let go");
         }
 
         cluster.Network.Heal();
         await cluster.PutAsync("last");
-        await Eventually.TrueAsync(() => late.Value("last") is not null, "the late server has caught up");
+        await cluster.Network.RunUntilAsync(() => late.Value("last") is not null, "the late server has caught up");
         Assert.Equal(61, late.Store.Current.KvCount);
         Assert.NotEmpty(late.Storage.Snapshots.List());
     }
@@ -208,7 +178,8 @@ public sealed class RaftClusterTests
             leader.Host.ChangeAsync(new ConfigurationChange(ConfigurationChangeKind.AddNonvoter, fourth.Id, "s4:1"), default),
             leader.Host.ChangeAsync(new ConfigurationChange(ConfigurationChangeKind.AddNonvoter, fifth.Id, "s5:1"), default)).InTimeAsync();
         await cluster.PutAsync("a");
-        await Eventually.TrueAsync(() => fourth.Value("a") is not null && fifth.Value("a") is not null, "the new servers receive the log");
+        await cluster.Network.RunUntilAsync(
+            () => fourth.Value("a") is not null && fifth.Value("a") is not null, "the new servers receive the log");
         Assert.False(leader.Host.Configuration.IsVoter(fourth.Id));
         await leader.Host.ChangeAsync(new ConfigurationChange(ConfigurationChangeKind.Promote, fourth.Id), default).InTimeAsync();
         await leader.Host.ChangeAsync(new ConfigurationChange(ConfigurationChangeKind.Remove, fifth.Id), default).InTimeAsync();
@@ -228,25 +199,19 @@ public sealed class RaftClusterTests
         TestPeer leader = await cluster.LeaderAsync();
         TestPeer target = cluster.Follower(leader);
         Assert.Null(await leader.Host.TransferLeadershipAsync(target.Id, default).InTimeAsync());
-        await Eventually.TrueAsync(() => target.Host.HoldsLease(out _), "the target leads");
+        await cluster.Network.RunUntilAsync(() => target.Host.HoldsLease(out _), "the target leads");
         Assert.Contains("not", await target.Host.TransferLeadershipAsync(new ServerId("nobody"), default).InTimeAsync(), StringComparison.Ordinal);
         Assert.Equal("node is not the leader", await leader.Host.TransferLeadershipAsync(target.Id, default).InTimeAsync());
     }
 
-    /// <summary>The machine may be busy and leadership move; a client of the API tries again as well.</summary>
-    private static async Task ReadAsync(TestPeer peer, ReadMode mode)
+    [Fact]
+    public async Task A_transfer_without_another_server_is_refused_in_Consuls_words()
     {
-        while (true)
-        {
-            try
-            {
-                await peer.Host.ReadBarrierAsync(mode, TestContext.Current.CancellationToken).InTimeAsync();
-                return;
-            }
-            catch (ConsensusException failure) when (failure.Failure is ConsensusFailure.NoLeader or ConsensusFailure.NotLeader)
-            {
-                await Task.Yield();
-            }
-        }
+        await using TestPeer peer = await TestPeer.AloneAsync();
+        Assert.Equal("cannot find peer", await peer.Host.TransferLeadershipAsync(ServerId.None, default).InTimeAsync());
+        Assert.Equal("cannot transfer leadership to itself", await peer.Host.TransferLeadershipAsync(peer.Id, default).InTimeAsync());
     }
+
+    private static Task ReadAsync(TestPeer peer, ReadMode mode) =>
+        peer.Host.ReadBarrierAsync(mode, TestContext.Current.CancellationToken).InTimeAsync();
 }

@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Tests.Support;
@@ -80,7 +81,7 @@ public sealed class RaftHostTests
         using var directory = new TemporaryDirectory();
         await using TestPeer peer = await TestPeer.AloneAsync(
             await RaftStorage.OpenFilesAsync(directory.Path),
-            o => o with { InputsMax = 2, Tick = TimeSpan.FromMilliseconds(500) });
+            o => o with { InputsMax = 2 });
         async Task<int> WriteAsync(int writer)
         {
             int accepted = 0;
@@ -122,6 +123,7 @@ public sealed class RaftHostTests
             while (peer.Storage.Snapshots.List().Count < 2 || peer.Storage.Log.Start.Index.Value == 0)
             {
                 await peer.Host.ApplyAsync(TestPeer.Put($"k{written}", $"{written}")).InTimeAsync();
+                await peer.Network.TickAsync();
                 written++;
                 Assert.True(written < 100_000, "no snapshot was taken");
             }
@@ -162,6 +164,33 @@ public sealed class RaftHostTests
         Assert.Single(peer.Storage.Snapshots.List());
     }
 
+    [Fact]
+    public async Task Neither_a_new_leaders_cleanup_nor_another_restore_overtakes_a_running_restore()
+    {
+        await using TestPeer peer = await TestPeer.AloneAsync();
+        var slow = new Pipe();
+        Task<RestoreOutcome> first = peer.Host.RestoreAsync(slow.Reader.AsStream(), default);
+        await Eventually.TrueAsync(() => peer.Host.Applied.IsRestoring, "the restore has begun");
+        Task cleanup = peer.Host.DropOrphanedRestoreAsync(default);
+        Task<RestoreOutcome> second = peer.Host.RestoreAsync(new MemoryStream(Archive("restored", "second")), default);
+        await slow.Writer.WriteAsync(Archive("restored", "first"));
+        await slow.Writer.CompleteAsync();
+        await cleanup.InTimeAsync();
+        Assert.All(await Task.WhenAll(first, second).InTimeAsync(), outcome => Assert.Equal(default, outcome));
+        Assert.Equal("second", peer.Value("restored"));
+    }
+
+    [Fact]
+    public async Task A_restore_names_the_records_that_it_skips_except_Consuls_bookkeeping()
+    {
+        const byte EmptyMap = 0x80;
+        await using TestPeer peer = await TestPeer.AloneAsync();
+        using var state = new MemoryStream([.. Archive("restored", "yes"), 12, EmptyMap, 12, EmptyMap, 29, EmptyMap, 77, EmptyMap]);
+        RestoreOutcome outcome = await peer.Host.RestoreAsync(state, default).InTimeAsync();
+        Assert.Equal(new RestoreOutcome(Refused: null, "intentions (2), records of type 77 (1)"), outcome);
+        Assert.Equal("yes", peer.Value("restored"));
+    }
+
     /// <summary>Goal: a start does not replay a restored state from the log, nor many large values, though both are few entries.</summary>
     [Theory]
     [InlineData(true)]
@@ -185,7 +214,8 @@ public sealed class RaftHostTests
         }
 
         ulong applied = peer.Host.AppliedIndex;
-        await Eventually.TrueAsync(() => peer.Storage.Snapshots.List() is [{ } first, ..] && first.Last.Index.Value >= applied, "a snapshot is taken");
+        await peer.Network.RunUntilAsync(
+            () => peer.Storage.Snapshots.List() is [{ } first, ..] && first.Last.Index.Value >= applied, "a snapshot is taken");
     }
 
     /// <summary>Entries are kept behind a snapshot for followers that lag, but not so many bytes that a snapshot would serve them better.</summary>
@@ -216,7 +246,7 @@ public sealed class RaftHostTests
             {
                 try
                 {
-                    await peer.Host.ApplyAsync(TestPeer.Put($"k{i}")).InTimeAsync();
+                    await peer.Network.RunAsync(peer.Host.ApplyAsync(TestPeer.Put($"k{i}")).AsTask());
                     acknowledged.Add($"k{i}");
                 }
                 catch (ConsensusException failure)
@@ -232,7 +262,7 @@ public sealed class RaftHostTests
             await Assert.ThrowsAsync<ConsensusException>(() => peer.Host.ApplyAsync(TestPeer.Put("refused")).InTimeAsync());
 
             files.IsFull = false;
-            await Eventually.TrueAsync(() => !peer.Host.IsOutOfSpace, "the log has found room");
+            await peer.Network.RunUntilAsync(() => !peer.Host.IsOutOfSpace, "the log has found room");
             await peer.Host.ApplyAsync(TestPeer.Put("after")).InTimeAsync();
             acknowledged.Add("after");
             Assert.False(peer.Host.Completed.IsCompleted);
@@ -253,7 +283,8 @@ public sealed class RaftHostTests
         TestPeer peer = await TestPeer.AloneAsync(
             await RaftStorage.OpenAsync(files, directory.Path, new WriteAheadLogOptions { SegmentBytes = 8192 }));
         files.IsFull = true;
-        await Assert.ThrowsAsync<ConsensusException>(() => peer.Host.ApplyAsync(TestPeer.Put("large", new string('x', 9000))).InTimeAsync());
+        await Assert.ThrowsAsync<ConsensusException>(
+            () => peer.Network.RunAsync(peer.Host.ApplyAsync(TestPeer.Put("large", new string('x', 9000))).AsTask()));
         Assert.True(peer.Host.IsOutOfSpace);
         await peer.DisposeAsync().InTimeAsync();
     }

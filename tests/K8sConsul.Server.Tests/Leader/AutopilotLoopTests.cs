@@ -165,7 +165,7 @@ public sealed class AutopilotLoopTests : IAsyncLifetime
     {
         await _leader.Host.ChangeAsync(new ConfigurationChange(ConfigurationChangeKind.AddNonvoter, _new.Id, "s2:1"), default).InTimeAsync();
         await _leader.Host.ApplyAsync(TestPeer.Put("a")).InTimeAsync();
-        await Eventually.TrueAsync(() => _new.Value("a") is not null, "the new server has the log");
+        await _leader.Network.RunUntilAsync(() => _new.Host.AppliedIndex == _leader.Host.AppliedIndex, "the new server has the log");
     }
 
     private void See(MemberStatus status) => _members = Members.List(

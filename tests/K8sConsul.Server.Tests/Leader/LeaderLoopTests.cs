@@ -4,6 +4,7 @@ using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Leader;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Commands;
+using K8sConsul.State.Snapshots;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Server.Tests.Leader;
@@ -38,12 +39,9 @@ public sealed class LeaderLoopTests
         for (int i = 0; i < 3; i++)
         {
             TestPeer leader = await cluster.LeaderAsync();
-            int before = _events.Count(e => e.StartsWith(leader.Id.Value!, StringComparison.Ordinal));
-            await Eventually.TrueAsync(() => _events.Any(e => e.StartsWith(leader.Id.Value!, StringComparison.Ordinal)), "the leader's duty runs");
-            int ended = _events.Count(e => e == "duty ended");
-            await leader.Host.TransferLeadershipAsync(cluster.Follower(leader).Id, default).InTimeAsync();
-            await Eventually.TrueAsync(() => !leader.Host.View.IsLeader || before >= 0, "leadership moves");
-            await Eventually.TrueAsync(() => _events.Count(e => e == "duty ended") > ended || leader.Host.View.IsLeader, "its duty ends");
+            await Eventually.TrueAsync(() => _events.Count(e => e.StartsWith('s')) == i + 1, "the leader's duty runs");
+            Assert.Null(await leader.Host.TransferLeadershipAsync(cluster.Follower(leader).Id, default).InTimeAsync());
+            await Eventually.TrueAsync(() => _events.Count(e => e == "duty ended") == i + 1, "its duty ends");
         }
 
         await stop.CancelAsync();
@@ -124,7 +122,45 @@ public sealed class LeaderLoopTests
         using var stop = new CancellationTokenSource();
         Task running = Loop(peer, (_, token) => Record(peer, "duty", token)).RunAsync(stop.Token);
         await Eventually.TrueAsync(() => _events.Any(e => e.StartsWith("duty", StringComparison.Ordinal)), "the duties begin");
-        Assert.False(peer.Host.Applied.IsRestoring);
+        await Eventually.TrueAsync(() => !peer.Host.Applied.IsRestoring, "the restore is dropped");
+        await stop.EndAsync(running);
+    }
+
+    [Theory]
+    [InlineData(MemberStatus.Left, null)]
+    [InlineData(MemberStatus.Failed, "critical")]
+    public async Task A_client_that_announced_a_restart_stays_healthy_until_its_grace_ends(MemberStatus status, string? afterwards)
+    {
+        await using TestPeer peer = await TestPeer.AloneAsync();
+        string? Health() => peer.Store.Current.Check("c1", "serfHealth")?.Status;
+        using var stop = new CancellationTokenSource();
+        Member client = Members.Client("c1", "10.0.1.1");
+        _members = Members.List(client);
+        LeaderLoop loop = Loop(peer);
+        Task running = loop.RunAsync(stop.Token);
+        await Eventually.TrueAsync(() => _time.Armed == 1, "the first round is over");
+
+        TimeSpan grace = TimeSpan.FromSeconds(30);
+        _members = Members.List(client with { Status = status, Tags = RestartTags.Announce(client, grace, _time.GetUtcNow()) });
+        loop.Notify(new MemberChange(client, IsGone: false));
+        await Eventually.TrueAsync(() => _time.NextDue == grace, "the grace has begun");
+        Assert.Equal("passing", Health());
+        _time.Advance(grace);
+        await Eventually.TrueAsync(() => Health() == afterwards, "the grace has ended");
+        await stop.EndAsync(running);
+    }
+
+    [Fact]
+    public async Task After_a_restore_the_members_are_reconciled_and_the_agents_are_told()
+    {
+        await using TestPeer peer = await TestPeer.AloneAsync();
+        using var empty = new MemoryStream([.. SnapshotWriter.Write(peer.Store.Current).SelectMany(piece => piece.ToArray())]);
+        using var stop = new CancellationTokenSource();
+        Task running = Loop(peer).RunAsync(stop.Token);
+        await Eventually.TrueAsync(() => _time.Armed == 1, "the first round is over");
+        await peer.Host.RestoreAsync(empty, stop.Token).InTimeAsync();
+        await Eventually.TrueAsync(() => _events.Count(e => e == "elected") == 2, "the leader announces itself again");
+        Assert.NotNull(peer.Store.Current.Node("s1"));
         await stop.EndAsync(running);
     }
 
@@ -149,7 +185,7 @@ public sealed class LeaderLoopTests
                 return _members;
             },
             new ReconcilerIdentity("s1", "id-s1", "dc1"),
-            NullLogger<MemberReconciler>.Instance, TimeProvider.System, Metrics.New().Leader);
+            NullLogger<MemberReconciler>.Instance, _time, Metrics.New().Leader);
         return new LeaderLoop(
             peer.Host, reconciler, [.. duties.Select(duty => (Func<CancellationToken, Task>)(token => duty(peer, token)))], options, _time, NullLogger<LeaderLoop>.Instance, Metrics.New().Leader);
     }

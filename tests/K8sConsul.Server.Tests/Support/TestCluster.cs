@@ -33,7 +33,7 @@ internal sealed class TestCluster : IAsyncDisposable
     public async Task<TestPeer> LeaderAsync()
     {
         TestPeer? leader = null;
-        await Eventually.TrueAsync(
+        await Network.RunUntilAsync(
             () => (leader = Peers.Find(p => p.Host.HoldsLease(out _) && Peers.Count(q => q.Host.View.Leader == p.Id) > Peers.Count / 2)) is not null,
             "a leader is elected");
         return leader!;
@@ -41,22 +41,11 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public TestPeer Follower(TestPeer leader) => Peers.First(p => p != leader);
 
-    /// <summary>Writes at whoever leads, as often as it takes on a busy machine.</summary>
+    /// <summary>Writes at the leader.</summary>
     public async Task PutAsync(string key, string value = "v")
     {
-        while (true)
-        {
-            TestPeer leader = await LeaderAsync();
-            try
-            {
-                await leader.Host.ApplyAsync(TestPeer.Put(key, value)).InTimeAsync();
-                return;
-            }
-            catch (ConsensusException)
-            {
-                // Leadership moved.
-            }
-        }
+        TestPeer leader = await LeaderAsync();
+        await leader.Host.ApplyAsync(TestPeer.Put(key, value)).InTimeAsync();
     }
 
     public async ValueTask DisposeAsync()

@@ -1,14 +1,21 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 
 namespace K8sConsul.Server.Tests.Support;
 
 /// <summary>Connects the Raft hosts of a test within the process; servers can be cut off, and what is said can be heard.</summary>
+/// <remarks>Their clock moves only when a test moves it, so a busy machine ends no lease and starts no election.</remarks>
 internal sealed class TestNetwork
 {
+    public static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(20);
+
     private readonly ConcurrentDictionary<ServerId, RaftHost> _hosts = new();
     private readonly ConcurrentDictionary<ServerId, bool> _cut = new();
+    private int _delivered;
+
+    public FakeTimeProvider Time { get; } = new();
 
     /// <summary>Sees every message that is sent, also those that are lost.</summary>
     public Action<RaftMessage> Tap { get; set; } = static _ => { };
@@ -20,6 +27,39 @@ internal sealed class TestNetwork
     public void Cut(ServerId id) => _cut[id] = true;
 
     public void Heal() => _cut.Clear();
+
+    /// <summary>Advances the clock by one tick, and waits until the hosts have handled it and all messages that it caused.</summary>
+    public async Task TickAsync()
+    {
+        Time.Advance(Tick);
+        int before;
+        do
+        {
+            before = Volatile.Read(ref _delivered);
+            foreach (RaftHost host in _hosts.Values.Where(host => !host.Completed.IsCompleted))
+            {
+                await host.FinishRoundAsync().InTimeAsync();
+            }
+        }
+        while (before != Volatile.Read(ref _delivered));
+    }
+
+    public async Task RunUntilAsync(Func<bool> condition, string what)
+    {
+        var watch = Stopwatch.StartNew();
+        while (!condition())
+        {
+            Assert.True(watch.Elapsed < Eventually.Timeout, $"has not happened: {what}");
+            await TickAsync();
+        }
+    }
+
+    /// <summary>Awaits an operation that ends only if time passes.</summary>
+    public async Task RunAsync(Task operation)
+    {
+        await RunUntilAsync(() => operation.IsCompleted, "the operation ends");
+        await operation;
+    }
 
     private sealed class Port(TestNetwork network) : IRaftTransport
     {
@@ -36,6 +76,7 @@ internal sealed class TestNetwork
                 if (!network._cut.ContainsKey(message.From) && !network._cut.ContainsKey(message.To) && network._hosts.TryGetValue(message.To, out RaftHost? host))
                 {
                     host.Deliver(message);
+                    Interlocked.Increment(ref network._delivered);
                 }
             }
         }

@@ -14,11 +14,12 @@ internal sealed class TestPeer : IAsyncDisposable
     public TestPeer(string id, TestNetwork network, RaftStorage? storage = null, Func<RaftHostOptions, RaftHostOptions>? configure = null)
     {
         Id = new ServerId(id);
+        Network = network;
         Storage = storage ?? RaftStorage.InMemory();
         var options = new RaftHostOptions
         {
             Self = Id,
-            Tick = TimeSpan.FromMilliseconds(20),
+            Tick = TestNetwork.Tick,
             Raft = new RaftOptions
             {
                 HeartbeatTimeoutTicks = 30,
@@ -26,16 +27,18 @@ internal sealed class TestPeer : IAsyncDisposable
                 LeaderLeaseTicks = 30,
                 HeartbeatIntervalTicks = 2,
                 ReadMode = ReadMode.Lease,
-                Seed = (ulong)Random.Shared.NextInt64() | 1,
+                Seed = id.Aggregate(1UL, static (seed, letter) => (seed * 31) + letter),
             },
         };
-        Host = new RaftHost(configure?.Invoke(options) ?? options, Storage, Store, network.Transport, Time, NullLogger<RaftHost>.Instance, Metrics.New());
+        Host = new RaftHost(
+            configure?.Invoke(options) ?? options, Storage, Store, network.Transport, network.Time,
+            NullLogger<RaftHost>.Instance, Metrics.New());
         network.Attach(Id, Host);
     }
 
     public ServerId Id { get; }
 
-    public SkewedTime Time { get; } = new();
+    public TestNetwork Network { get; }
 
     public StateStore Store { get; } = new();
 
