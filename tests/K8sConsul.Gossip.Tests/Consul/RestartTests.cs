@@ -1,0 +1,81 @@
+using System.Net;
+using K8sConsul.Gossip.Tests.Simulation;
+
+namespace K8sConsul.Gossip.Tests.Consul;
+
+/// <summary>Announced restarts.</summary>
+public sealed class RestartTests
+{
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(30);
+
+    [Theory]
+    [InlineData("node", "30s", 30)]
+    [InlineData("node", "1000h", 300)]
+    [InlineData("node", "-1s", 0)]
+    [InlineData("node", "soon", 0)]
+    [InlineData("consul", "30s", 0)]
+    public void The_grace_is_bounded_and_only_for_clients(string role, string announced, int seconds)
+    {
+        Member member = Stopping(Client("a"));
+        member = member with { Tags = member.Tags.SetItem("role", role).SetItem("restart_grace", announced) };
+        Assert.Equal(TimeSpan.FromSeconds(seconds), RestartTags.GraceOf(member));
+    }
+
+    [Fact]
+    public void Each_announcement_gets_its_grace_once()
+    {
+        var tracker = new RestartTracker();
+        Member member = Stopping(Client("a"));
+        Assert.Equal(Grace, tracker.GraceEnd(member, TimeSpan.Zero));
+        tracker.Prune(MemberList.From(1, [member]));
+        Assert.Null(tracker.GraceEnd(member, Grace));
+        Assert.Equal(Grace * 2, tracker.GraceEnd(Stopping(member, at: 1), Grace));
+    }
+
+    [Theory]
+    [InlineData("b", "e")]
+    [InlineData("f", "a")]
+    public void The_next_running_member_with_a_registrator_stands_in(string restarting, string expected)
+    {
+        MemberList members = MemberList.From(1,
+        [
+            Client("a"), Stopping(Client("b")), Client("c") with { Status = MemberStatus.Failed },
+            Client("d") with { Tags = GossipTags.Empty }, Client("e"), Stopping(Client("f")),
+        ]);
+        Assert.Equal(expected, RestartTags.StandInFor(members.Find(restarting)!, members)?.Name);
+    }
+
+    /// <summary>A member that has only heard of the leave exchanges state with one that already knows the new address.</summary>
+    [Fact]
+    public void Old_news_of_a_leave_does_not_fail_a_member_that_is_back_at_another_address()
+    {
+        var pool = new SimulatedPool(seed: 1);
+        pool.AddMany(3);
+        pool.RunFor(TimeSpan.FromSeconds(10));
+        (SimulatedNode server, SimulatedNode behind, SimulatedNode old) = (pool.Nodes[0], pool.Nodes[1], pool.Nodes[2]);
+        pool.Do(old, static (core, now) => core.BeginLeave(now));
+        pool.RunFor(TimeSpan.FromSeconds(10));
+        SimulatedPool.Kill(old);
+        server.MemberEvents.Clear();
+
+        pool.Join(pool.Add(old.Core.Name, address: new MemberAddress(IPAddress.Parse("10.9.9.9"), 8301)), server);
+        pool.RunFor(TimeSpan.FromMilliseconds(20));
+        Assert.Equal((MemberStatus.Alive, MemberStatus.Left), (server.StatusOf(old.Core.Name), behind.StatusOf(old.Core.Name)));
+        pool.Join(behind, server);
+        pool.RunFor(TimeSpan.FromMinutes(2));
+
+        Assert.Equal([MemberEventKind.Join], server.MemberEvents.Select(happened => happened.Kind));
+        Assert.All(pool.Running, node => Assert.Equal(MemberStatus.Alive, node.StatusOf(old.Core.Name)));
+    }
+
+    private static Member Client(string name) => new()
+    {
+        Name = name,
+        Address = new MemberAddress(IPAddress.Loopback, 8301),
+        Status = MemberStatus.Alive,
+        Tags = new ConsulTags { Datacenter = "dc1", NodeId = name, Build = "1.8.7:", HasRegistrator = true }.ForClient(),
+    };
+
+    private static Member Stopping(Member member, long at = 0) =>
+        member with { Tags = RestartTags.Announce(member, Grace, DateTimeOffset.FromUnixTimeSeconds(at)) };
+}
