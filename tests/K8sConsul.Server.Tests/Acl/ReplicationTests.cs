@@ -98,6 +98,71 @@ public sealed class ReplicationTests
         await stop.EndAsync(running);
     }
 
+    [Theory]
+    [InlineData("policies")]
+    [InlineData("roles")]
+    [InlineData("tokens")]
+    public async Task Names_and_secrets_can_change_hands_in_any_order(string kindName)
+    {
+        ReplicatedKind kind = ReplicatedKind.Find(kindName)!;
+        var random = new Random(26);
+        var copy = new StoreLog();
+        string[] names = ["a", "b", "c", "d", "e", "f"];
+        for (int round = 0; round < 20; round++)
+        {
+            var primary = new StoreLog();
+            random.Shuffle(names);
+            for (int i = 0; i < 5; i++)
+            {
+                string name = random.Next(2) == 0 ? names[i] : names[i].ToUpperInvariant();
+                primary.Apply(new AclSetCommand(kindName switch
+                {
+                    "policies" => AclContents.Hashed(new PolicyRecord { Id = $"{i}", Name = name }),
+                    "roles" => AclContents.Hashed(new RoleRecord { Id = $"{i}", Name = name }),
+                    _ => AclContents.Hashed(new TokenRecord { AccessorId = $"{i}", SecretId = name }),
+                }));
+            }
+
+            await ReplicateAsync(copy, (request, _) => new(AnswerOf(primary, request)));
+            Assert.Equal(Encoded(primary), Encoded(copy));
+        }
+
+        IEnumerable<byte[]> Encoded(StoreLog log) =>
+            Travel(kind, log).Select(record => new AclSetCommand(record with { CreateIndex = 0, ModifyIndex = 0 }).Encode());
+    }
+
+    [Fact]
+    public async Task A_token_is_stored_after_its_roles_and_policies()
+    {
+        var primary = new StoreLog();
+        var copy = new StoreLog();
+        await ReplicateAsync(copy, (request, _) =>
+        {
+            // Policies and roles were just found unchanged.
+            if (request.Path.EndsWith("/tokens", StringComparison.Ordinal) && primary.Applied.Count == 0)
+            {
+                primary.Apply(new AclSetCommand(new PolicyRecord { Id = "p", Name = "p" }));
+                primary.Apply(new AclSetCommand(new RoleRecord { Id = "r", Name = "r", Policies = [new("p", "p")] }));
+                primary.Apply(new AclSetCommand(new TokenRecord { AccessorId = "t", SecretId = "s", Roles = [new("r", "r")] }));
+            }
+
+            return new(AnswerOf(primary, request));
+        });
+        Assert.Equal(primary.Applied.Select(command => command.Type), copy.Applied.Select(command => command.Type));
+    }
+
+    /// <summary>One round for each kind: nothing waits before the first pause, which never ends.</summary>
+    private static async Task ReplicateAsync(StoreLog copy, Func<ApiRequest, CancellationToken, ValueTask<ApiResponse>> primary)
+    {
+        var time = new ManualTime();
+        var options = new AclOptions { IsEnabled = true, PrimaryDatacenter = "dc1", ReplicatesTokens = true };
+        var logger = new CollectingLogger<AclReplicator>();
+        var replicator = new AclReplicator(options, primary, new("s1", "dc2", ""), copy.Store, copy, new(time), time, logger);
+        using var stop = new CancellationTokenSource();
+        await stop.EndAsync(replicator.RunAsync(stop.Token));
+        Assert.Empty(logger.Lines);
+    }
+
     private static ApiResponse AnswerOf(StoreLog primary, ApiRequest request)
     {
         ReplicatedKind kind = ReplicatedKind.Find(request.Path[AclReplicaEndpoints.Path.Length..])!;

@@ -28,8 +28,11 @@ public sealed partial class AclReplicator(
     /// <summary>Deletions in one command, and records that are stored at the same time.</summary>
     private const int BatchMax = 256;
 
+    /// <summary>Sorts after every ID, so that the page after it is empty.</summary>
+    private const string LastKey = "~";
+
     /// <summary>Changes that follow each other closely are copied together.</summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(0.5);
 
     private static readonly TimeSpan RetryMin = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RetryMax = TimeSpan.FromSeconds(8);
@@ -41,13 +44,15 @@ public sealed partial class AclReplicator(
             return;
         }
 
+        using var turn = new SemaphoreSlim(1);
         status.Begin();
         try
         {
             await Task.WhenAll(
-                FollowAsync(ReplicatedKind.Policies, cancellationToken),
-                FollowAsync(ReplicatedKind.Roles, cancellationToken),
-                FollowAsync(options.ReplicatesTokens ? ReplicatedKind.Tokens : ReplicatedKind.AnonymousToken, cancellationToken)).ConfigureAwait(false);
+                FollowAsync(ReplicatedKind.Policies, turn, cancellationToken),
+                FollowAsync(ReplicatedKind.Roles, turn, cancellationToken),
+                FollowAsync(options.ReplicatesTokens ? ReplicatedKind.Tokens : ReplicatedKind.AnonymousToken, turn, cancellationToken))
+                .ConfigureAwait(false);
         }
         finally
         {
@@ -55,7 +60,8 @@ public sealed partial class AclReplicator(
         }
     }
 
-    private async Task FollowAsync(ReplicatedKind kind, CancellationToken cancellationToken)
+    /// <param name="turn">Held from reading to storing, so that an older read never overwrites a newer one.</param>
+    private async Task FollowAsync(ReplicatedKind kind, SemaphoreSlim turn, CancellationToken cancellationToken)
     {
         ulong index = 0;
         TimeSpan retry = RetryMin;
@@ -63,9 +69,17 @@ public sealed partial class AclReplicator(
         {
             try
             {
-                (ulong seen, List<AclRecord> records) = await ReadAsync(kind, index, cancellationToken).ConfigureAwait(false);
-                await StoreAsync(kind, records).ConfigureAwait(false);
-                index = seen;
+                await ReadPageAsync(kind, LastKey, waitAbove: index, cancellationToken).ConfigureAwait(false);
+                await turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+                try
+                {
+                    index = await CopyAsync(kind, cancellationToken).ConfigureAwait(false);
+                }
+                finally
+                {
+                    turn.Release();
+                }
+
                 retry = RetryMin;
                 status.Copied(kind, index);
                 await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(false);
@@ -80,62 +94,78 @@ public sealed partial class AclReplicator(
         }
     }
 
-    /// <param name="known">The index that the copy has; the primary answers when its own is another one, or after some minutes.</param>
-    private async Task<(ulong Index, List<AclRecord> Records)> ReadAsync(ReplicatedKind kind, ulong known, CancellationToken cancellationToken)
+    /// <returns>The primary's index that the copy has reached.</returns>
+    private async Task<ulong> CopyAsync(ReplicatedKind kind, CancellationToken cancellationToken)
     {
         var records = new List<AclRecord>();
-        ulong index = 0;
-        while (true)
+        (ulong index, List<AclRecord> page) = await ReadPageAsync(kind, string.Empty, waitAbove: 0, cancellationToken).ConfigureAwait(false);
+        while (page.Count > 0)
         {
-            string after = records.Count == 0 ? string.Empty : kind.KeyOf(records[^1]);
-            using ApiResponse answer = await primary(
-                new ApiRequest
-                {
-                    Method = "GET",
-                    Path = AclReplicaEndpoints.Path + kind.Name,
-                    Query = ApiQuery.Of(
-                    [
-                        new("after", after),
-                        new("index", after.Length > 0 ? "0" : known.ToString(CultureInfo.InvariantCulture)),
-                    ]),
-                    Token = options.ReplicationToken(),
-                    Source = source,
-                },
-                cancellationToken).ConfigureAwait(false);
-            if (answer.Status != 200)
-            {
-                throw ApiRefusedException.Failed(Encoding.UTF8.GetString(answer.Body.Span));
-            }
-
-            index = index == 0 ? IndexOf(answer) : index;
-            List<AclRecord> page = ReplicaPage.Read(answer.Body.Span);
             records.AddRange(page);
-            if (page.Count == 0)
-            {
-                return (index, records);
-            }
+            (_, page) = await ReadPageAsync(kind, kind.KeyOf(page[^1]), waitAbove: 0, cancellationToken).ConfigureAwait(false);
         }
-    }
 
-    private async Task StoreAsync(ReplicatedKind kind, List<AclRecord> primaryRecords)
-    {
-        // Without a copy of the tokens, those of an earlier one must go.
+        // Without token replication, tokens that were replicated earlier must go.
         ReplicatedKind own = kind == ReplicatedKind.AnonymousToken ? ReplicatedKind.Tokens : kind;
-        var difference = AclDifference.Between(kind, own.All(store.Current, null).Records, primaryRecords);
-
-        // First, as a new record may have the name of an old one.
+        var difference = AclDifference.Between(kind, own.All(store.Current, null).Records, records);
         foreach (string[] keys in difference.Deleted.Chunk(BatchMax))
         {
             await log.ApplyAsync(new AclDeleteCommand(kind.Delete, keys)).ConfigureAwait(false);
         }
 
-        foreach (AclRecord[] records in difference.Stored.Chunk(BatchMax))
+        await CopyLinkedAsync(difference.Stored, cancellationToken).ConfigureAwait(false);
+        await StoreAsync(difference.Renamed).ConfigureAwait(false);
+        await StoreAsync(difference.Stored).ConfigureAwait(false);
+        return index;
+    }
+
+    /// <summary>A token that arrived before its policies would be used without their deny rules.</summary>
+    private async Task CopyLinkedAsync(IReadOnlyList<AclRecord> records, CancellationToken cancellationToken)
+    {
+        StateSnapshot state = store.Current;
+        if (records.OfType<GrantRecord>().SelectMany(static grant => grant.Policies).Any(link => state.AclPolicy(link.Id).Policy is null))
         {
-            ApplyOutcome[] outcomes = await Task.WhenAll(records.Select(record => log.ApplyAsync(new AclSetCommand(record)).AsTask())).ConfigureAwait(false);
-            if (outcomes.Select(static outcome => outcome.Result.Refused).FirstOrDefault(static refused => refused is not null) is { } refused)
-            {
-                throw ApiRefusedException.Failed(refused);
-            }
+            await CopyAsync(ReplicatedKind.Policies, cancellationToken).ConfigureAwait(false);
+        }
+
+        if (records.OfType<TokenRecord>().SelectMany(static token => token.Roles).Any(link => state.AclRole(link.Id).Role is null))
+        {
+            await CopyAsync(ReplicatedKind.Roles, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <param name="waitAbove">The primary responds when its index is above this one, or after some minutes.</param>
+    private async Task<(ulong Index, List<AclRecord> Page)> ReadPageAsync(
+        ReplicatedKind kind, string after, ulong waitAbove, CancellationToken cancellationToken)
+    {
+        var request = new ApiRequest
+        {
+            Method = "GET",
+            Path = AclReplicaEndpoints.Path + kind.Name,
+            Query = ApiQuery.Of([new("after", after), new("index", waitAbove.ToString(CultureInfo.InvariantCulture))]),
+            Token = options.ReplicationToken(),
+            Source = source,
+        };
+        using ApiResponse response = await primary(request, cancellationToken).ConfigureAwait(false);
+        return response.Status == 200
+            ? (IndexOf(response), ReplicaPage.Read(response.Body.Span))
+            : throw ApiRefusedException.Failed(Encoding.UTF8.GetString(response.Body.Span));
+    }
+
+    /// <summary>A record that conflicts with a local one is reported after all others are stored.</summary>
+    private async Task StoreAsync(IReadOnlyList<AclRecord> records)
+    {
+        string? conflict = null;
+        foreach (AclRecord[] batch in records.Chunk(BatchMax))
+        {
+            ApplyOutcome[] outcomes =
+                await Task.WhenAll(batch.Select(record => log.ApplyAsync(new AclSetCommand(record)).AsTask())).ConfigureAwait(false);
+            conflict ??= outcomes.Select(static outcome => outcome.Result.Refused).FirstOrDefault(static refused => refused is not null);
+        }
+
+        if (conflict is not null)
+        {
+            throw ApiRefusedException.Failed(conflict);
         }
     }
 
