@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
+using K8sConsul.Kubernetes.Tests;
 using K8sConsul.Server.Acl.Login;
 using K8sConsul.Server.Api;
 using K8sConsul.State.Acl;
@@ -9,16 +11,16 @@ namespace K8sConsul.Server.Tests.Acl;
 public sealed class JwtMethodTests
 {
     private readonly ManualTime _time = new();
-    private readonly RSA _key = RSA.Create(2048);
+    private static readonly RSA _key = RSA.Create(2048);
 
     [Fact]
     public async Task Claims_become_variables()
     {
         VerifiedIdentity identity = await Method().VerifyAsync(
             Signed($$$"""{"iss":"i","aud":["x","a"],"iat":{{{Now}}},"exp":{{{Now + 60}}},"sub":"bob","admin":true,"org":{"team":"dev"},"groups":["a","b"]}"""), default);
-        Assert.Equal("web-bob-dev-true", identity.Fill("web-${value.user}-${value.team}-${value.admin}"));
-        Assert.True(identity.Matches("value.user == bob and \"b\" in list.groups"));
-        Assert.False(identity.Matches("value.user == eve"));
+        Assert.Equal("web-bob-dev-true", Method().Fill(identity, "web-${value.user}-${value.team}-${value.admin}"));
+        Assert.True(Method().Matches(identity, "value.user == bob and \"b\" in list.groups"));
+        Assert.False(Method().Matches(identity, "value.user == eve"));
     }
 
     /// <summary>The configuration names the key and no algorithm.</summary>
@@ -29,7 +31,7 @@ public sealed class JwtMethodTests
         string text = $"{Encode("""{"alg":"ES256","typ":"JWT"}""")}.{Encode($$"""{"iss":"i","aud":"a","iat":{{Now}},"sub":"bob"}""")}";
         string signature = Encode(key.SignData(Encoding.ASCII.GetBytes(text), HashAlgorithmName.SHA256));
         VerifiedIdentity identity = await Method(key).VerifyAsync($"{text}.{signature}", default);
-        Assert.True(identity.Matches("value.user == bob"));
+        Assert.True(Method().Matches(identity, "value.user == bob"));
     }
 
     [Theory]
@@ -59,6 +61,43 @@ public sealed class JwtMethodTests
         }
     }
 
+    [Theory]
+    [InlineData("user in value and groups in list", true)]
+    [InlineData("team in value", false)]
+    [InlineData("team not in value and other not in list", true)]
+    [InlineData("value.unmapped == x or a in list.unmapped", false)]
+    [InlineData("value.unmapped != x", true)]
+    [InlineData("value.org.unit == sales and value.user == bob", true)]
+    public async Task Selectors_see_maps_of_the_claims_that_the_token_has(string selector, bool matches)
+    {
+        AuthMethod method = Method();
+        VerifiedIdentity identity = await method.VerifyAsync(
+            Signed($$"""{"iss":"i","aud":"a","iat":{{Now}},"sub":"bob","unit":"sales","groups":["a"]}"""), default);
+        Assert.Equal(matches, method.Matches(identity, selector));
+        Assert.Equal("bob-", method.Fill(identity, "${value.user}-${value.team}"));
+    }
+
+    [Theory]
+    [InlineData("/a", "/a", null)]
+    [InlineData("/a/", "/a/", null)]
+    [InlineData("/a", "/b", "invalid issuer")]
+    [InlineData("/b", "/b", "does not match OIDCDiscoveryURL")]
+    public async Task Discovery_binds_tokens_to_the_issuer(string documentIssuer, string tokenIssuer, string? error)
+    {
+        RSAParameters key = _key.ExportParameters(includePrivateParameters: false);
+        await using FakeApiServer provider = await FakeApiServer.StartAsync(request => (200, request.Path == "/keys"
+            ? $$"""{"keys":[{"kty":"RSA","n":"{{Encode(key.Modulus!)}}","e":"{{Encode(key.Exponent!)}}"}]}"""
+            : $$"""{"issuer":"https://{{request.Host}}{{documentIssuer}}","jwks_uri":"https://{{request.Host}}/keys"}"""));
+        string origin = "https://" + provider.Address.Authority;
+        string config = JsonSerializer.Serialize(
+            new { OIDCDiscoveryURL = origin + "/a", OIDCDiscoveryCACert = provider.Certificate.ExportCertificatePem() });
+
+        Task login = AuthMethod.Of(new AuthMethodRecord { Name = "m", Type = "jwt", ConfigJson = config }, _time)
+            .VerifyAsync(Signed($$"""{"iss":"{{origin}}{{tokenIssuer}}","iat":{{Now}}}"""), default);
+
+        Assert.Contains(error ?? "accepted", (await Record.ExceptionAsync(() => login))?.Message ?? "accepted", StringComparison.Ordinal);
+    }
+
     private long Now => _time.GetUtcNow().ToUnixTimeSeconds();
 
     private AuthMethod Method(AsymmetricAlgorithm? key = null)
@@ -71,7 +110,8 @@ public sealed class JwtMethodTests
                 Type = "jwt",
                 ConfigJson = $$$"""
                     {"BoundIssuer":"i","BoundAudiences":["a"],"JWTValidationPubKeys":["{{{pem}}}"],
-                     "ClaimMappings":{"sub":"user","/org/team":"team","admin":"admin"},"ListClaimMappings":{"groups":"groups"}}
+                     "ClaimMappings":{"sub":"user","/org/team":"team","admin":"admin","unit":"org.unit"},
+                     "ListClaimMappings":{"groups":"groups"}}
                     """,
             },
             _time);

@@ -1,5 +1,6 @@
 using System.Text;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Filter;
 using K8sConsul.Server.Api;
 using K8sConsul.State.Acl;
 
@@ -8,11 +9,38 @@ namespace K8sConsul.Server.Acl.Login;
 /// <summary>Asks somebody else who the bearer of a token is.</summary>
 internal abstract class AuthMethod
 {
-    /// <summary>Variables with one value that every identity has.</summary>
-    public abstract IReadOnlyList<string> Texts { get; }
+    /// <summary>The variables that a bind name may use, such as <c>value.team</c>.</summary>
+    public abstract IReadOnlyList<string> Variables { get; }
 
-    /// <summary>Variables with several values.</summary>
-    public virtual IReadOnlyList<string> Lists => [];
+    /// <summary>What selectors may refer to. The first schema that fits a selector is used.</summary>
+    protected abstract IEnumerable<FilterSchema<VerifiedIdentity>> Schemas { get; }
+
+    /// <summary>Whether the selector of a binding rule matches; an empty one matches everybody.</summary>
+    public bool Matches(VerifiedIdentity identity, string selector) => selector.Length == 0 || Compile(selector)(identity);
+
+    /// <summary>Replaces <c>${variables}</c> by their values; one that the identity lacks is empty.</summary>
+    public string Fill(VerifiedIdentity identity, string template) => Template.Replace(
+        template,
+        variable => Variables.Contains(variable, StringComparer.Ordinal)
+            ? identity.Values.GetValueOrDefault(variable.Split('.', 2)[1], string.Empty)
+            : null);
+
+    /// <exception cref="ApiRefusedException">500: the selector is invalid for this method.</exception>
+    public Predicate<VerifiedIdentity> Compile(string selector)
+    {
+        if (FilterExpression.TryParse(selector, out FilterExpression? expression, out string? error))
+        {
+            foreach (FilterSchema<VerifiedIdentity> schema in Schemas)
+            {
+                if (expression.TryBind(schema, out Predicate<VerifiedIdentity>? matches, out error))
+                {
+                    return matches;
+                }
+            }
+        }
+
+        throw ApiRefusedException.Failed("invalid Binding Rule: Selector is invalid: " + error);
+    }
 
     /// <exception cref="ApiRefusedException">403: nobody vouches for the token; 500: who should cannot be asked.</exception>
     public abstract Task<VerifiedIdentity> VerifyAsync(string bearerToken, CancellationToken cancellationToken);

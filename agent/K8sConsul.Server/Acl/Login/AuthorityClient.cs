@@ -5,6 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Go;
 using K8sConsul.Server.Api;
 
 namespace K8sConsul.Server.Acl.Login;
@@ -16,14 +17,20 @@ internal static class AuthorityClient
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
-    /// <param name="address">Where to.</param>
+    /// <param name="url">From the auth method, or from its discovery document.</param>
     /// <param name="authorities">PEM; empty for those of the system.</param>
     /// <param name="bearer">Empty for none.</param>
     /// <param name="body">A JSON object to post; null to get.</param>
     /// <param name="cancellationToken">The caller is gone.</param>
     /// <exception cref="ApiRefusedException">500: there was no answer, or none that is JSON.</exception>
-    public static async Task<GoJsonValue> AskAsync(Uri address, string authorities, string bearer, string? body, CancellationToken cancellationToken)
+    public static async Task<GoJsonValue> AskAsync(
+        string url, string authorities, string bearer, string? body, CancellationToken cancellationToken)
     {
+        if (!Uri.TryCreate(url, UriKind.Absolute, out Uri? address) || address.Scheme is not ("http" or "https"))
+        {
+            throw ApiRefusedException.Failed($"{GoText.Quote(url)} is not an HTTP or HTTPS URL");
+        }
+
         using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, ConnectTimeout = Patience };
         using HttpClient client = new(handler) { Timeout = Patience, MaxResponseContentBufferSize = AnswerBytesMax };
         try

@@ -1,7 +1,8 @@
-using System.Collections.Frozen;
 using System.Security.Cryptography;
 using System.Text;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Filter;
+using K8sConsul.Go;
 using K8sConsul.Server.Api;
 using K8sConsul.Server.Endpoints;
 using Microsoft.IdentityModel.JsonWebTokens;
@@ -12,9 +13,26 @@ namespace K8sConsul.Server.Acl.Login;
 /// <summary>An identity provider has signed what the token says; its keys are configured, or asked for.</summary>
 internal sealed class JwtMethod(JwtSettings settings, TimeProvider time) : AuthMethod
 {
-    public override IReadOnlyList<string> Texts { get; } = [.. settings.ClaimMappings.Values.Select(static name => "value." + name)];
+    private static readonly FilterSchema<VerifiedIdentity> Maps = new FilterSchema<VerifiedIdentity>()
+        .TextMap("value", static identity => identity.Values)
+        .TextListMap("list", static identity => identity.Lists);
 
-    public override IReadOnlyList<string> Lists { get; } = [.. settings.ListClaimMappings.Values.Select(static name => "list." + name)];
+    public override IReadOnlyList<string> Variables { get; } = [.. settings.ClaimMappings.Values.Select(static name => "value." + name)];
+
+    protected override IEnumerable<FilterSchema<VerifiedIdentity>> Schemas
+    {
+        get
+        {
+            yield return Maps;
+
+            // Stored selectors may spell a mapped name that contains dots as a path: value.org.team.
+            IEnumerable<string> names = settings.ClaimMappings.Values.Concat(settings.ListClaimMappings.Values);
+            if (names.Any(static name => name.Contains('.', StringComparison.Ordinal)))
+            {
+                yield return PathSchema();
+            }
+        }
+    }
 
     public override async Task<VerifiedIdentity> VerifyAsync(string bearerToken, CancellationToken cancellationToken)
     {
@@ -29,9 +47,10 @@ internal sealed class JwtMethod(JwtSettings settings, TimeProvider time) : AuthM
             throw ApiRefusedException.Failed("error parsing token: square/go-jose: compact JWS format must have three parts");
         }
 
+        (IReadOnlyList<SecurityKey> keys, string? issuer) = await KeysAsync(cancellationToken).ConfigureAwait(false);
         TokenValidationResult result = await handler.ValidateTokenAsync(bearerToken, new TokenValidationParameters
         {
-            IssuerSigningKeys = await KeysAsync(cancellationToken).ConfigureAwait(false),
+            IssuerSigningKeys = keys,
             ValidAlgorithms = settings.Algorithms,
             RequireSignedTokens = true,
             TryAllIssuerSigningKeys = true,
@@ -48,15 +67,56 @@ internal sealed class JwtMethod(JwtSettings settings, TimeProvider time) : AuthM
 
         var token = (JsonWebToken)result.SecurityToken;
         GoJsonValue claims = GoJsonParser.Parse(Encoding.UTF8.GetBytes(Base64UrlEncoder.Decode(token.EncodedPayload)));
+        if (issuer is not null && !IsIssuedBy(token, issuer))
+        {
+            throw ApiRefusedException.Failed($"error validating claims: invalid issuer (iss) claim, expected {GoText.Quote(issuer)}");
+        }
+
         if (WrongWith(token, claims) is { } wrong)
         {
             throw ApiRefusedException.Failed("error validating claims: " + wrong);
         }
 
-        return new VerifiedIdentity(
-            settings.ClaimMappings.ToFrozenDictionary(m => "value." + m.Value, m => TextOf(Find(claims, m.Key)), StringComparer.Ordinal),
-            settings.ListClaimMappings.ToFrozenDictionary(m => "list." + m.Value, m => ListOf(Find(claims, m.Key)), StringComparer.Ordinal));
+        return new VerifiedIdentity(Map(claims, settings.ClaimMappings, TextOf), Map(claims, settings.ListClaimMappings, ListOf));
     }
+
+    private FilterSchema<VerifiedIdentity> PathSchema()
+    {
+        var schema = new FilterSchema<VerifiedIdentity>();
+        foreach (string name in Leaves(settings.ClaimMappings.Values))
+        {
+            schema.Text("value." + name, identity => identity.Values.GetValueOrDefault(name));
+        }
+
+        foreach (string name in Leaves(settings.ListClaimMappings.Values))
+        {
+            schema.TextList("list." + name, identity => identity.Lists.GetValueOrDefault(name));
+        }
+
+        return schema;
+
+        static IEnumerable<string> Leaves(IReadOnlyList<string> names) => names
+            .Distinct(StringComparer.Ordinal)
+            .Where(name => !names.Any(other => other.StartsWith(name + ".", StringComparison.Ordinal)));
+    }
+
+    private static Dictionary<string, T> Map<T>(GoJsonValue claims, IReadOnlyDictionary<string, string> mappings, Func<GoJsonValue, T> read)
+    {
+        var attributes = new Dictionary<string, T>(StringComparer.Ordinal);
+        foreach ((string claim, string name) in mappings)
+        {
+            if (Find(claims, claim) is { IsNull: false } value)
+            {
+                attributes[name] = read(value);
+            }
+        }
+
+        return attributes;
+    }
+
+    /// <summary>Google issues tokens both with and without the scheme.</summary>
+    private static bool IsIssuedBy(JsonWebToken token, string issuer) =>
+        token.Issuer == issuer || (issuer, token.Issuer) is ("https://accounts.google.com", "accounts.google.com");
 
     /// <summary>Consul's rules: a token needs one of its three times, which then stands for the others.</summary>
     private string? WrongWith(JsonWebToken token, GoJsonValue claims)
@@ -82,26 +142,42 @@ internal sealed class JwtMethod(JwtSettings settings, TimeProvider time) : AuthM
             : null;
     }
 
-    private async Task<IReadOnlyList<SecurityKey>> KeysAsync(CancellationToken cancellationToken)
+    /// <returns>The signing keys, and the issuer if they were found by OIDC discovery.</returns>
+    private async Task<(IReadOnlyList<SecurityKey> Keys, string? Issuer)> KeysAsync(CancellationToken cancellationToken)
     {
         if (settings.PublicKeys.Count > 0)
         {
-            return [.. settings.PublicKeys.Select(KeyOf)];
+            return ([.. settings.PublicKeys.Select(KeyOf)], null);
         }
 
-        string address = settings.KeysUrl;
-        string authorities = settings.KeysAuthorities;
-        if (address.Length == 0)
+        if (settings.KeysUrl.Length > 0)
         {
-            GoJsonValue provider = await AuthorityClient.AskAsync(
-                new Uri(settings.DiscoveryUrl.TrimEnd('/') + "/.well-known/openid-configuration"), settings.DiscoveryAuthorities, string.Empty, body: null, cancellationToken)
-                .ConfigureAwait(false);
-            address = TextOf(Find(provider, "jwks_uri"));
-            authorities = settings.DiscoveryAuthorities;
+            return (SigningKeys(await GetAsync(settings.KeysUrl, settings.KeysAuthorities).ConfigureAwait(false)), null);
         }
 
-        GoJsonValue keys = await AuthorityClient.AskAsync(new Uri(address), authorities, string.Empty, body: null, cancellationToken).ConfigureAwait(false);
-        return [.. new JsonWebKeySet(ServiceBody.Compact(keys)).GetSigningKeys()];
+        // Tenants of one provider often share keys, so only the issuer tells them apart.
+        string url = settings.DiscoveryUrl.TrimEnd('/');
+        string ca = settings.DiscoveryAuthorities;
+        GoJsonValue provider = await GetAsync(url + "/.well-known/openid-configuration", ca).ConfigureAwait(false);
+        string issuer = provider["issuer"].Text;
+        return issuer.TrimEnd('/') == url
+            ? (SigningKeys(await GetAsync(provider["jwks_uri"].Text, ca).ConfigureAwait(false)), issuer)
+            : throw ApiRefusedException.Failed($"the provider's issuer {GoText.Quote(issuer)} does not match OIDCDiscoveryURL");
+
+        Task<GoJsonValue> GetAsync(string address, string authorities) =>
+            AuthorityClient.AskAsync(address, authorities, bearer: string.Empty, body: null, cancellationToken);
+    }
+
+    private static SecurityKey[] SigningKeys(GoJsonValue keySet)
+    {
+        try
+        {
+            return [.. new JsonWebKeySet(ServiceBody.Compact(keySet)).GetSigningKeys()];
+        }
+        catch (ArgumentException)
+        {
+            throw ApiRefusedException.Failed("the provider's response is not a JSON Web Key Set");
+        }
     }
 
     private static SecurityKey KeyOf(string pem)

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Text.Json;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Filter;
 using K8sConsul.Server.Api;
 
 namespace K8sConsul.Server.Acl.Login;
@@ -8,16 +9,24 @@ namespace K8sConsul.Server.Acl.Login;
 /// <summary>Kubernetes says which service account a pod's token belongs to (TokenReview).</summary>
 internal sealed class KubernetesMethod(string host, string authorities, string serviceAccountToken) : AuthMethod
 {
-    private const string Namespace = "serviceaccount.namespace";
-    private const string Name = "serviceaccount.name";
-    private const string Uid = "serviceaccount.uid";
-
-    /// <summary>Gives the service account another name in Consul.</summary>
-    private const string NameAnnotation = "consul.hashicorp.com/service-account-name";
+    private const string Prefix = "serviceaccount.";
+    private const string Namespace = "namespace";
+    private const string Name = "name";
+    private const string Uid = "uid";
 
     private const string UserPrefix = "system:serviceaccount:";
 
-    public override IReadOnlyList<string> Texts => [Namespace, Name, Uid];
+    /// <summary>Give the service account another name in Consul. The first one that is set counts; Consul knows only the second.</summary>
+    private static readonly string[] NameAnnotations = ["consul.hashicorp.com/service-account-name", "consul.hashicorp.com/service-name"];
+
+    private static readonly FilterSchema<VerifiedIdentity> Schema = new FilterSchema<VerifiedIdentity>()
+        .Text(Prefix + Namespace, static identity => identity.Values[Namespace])
+        .Text(Prefix + Name, static identity => identity.Values[Name])
+        .Text(Prefix + Uid, static identity => identity.Values[Uid]);
+
+    public override IReadOnlyList<string> Variables => [Prefix + Namespace, Prefix + Name, Prefix + Uid];
+
+    protected override IEnumerable<FilterSchema<VerifiedIdentity>> Schemas => [Schema];
 
     public static KubernetesMethod Read(GoJsonValue config)
     {
@@ -42,6 +51,7 @@ internal sealed class KubernetesMethod(string host, string authorities, string s
             }
         }
 
+        host = host.Length == 0 || host.Contains("://", StringComparison.Ordinal) ? host : "https://" + host;
         return host.Length == 0 ? throw Missing("Host")
             : authorities.Length == 0 ? throw Missing("CACert")
             : token.Length == 0 ? throw Missing("ServiceAccountJWT")
@@ -63,19 +73,20 @@ internal sealed class KubernetesMethod(string host, string authorities, string s
 
         GoJsonValue known = await AskAsync(
             $"/api/v1/namespaces/{Uri.EscapeDataString(account[2])}/serviceaccounts/{Uri.EscapeDataString(account[3])}", body: null, cancellationToken).ConfigureAwait(false);
-        string renamed = Member(Member(Member(known, "metadata"), "annotations"), NameAnnotation).Text;
+        GoJsonValue annotations = known["metadata"]["annotations"];
+        string? renamed = NameAnnotations.Select(key => annotations[key].Text).FirstOrDefault(static name => name.Length > 0);
         return new VerifiedIdentity(
             new Dictionary<string, string>(StringComparer.Ordinal)
             {
                 [Namespace] = account[2],
-                [Name] = renamed.Length > 0 ? renamed : account[3],
+                [Name] = renamed ?? account[3],
                 [Uid] = Member(user, "uid").Text,
-            }.ToFrozenDictionary(StringComparer.Ordinal),
+            },
             FrozenDictionary<string, IReadOnlyList<string>>.Empty);
     }
 
     private Task<GoJsonValue> AskAsync(string path, string? body, CancellationToken cancellationToken) =>
-        AuthorityClient.AskAsync(new Uri(host + path), authorities, serviceAccountToken, body, cancellationToken);
+        AuthorityClient.AskAsync(host + path, authorities, serviceAccountToken, body, cancellationToken);
 
     private static GoJsonValue Member(GoJsonValue value, string name) =>
         value.Members.FirstOrDefault(member => string.Equals(member.Key, name, StringComparison.Ordinal)).Value ?? GoJsonValue.Null;

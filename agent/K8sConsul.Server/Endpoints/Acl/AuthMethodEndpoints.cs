@@ -18,7 +18,6 @@ public sealed class AuthMethodEndpoints(StateReader reader, ICommandLog log, Acl
     private const int NameMax = 128;
 
     private static readonly TimeSpan TtlMin = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan TtlMax = TimeSpan.FromHours(24);
 
     internal ValueTask<ApiResponse> ListAsync(ApiRequest request, CancellationToken cancellationToken) => reader.ReadAsync(
         request,
@@ -65,10 +64,10 @@ public sealed class AuthMethodEndpoints(StateReader reader, ICommandLog log, Acl
     private async ValueTask<ApiResponse> StoreAsync(ApiRequest request, AuthMethodRecord method)
     {
         AclNames.Require("Auth Method", method.Name, NameMax);
-        if (method.MaxTokenTtl != TimeSpan.Zero && (method.MaxTokenTtl < TtlMin || method.MaxTokenTtl > TtlMax))
+        if (method.MaxTokenTtl != TimeSpan.Zero && method.MaxTokenTtl < TtlMin)
         {
-            string bound = method.MaxTokenTtl < TtlMin ? "less than " + GoDuration.Format(TtlMin) : "more than " + GoDuration.Format(TtlMax);
-            throw ApiRefusedException.Failed($"MaxTokenTTL {GoDuration.Format(method.MaxTokenTtl)} cannot be {bound}");
+            throw ApiRefusedException.Failed(
+                $"MaxTokenTTL {GoDuration.Format(method.MaxTokenTtl)} cannot be less than {GoDuration.Format(TtlMin)}");
         }
 
         if (method.TokenLocality is not ("" or "local" or "global"))
@@ -110,6 +109,7 @@ public sealed class AuthMethodEndpoints(StateReader reader, ICommandLog log, Acl
                 "description" => method with { Description = JsonDecode.Text(value, "ACLAuthMethod.Description") },
                 "maxtokenttl" => method with { MaxTokenTtl = JsonDecode.Duration(value, "ACLAuthMethod.MaxTokenTTL") },
                 "tokenlocality" => method with { TokenLocality = JsonDecode.Text(value, "ACLAuthMethod.TokenLocality") },
+                "tokennameformat" => method with { TokenNameFormat = JsonDecode.Text(value, "ACLAuthMethod.TokenNameFormat") },
                 "config" => method with { ConfigJson = ServiceBody.Compact(value) },
                 _ => AclBody.PassOver(method, name, value),
             };
@@ -134,6 +134,7 @@ public sealed class AuthMethodEndpoints(StateReader reader, ICommandLog log, Acl
         WriteUnlessEmpty(json, "DisplayName"u8, method.DisplayName);
         WriteUnlessEmpty(json, "Description"u8, method.Description);
         WriteUnlessEmpty(json, "TokenLocality"u8, method.TokenLocality);
+        WriteUnlessEmpty(json, "TokenNameFormat"u8, method.TokenNameFormat);
         if (isWhole)
         {
             json.Name("Config"u8);

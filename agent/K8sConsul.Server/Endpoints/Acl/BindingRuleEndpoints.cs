@@ -76,7 +76,8 @@ public sealed class BindingRuleEndpoints(StateReader reader, ICommandLog log, Ti
             : rule.BindType.Length == 0 ? "no BindType is set"
             : rule.BindName.Length == 0 ? "no BindName is set"
             : rule.BindType == BindingRuleRecord.TemplatedPolicyType ? MistakeInTemplate(rule)
-            : rule.BindType is not ("service" or "role" or "node") ? $"unknown BindType {GoText.Quote(rule.BindType)}"
+            : rule.BindType is not ("service" or "role" or "node" or BindingRuleRecord.PolicyType)
+                ? $"unknown BindType {GoText.Quote(rule.BindType)}"
             : rule.BindVariable.Length > 0 ? "BindVars can only be set when BindType is templated-policy"
             : null;
         if (wrong is not null)
@@ -89,7 +90,7 @@ public sealed class BindingRuleEndpoints(StateReader reader, ICommandLog log, Ti
         var method = AuthMethod.Of(record, time);
         if (rule.Selector.Length > 0)
         {
-            _ = VerifiedIdentity.Bind(rule.Selector, method.Texts, method.Lists);
+            _ = method.Compile(rule.Selector);
         }
 
         _ = Template.Replace(rule.BindName, Known);
@@ -98,7 +99,7 @@ public sealed class BindingRuleEndpoints(StateReader reader, ICommandLog log, Ti
         BindingRuleRecord stored = reader.Current.AclBindingRule(rule.Id).Rule ?? rule;
         return ApiResponse.Json(request, json => Write(json, stored));
 
-        string? Known(string name) => method.Texts.Contains(name, StringComparer.Ordinal) ? "x" : null;
+        string? Known(string name) => method.Variables.Contains(name, StringComparer.Ordinal) ? "x" : null;
     }
 
     /// <summary>A name with variables in it is known at the login, and so are the characters of the variable.</summary>

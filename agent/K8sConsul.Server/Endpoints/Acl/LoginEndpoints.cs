@@ -19,11 +19,19 @@ public sealed class LoginEndpoints(StateReader reader, ICommandLog log, TokenAut
     internal async ValueTask<ApiResponse> LoginAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         (string methodName, string bearer, StringMap? meta) = Decode(request);
+        AuthMethodRecord record = reader.Current.AclAuthMethod(methodName).Method ?? throw AclDenial.UnknownToken;
+        var method = AuthMethod.Of(record, time);
+        VerifiedIdentity identity = await method.VerifyAsync(bearer, cancellationToken).ConfigureAwait(false);
+
+        // The provider may take seconds. A method or a binding rule that was deleted meanwhile must not grant anything.
         StateSnapshot state = reader.Current;
-        AuthMethodRecord record = state.AclAuthMethod(methodName).Method ?? throw AclDenial.UnknownToken;
-        VerifiedIdentity identity = await AuthMethod.Of(record, time).VerifyAsync(bearer, cancellationToken).ConfigureAwait(false);
+        if (state.AclAuthMethod(methodName).Method?.CreateIndex != record.CreateIndex)
+        {
+            throw AclDenial.UnknownToken;
+        }
+
         DateTimeOffset now = time.GetUtcNow();
-        TokenRecord token = Bind(state, record, identity, new TokenRecord
+        TokenRecord token = Bind(state, method, identity, new TokenRecord
         {
             AccessorId = Uuid.Create(),
             SecretId = Uuid.Create(),
@@ -33,7 +41,7 @@ public sealed class LoginEndpoints(StateReader reader, ICommandLog log, TokenAut
             CreateTime = now,
             ExpirationTime = record.MaxTokenTtl > TimeSpan.Zero ? now + record.MaxTokenTtl : null,
         });
-        if (token.Roles.Count == 0 && token.ServiceIdentities.Count == 0 && token.NodeIdentities.Count == 0 && token.TemplatedPolicies.Count == 0)
+        if (token is { Policies: [], Roles: [], ServiceIdentities: [], NodeIdentities: [], TemplatedPolicies: [] })
         {
             throw new ApiRefusedException(403, AclDenial.Denied);
         }
@@ -52,20 +60,22 @@ public sealed class LoginEndpoints(StateReader reader, ICommandLog log, TokenAut
             : AclCall.DeleteAsync(log, request, CommandType.AclTokenDelete, token.AccessorId);
     }
 
-    /// <summary>Every rule that matches adds something. One for a role or a template that does not exist adds nothing.</summary>
-    private TokenRecord Bind(StateSnapshot state, AuthMethodRecord method, VerifiedIdentity identity, TokenRecord token)
+    /// <summary>Every rule that matches adds something. One for a policy, role or template that does not exist adds nothing.</summary>
+    private TokenRecord Bind(StateSnapshot state, AuthMethod method, VerifiedIdentity identity, TokenRecord token)
     {
         foreach (BindingRuleRecord rule in state.AclBindingRules().Rules.Where(rule =>
-            string.Equals(rule.AuthMethod, method.Name, StringComparison.OrdinalIgnoreCase) && identity.Matches(rule.Selector)))
+            string.Equals(rule.AuthMethod, token.AuthMethod, StringComparison.OrdinalIgnoreCase) && method.Matches(identity, rule.Selector)))
         {
-            string name = identity.Fill(rule.BindName);
+            string name = method.Fill(identity, rule.BindName);
             token = rule.BindType switch
             {
                 "service" => token with { ServiceIdentities = [.. token.ServiceIdentities, new ServiceIdentity(name, [])] },
                 "node" => token with { NodeIdentities = [.. token.NodeIdentities, new NodeIdentity(name, datacenter)] },
                 BindingRuleRecord.TemplatedPolicyType when PolicyTemplate.Find(name) is not null =>
-                    token with { TemplatedPolicies = [.. token.TemplatedPolicies, new TemplatedPolicy(name, identity.Fill(rule.BindVariable), [])] },
+                    token with { TemplatedPolicies = [.. token.TemplatedPolicies, new TemplatedPolicy(name, method.Fill(identity, rule.BindVariable), [])] },
                 "role" when state.AclRoleByName(name).Role is { } role => token with { Roles = [.. token.Roles, new AclLink(role.Id, role.Name)] },
+                BindingRuleRecord.PolicyType when state.AclPolicyByName(name).Policy is { } policy =>
+                    token with { Policies = [.. token.Policies, new AclLink(policy.Id, policy.Name)] },
                 _ => token,
             };
         }
