@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
-using System.Security.Cryptography;
-using System.Text;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Server.Acl;
 using K8sConsul.Server.Api;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Endpoints;
@@ -19,6 +18,8 @@ namespace K8sConsul.Server.Peering;
 internal sealed class PeerExchange(StateStore store, ICommandLog log, PeerGrants grants, Func<ApiRouter> router, string datacenter, TimeProvider time)
 {
     private readonly ConcurrentDictionary<string, DateTimeOffset> _answered = new(StringComparer.OrdinalIgnoreCase);
+
+    private static ApiRefusedException NoSuchPeering => new(403, "there is no such peering any more");
 
     /// <summary>When this server last answered a read of a peer; null for never.</summary>
     public DateTimeOffset? LastAnswerTo(string peer) => _answered.TryGetValue(peer, out DateTimeOffset last) ? last : null;
@@ -80,7 +81,9 @@ internal sealed class PeerExchange(StateStore store, ICommandLog log, PeerGrants
                 Headers = request.Headers,
                 IsFromAfar = true,
                 Authority = grants.Of(peer, store.Current, watches: null).Authority,
-                Grants = (state, watches) => grants.Of(peer, state, watches),
+                Grants = (state, watches) => Secrets.Match(request.Token, state.Peering(peer, watches).Peering?.SecretOfPeer ?? string.Empty)
+                    ? grants.Of(peer, state, watches)
+                    : throw NoSuchPeering,
             },
             cancellationToken).ConfigureAwait(false);
         _answered[peer] = time.GetUtcNow();
@@ -89,15 +92,10 @@ internal sealed class PeerExchange(StateStore store, ICommandLog log, PeerGrants
 
     /// <exception cref="ApiRefusedException">403: there is none, or it has ended.</exception>
     private PeeringRecord FindActive(ApiRequest request) =>
-        Find(request, static peering => peering.SecretOfPeer) ?? throw new ApiRefusedException(403, "there is no such peering any more");
+        Find(request, static peering => peering.SecretOfPeer) ?? throw NoSuchPeering;
 
-    private PeeringRecord? Find(ApiRequest request, Func<PeeringRecord, string> secretOf)
-    {
-        byte[] shown = Encoding.UTF8.GetBytes(request.Token);
-        return shown.Length == 0
-            ? null
-            : store.Current.Peerings().Peerings.FirstOrDefault(peering => CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(secretOf(peering)), shown));
-    }
+    private PeeringRecord? Find(ApiRequest request, Func<PeeringRecord, string> secretOf) =>
+        store.Current.Peerings().Peerings.FirstOrDefault(peering => Secrets.Match(request.Token, secretOf(peering)));
 
     private static ApiResponse Invitation(PeeringInvitation invitation) => ApiResponse.Bytes(
         200, ApiResponse.JsonType, System.Text.Json.JsonSerializer.SerializeToUtf8Bytes(invitation, ConsulJsonContext.Default.PeeringInvitation));
