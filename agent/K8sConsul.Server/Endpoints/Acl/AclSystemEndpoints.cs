@@ -112,7 +112,7 @@ public sealed class AclSystemEndpoints(
         List<(string Resource, string Access, string Segment)> questions;
         try
         {
-            questions = [.. GoJsonParser.Parse(request.Body.Span).Items.Select(Question)];
+            questions = [.. GoJsonParser.ParseRequest(request.Body.Span).Items.Select(Question)];
         }
         catch (GoJsonException error)
         {

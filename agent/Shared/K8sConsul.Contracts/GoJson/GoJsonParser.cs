@@ -12,19 +12,26 @@ public ref struct GoJsonParser
     /// <summary>Go's own limit is 10,000; no body of this API nests deeper than ten.</summary>
     private const int DepthMax = 1_000;
 
+    /// <summary>A value takes two bytes of text and about a hundred in memory, so the size of a body alone is no useful bound.</summary>
+    private const int RequestValuesMax = 100_000;
+
     private readonly ReadOnlySpan<byte> _input;
     private int _at;
     private int _depth;
+    private int _valuesLeft;
 
-    private GoJsonParser(ReadOnlySpan<byte> input) => _input = input;
+    private GoJsonParser(ReadOnlySpan<byte> input, int valuesMax = int.MaxValue)
+    {
+        _input = input;
+        _valuesLeft = valuesMax;
+    }
 
     /// <exception cref="GoJsonException">In Go's words: <c>EOF</c>, <c>unexpected EOF</c>, <c>invalid character …</c>.</exception>
-    public static GoJsonValue Parse(ReadOnlySpan<byte> input)
-    {
-        var parser = new GoJsonParser(input);
-        parser.SkipSpace();
-        return parser.AtEnd ? throw new GoJsonException("EOF") : parser.ReadValue();
-    }
+    public static GoJsonValue Parse(ReadOnlySpan<byte> input) => new GoJsonParser(input).ReadFirst();
+
+    /// <summary>As <see cref="Parse"/>, for the body of a request that may not be authorized yet.</summary>
+    /// <exception cref="GoJsonException">Also when it has too many values.</exception>
+    public static GoJsonValue ParseRequest(ReadOnlySpan<byte> input) => new GoJsonParser(input, RequestValuesMax).ReadFirst();
 
     /// <summary>Reads a text that holds one value and nothing else, as <c>json.Unmarshal</c> does.</summary>
     /// <exception cref="GoJsonException">In Go's words: <c>unexpected end of JSON input</c>, <c>invalid character …</c>.</exception>
@@ -45,8 +52,19 @@ public ref struct GoJsonParser
 
     private readonly bool AtEnd => _at >= _input.Length;
 
+    private GoJsonValue ReadFirst()
+    {
+        SkipSpace();
+        return AtEnd ? throw new GoJsonException("EOF") : ReadValue();
+    }
+
     private GoJsonValue ReadValue()
     {
+        if (--_valuesLeft < 0)
+        {
+            throw new GoJsonException(string.Create(CultureInfo.InvariantCulture, $"the body has more than {RequestValuesMax} values"));
+        }
+
         SkipSpace();
         byte c = Peek();
         switch (c)
