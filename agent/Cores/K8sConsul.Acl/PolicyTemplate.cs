@@ -11,6 +11,10 @@ namespace K8sConsul.Acl;
 /// <remarks>The names, variables and rules are those of Consul's documentation.</remarks>
 public sealed record PolicyTemplate(string Name, string Description, string NameMeaning, string Rules)
 {
+    public const string Node = "builtin/node";
+
+    public const string Service = "builtin/service";
+
     private const int VariableLengthMax = 256;
 
     private const string Variable = "{{.Name}}";
@@ -28,7 +32,7 @@ public sealed record PolicyTemplate(string Name, string Description, string Name
             query_prefix "" { policy = "read" }
             """),
         new(
-            "builtin/node",
+            Node,
             "Lets the agent of a node register it, and read all services.",
             "The name of the node.",
             """
@@ -56,7 +60,7 @@ public sealed record PolicyTemplate(string Name, string Description, string Name
             service_prefix "" { policy = "write" }
             """),
         new(
-            "builtin/service",
+            Service,
             "Lets a service register itself and its sidecar proxy, and find all others.",
             "The name of the service.",
             """

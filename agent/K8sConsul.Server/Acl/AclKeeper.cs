@@ -14,36 +14,6 @@ public sealed partial class AclKeeper(AclOptions options, StateStore store, ICom
 
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>The policy of the builtin management token: all there is.</summary>
-    internal const string GlobalManagementRules = """
-
-        acl = "write"
-        agent_prefix "" {
-        	policy = "write"
-        }
-        event_prefix "" {
-        	policy = "write"
-        }
-        key_prefix "" {
-        	policy = "write"
-        }
-        keyring = "write"
-        node_prefix "" {
-        	policy = "write"
-        }
-        operator = "write"
-        query_prefix "" {
-        	policy = "write"
-        }
-        service_prefix "" {
-        	policy = "write"
-        	intentions = "write"
-        }
-        session_prefix "" {
-        	policy = "write"
-        }
-        """;
-
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         if (!options.IsEnabled)
@@ -56,9 +26,16 @@ public sealed partial class AclKeeper(AclOptions options, StateStore store, ICom
             await BeginAsync().ConfigureAwait(false);
         }
 
+        var warnings = new PolicyWarnings(logger);
         while (true)
         {
+            warnings.Check(store.Current);
             await Task.Delay(LookInterval, time, cancellationToken).ConfigureAwait(false);
+            if (!options.HasPrimaryElsewhere)
+            {
+                await StoreBuiltinPoliciesAsync().ConfigureAwait(false);
+            }
+
             DateTimeOffset now = time.GetUtcNow();
             string[] expired = [.. store.Current.AclTokens().Tokens.Where(token => token.IsExpiredAt(now) && (token.Local || !options.HasPrimaryElsewhere)).Take(DeletedAtOnceMax).Select(token => token.AccessorId)];
             if (expired.Length > 0)
@@ -71,17 +48,7 @@ public sealed partial class AclKeeper(AclOptions options, StateStore store, ICom
     private async Task BeginAsync()
     {
         StateSnapshot state = store.Current;
-        if (state.AclPolicy(PolicyRecord.GlobalManagementId).Policy is null)
-        {
-            await StoreAsync(AclContents.Hashed(new PolicyRecord
-            {
-                Id = PolicyRecord.GlobalManagementId,
-                Name = PolicyRecord.GlobalManagementName,
-                Description = "Builtin Policy that grants unlimited access",
-                Rules = GlobalManagementRules,
-            })).ConfigureAwait(false);
-        }
-
+        await StoreBuiltinPoliciesAsync().ConfigureAwait(false);
         if (options.InitialManagement.Length > 0 && state.AclTokenBySecret(options.InitialManagement) is null)
         {
             await MakeInitialAsync(state).ConfigureAwait(false);
@@ -96,6 +63,19 @@ public sealed partial class AclKeeper(AclOptions options, StateStore store, ICom
                 Description = "Anonymous Token",
                 CreateTime = time.GetUtcNow(),
             })).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Also updates those of another release, after an upgrade or a restore.</summary>
+    private async Task StoreBuiltinPoliciesAsync()
+    {
+        foreach (PolicyRecord builtin in BuiltinPolicies.All)
+        {
+            PolicyRecord? stored = store.Current.AclPolicy(builtin.Id).Policy;
+            if (stored?.Rules != builtin.Rules)
+            {
+                await StoreAsync(AclContents.Hashed((stored ?? builtin) with { Rules = builtin.Rules })).ConfigureAwait(false);
+            }
         }
     }
 

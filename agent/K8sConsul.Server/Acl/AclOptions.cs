@@ -5,6 +5,9 @@ public sealed record AclOptions
 {
     public bool IsEnabled { get; init; }
 
+    /// <summary>The agent that has these settings.</summary>
+    public string NodeName { get; init; } = string.Empty;
+
     /// <summary>Whether what no rule is about is allowed (<c>default_policy</c>).</summary>
     public bool AllowsByDefault { get; init; } = true;
 

@@ -79,6 +79,9 @@ public sealed class RememberedAuthorities(
     /// <summary>The time until the token must be looked up again.</summary>
     internal TimeSpan ValidFor(string secret) => Find(secret) is { } known ? Min(known.FreshUntil, known.ExpiresAt) - Now : UnknownTtl;
 
+    internal TimeSpan? ExpiresIn(string secret) =>
+        _entries.TryGetValue(secret, out Entry? entry) && entry.ExpiresAt != TimeSpan.MaxValue ? entry.ExpiresAt - Now : null;
+
     internal void Forget(string secret) => _entries.TryRemove(secret, out _);
 
     private Entry? Find(string secret) => _entries.TryGetValue(secret, out Entry? entry) && Now < entry.ExpiresAt ? entry : null;

@@ -72,6 +72,10 @@ public sealed class TokenAuthorities(AclOptions options, StateStore store, strin
         }
     }
 
+    /// <summary>The time until a token that has just resolved expires; null for never.</summary>
+    public TimeSpan? ExpiresIn(string secret) =>
+        store.Current.AclTokenBySecret(secret) is { } token ? token.ExpirationTime - time.GetUtcNow() : Primary?.ExpiresIn(secret);
+
     /// <summary>Only the own datacenter knows the token: elsewhere its bearer is one without a token.</summary>
     public bool IsLocal(string secret) =>
         options.IsEnabled && secret.Length > 0 && store.Current.AclTokenBySecret(secret) is { Local: true };

@@ -15,7 +15,7 @@ public static class AclDenial
     /// <summary>The secret belongs to no token, or to one that has expired.</summary>
     public static ApiRefusedException UnknownToken => new(403, NotFound);
 
-    /// <summary>The answer to a read of a token, policy or role that does not exist.</summary>
+    /// <summary>The answer to a read of a token that does not exist.</summary>
     public static ApiResponse NoSuchRecord() => ApiResponse.Text(403, NotFound);
 
     /// <exception cref="ApiRefusedException">403: the token does not grant it.</exception>

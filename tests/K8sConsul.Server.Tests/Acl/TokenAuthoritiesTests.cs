@@ -90,6 +90,53 @@ public sealed class TokenAuthoritiesTests
         Assert.False(_authorities.Find("")!.May(AclAccess.Read, AclResource.Key, "a"));
     }
 
+    /// <summary>What is allocated bounds what is retained, and other tests cannot disturb the count.</summary>
+    [Fact]
+    public void A_thousand_tokens_share_their_policy()
+    {
+        IEnumerable<string> rules = Enumerable.Range(0, 100).Select(i => $$"""key_prefix "teams/{{i}}/config/" { policy = "read" }""");
+        Set(new PolicyRecord { Id = "p", Name = "p", Rules = string.Join('\n', rules) });
+        string[] secrets = [.. Enumerable.Range(0, 1000).Select(i => $"s{i}")];
+        Array.ForEach(secrets, secret => Set(
+            new TokenRecord { AccessorId = secret, SecretId = secret, Policies = [new("p", "p")], ServiceIdentities = [new(secret, [])] }));
+
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        Authority[] resolved = Array.ConvertAll(secrets, secret => _authorities.Find(secret)!);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 20_000_000);
+        Assert.All(resolved, authority => Assert.Same(resolved[0].RuleSets[0], authority.RuleSets[0]));
+    }
+
+    [Fact]
+    public void A_stored_policy_that_the_API_would_refuse_works_with_one_warning()
+    {
+        Set(new PolicyRecord { Id = "p", Name = "old", Rules = """key_prefix = "deny" key "a" { policy = "read" }""" });
+        Set(Token with { Policies = [new("p", "old")] });
+        var logger = new CollectingLogger<AclKeeper>();
+        var warnings = new PolicyWarnings(logger);
+
+        warnings.Check(_log.Store.Current);
+        warnings.Check(_log.Store.Current);
+
+        Assert.True(_authorities.Find("s")!.May(AclAccess.Read, AclResource.Key, "a"));
+        Assert.Contains("policy old count=1 problems=Invalid key_prefix", Assert.Single(logger.Lines), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_leader_updates_the_builtin_policies_of_an_older_release()
+    {
+        Set(new PolicyRecord { Id = PolicyRecord.GlobalManagementId, Name = "renamed", Rules = "operator = \"write\"" });
+        Set(new PolicyRecord { Id = "p", Name = "p", Rules = "peering = \"read\"" });
+        Set(Token with { Policies = [AclKeeper.ToEverything, new("p", "p")] });
+        using var stop = new CancellationTokenSource();
+
+        var keeper = new AclKeeper(_authorities.Options, _log.Store, _log, _time, new CollectingLogger<AclKeeper>());
+        await stop.EndAsync(keeper.RunAsync(stop.Token));
+
+        Assert.True(_authorities.Find("s")!.May(AclAccess.Write, AclResource.Peering));
+        Assert.Equal(["renamed", "builtin/global-read-only", "p"], _log.Store.Current.AclPolicies().Policies.Select(policy => policy.Name));
+    }
+
     private static TokenRecord Token => new() { AccessorId = "t", SecretId = "s" };
 
     private void Set(AclRecord record) => _log.Apply(new AclSetCommand(record));

@@ -148,6 +148,22 @@ public sealed class SigningTests : IDisposable
         Assert.Equal(2, log.Applied.Count);
     }
 
+    /// <summary>CVE-2022-40716.</summary>
+    [Fact]
+    public void Names_inside_the_signing_request_are_not_certified()
+    {
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddUri(new Uri("spiffe://smuggled/svc/db"));
+        names.AddDnsName("smuggled.example");
+        var csr = new CertificateRequest("CN=smuggled", _key, HashAlgorithmName.SHA256) { CertificateExtensions = { names.Build() } };
+        SignRequest request = Request();
+        request.Request = ByteString.CopyFrom(csr.CreateSigningRequest());
+
+        using X509Certificate2 signed = Sign(new AgentCa(AgentCa.Create(Id, _time.GetUtcNow())), request);
+
+        Assert.Equal(-1, signed.RawData.AsSpan().IndexOf("smuggled"u8));
+    }
+
     private SignRequest Request(params string[] names) => new()
     {
         Node = "node 1",

@@ -13,6 +13,7 @@ internal static class AclSettings
         return new AclOptions
         {
             IsEnabled = acl.Enabled,
+            NodeName = identity.NodeName,
             AllowsByDefault = acl.AllowsByDefault,
             TellsListingFromReading = acl.TellsListingFromReading,
             InitialManagement = acl.InitialManagementToken,

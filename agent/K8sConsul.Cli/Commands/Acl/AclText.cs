@@ -59,6 +59,11 @@ internal sealed class AclText(int labelWidth, string indent = "")
         _text.Append(indent).Append(label).Append(":\n").Append(text);
     }
 
+    public void Raw(string text)
+    {
+        _text.Append(text);
+    }
+
     public void Links(string label, List<AclLink>? links)
     {
         Section(label, links, link => $"{link.ID} - {link.Name}");
@@ -77,7 +82,7 @@ internal sealed class AclText(int labelWidth, string indent = "")
         return _text.ToString();
     }
 
-    private static string Places(List<string>? datacenters) => datacenters is { Count: > 0 } ? string.Join(", ", datacenters) : "all";
+    public static string Places(List<string>? datacenters) => datacenters is { Count: > 0 } ? string.Join(", ", datacenters) : "all";
 
     /// <summary>Its name, and lines below it.</summary>
     private string Describe(AclTemplatedPolicy policy)

@@ -8,6 +8,7 @@ namespace K8sConsul.Cli.Commands.Acl;
 internal sealed class PolicyKind : AclKind<AclPolicy>
 {
     private const string GlobalManagementId = "00000000-0000-0000-0000-000000000001";
+    private const string GlobalReadOnlyId = "00000000-0000-0000-0000-000000000002";
 
     public static readonly PolicyKind Instance = new();
 
@@ -21,7 +22,12 @@ internal sealed class PolicyKind : AclKind<AclPolicy>
 
     public override string NameOf(AclPolicy value) => value.Name;
 
-    public override string FullId(string id) => id is "global-management" ? GlobalManagementId : id;
+    public override string FullId(string id) => id switch
+    {
+        "global-management" => GlobalManagementId,
+        "builtin/global-read-only" => GlobalReadOnlyId,
+        _ => id,
+    };
 
     public override ConsulRequest<List<AclPolicy>> List(QueryOptions? options = null) => AclApi.Policies(options);
 

@@ -24,6 +24,12 @@ internal sealed class SetAgentTokenCommand(Terminal terminal) : ClientCommand(te
 
             replication   For copying ACLs from the primary datacenter.
 
+            dns           For DNS queries, in place of the default token.
+
+            config_file_service_registration
+                          For services and checks in configuration files that name
+                          no token of their own.
+
               $ consul acl set-agent-token default c4d0f8df-3aba-4ab6-a7a0-35b760dc29a1
 
         """;
@@ -67,7 +73,7 @@ internal sealed class SetAgentTokenCommand(Terminal terminal) : ClientCommand(te
     {
         return type switch
         {
-            "default" or "agent" or "replication" => type,
+            "default" or "agent" or "replication" or "dns" or "config_file_service_registration" => type,
             "master" or "recovery" => "agent_master",
             _ => null,
         };

@@ -36,7 +36,7 @@ internal sealed class TokenKind : AclKind<AclToken>
     protected override void Append(AclText text, AclToken value, bool withMeta)
     {
         text.Line("AccessorID", value.AccessorID);
-        if (value.Legacy is null)
+        if (value.Legacy is null || value.SecretID is not null)
         {
             text.Line("SecretID", value.SecretID);
         }
@@ -60,6 +60,12 @@ internal sealed class TokenKind : AclKind<AclToken>
         {
             text.Hash(value.Hash);
             text.Indexes(value.CreateIndex, value.ModifyIndex);
+        }
+
+        if (value.ResolvedByAgent is not null)
+        {
+            text.Raw(ExpandedTokenText.Of(value));
+            return;
         }
 
         text.Links("Policies", value.Policies);

@@ -10,12 +10,19 @@ internal static class AclJson
 {
     public const string HiddenSecret = "<hidden>";
 
-    /// <param name="secret">What is shown as the secret; null leaves it and the old rules out, as lists do.</param>
-    public static void WriteToken(GoJsonWriter json, TokenRecord token, string? secret)
+    public static void WriteToken(GoJsonWriter json, TokenRecord token, string secret)
     {
         json.BeginObject();
         WriteTokenFields(json, token, secret);
-        if (secret is null && token.LegacyRules.Length > 0)
+        json.EndObject();
+    }
+
+    /// <summary>Lists say that a token has legacy rules, and leave them out.</summary>
+    public static void WriteTokenListEntry(GoJsonWriter json, TokenRecord token, string secret)
+    {
+        json.BeginObject();
+        WriteTokenFields(json, token with { LegacyRules = string.Empty }, secret);
+        if (token.LegacyRules.Length > 0)
         {
             json.Name("Legacy"u8);
             json.Bool(value: true);
@@ -40,22 +47,18 @@ internal static class AclJson
         json.EndObject();
     }
 
-    public static void WriteTokenFields(GoJsonWriter json, TokenRecord token, string? secret)
+    public static void WriteTokenFields(GoJsonWriter json, TokenRecord token, string secret)
     {
         json.Name("AccessorID"u8);
         json.String(token.AccessorId);
-        if (secret is not null)
-        {
-            json.Name("SecretID"u8);
-            json.String(secret);
-        }
-
+        json.Name("SecretID"u8);
+        json.String(secret);
         json.Name("Description"u8);
         json.String(token.Description);
         WriteLinks(json, "Policies"u8, token.Policies);
         WriteLinks(json, "Roles"u8, token.Roles);
         WriteIdentities(json, token);
-        if (secret is not null && token.LegacyRules.Length > 0)
+        if (token.LegacyRules.Length > 0)
         {
             json.Name("Rules"u8);
             json.String(token.LegacyRules);

@@ -58,16 +58,16 @@ public sealed class PolicyEndpoints(StateReader reader, ICommandLog log)
         }
 
         PolicyRecord present = reader.Current.AclPolicy(id).Policy ?? throw ApiRefusedException.Failed($"cannot find policy {id}");
-        if (present.Id == PolicyRecord.GlobalManagementId)
+        if (BuiltinPolicies.Find(present.Id) is { } builtin)
         {
             if (!string.Equals(policy.Rules, present.Rules, StringComparison.Ordinal))
             {
-                throw ApiRefusedException.Failed("Changing the Rules for the builtin global-management policy is not permitted");
+                throw ApiRefusedException.Failed($"Changing the Rules for the builtin {builtin.Name} policy is not permitted");
             }
 
             if (policy.Datacenters.Count > 0)
             {
-                throw ApiRefusedException.Failed("Changing the Datacenters of the builtin global-management policy is not permitted");
+                throw ApiRefusedException.Failed($"Changing the Datacenters of the builtin {builtin.Name} policy is not permitted");
             }
         }
 
@@ -77,9 +77,9 @@ public sealed class PolicyEndpoints(StateReader reader, ICommandLog log)
     internal async ValueTask<ApiResponse> DeleteAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         string id = AclCall.RequireId(request, "policy");
-        if (id == PolicyRecord.GlobalManagementId)
+        if (BuiltinPolicies.Find(id) is { } builtin)
         {
-            throw ApiRefusedException.Failed("Delete operation not permitted on the builtin global-management policy");
+            throw ApiRefusedException.Failed($"Delete operation not permitted on the builtin {builtin.Name} policy");
         }
 
         return await AclCall.DeleteAsync(log, request, CommandType.AclPolicyDelete, id).ConfigureAwait(false);
@@ -87,7 +87,11 @@ public sealed class PolicyEndpoints(StateReader reader, ICommandLog log)
 
     private async ValueTask<ApiResponse> StoreAsync(ApiRequest request, PolicyRecord policy)
     {
-        AclNames.RequirePolicyName(policy.Name);
+        if (BuiltinPolicies.Find(policy.Id)?.Name != policy.Name)
+        {
+            AclNames.RequirePolicyName(policy.Name);
+        }
+
         if (!RuleText.TryParse(policy.Rules, out _, out string error))
         {
             throw ApiRefusedException.Failed(error);
@@ -102,7 +106,9 @@ public sealed class PolicyEndpoints(StateReader reader, ICommandLog log)
         request,
         query,
         static policy => policy is null,
-        policy => policy is null ? AclDenial.NoSuchRecord() : ApiResponse.Json(request, json => AclJson.WritePolicy(json, policy, withRules: true)),
+        policy => policy is null
+            ? ApiResponse.Text(404, "Requested policy does not exist: " + AclDenial.NotFound)
+            : ApiResponse.Json(request, json => AclJson.WritePolicy(json, policy, withRules: true)),
         tellConsistency: false,
         cancellationToken);
 

@@ -39,16 +39,21 @@ internal static class TemplatedPolicyEndpoints
             throw ApiRefusedException.BadRequest("Bad request: " + mistake);
         }
 
+        return new(ApiResponse.Json(request, json => AclJson.WritePolicy(json, Synthesize(template, variable, []), withRules: true)));
+    }
+
+    public static PolicyRecord Synthesize(PolicyTemplate template, string variable, IReadOnlyList<string> datacenters)
+    {
         var policy = new PolicyRecord
         {
             Id = string.Empty,
             Name = string.Empty,
             Description = "synthetic policy generated from templated policy: " + template.Name,
             Rules = template.Render(variable),
+            Datacenters = datacenters,
         };
         string id = Convert.ToHexStringLower(AclContents.Hashed(policy).Hash);
-        policy = AclContents.Hashed(policy with { Id = id, Name = "synthetic-policy-" + id });
-        return new(ApiResponse.Json(request, json => AclJson.WritePolicy(json, policy, withRules: true)));
+        return AclContents.Hashed(policy with { Id = id, Name = "synthetic-policy-" + id });
     }
 
     private static PolicyTemplate Find(ApiRequest request) =>

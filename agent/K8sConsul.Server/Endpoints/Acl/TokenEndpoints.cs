@@ -17,13 +17,13 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
     private const string CloneSuffix = "/clone";
 
     private static readonly TimeSpan LifetimeMin = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan LifetimeMax = TimeSpan.FromHours(24);
 
     internal ValueTask<ApiResponse> ListAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         string policy = request.Query["policy"];
         string role = request.Query["role"];
         string method = request.Query["authmethod"];
+        string service = request.Query["servicename"];
         return reader.ReadAsync(
             request,
             (state, watches) =>
@@ -33,6 +33,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
                 return (index, tokens
                     .Where(token => !token.IsExpiredAt(now) && RoleEndpoints.Has(token.Policies, policy) && RoleEndpoints.Has(token.Roles, role)
                         && (method.Length == 0 || string.Equals(token.AuthMethod, method, StringComparison.OrdinalIgnoreCase)))
+                    .Where(token => service.Length == 0 || IsForService(token, service))
                     .Select(token => AclNames.Present(state.Whole, token)).ToList());
             },
             tokens => ApiResponse.Json(request, json =>
@@ -40,7 +41,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
                 json.BeginArray();
                 foreach (TokenRecord token in tokens)
                 {
-                    AclJson.WriteToken(json, token, secret: null);
+                    AclJson.WriteTokenListEntry(json, token, VisibleSecret(request, token));
                 }
 
                 json.EndArray();
@@ -49,22 +50,21 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
             cancellationToken);
     }
 
-    /// <summary>The secret is shown to those alone who could make themselves one.</summary>
     internal ValueTask<ApiResponse> ReadAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         string id = AclCall.RequireId(request, "token");
-        bool showsSecret = request.Authority.May(AclAccess.Write, AclResource.Acl);
+        bool expands = request.Query.Has("expanded") && request.Query["expanded"] != "false";
         return reader.ReadAsync(
             request,
             (state, watches) =>
             {
                 (ulong index, TokenRecord? token) = state.Whole.AclToken(id, watches);
-                return (index, Good(state.Whole, token));
+                return (index, (State: state.Whole, Token: Good(state.Whole, token)));
             },
-            static token => token is null,
-            token => token is null
-                ? AclDenial.NoSuchRecord()
-                : ApiResponse.Json(request, json => AclJson.WriteToken(json, token, showsSecret ? token.SecretId : AclJson.HiddenSecret)),
+            static found => found.Token is null,
+            found => found.Token is not { } token ? AclDenial.NoSuchRecord() : ApiResponse.Json(request, expands
+                ? json => ExpandedTokenJson.Write(json, found.State, token, VisibleSecret(request, token), authorities.Options)
+                : json => AclJson.WriteToken(json, token, VisibleSecret(request, token))),
             tellConsistency: false,
             cancellationToken);
     }
@@ -207,6 +207,15 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
     private TokenRecord? Good(StateSnapshot state, TokenRecord? token) =>
         token is null || token.IsExpiredAt(time.GetUtcNow()) ? null : AclNames.Present(state, token);
 
+    /// <summary>Only callers that could create any token see secrets.</summary>
+    private static string VisibleSecret(ApiRequest request, TokenRecord token) =>
+        request.Authority.May(AclAccess.Write, AclResource.Acl) ? token.SecretId : AclJson.HiddenSecret;
+
+    private static bool IsForService(TokenRecord token, string service) => token.ServiceIdentities
+        .Select(static identity => identity.ServiceName)
+        .Concat(from policy in token.TemplatedPolicies where policy.TemplateName == PolicyTemplate.Service select policy.Variable)
+        .Contains(service, StringComparer.OrdinalIgnoreCase);
+
     private static DateTimeOffset? End(DateTimeOffset? end, TimeSpan lifetime, DateTimeOffset now)
     {
         if (lifetime < TimeSpan.Zero)
@@ -228,7 +237,6 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
         TimeSpan left = wanted.Value - now;
         return left <= TimeSpan.Zero ? throw ApiRefusedException.Failed("ExpirationTime cannot be before CreateTime")
             : left < LifetimeMin ? throw ApiRefusedException.Failed($"ExpirationTime cannot be less than {GoDuration.Format(LifetimeMin)} in the future (was {GoDuration.Format(left)})")
-            : left > LifetimeMax ? throw ApiRefusedException.Failed($"ExpirationTime cannot be more than {GoDuration.Format(LifetimeMax)} in the future (was {GoDuration.Format(left)})")
             : wanted;
     }
 

@@ -51,6 +51,14 @@ public static class AclApi
         return ApiRequest.Get($"{TokenPath}/{accessor}", Json.AclToken).With(options);
     }
 
+    /// <summary>The token with the contents of its policies and roles.</summary>
+    public static ConsulRequest<AclToken> ExpandedToken(string accessor, QueryOptions? options = null)
+    {
+        ConsulRequest<AclToken> request = Token(accessor, options);
+        request.Query.AddUnlessEmpty("expanded", "true");
+        return request;
+    }
+
     /// <summary>The token that the request carries.</summary>
     public static ConsulRequest<AclToken> OwnToken(QueryOptions? options = null)
     {

@@ -25,6 +25,9 @@ public sealed class AclAuthMethod
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? TokenLocality { get; set; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? TokenNameFormat { get; set; }
+
     /// <summary>Its members depend on the type; absent from listings.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JsonObject? Config { get; set; }

@@ -15,7 +15,7 @@ public sealed class AclToken : IAclGrantee
     /// <summary>Names the token without giving it away.</summary>
     public string AccessorID { get; set; } = string.Empty;
 
-    /// <summary>The token itself; absent from listings.</summary>
+    /// <summary>The token itself; <c>&lt;hidden&gt;</c> for a caller without <c>acl:write</c>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? SecretID { get; set; }
 
@@ -67,6 +67,26 @@ public sealed class AclToken : IAclGrantee
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Namespace { get; set; }
+
+    /// <summary>Of an expanded read: the policies of the token and its roles, including those of identities.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public List<AclPolicy>? ExpandedPolicies { get; set; }
+
+    /// <summary>Of an expanded read: the roles.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public List<AclRole>? ExpandedRoles { get; set; }
+
+    /// <summary>Of an expanded read: <c>acl.default_policy</c> of <see cref="ResolvedByAgent"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? AgentACLDefaultPolicy { get; set; }
+
+    /// <summary>Of an expanded read: <c>acl.down_policy</c> of <see cref="ResolvedByAgent"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? AgentACLDownPolicy { get; set; }
+
+    /// <summary>Of an expanded read: the node name of the server that responded.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ResolvedByAgent { get; set; }
 }
 
 /// <summary>The body of <c>PUT /v1/acl/bootstrap</c>, for Consul 1.15 and later.</summary>

@@ -7,7 +7,7 @@ internal sealed class TokenListCommand(Terminal terminal) : AclListCommand<AclTo
     protected override string UsageText => """
         Usage: consul acl token list [options]
 
-          Lists all tokens, without their secrets.
+          Lists all tokens. Their secrets are shown to a caller with acl:write.
 
               $ consul acl token list
 

@@ -9,11 +9,13 @@ internal sealed class TokenReadCommand : AclShowCommand<AclToken>
 {
     private readonly AccessorFlag _id;
     private readonly Flag<bool> _self;
+    private readonly Flag<bool> _expanded;
 
     public TokenReadCommand(Terminal terminal)
         : base(terminal, TokenKind.Instance)
     {
         _id = new AccessorFlag(Flags);
+        _expanded = Flags.Bool("expanded", "Also show the rules of its policies, roles and identities. Needs acl:read.");
         _self = Flags.Bool("self", "Show the token that the request itself carries; no -id is needed.");
     }
 
@@ -39,11 +41,16 @@ internal sealed class TokenReadCommand : AclShowCommand<AclToken>
     {
         if (_self.Value)
         {
-            return TrySend(client, AclApi.OwnToken(Http.Query), "Error reading token", out AclToken own) && Show(own);
+            return TrySend(client, AclApi.OwnToken(Http.Query), "Error reading token", out AclToken own)
+                && (_expanded.Value ? TryShow(client, own.AccessorID) : Show(own));
         }
 
-        return FindId(client, _id.Value) is { } id
-            && TrySend(client, AclApi.Token(id, Http.Query), $"Error reading token \"{id}\"", out AclToken token)
-            && Show(token);
+        return FindId(client, _id.Value) is { } id && TryShow(client, id);
+    }
+
+    private bool TryShow(ConsulClient client, string id)
+    {
+        ConsulRequest<AclToken> request = _expanded.Value ? AclApi.ExpandedToken(id, Http.Query) : AclApi.Token(id, Http.Query);
+        return TrySend(client, request, $"Error reading token \"{id}\"", out AclToken token) && Show(token);
     }
 }
