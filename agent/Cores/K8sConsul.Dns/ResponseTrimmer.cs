@@ -33,6 +33,17 @@ public static class ResponseTrimmer
     // A reply that leaves less room than this takes no further answer.
     private const int RoomMin = 10;
 
+    // An A record with a compressed name.
+    private const int AnswerLengthMin = 16;
+
+    /// <summary>An upper bound of the answers that <see cref="Trim"/> leaves in a reply.</summary>
+    public static int AnswersMax(in DnsQuery query, DnsTransport transport, int udpAnswerLimit) => transport switch
+    {
+        DnsTransport.Tcp => TcpAnswersMax,
+        _ when query.UdpLengthMax == DnsLimits.PlainUdpLengthMax => Math.Min(UdpAnswersMax, udpAnswerLimit),
+        _ => query.UdpLengthMax / AnswerLengthMin,
+    };
+
     /// <summary>Cuts the reply.</summary>
     /// <param name="response">The reply, complete but for its OPT record.</param>
     /// <param name="query">The query.</param>

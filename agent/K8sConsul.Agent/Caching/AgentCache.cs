@@ -1,7 +1,10 @@
 using System.Globalization;
+using K8sConsul.Acl;
 using K8sConsul.Agent.Lifecycle.Parts;
+using K8sConsul.Server.Acl;
 using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Reading;
+using K8sConsul.Server.Subscriptions;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Caching;
@@ -20,7 +23,11 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
     /// <summary>Of the blocking query that keeps an entry fresh.</summary>
     private static readonly TimeSpan _fetchWait = TimeSpan.FromMinutes(10);
 
+    /// <summary>A fetch that took this long has blocked at the server.</summary>
+    private static readonly TimeSpan _blockedMin = TimeSpan.FromSeconds(1);
+
     private readonly IClusterApi _cluster;
+    private readonly ITokenResolver _tokens;
     private readonly CacheMetrics _metrics;
     private readonly TimeProvider _time;
     private readonly Func<TimeSpan, TimeSpan> _jitter;
@@ -31,15 +38,23 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
     private volatile CacheOptions _options;
 
     /// <param name="cluster">Answers what is not in the cache.</param>
+    /// <param name="tokens">An entry is served only while its token has the rights that it was fetched with.</param>
     /// <param name="options">Bounds.</param>
     /// <param name="metrics">Counts.</param>
     /// <param name="time">The clock.</param>
     /// <param name="jitter">Of a time, a part of it by chance.</param>
     /// <param name="logger">For what should not happen.</param>
     public AgentCache(
-        IClusterApi cluster, CacheOptions options, CacheMetrics metrics, TimeProvider time, Func<TimeSpan, TimeSpan> jitter, ILogger logger)
+        IClusterApi cluster,
+        ITokenResolver tokens,
+        CacheOptions options,
+        CacheMetrics metrics,
+        TimeProvider time,
+        Func<TimeSpan, TimeSpan> jitter,
+        ILogger logger)
     {
         _cluster = cluster;
+        _tokens = tokens;
         _options = options;
         _metrics = metrics;
         _time = time;
@@ -138,7 +153,7 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
         TimeSpan wait = _options.Limits.WaitOf(options);
         while (true)
         {
-            CacheEntry entry = Find(request, isKept: true, out bool isNew);
+            (CacheEntry entry, bool isNew) = await FindAuthorizedAsync(request, isKept: true, cancellationToken).ConfigureAwait(false);
             if (await entry.ReadAsync(isNew, options.MinIndex, wait, cancellationToken).ConfigureAwait(false) is { } read)
             {
                 return read;
@@ -150,7 +165,7 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
     {
         while (true)
         {
-            CacheEntry entry = Find(request, isKept: false, out _);
+            (CacheEntry entry, _) = await FindAuthorizedAsync(request, isKept: false, cancellationToken).ConfigureAwait(false);
             (CachedAnswer? kept, TimeSpan age) = entry.Peek();
             if (kept is not null && (control.MaxAge is not { } maxAge || (maxAge > TimeSpan.Zero && age <= maxAge)))
             {
@@ -165,6 +180,12 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
 
             if (await entry.WaitAsync(next, Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false) is { } answer)
             {
+                if (answer.Status == Forbidden)
+                {
+                    Forget(CacheKey.Of(request), entry);
+                    kept = null;
+                }
+
                 return !answer.IsGood && kept is not null && age <= control.StaleIfError
                     ? new CachedRead(kept, IsHit: true, age)
                     : new CachedRead(answer, IsHit: false, TimeSpan.Zero);
@@ -172,10 +193,34 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
         }
     }
 
-    /// <summary>The entry of a question. The first who asks one that is kept fresh begins its fetching.</summary>
-    private CacheEntry Find(ApiRequest request, bool isKept, out bool isNew)
+    /// <summary>Replaces an entry that was fetched with other rights than its token has now.</summary>
+    private async ValueTask<(CacheEntry Entry, bool IsNew)> FindAuthorizedAsync(
+        ApiRequest request, bool isKept, CancellationToken cancellationToken)
     {
         string key = CacheKey.Of(request);
+        CacheEntry? known;
+        lock (_gate)
+        {
+            known = _entries.GetValueOrDefault(key);
+        }
+
+        TrackedToken token = known?.Rights.Token ?? new TrackedToken(_tokens, request.Token, _time);
+        Authority? authority = await token.GetAsync(cancellationToken).ConfigureAwait(false);
+        if (known is not null && !ReferenceEquals(known.Rights.Authority, authority) && !IsDownPolicyAllow(authority))
+        {
+            Forget(key, known);
+        }
+
+        return (Find(key, request, (token, authority), isKept, out bool isNew), isNew);
+    }
+
+    /// <summary><c>acl.down_policy = "allow"</c> grants all reads, in the name of no token.</summary>
+    private static bool IsDownPolicyAllow(Authority? authority) =>
+        authority is { AccessorId: "" } && authority.MayAll(AclAccess.Read, AclResource.Service);
+
+    /// <summary>The entry of a question. The first who asks one that is kept fresh begins its fetching.</summary>
+    private CacheEntry Find(string key, ApiRequest request, (TrackedToken, Authority?) rights, bool isKept, out bool isNew)
+    {
         CacheEntry? surplus = null;
         CacheEntry entry;
         lock (_gate)
@@ -192,7 +237,7 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
                 _entries.Remove(oldest);
             }
 
-            entry = new CacheEntry(CacheKey.ToFetch(request, index: 0, wait: default), _time, _stopping.Token);
+            entry = new CacheEntry(CacheKey.ToFetch(request, index: 0, wait: default), _time, _stopping.Token) { Rights = rights };
             _entries.Add(key, entry);
             _metrics.Entries.Set(_entries.Count);
             if (isKept)
@@ -232,19 +277,25 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
         var pace = new FetchPace(_time);
         ulong index = 0;
         int failures = 0;
+        CachedAnswer? last = null;
         try
         {
             while (_options is var options && _time.GetElapsedTime(entry.LastRead) < options.IdleTime)
             {
                 TimeSpan turn = pace.Take(options.FetchRate, options.FetchBurst);
                 await PauseAsync(turn + CacheBackoff.After(failures, _jitter), entry.Ended).ConfigureAwait(false);
+                long started = _time.GetTimestamp();
                 CachedAnswer answer = await FetchAsync(CacheKey.ToFetch(entry.Question, index, _fetchWait), entry.Ended).ConfigureAwait(false);
                 if (answer.IsGood)
                 {
                     entry.Set(answer);
 
-                    // The index goes back when a snapshot was restored; one that does not is no news, and must not be asked for in a loop.
-                    failures = index == 0 || answer.Index > index ? 0 : failures + 1;
+                    // Back off only from a server that returns the same result without blocking: no ACL change is seen during a pause.
+                    bool isNews = index == 0 || answer.Index > index || !answer.HasSameBody(last);
+                    failures = isNews || _time.GetElapsedTime(started) >= _blockedMin ? 0 : failures + 1;
+                    last = answer;
+
+                    // The index goes back when a snapshot was restored.
                     index = answer.Index < index ? 0 : answer.Index;
                 }
                 else if (entry.Fail(answer) && answer.Status != Forbidden)

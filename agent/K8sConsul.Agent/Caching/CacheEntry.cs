@@ -1,4 +1,6 @@
+using K8sConsul.Acl;
 using K8sConsul.Server.Api;
+using K8sConsul.Server.Subscriptions;
 
 namespace K8sConsul.Agent.Caching;
 
@@ -31,6 +33,9 @@ internal sealed class CacheEntry
     }
 
     public ApiRequest Question { get; }
+
+    /// <summary>The token, and its rights before the first fetch.</summary>
+    public (TrackedToken Token, Authority? Authority) Rights { get; init; }
 
     /// <summary>Nobody wants further answers.</summary>
     public CancellationToken Ended { get; }
@@ -133,7 +138,7 @@ internal sealed class CacheEntry
             lock (_gate)
             {
                 if (_value is { } value
-                    && (minIndex == 0 || value.Index > minIndex || value.Index < seen?.Index || left <= TimeSpan.Zero))
+                    && (minIndex == 0 || value.Index > minIndex || IsRevised(seen, value) || left <= TimeSpan.Zero))
                 {
                     return new CachedRead(value, isHit, AgeNow());
                 }
@@ -171,6 +176,10 @@ internal sealed class CacheEntry
             return null;
         }
     }
+
+    /// <summary>A restore or an ACL change alters the result without raising the index.</summary>
+    private static bool IsRevised(CachedAnswer? seen, CachedAnswer value) =>
+        value.Index < seen?.Index || (value.Index == seen?.Index && !value.HasSameBody(seen));
 
     /// <summary>Who waits now gets the answer at hand, and who comes later the one after it. Under the lock.</summary>
     private TaskCompletionSource<CachedAnswer?> TakeNext()

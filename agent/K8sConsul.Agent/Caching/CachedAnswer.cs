@@ -46,6 +46,8 @@ internal sealed class CachedAnswer
         return Take(ApiResponse.Text(500, reason));
     }
 
+    public bool HasSameBody(CachedAnswer? other) => other is not null && _body.AsSpan().SequenceEqual(other._body);
+
     /// <param name="consistency">What the caller asked for, which is not what the cache asked for.</param>
     public ApiResponse ToResponse(string consistency)
     {

@@ -5,20 +5,25 @@ using K8sConsul.Dns;
 namespace K8sConsul.Agent.Dns;
 
 /// <summary>
-/// Answers by question, each as long as neither the catalog nor the configuration has moved. Names differing in case are one
+/// Answers by question, each as long as its data, ACL rights and configuration are unchanged. Names differing in case are one
 /// question; the reply echoes the client's case because records refer to the question by place.
 /// </summary>
 internal sealed class AnswerCache
 {
-    /// <summary>Questions kept. Some megabytes at worst; a cluster asks for hundreds of names, not thousands.</summary>
+    /// <summary>Questions kept. A cluster asks for hundreds of names, not thousands.</summary>
     public const int EntriesMax = 8192;
+
+    /// <summary>Instances in all answers together, since many names can lead to one large service.</summary>
+    public const int GroupsMax = 128 * 1024;
 
     /// <summary>A key's octets: the name in lower case, the type, whether the client speaks EDNS.</summary>
     public const int KeyLengthMax = DnsLimits.NameLengthMax + 3;
 
     private readonly ConcurrentDictionary<byte[], Entry> _entries = new(new KeyComparer());
     private readonly ConcurrentDictionary<byte[], Entry>.AlternateLookup<ReadOnlySpan<byte>> _bySpan;
+    private readonly Lock _writing = new();
     private int _count;
+    private int _groups;
 
     public AnswerCache() => _bySpan = _entries.GetAlternateLookup<ReadOnlySpan<byte>>();
 
@@ -40,15 +45,16 @@ internal sealed class AnswerCache
 
     /// <summary>Finds an answer that still holds.</summary>
     /// <param name="key">The question's key.</param>
-    /// <param name="index">The catalog's index now; 0 finds nothing.</param>
     /// <param name="configuration">The configuration now.</param>
     /// <param name="answer">The answer.</param>
-    public bool TryGet(ReadOnlySpan<byte> key, ulong index, DnsConfiguration configuration, [NotNullWhen(true)] out ResolvedAnswer? answer)
+    /// <param name="age">How far its data may be behind the leader.</param>
+    public bool TryGet(
+        ReadOnlySpan<byte> key, DnsConfiguration configuration, [NotNullWhen(true)] out ResolvedAnswer? answer, out TimeSpan age)
     {
-        if (index != 0
-            && _bySpan.TryGetValue(key, out Entry? entry)
-            && entry.Answer.Index == index
-            && ReferenceEquals(entry.Configuration, configuration))
+        age = default;
+        if (_bySpan.TryGetValue(key, out Entry? entry)
+            && ReferenceEquals(entry.Configuration, configuration)
+            && entry.Answer.Version!.IsCurrent(out age))
         {
             answer = entry.Answer;
             return true;
@@ -58,36 +64,35 @@ internal sealed class AnswerCache
         return false;
     }
 
-    /// <summary>Keeps an answer, unless it is one of a kind that is not kept: those without an index.</summary>
+    /// <summary>Keeps an answer, unless it is one of a kind that is not kept: those without a version.</summary>
     public void Put(ReadOnlySpan<byte> key, ResolvedAnswer answer, DnsConfiguration configuration)
     {
-        if (answer.Index == 0)
+        if (answer.Version is null)
         {
             return;
         }
 
-        // Names come from clients, so their number is bounded. Starting over is simple, and what is in use is back at once.
-        if (Volatile.Read(ref _count) >= EntriesMax)
+        lock (_writing)
         {
-            Clear();
-        }
+            // Names come from clients, so their number is bounded. Starting over is simple, and what is in use is back at once.
+            if (_count >= EntriesMax || _groups >= GroupsMax)
+            {
+                Clear();
+            }
 
-        var entry = new Entry(answer, configuration);
-        if (_bySpan.TryAdd(key, entry))
-        {
-            Interlocked.Increment(ref _count);
-        }
-        else
-        {
-            _bySpan[key] = entry;
+            _count += _bySpan.TryGetValue(key, out Entry? former) ? 0 : 1;
+            _groups += answer.Groups.Count - (former?.Answer.Groups.Count ?? 0);
+            _bySpan[key] = new Entry(answer, configuration);
         }
     }
 
     public void Clear()
     {
-        // The count may lag behind for entries added meanwhile; it only has to keep the bound's order of magnitude.
-        _entries.Clear();
-        Volatile.Write(ref _count, 0);
+        lock (_writing)
+        {
+            _entries.Clear();
+            (_count, _groups) = (0, 0);
+        }
     }
 
     private sealed class KeyComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>

@@ -37,7 +37,8 @@ internal static class AnswerRenderer
         }
 
         AddAll(response.Answers, answer.Answers);
-        AddGroups(answer, response, scratch);
+        int fitting = answer.IsTrimmed ? ResponseTrimmer.AnswersMax(in query, transport, configuration.Options.UdpAnswerLimit) : int.MaxValue;
+        AddGroups(answer, fitting, response, scratch);
         AddAll(response.Additional, answer.Additional);
         if (answer.IsTrimmed)
         {
@@ -65,7 +66,8 @@ internal static class AnswerRenderer
         return response.Write(in query, reply);
     }
 
-    private static void AddGroups(ResolvedAnswer answer, DnsResponse response, DnsScratch scratch)
+    /// <summary>Stops after one group more than can fit, from which the trimmer sees that the reply is truncated.</summary>
+    private static void AddGroups(ResolvedAnswer answer, int fitting, DnsResponse response, DnsScratch scratch)
     {
         IReadOnlyList<AnswerGroup> groups = answer.Groups;
         if (groups.Count == 0)
@@ -76,9 +78,14 @@ internal static class AnswerRenderer
         RecordList section = answer.IsStartOfAuthority ? response.Authority : response.Answers;
         AnswerGroup? firstAlias = null;
         int shown = 0;
-        foreach (int i in scratch.Order(groups.Count, answer.IsShuffled))
+        for (Span<int> remaining = scratch.Order(groups.Count); !remaining.IsEmpty && shown <= fitting; remaining = remaining[1..])
         {
-            AnswerGroup group = groups[i];
+            if (answer.IsShuffled)
+            {
+                scratch.DrawFirst(remaining);
+            }
+
+            AnswerGroup group = groups[remaining[0]];
             if (group.IsAlias)
             {
                 firstAlias ??= group;

@@ -1,60 +1,33 @@
 using K8sConsul.Acl;
-using K8sConsul.Server;
-using K8sConsul.Server.Api;
+using K8sConsul.Server.Acl;
+using K8sConsul.Server.Subscriptions;
 
 namespace K8sConsul.Agent.Dns;
 
-/// <summary>
-/// What the agent's DNS token may see on a server. Queries never wait for it: a token that only the primary datacenter knows is asked about there in
-/// the background, and until the first answer the agent sees what no token sees.
-/// </summary>
+/// <summary>What the agent's DNS token may see on a server. A token that is not valid sees what the anonymous token sees.</summary>
 /// <param name="token">The secret, as of now.</param>
-/// <param name="changed">Answers that were kept may be wrong from now on.</param>
-internal sealed class DnsAuthority(ConsulServer server, Func<string> token, Action changed)
+internal sealed class DnsAuthority(TokenAuthorities authorities, Func<string> token, TimeProvider time)
 {
-    private volatile Task _asking = Task.CompletedTask;
-    private volatile Known? _last;
+    private static readonly Authority DenyAll = Authority.Compile([], allowsByDefault: false, string.Empty);
 
-    public Authority Current
+    private readonly TrackedToken _anonymous = new(authorities, string.Empty, time);
+    private volatile TrackedToken? _configured;
+
+    public async ValueTask<Authority> GetAsync(CancellationToken cancellationToken) =>
+        await Configured().GetAsync(cancellationToken).ConfigureAwait(false)
+        ?? await _anonymous.GetAsync(cancellationToken).ConfigureAwait(false)
+        ?? DenyAll;
+
+    /// <summary>Whether a result of <see cref="GetAsync"/> is known to hold still.</summary>
+    public bool IsCurrent(Authority authority) =>
+        !authorities.IsEnabled
+        || (Configured().TryGet(out Authority? current)
+            && (current is not null || _anonymous.TryGet(out current))
+            && ReferenceEquals(current, authority));
+
+    private TrackedToken Configured()
     {
-        get
-        {
-            string secret = token();
-            if (server.Authorities.Find(secret) is { } authority)
-            {
-                return authority;
-            }
-
-            if (server.Authorities.Options.HasPrimaryElsewhere && _asking.IsCompleted)
-            {
-                _asking = AskAsync(secret);
-            }
-
-            return _last is { } last && last.Secret == secret ? last.Authority : Anonymous;
-        }
+        string secret = token();
+        return _configured is { } known && known.Secret == secret ? known : _configured = new TrackedToken(authorities, secret, time);
     }
-
-    private Authority Anonymous => server.Authorities.Find(string.Empty) ?? throw new System.Diagnostics.UnreachableException();
-
-    private async Task AskAsync(string secret)
-    {
-        try
-        {
-            Known? found = await server.Authorities.FindAtPrimaryAsync(secret, CancellationToken.None).ConfigureAwait(false) is { } authority
-                ? new Known(secret, authority)
-                : null;
-            bool isNews = found != _last;
-            _last = found;
-            if (isNews)
-            {
-                changed();
-            }
-        }
-        catch (ApiRefusedException)
-        {
-            // The primary cannot be asked; the next query tries again.
-        }
-    }
-
-    private sealed record Known(string Secret, Authority Authority);
 }

@@ -12,7 +12,11 @@ internal static class DnsRecords
         Meta = node.Meta ?? StringMap.Empty,
     };
 
-    public static DnsInstance Instance(HealthRecord instance)
+    /// <param name="tag">Empty: any.</param>
+    public static List<DnsInstance> Instances(IReadOnlyList<HealthRecord> instances, string tag) =>
+        [.. instances.Where(instance => tag.Length == 0 || instance.Service.HasTag(tag)).Select(Instance)];
+
+    private static DnsInstance Instance(HealthRecord instance)
     {
         ServiceRecord service = instance.Service;
         return new DnsInstance(Node(instance.Node), service.Service, service.Address, service.Port, Health(instance.Checks))

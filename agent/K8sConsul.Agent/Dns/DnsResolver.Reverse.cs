@@ -44,7 +44,7 @@ internal sealed partial class DnsResolver
             Answers = [ResourceRecord.Pointing(owner: null, RRType.Ptr, ttl: 0, name)],
             Authority = type == RRType.Soa ? AuthorityContent.Soa : AuthorityContent.Nothing,
             IsReverse = true,
-            Index = found.Index,
+            Version = found.Version,
         };
     }
 }

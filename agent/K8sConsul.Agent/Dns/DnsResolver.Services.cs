@@ -29,8 +29,8 @@ internal sealed partial class DnsResolver
         }
 
         uint ttl = scope.Configuration.ServiceTtl(target.Name);
-        ResolvedAnswer answer = await OfInstancesAsync(scope, healthy, datacenter, ttl, cancellation).ConfigureAwait(false);
-        return answer with { IsShuffled = true, Index = answer.Index == 0 ? 0 : found.Index };
+        ResolvedAnswer answer = await OfInstancesAsync(scope, healthy, datacenter, ttl, found.Version, cancellation).ConfigureAwait(false);
+        return answer with { IsShuffled = true };
     }
 
     private async ValueTask<ResolvedAnswer> ResolvePreparedQueryAsync(
@@ -54,18 +54,19 @@ internal sealed partial class DnsResolver
         }
 
         uint ttl = result.Ttl is { } own ? DnsConfiguration.Seconds(own) : scope.Configuration.ServiceTtl(result.Service);
-        ResolvedAnswer answer = await OfInstancesAsync(scope, result.Instances, result.Datacenter, ttl, cancellation).ConfigureAwait(false);
+        ResolvedAnswer answer = await OfInstancesAsync(scope, result.Instances, result.Datacenter, ttl, version: null, cancellation)
+            .ConfigureAwait(false);
 
         // The server chose order and instances for this source; the next query is another choice.
-        return answer with { IsForSubnetOnly = true, Index = 0 };
+        return answer with { IsForSubnetOnly = true };
     }
 
-    // The answer's index is 0 when it must not be kept; otherwise the caller puts the look-up's index there.
     private async ValueTask<ResolvedAnswer> OfInstancesAsync(
         Scope scope,
         IReadOnlyList<DnsInstance> instances,
         string datacenter,
         uint ttl,
+        IDnsDataVersion? version,
         CancellationToken cancellation)
     {
         var builder = new AnswerBuilder(scope.Configuration, scope.Question.Domain, scope.Type, scope.Owner);
@@ -100,7 +101,7 @@ internal sealed partial class DnsResolver
             Groups = groups,
             GroupsMax = scope.Type != RRType.Srv && scope.Options.ARecordLimit > 0 ? scope.Options.ARecordLimit : int.MaxValue,
             IsTrimmed = true,
-            Index = isFinal ? 1ul : 0,
+            Version = isFinal ? version : null,
         };
     }
 

@@ -94,12 +94,12 @@ internal sealed partial class DnsResolver(IDnsCatalog catalog, IRecursor recurso
 
         uint ttl = scope.Configuration.NodeTtl;
         List<ResourceRecord> answers = [];
-        ulong index = found.Index;
+        IDnsDataVersion? version = found.Version;
         if (scope.Type != RRType.Txt)
         {
             (IReadOnlyList<ResourceRecord> records, bool isFinal) = await RecordsOfNodeAsync(scope, node, scope.Owner, cancellation).ConfigureAwait(false);
             answers.AddRange(records);
-            index = isFinal ? index : 0;
+            version = isFinal ? version : null;
         }
 
         // The option is about records that nobody asked for.
@@ -111,12 +111,12 @@ internal sealed partial class DnsResolver(IDnsCatalog catalog, IRecursor recurso
         {
             Answers = isAskedFor ? [.. answers, .. meta] : answers,
             Additional = isAskedFor ? [] : [.. meta],
-            Index = index,
+            Version = version,
         };
     }
 
     /// <summary>A node's address record, or an alias with what it leads to.</summary>
-    /// <returns>The records, and whether they hold as long as the catalog's index stays.</returns>
+    /// <returns>The records, and whether they hold as long as the node is unchanged.</returns>
     private async ValueTask<(IReadOnlyList<ResourceRecord> Records, bool IsFinal)> RecordsOfNodeAsync(
         Scope scope,
         DnsNode node,
@@ -154,7 +154,7 @@ internal sealed partial class DnsResolver(IDnsCatalog catalog, IRecursor recurso
 
         var scope = new Scope(configuration, question with { Labels = [], Type = RRType.Any, HasEdns = false, Source = null }, null, AliasDepthMax);
         var groups = new List<AnswerGroup>();
-        ulong index = found.Index;
+        IDnsDataVersion? version = found.Version;
         foreach (DnsInstance server in Healthy(found.Value ?? [], configuration.Options.OnlyPassing))
         {
             // Names with other characters cannot be looked up by every resolver.
@@ -166,7 +166,7 @@ internal sealed partial class DnsResolver(IDnsCatalog catalog, IRecursor recurso
             }
 
             (IReadOnlyList<ResourceRecord> glue, bool isFinal) = await RecordsOfNodeAsync(scope, node, name, cancellation).ConfigureAwait(false);
-            index = isFinal ? index : 0;
+            version = isFinal ? version : null;
             groups.Add(new AnswerGroup(
                 [ResourceRecord.Pointing(question.Domain, RRType.NS, configuration.NodeTtl, name)],
                 [.. glue],
@@ -180,7 +180,7 @@ internal sealed partial class DnsResolver(IDnsCatalog catalog, IRecursor recurso
             GroupsMax = NameServersMax,
             IsShuffled = true,
             IsStartOfAuthority = question.Type == RRType.Soa,
-            Index = index,
+            Version = version,
         };
     }
 

@@ -30,7 +30,6 @@ internal sealed partial class DnsResponder
     private static readonly DomainName s_reverseOfIpv4 = DomainName.Parse("in-addr.arpa.");
     private static readonly DomainName s_reverseOfIpv6 = DomainName.Parse("ip6.arpa.");
 
-    private readonly IDnsCatalog _catalog;
     private readonly IRecursor _recursor;
     private readonly IDnsMetrics _metrics;
     private readonly TimeProvider _time;
@@ -51,7 +50,6 @@ internal sealed partial class DnsResponder
         ulong seed,
         ILogger logger)
     {
-        _catalog = catalog;
         _recursor = recursor;
         _metrics = metrics;
         _configuration = configuration;
@@ -81,7 +79,7 @@ internal sealed partial class DnsResponder
     /// <summary>Answers by another configuration from now on. Its domains must be those of the first one.</summary>
     public void Reload(DnsConfiguration configuration) => _configuration = configuration;
 
-    /// <summary>Forgets all answers: for changes that the catalog's index does not tell, such as another DNS token.</summary>
+    /// <summary>Empties the answer cache.</summary>
     public void ForgetAnswers() => _cache.Clear();
 
     /// <summary>Answers a query if that can be done at once.</summary>
@@ -125,10 +123,9 @@ internal sealed partial class DnsResponder
         DnsConfiguration configuration = _configuration;
         Span<byte> key = stackalloc byte[AnswerCache.KeyLengthMax];
         key = key[..AnswerCache.WriteKey(in query, key)];
-        TimeSpan lastContact = _catalog.LastContact;
         if (configuration.Options.AllowStale
-            && lastContact <= configuration.Options.MaxStale
-            && _cache.TryGet(key, _catalog.Index, configuration, out ResolvedAnswer? answer))
+            && _cache.TryGet(key, configuration, out ResolvedAnswer? answer, out TimeSpan lastContact)
+            && lastContact <= configuration.Options.MaxStale)
         {
             _resolver.CountIfStale(lastContact);
             length = Render(answer, in query, transport, configuration, scratch, reply);

@@ -13,8 +13,8 @@ internal sealed class DnsScratch(ulong seed)
     /// <summary>Room to try the lengths of cut replies in; see <see cref="ResponseTrimmer"/>.</summary>
     public byte[] Trial { get; } = new byte[DnsLimits.PointerOffsetEnd];
 
-    /// <summary>The numbers 0 to <paramref name="count"/> - 1, in a random order if wished. Valid until the next call.</summary>
-    public ReadOnlySpan<int> Order(int count, bool isShuffled)
+    /// <summary>The numbers 0 to <paramref name="count"/> - 1. Valid until the next call.</summary>
+    public Span<int> Order(int count)
     {
         if (count > _order.Length)
         {
@@ -27,13 +27,13 @@ internal sealed class DnsScratch(ulong seed)
             order[i] = i;
         }
 
-        // Fisher-Yates: every order is as likely as any other.
-        for (int i = isShuffled ? count - 1 : 0; i > 0; i--)
-        {
-            int other = _random.Next(i + 1);
-            (order[i], order[other]) = (order[other], order[i]);
-        }
-
         return order;
+    }
+
+    /// <summary>One step of Fisher-Yates: moves a random element to the front. A reply pays only for the records that it takes.</summary>
+    public void DrawFirst(Span<int> remaining)
+    {
+        int other = _random.Next(remaining.Length);
+        (remaining[0], remaining[other]) = (remaining[other], remaining[0]);
     }
 }

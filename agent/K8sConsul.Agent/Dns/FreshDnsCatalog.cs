@@ -10,10 +10,6 @@ namespace K8sConsul.Agent.Dns;
 /// <param name="becomeFresh">Returns whether the own state is as new as the leader's.</param>
 internal sealed class FreshDnsCatalog(IDnsCatalog store, Func<CancellationToken, ValueTask<bool>> becomeFresh) : IDnsCatalog
 {
-    public ulong Index => store.Index;
-
-    public TimeSpan LastContact => store.LastContact;
-
     public ValueTask<DnsLookup<DnsNode>> FindNodeAsync(string datacenter, string name, DnsConsistency consistency, CancellationToken cancellation) =>
         FindAsync(() => store.FindNodeAsync(datacenter, name, consistency, cancellation), consistency, cancellation);
 

@@ -3,7 +3,7 @@ using System.Net;
 namespace K8sConsul.Agent.Dns;
 
 /// <summary>
-/// Where the DNS server looks things up: the state store on servers, RPC to them on clients. Applies the ACL rights of the agent's
+/// Where the DNS server looks things up: the state store on servers, views or RPC on clients. Applies the ACL rights of the agent's
 /// DNS token: what that may not see is not found. Names and tags compare without regard to case. Values handed out never change.
 /// </summary>
 /// <remarks>
@@ -12,15 +12,6 @@ namespace K8sConsul.Agent.Dns;
 /// </remarks>
 internal interface IDnsCatalog
 {
-    /// <summary>
-    /// Moves whenever an answer given so far may have become wrong: the store's last index, on servers. 0 where that cannot be
-    /// known; then every query is looked up. Read for every query by many threads.
-    /// </summary>
-    ulong Index { get; }
-
-    /// <summary>Age of the data at hand: time since the leader was last heard; zero on the leader itself. Read for every query.</summary>
-    TimeSpan LastContact { get; }
-
     /// <summary>A node by name.</summary>
     ValueTask<DnsLookup<DnsNode>> FindNodeAsync(string datacenter, string name, DnsConsistency consistency, CancellationToken cancellation);
 
@@ -46,6 +37,14 @@ internal interface IDnsCatalog
         CancellationToken cancellation);
 }
 
+/// <summary>The data and the ACL rights that a lookup was based on.</summary>
+internal interface IDnsDataVersion
+{
+    /// <summary>Whether the lookup would still have the same result. Called for every query, by many threads.</summary>
+    /// <param name="age">How far the data may be behind the leader.</param>
+    bool IsCurrent(out TimeSpan age);
+}
+
 /// <summary>How fresh a look-up has to be; see the options of the same names.</summary>
 internal readonly record struct DnsConsistency(bool AllowStale, TimeSpan MaxStale, bool UseCache, TimeSpan CacheMaxAge);
 
@@ -68,16 +67,15 @@ internal enum DnsLookupStatus
 /// <summary>The outcome of a look-up.</summary>
 /// <param name="Status">How it went.</param>
 /// <param name="Value">What was found; set if and only if <see cref="DnsLookupStatus.Found"/>.</param>
-/// <param name="Index">The <see cref="IDnsCatalog.Index"/> before the look-up; answers made of it are kept while that stays. 0: they are
-/// not kept (another datacenter's data, random or distance-sorted results).</param>
+/// <param name="Version">Answers are cached while it is current. Null: they are not cached (remote data, prepared queries).</param>
 /// <param name="LastContact">Age of the data.</param>
-internal readonly record struct DnsLookup<T>(DnsLookupStatus Status, T? Value, ulong Index, TimeSpan LastContact)
+internal readonly record struct DnsLookup<T>(DnsLookupStatus Status, T? Value, IDnsDataVersion? Version, TimeSpan LastContact)
     where T : class
 {
-    public static DnsLookup<T> Found(T value, ulong index, TimeSpan lastContact = default)
-        => new(DnsLookupStatus.Found, value, index, lastContact);
+    public static DnsLookup<T> Found(T value, IDnsDataVersion? version, TimeSpan lastContact = default)
+        => new(DnsLookupStatus.Found, value, version, lastContact);
 
-    public static DnsLookup<T> Without(DnsLookupStatus status, ulong index = 0) => new(status, null, index, TimeSpan.Zero);
+    public static DnsLookup<T> Without(DnsLookupStatus status, TimeSpan lastContact = default) => new(status, null, null, lastContact);
 }
 
 /// <summary>Which of a service's instances are asked for.</summary>

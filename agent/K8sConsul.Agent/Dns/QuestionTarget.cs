@@ -50,6 +50,13 @@ internal readonly record struct QuestionTarget(
             return service with { Peer = peer };
         }
 
+        if (labels is [.. var local, var datacenter, "dc"]
+            && !IsKeyword(datacenter, type)
+            && Parse(local, type) is { Kind: not QuestionKind.Unknown, Datacenter: "", Peer: "" } target)
+        {
+            return target with { Datacenter = datacenter };
+        }
+
         // The right-most keyword decides. What is left of it is the name, what is right of it the datacenter.
         for (int i = labels.Length - 1; i >= 0; i--)
         {
@@ -78,6 +85,10 @@ internal readonly record struct QuestionTarget(
 
         return s_unknown;
     }
+
+    /// <summary>After a keyword, <c>dc</c> is the name of a datacenter, as in <c>web.service.dc</c>.</summary>
+    private static bool IsKeyword(string label, RRType type) =>
+        label is "service" or "connect" or "ingress" or "node" or "query" or "addr" || (type == RRType.Srv && label.StartsWith('_'));
 
     private static QuestionTarget Service(ReadOnlySpan<string> name, ReadOnlySpan<string> suffix)
     {

@@ -48,8 +48,8 @@ internal sealed record ResolvedAnswer
     /// <summary>About a reverse name, which is counted apart.</summary>
     public bool IsReverse { get; init; }
 
-    /// <summary>The catalog index that this stands and falls with; 0: good for one reply only.</summary>
-    public ulong Index { get; init; }
+    /// <summary>The answer may be reused while this is current; null: good for one reply only.</summary>
+    public IDnsDataVersion? Version { get; init; }
 }
 
 internal enum AuthorityContent

@@ -14,11 +14,6 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
 {
     private static readonly Dictionary<string, string> _noHeaders = new(StringComparer.Ordinal);
 
-    /// <summary>A client does not see the servers' indexes move, so no answer is kept.</summary>
-    public ulong Index => 0;
-
-    public TimeSpan LastContact => TimeSpan.Zero;
-
     public async ValueTask<DnsLookup<DnsNode>> FindNodeAsync(string datacenterAsked, string name, DnsConsistency consistency, CancellationToken cancellation)
     {
         using ApiResponse answer = await InvokeAsync($"/v1/catalog/node/{name}", consistency, cancellation, datacenterAsked).ConfigureAwait(false);
@@ -31,7 +26,7 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
 
         // The endpoint also finds nodes by ID, which names of DNS do not.
         return found?.Node is { } node && string.Equals(node.Node, name, StringComparison.OrdinalIgnoreCase)
-            ? DnsLookup<DnsNode>.Found(Node(node), index: 0, AgeOf(answer))
+            ? DnsLookup<DnsNode>.Found(Node(node), version: null, AgeOf(answer))
             : DnsLookup<DnsNode>.Without(DnsLookupStatus.NotFound);
     }
 
@@ -56,7 +51,7 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
         }
 
         List<ServiceEntry> entries = JsonSerializer.Deserialize(answer.Body.Span, ConsulJsonContext.Default.ListServiceEntry) ?? [];
-        return DnsLookup<IReadOnlyList<DnsInstance>>.Found(entries.ConvertAll(Instance), index: 0, AgeOf(answer));
+        return DnsLookup<IReadOnlyList<DnsInstance>>.Found(entries.ConvertAll(Instance), version: null, AgeOf(answer));
     }
 
     /// <summary>The nodes of another cluster have no names here, so that each instance is shown with an address.</summary>
@@ -77,7 +72,7 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
                 { Address: "" } onNode => onNode with { Address = onNode.Node.Address },
                 var elsewhere => elsewhere,
             }),
-            index: 0,
+            version: null,
             AgeOf(answer));
     }
 
@@ -97,7 +92,7 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
         }
 
         return GoJsonParser.Parse(answer.Body.Span).Members is [var (kind, name), ..]
-            ? DnsLookup<DnsReverseMatch>.Found(new DnsReverseMatch(name.Text, IsService: kind == "Service", datacenter), index: 0, AgeOf(answer))
+            ? DnsLookup<DnsReverseMatch>.Found(new DnsReverseMatch(name.Text, IsService: kind == "Service", datacenter), version: null, AgeOf(answer))
             : DnsLookup<DnsReverseMatch>.Without(DnsLookupStatus.NotFound);
     }
 
@@ -117,7 +112,7 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
             ? TimeSpan.FromTicks(given.Nanoseconds / TimeSpan.NanosecondsPerTick)
             : null;
         return DnsLookup<DnsQueryResult>.Found(
-            new DnsQueryResult(found.Datacenter, found.Service, ttl, found.Nodes.ConvertAll(Instance)), index: 0, AgeOf(answer));
+            new DnsQueryResult(found.Datacenter, found.Service, ttl, found.Nodes.ConvertAll(Instance)), version: null, AgeOf(answer));
     }
 
     /// <summary>For servers of the first release, which cannot search for an address: a call for the nodes, and one for each service.</summary>
@@ -134,7 +129,7 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
         List<CatalogNode> known = JsonSerializer.Deserialize(nodes.Body.Span, ConsulJsonContext.Default.ListCatalogNode) ?? [];
         if (known.Find(node => address.Equals(AnswerBuilder.ParseAddress(node.Address))) is { } owner)
         {
-            return DnsLookup<DnsReverseMatch>.Found(new DnsReverseMatch(owner.Node, IsService: false, datacenter), index: 0, AgeOf(nodes));
+            return DnsLookup<DnsReverseMatch>.Found(new DnsReverseMatch(owner.Node, IsService: false, datacenter), version: null, AgeOf(nodes));
         }
 
         Dictionary<string, List<string>> names = JsonSerializer.Deserialize(services.Body.Span, ConsulJsonContext.Default.DictionaryStringListString) ?? [];
@@ -145,7 +140,7 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
                 && JsonSerializer.Deserialize(instances.Body.Span, ConsulJsonContext.Default.ListCatalogService) is { } rows
                 && rows.Exists(row => address.Equals(AnswerBuilder.ParseAddress(row.ServiceAddress))))
             {
-                return DnsLookup<DnsReverseMatch>.Found(new DnsReverseMatch(name, IsService: true, datacenter), index: 0, AgeOf(instances));
+                return DnsLookup<DnsReverseMatch>.Found(new DnsReverseMatch(name, IsService: true, datacenter), version: null, AgeOf(instances));
             }
         }
 

@@ -8,27 +8,13 @@ namespace K8sConsul.Agent.Dns;
 /// <summary>A server's catalog for DNS: straight from its state, as the agent's token sees it.</summary>
 /// <param name="elsewhere">The catalog of the other datacenters and of peers. It executes all prepared queries, because each may lead there.</param>
 internal sealed class StoreDnsCatalog(
-    StateStore store, Func<Authority> authority, Func<TimeSpan> lastContact, string datacenter, IDnsCatalog elsewhere) : IDnsCatalog
+    StateStore store, DnsAuthority rights, Func<TimeSpan> lastContact, string localDatacenter, IDnsCatalog elsewhere) : IDnsCatalog
 {
-    /// <summary>Bits that are left to indexes below the number of restores.</summary>
-    private const int IndexBits = 48;
-
-    public ulong Index => StampOf(store.Current);
-
-    public TimeSpan LastContact => lastContact();
-
-    public ValueTask<DnsLookup<DnsNode>> FindNodeAsync(string datacenterAsked, string name, DnsConsistency consistency, CancellationToken cancellation)
-    {
-        if (!IsLocal(datacenterAsked))
-        {
-            return elsewhere.FindNodeAsync(datacenterAsked, name, consistency, cancellation);
-        }
-
-        StateSnapshot state = store.Current;
-        return ValueTask.FromResult(state.Node(name) is { } node && View(state).SeesNode(node.Node)
-            ? DnsLookup<DnsNode>.Found(DnsRecords.Node(node), StampOf(state), LastContact)
-            : DnsLookup<DnsNode>.Without(DnsLookupStatus.NotFound, StampOf(state)));
-    }
+    public ValueTask<DnsLookup<DnsNode>> FindNodeAsync(
+        string datacenter, string name, DnsConsistency consistency, CancellationToken cancellation) =>
+        IsLocal(datacenter)
+            ? ReadAsync(view => view.Whole.Node(name) is { } node && view.SeesNode(node.Node) ? DnsRecords.Node(node) : null, cancellation)
+            : elsewhere.FindNodeAsync(datacenter, name, consistency, cancellation);
 
     public ValueTask<DnsLookup<IReadOnlyList<DnsInstance>>> FindInstancesAsync(
         DnsServiceQuery query, DnsConsistency consistency, CancellationToken cancellation)
@@ -38,51 +24,49 @@ internal sealed class StoreDnsCatalog(
             return elsewhere.FindInstancesAsync(query, consistency, cancellation);
         }
 
-        StateSnapshot state = store.Current;
-        IReadOnlyList<HealthRecord> instances;
-        switch (query.Kind)
+        return query.Kind switch
         {
-            case DnsServiceKind.Service:
-                instances = View(state).ServiceHealth(query.Service, watches: null).Instances;
-                break;
-            case DnsServiceKind.Connect:
-                instances = View(state).ConnectHealth(query.Service, watches: null).Instances;
-                break;
-            default:
-                return ValueTask.FromResult(DnsLookup<IReadOnlyList<DnsInstance>>.Without(DnsLookupStatus.NotSupported));
-        }
+            DnsServiceKind.Service => ReadInstancesAsync(view => view.ServiceHealth(query.Service, watches: null).Instances),
+            DnsServiceKind.Connect => ReadInstancesAsync(view => view.ConnectHealth(query.Service, watches: null).Instances),
+            _ => ValueTask.FromResult(DnsLookup<IReadOnlyList<DnsInstance>>.Without(DnsLookupStatus.NotSupported)),
+        };
 
-        var found = new List<DnsInstance>(instances.Count);
-        foreach (HealthRecord instance in instances)
-        {
-            if (query.Tag.Length == 0 || instance.Service.HasTag(query.Tag))
-            {
-                found.Add(DnsRecords.Instance(instance));
-            }
-        }
-
-        return ValueTask.FromResult(DnsLookup<IReadOnlyList<DnsInstance>>.Found(found, StampOf(state), LastContact));
+        ValueTask<DnsLookup<IReadOnlyList<DnsInstance>>> ReadInstancesAsync(Func<StateView, IReadOnlyList<HealthRecord>> read) =>
+            ReadAsync<IReadOnlyList<DnsInstance>>(view => DnsRecords.Instances(read(view), query.Tag), cancellation);
     }
 
-    public ValueTask<DnsLookup<DnsReverseMatch>> FindByAddressAsync(IPAddress address, DnsConsistency consistency, CancellationToken cancellation)
-    {
-        StateSnapshot state = store.Current;
-        return ValueTask.FromResult(View(state).OwnerOfAddress(address) is { } owner
-            ? DnsLookup<DnsReverseMatch>.Found(new DnsReverseMatch(owner.Name, owner.IsService, datacenter), StampOf(state), LastContact)
-            : DnsLookup<DnsReverseMatch>.Without(DnsLookupStatus.NotFound, StampOf(state)));
-    }
+    public ValueTask<DnsLookup<DnsReverseMatch>> FindByAddressAsync(
+        IPAddress address, DnsConsistency consistency, CancellationToken cancellation) =>
+        ReadAsync(
+            view => view.OwnerOfAddress(address) is { } owner ? new DnsReverseMatch(owner.Name, owner.IsService, localDatacenter) : null,
+            cancellation);
 
-    public ValueTask<DnsLookup<DnsQueryResult>> ExecuteQueryAsync(DnsPreparedQuery query, DnsConsistency consistency, CancellationToken cancellation) =>
+    public ValueTask<DnsLookup<DnsQueryResult>> ExecuteQueryAsync(
+        DnsPreparedQuery query, DnsConsistency consistency, CancellationToken cancellation) =>
         elsewhere.ExecuteQueryAsync(query, consistency, cancellation);
 
-    /// <summary>
-    /// Only what DNS shows counts, so that key/value writes leave the kept answers alone; and a restored state may have the
-    /// index of the one that it replaced.
-    /// </summary>
-    private static ulong StampOf(StateSnapshot state) =>
-        state.CatalogIndex is var index and > 0 ? ((ulong)state.Restores << IndexBits) + index : 0;
+    private async ValueTask<DnsLookup<T>> ReadAsync<T>(Func<StateView, T?> read, CancellationToken cancellation)
+        where T : class
+    {
+        StateSnapshot state = store.Current;
+        Authority authority = await rights.GetAsync(cancellation).ConfigureAwait(false);
+        return read(new StateView(state, authority)) is { } found
+            ? DnsLookup<T>.Found(found, new StoreVersion(this, state.Restores, state.CatalogIndex, authority), lastContact())
+            : DnsLookup<T>.Without(DnsLookupStatus.NotFound, lastContact());
+    }
 
-    private StateView View(StateSnapshot state) => new(state, authority());
+    /// <summary>Key/value writes leave cached answers alone. A restored state may have the index of the one that it replaced.</summary>
+    private bool IsCurrent(StoreVersion version, out TimeSpan age)
+    {
+        age = lastContact();
+        StateSnapshot state = store.Current;
+        return state.Restores == version.Restores && state.CatalogIndex == version.CatalogIndex && rights.IsCurrent(version.Authority);
+    }
 
-    private bool IsLocal(string asked) => asked.Length == 0 || string.Equals(asked, datacenter, StringComparison.OrdinalIgnoreCase);
+    private bool IsLocal(string asked) => asked.Length == 0 || string.Equals(asked, localDatacenter, StringComparison.OrdinalIgnoreCase);
+
+    private sealed record StoreVersion(StoreDnsCatalog Catalog, int Restores, ulong CatalogIndex, Authority Authority) : IDnsDataVersion
+    {
+        public bool IsCurrent(out TimeSpan age) => Catalog.IsCurrent(this, out age);
+    }
 }

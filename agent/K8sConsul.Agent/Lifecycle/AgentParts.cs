@@ -9,6 +9,7 @@ using K8sConsul.Agent.Lifecycle.Restarts;
 using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.RemoteJobs;
 using K8sConsul.Agent.Telemetry;
+using K8sConsul.Agent.Views;
 using K8sConsul.Agent.Watches;
 using K8sConsul.Server;
 using K8sConsul.Server.Api;
@@ -39,14 +40,18 @@ internal sealed class AgentParts
         _local = new LocalServices(agent, cluster);
         var jobs = new JobRunner(agent, cluster);
         var events = new UserEvents(agent.Source.Node, () => _local.Registry.State.Current, jobs.Receive, agent.Logger);
+        var authorities = new AgentAuthorities(AclSettings.Of(agent), server, cluster, agent.Source, agent.Tokens, agent.Time);
         _cache = new AgentCache(
             cluster,
+            authorities,
             CacheSettings.Of(config),
             new CacheMetrics(agent.Telemetry.Registry),
             agent.Time,
             AgentContext.Stagger,
             agent.Logs.CreateLogger("agent.cache"));
-        _dns = dns is null ? null : new DnsPort(agent, server, _cache, dns);
+        IClusterApi cached = config.Http.UseCache ? _cache : cluster;
+        ClientViews? views = ClientViews.Create(agent, client);
+        _dns = dns is null ? null : new DnsPort(agent, server, views?.Store, _cache, dns);
         Departure = new Departure(agent, gossip, server, _local.Sync);
         RegistratorLink? registrator = agent.Restart.HasRegistrator ? new RegistratorLink(agent, gossip.Lan, _local.Sync) : null;
         Task started = server is null ? _local.Sync.FirstFullSync : Task.CompletedTask;
@@ -59,9 +64,9 @@ internal sealed class AgentParts
             _local,
             [.. ofPools, .. registrator?.Routes() ?? []],
             _dns,
-            new ReadinessGate(config.Http.UseCache ? _cache : cluster, started, () => Departure.IsDraining),
+            new ReadinessGate(views?.InFrontOf(cached) ?? cached, started, () => Departure.IsDraining),
             server?.Router.Routes ?? RpcClusterApi.Routes(config),
-            new AgentAuthorities(AclSettings.Of(agent), server, cluster, agent.Source, agent.Tokens, agent.Time));
+            authorities);
         _watches = new ConfiguredWatches(agent);
         FloodJoin? flood = gossip.Wan is { } wan ? new FloodJoin(agent, gossip.Lan, wan) : null;
         if (server is not null)
@@ -81,6 +86,7 @@ internal sealed class AgentParts
                 registrator is null ? null : new LoopPart("registrator", registrator.HoldSyncAsync), // Before the first sync.
                 _local,
                 _cache,
+                views?.Part,
                 _dns,
                 _http,
                 jobs,

@@ -1,4 +1,5 @@
 using System.Text;
+using K8sConsul.Acl;
 using K8sConsul.Agent.Caching;
 using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Reading;
@@ -13,6 +14,7 @@ public sealed class AgentCacheTests : IAsyncDisposable
 
     private readonly ManualTime _time = new();
     private readonly ScriptedCluster _cluster = new();
+    private readonly FakeTokenResolver _tokens = new();
     private AgentCache? _cache;
 
     private CacheOptions _options = new()
@@ -161,6 +163,51 @@ public sealed class AgentCacheTests : IAsyncDisposable
 
         await ArmedAsync();
         Assert.Equal(TimeSpan.FromSeconds(1), _time.NextDue);
+    }
+
+    [Theory]
+    [InlineData("/v1/catalog/service/web?cached", true)]
+    [InlineData("/v1/catalog/services?cached", false)]
+    [InlineData("/v1/query/web/execute?cached", true)]
+    [InlineData("/v1/query/web/execute?cached", false)]
+    public async Task An_entry_is_not_served_after_its_token_has_lost_rights(string path, bool isDeleted)
+    {
+        Task<string> first = Ask(path);
+        (await _cluster.NextAsync()).Reply(7, "secret");
+        await first;
+        if (path.StartsWith("/v1/catalog", StringComparison.Ordinal))
+        {
+            Assert.True((await _cluster.NextAsync()).Request.Query.Has("index"));
+        }
+
+        _tokens.Result = Task.FromResult(isDeleted ? null : Authority.Compile([], allowsByDefault: false, "reader"));
+        Task<string> second = Ask(path, "stale-if-error=60");
+        (await _cluster.NextAsync()).Refuse(403, "denied");
+        Assert.Equal("403 denied", await second);
+    }
+
+    [Fact]
+    public async Task Other_results_at_the_same_index_reach_a_waiting_caller_without_backoff()
+    {
+        await KeepAsync("a", 7);
+        foreach (string body in new[] { "b", "c", "d", "e", "f" })
+        {
+            Task<string> waiting = Ask("/v1/health/service/web?cached&index=7");
+            (await _cluster.NextAsync()).Reply(7, body);
+            Assert.Equal($"200 {body} MISS index=7 leader", await waiting);
+        }
+    }
+
+    [Fact]
+    public async Task A_token_lookup_that_hangs_delays_a_hit_only_once()
+    {
+        await KeepAsync("a", 7);
+        _tokens.Result = new TaskCompletionSource<Authority?>().Task;
+        Task<string> delayed = Ask("/v1/health/service/web?cached");
+        Assert.False(delayed.IsCompleted);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal("200 a HIT age=0 index=7 leader", await delayed);
+        Assert.Equal("200 a HIT age=0 index=7 leader", await Ask("/v1/health/service/web?cached"));
     }
 
     [Fact]
@@ -391,7 +438,13 @@ public sealed class AgentCacheTests : IAsyncDisposable
     private async Task<string> Ask(string call, string control = "", CancellationToken stop = default)
     {
         _cache ??= new AgentCache(
-            _cluster, _options, new CacheMetrics(new MetricsRegistry(new MetricsOptions(), _time)), _time, static _ => TimeSpan.Zero, NullLogger.Instance);
+            _cluster,
+            _tokens,
+            _options,
+            new CacheMetrics(new MetricsRegistry(new MetricsOptions(), _time)),
+            _time,
+            static _ => TimeSpan.Zero,
+            NullLogger.Instance);
         string[] parts = call.Split('#');
         string[] target = parts[0].Split('?');
         ApiQuery query = ApiQuery.Parse(target.Length > 1 ? target[1] : string.Empty)!;

@@ -84,14 +84,14 @@ public sealed class DnsResponderTests
     {
         var cache = new AnswerCache();
         DnsConfiguration configuration = OurDns.Configure(new DnsOptions());
-        var answer = new ResolvedAnswer { Index = 1 };
+        var answer = new ResolvedAnswer { Version = new InMemoryDnsCatalog.DataVersion(_catalog, _catalog.Index) };
         for (int i = 0; i <= AnswerCache.EntriesMax; i++)
         {
             cache.Put(BitConverter.GetBytes(i), answer, configuration);
         }
 
-        Assert.False(cache.TryGet(BitConverter.GetBytes(0), 1, configuration, out _));
-        Assert.True(cache.TryGet(BitConverter.GetBytes(AnswerCache.EntriesMax), 1, configuration, out _));
+        Assert.False(cache.TryGet(BitConverter.GetBytes(0), configuration, out _, out _));
+        Assert.True(cache.TryGet(BitConverter.GetBytes(AnswerCache.EntriesMax), configuration, out _, out _));
         await Task.CompletedTask;
     }
 

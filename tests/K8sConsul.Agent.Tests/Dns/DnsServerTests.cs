@@ -314,10 +314,6 @@ public sealed class DnsServerTests
 
     private sealed class ThrowingCatalog : IDnsCatalog
     {
-        public ulong Index => 1;
-
-        public TimeSpan LastContact => TimeSpan.Zero;
-
         public ValueTask<DnsLookup<DnsNode>> FindNodeAsync(string datacenter, string name, DnsConsistency consistency, CancellationToken cancellation)
             => throw new InvalidOperationException("broken");
 

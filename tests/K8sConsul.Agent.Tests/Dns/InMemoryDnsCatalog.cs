@@ -133,7 +133,16 @@ internal sealed class InMemoryDnsCatalog : IDnsCatalog
 
         TimeSpan lastContact = consistency.AllowStale ? LastContact : TimeSpan.Zero;
         return find() is { } found
-            ? DnsLookup<T>.Found(found, index, lastContact)
-            : DnsLookup<T>.Without(DnsLookupStatus.NotFound, index);
+            ? DnsLookup<T>.Found(found, index == 0 ? null : new DataVersion(this, index), lastContact)
+            : DnsLookup<T>.Without(DnsLookupStatus.NotFound);
+    }
+
+    public sealed class DataVersion(InMemoryDnsCatalog catalog, ulong index) : IDnsDataVersion
+    {
+        public bool IsCurrent(out TimeSpan age)
+        {
+            age = catalog.LastContact;
+            return catalog.Index == index;
+        }
     }
 }

@@ -1,17 +1,17 @@
 using System.Net;
-using K8sConsul.Acl;
 using K8sConsul.Agent.Caching;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Dns;
 using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Telemetry;
+using K8sConsul.Agent.Views;
 using K8sConsul.Server;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle.Parts;
 
-/// <summary>Answers DNS queries: a server from its own state, a client by what a server says.</summary>
+/// <summary>Answers DNS queries: a server from its own state, a client from its views or by asking a server.</summary>
 internal sealed partial class DnsPort : IAgentPart
 {
     private readonly AgentContext _agent;
@@ -21,14 +21,13 @@ internal sealed partial class DnsPort : IAgentPart
 
     /// <param name="server">Null on clients.</param>
     /// <param name="configuration">Made of the configuration in force.</param>
-    public DnsPort(AgentContext agent, ConsulServer? server, AgentCache cache, DnsConfiguration configuration)
+    public DnsPort(AgentContext agent, ConsulServer? server, ViewStore? views, AgentCache cache, DnsConfiguration configuration)
     {
         _agent = agent;
         _logger = agent.Logger;
         ILogger logger = agent.Logs.CreateLogger(LogNames.Dns);
-        var asking = new RpcDnsCatalog(cache, () => agent.Source, () => agent.Tokens.Dns, agent.Source.Datacenter);
         _responder = new DnsResponder(
-            server is null ? asking : Catalog(server, asking),
+            Catalog(server, views, cache),
             new Recursor(agent.Time, logger),
             new DnsMetrics(agent.Telemetry.Registry, agent.Source.Node),
             configuration,
@@ -88,14 +87,21 @@ internal sealed partial class DnsPort : IAgentPart
         }
     }
 
-    private FreshDnsCatalog Catalog(ConsulServer server, RpcDnsCatalog elsewhere) => new(
-        new StoreDnsCatalog(server.Store, AuthorityAt(server), () => server.Raft.Freshness.LastContact, _agent.Source.Datacenter, elsewhere),
-        server.Api.TryBecomeFreshAsync);
-
-    private Func<Authority> AuthorityAt(ConsulServer server)
+    private IDnsCatalog Catalog(ConsulServer? server, ViewStore? views, AgentCache cache)
     {
-        var authority = new DnsAuthority(server, () => _agent.Tokens.Dns, ForgetAnswers);
-        return () => authority.Current;
+        string datacenter = _agent.Source.Datacenter;
+        var remote = new RpcDnsCatalog(cache, () => _agent.Source, Token, datacenter);
+        if (server is null)
+        {
+            return views is null ? remote : new ViewDnsCatalog(views, Token, datacenter, remote);
+        }
+
+        var rights = new DnsAuthority(server.Authorities, Token, _agent.Time);
+        return new FreshDnsCatalog(
+            new StoreDnsCatalog(server.Store, rights, () => server.Raft.Freshness.LastContact, datacenter, remote),
+            server.Api.TryBecomeFreshAsync);
+
+        string Token() => _agent.Tokens.Dns;
     }
 
     [LoggerMessage(3002, LogLevel.Information, "Started DNS server: address={Address} network={Network}")]

@@ -1,0 +1,49 @@
+using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Lifecycle;
+using K8sConsul.Agent.Lifecycle.Parts;
+using K8sConsul.Server.Api;
+using K8sConsul.Server.Api.Reading;
+using K8sConsul.Server.Subscriptions.Wire;
+
+namespace K8sConsul.Agent.Views;
+
+/// <summary>Sets up the views of a client agent from its configuration.</summary>
+internal sealed class ClientViews
+{
+    private readonly AgentContext _agent;
+
+    private ClientViews(AgentContext agent, RpcClusterApi client)
+    {
+        _agent = agent;
+        AclConfig acl = agent.Config.Acl;
+        Store = new ViewStore(
+            new ViewOptions { AclTimeout = acl.DownPolicy == "deny" ? acl.TokenTtl : TimeSpan.MaxValue, MaySubscribe = client.TryStartCall },
+            agent.Time);
+        agent.Telemetry.Registry.Gauge("client.views", () => Store.Count);
+        var stream = new ViewStream(
+            Store,
+            () => agent.Tls.AwaitsCertificate ? [] : client.Servers(),
+            server => new Subscriber.SubscriberClient(client.Channel(server)),
+            agent.Time,
+            Random.Shared,
+            agent.Logs.CreateLogger("agent.views"));
+        Part = new LoopPart("views", stream.RunAsync);
+    }
+
+    public ViewStore Store { get; }
+
+    public IAgentPart Part { get; }
+
+    /// <returns>Null on servers.</returns>
+    public static ClientViews? Create(AgentContext agent, RpcClusterApi? client) =>
+        client is null ? null : new ClientViews(agent, client);
+
+    /// <summary>The cluster API with health reads served from the views.</summary>
+    public IClusterApi InFrontOf(IClusterApi cluster) => new HealthViewApi(
+        Store,
+        cluster,
+        _agent.Config.Http.UseCache,
+        () => new ReadLimits(_agent.Config.Queries.DefaultQueryTime, _agent.Config.Queries.MaxQueryTime),
+        _agent.Time,
+        AgentContext.Stagger);
+}

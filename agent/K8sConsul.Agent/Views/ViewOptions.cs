@@ -1,0 +1,27 @@
+using K8sConsul.Server.Subscriptions;
+
+namespace K8sConsul.Agent.Views;
+
+/// <summary>Limits of a client agent's views. Beyond a limit, the least recently used view is dropped.</summary>
+internal sealed record ViewOptions
+{
+    public int ViewsMax { get; init; } = SubscriptionLimits.SubscriptionsPerStreamMax;
+
+    /// <summary>Views without records have a limit of their own, so that queries for random names do not displace real services.</summary>
+    public int EmptyViewsMax { get; init; } = 256;
+
+    /// <summary>The encoded size of all records. The most recently used view is kept even if it alone is larger.</summary>
+    public long SizeBytesMax { get; init; } = 32 * 1024 * 1024;
+
+    /// <summary>A view that was not read for this long is dropped, but not while no server is reachable.</summary>
+    public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromHours(1);
+
+    /// <summary>How long a read waits for the first snapshot of a view before it is forwarded to a server instead.</summary>
+    public TimeSpan SnapshotTimeout { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long ACL decisions hold without a server: <c>acl.token_ttl</c> if <c>acl.down_policy</c> is <c>deny</c>.</summary>
+    public TimeSpan AclTimeout { get; init; } = TimeSpan.MaxValue;
+
+    /// <summary>Asked before each new subscription (<c>limits.rpc_rate</c>).</summary>
+    public Func<bool> MaySubscribe { get; init; } = static () => true;
+}

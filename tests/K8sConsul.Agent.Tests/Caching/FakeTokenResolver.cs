@@ -1,0 +1,15 @@
+using K8sConsul.Acl;
+using K8sConsul.Server.Acl;
+
+namespace K8sConsul.Agent.Tests.Caching;
+
+/// <summary>Resolves every token to what the test has set.</summary>
+internal sealed class FakeTokenResolver : ITokenResolver
+{
+    public Task<Authority?> Result { get; set; } = Task.FromResult<Authority?>(Authority.Management);
+
+    public ValueTask<Authority?> ResolveAsync(string secret, CancellationToken cancellationToken) => new(Result);
+
+    public Task WaitForChangeAsync(string secret, Authority? known, CancellationToken cancellationToken) =>
+        throw new NotSupportedException("The cache resolves the token at each read.");
+}

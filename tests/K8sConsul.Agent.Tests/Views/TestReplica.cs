@@ -1,0 +1,66 @@
+using K8sConsul.Server.Acl;
+using K8sConsul.Server.Api.Reading;
+using K8sConsul.Server.Subscriptions;
+using K8sConsul.State;
+using K8sConsul.State.Acl;
+using K8sConsul.State.Commands;
+using K8sConsul.State.Records;
+using K8sConsul.State.Snapshots;
+
+namespace K8sConsul.Agent.Tests.Views;
+
+/// <summary>A server's state, ACLs and subscriptions, without Raft or a network. <see cref="Token"/> may read everything at first.</summary>
+internal sealed class TestReplica
+{
+    public const string Token = "reader";
+    public const string ReadAll = """service_prefix "" { policy = "read" } node_prefix "" { policy = "read" }""";
+
+    private ulong _index;
+
+    public TestReplica(TimeProvider time)
+    {
+        Authorities = new TokenAuthorities(new AclOptions { IsEnabled = true, AllowsByDefault = false }, Store, "dc1", time);
+        Hub = new SubscriptionHub(Store, Authorities, () => new ReadFreshness(KnownLeader: true, Lag), time);
+        Apply(SetRules(ReadAll));
+        Apply(SetToken());
+    }
+
+    public static StateCommand DeleteToken { get; } = new AclDeleteCommand(CommandType.AclTokenDelete, ["accessor"]);
+
+    public StateStore Store { get; } = new();
+
+    public TokenAuthorities Authorities { get; }
+
+    public SubscriptionHub Hub { get; }
+
+    public TimeSpan Lag { get; set; }
+
+    public static StateCommand SetRules(string rules) => new AclSetCommand(new PolicyRecord { Id = "policy", Name = "p", Rules = rules });
+
+    public static StateCommand SetToken(DateTimeOffset? expiry = null) => new AclSetCommand(
+        new TokenRecord { AccessorId = "accessor", SecretId = Token, Policies = [new AclLink("policy", "p")], ExpirationTime = expiry });
+
+    public static RegisterCommand Register(int node, string service = "web", string status = CheckStatus.Passing) => new()
+    {
+        Node = new NodeRecord { Node = $"n{node}", Address = $"10.0.{node / 256}.{node % 256}", Datacenter = "dc1" },
+        Service = new ServiceRecord { Node = $"n{node}", Id = service, Service = service, Port = 80, Tags = [$"t{node}"] },
+        Checks = [new CheckRecord { Node = $"n{node}", CheckId = service, ServiceId = service, Status = status }],
+    };
+
+    public void Apply(StateCommand command)
+    {
+        Store.Apply(++_index, StateCommand.Decode(command.Encode()));
+        Store.Publish();
+    }
+
+    public void Restore(StateSnapshot state)
+    {
+        var reader = new SnapshotReader();
+        foreach (ReadOnlyMemory<byte> chunk in SnapshotWriter.Write(state))
+        {
+            reader.Feed(chunk.ToArray());
+        }
+
+        Store.Replace(reader.Finish(), ++_index);
+    }
+}

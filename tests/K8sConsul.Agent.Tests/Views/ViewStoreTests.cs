@@ -1,0 +1,155 @@
+using K8sConsul.Agent.Views;
+using K8sConsul.Server.Subscriptions;
+using K8sConsul.Server.Subscriptions.Wire;
+using K8sConsul.State;
+
+namespace K8sConsul.Agent.Tests.Views;
+
+/// <summary>What a change costs, and the limits on both ends of a stream.</summary>
+public sealed class ViewStoreTests
+{
+    private readonly ManualTime _time = new();
+    private readonly TestReplica _server;
+    private ViewStore _views;
+
+    public ViewStoreTests()
+    {
+        _server = new TestReplica(_time);
+        _views = new ViewStore(new ViewOptions(), _time);
+    }
+
+    [Fact]
+    public void One_change_among_a_thousand_instances_sends_one_instance()
+    {
+        using TestLink link = Connect(instances: 1000);
+        View<HealthRecord> view = Open("web");
+        Assert.All(link.Sync(), response => Assert.InRange(response.CalculateSize(), 1, 2 * SubscriptionLimits.ResponseBytes));
+
+        _server.Apply(TestReplica.Register(500, status: "critical"));
+        Assert.InRange(Assert.Single(link.Sync()).CalculateSize(), 1, 2000);
+        Assert.Equal("n500", Assert.Single(view.Current!.Records, instance => instance.Checks[0].Status == "critical").Node.Node);
+    }
+
+    [Fact]
+    public void An_ACL_change_that_hides_nothing_sends_no_instances()
+    {
+        using TestLink link = Connect(instances: 3);
+        Open("web");
+        link.Sync();
+        _server.Apply(TestReplica.SetRules(TestReplica.ReadAll + " operator = \"read\""));
+        Assert.Empty(link.Sync().SelectMany(response => response.Updates).SelectMany(update => update.Entries));
+    }
+
+    [Fact]
+    public async Task Writes_ACL_changes_and_restores_wake_the_session_without_a_heartbeat()
+    {
+        using TestLink link = Connect(instances: 1);
+        Open("web");
+        Action[] changes =
+        [
+            () => _server.Apply(TestReplica.Register(7)),
+            () => _server.Restore(_server.Store.Current),
+            () => _server.Apply(TestReplica.SetRules(string.Empty)),
+            () => _server.Apply(TestReplica.DeleteToken),
+        ];
+        foreach (Action change in changes)
+        {
+            Assert.NotEmpty(link.Sync());
+            Task changed = link.Changed;
+            change();
+            await changed.InTimeAsync();
+        }
+    }
+
+    [Fact]
+    public void A_slow_subscriber_gets_a_snapshot_instead_of_all_that_it_missed()
+    {
+        using TestLink slow = Connect(instances: 2);
+        Open("web");
+        slow.Sync();
+        var other = new ViewStore(new ViewOptions(), _time);
+        using var fast = new TestLink(other, _server);
+        other.Open(Topics.ServiceHealth, "web", TestReplica.Token);
+        for (int i = 0; i < 100; i++)
+        {
+            _server.Apply(TestReplica.Register(0, status: i % 2 == 0 ? "critical" : "warning"));
+            fast.Sync();
+        }
+
+        Update update = Assert.Single(Assert.Single(slow.Sync()).Updates);
+        Assert.Equal((true, 2), (update.Reset, update.Entries.Count));
+    }
+
+    [Fact]
+    public void Random_names_neither_grow_the_agent_nor_displace_real_services()
+    {
+        _views = new ViewStore(new ViewOptions { ViewsMax = 16, EmptyViewsMax = 4 }, _time);
+        using TestLink link = Connect(instances: 1);
+        View<HealthRecord> web = Open("web");
+        for (int i = 0; i < 100_000; i++)
+        {
+            Open($"random-{i}");
+            if (i % 100 == 0)
+            {
+                Assert.InRange(_views.Count, 1, 16);
+                link.Sync();
+                Assert.InRange(_views.Count, 1, 5);
+                Assert.InRange(_server.Hub.FeedCount, 1, 16);
+            }
+        }
+
+        Assert.NotNull(web.Current);
+    }
+
+    [Fact]
+    public void Beyond_the_size_limit_the_least_recently_used_view_is_dropped()
+    {
+        _views = new ViewStore(new ViewOptions { SizeBytesMax = 1 }, _time);
+        using TestLink link = Connect(instances: 1);
+        _server.Apply(TestReplica.Register(0, "db"));
+        View<HealthRecord> web = Open("web");
+        _time.Advance(TimeSpan.FromSeconds(1));
+        View<HealthRecord> db = Open("db");
+        link.Sync();
+        Assert.Equal((true, false), (web.IsClosed, db.IsClosed));
+    }
+
+    [Fact]
+    public void An_unused_view_is_dropped_on_both_ends()
+    {
+        _views = new ViewStore(new ViewOptions { IdleTimeout = TimeSpan.FromMinutes(1) }, _time);
+        using TestLink link = Connect(instances: 1);
+        (View<HealthRecord> used, View<HealthRecord> unused) = (Open("web"), Open("db"));
+        link.Sync();
+        _time.Advance(TimeSpan.FromMinutes(1));
+        _views.Read(used, out _);
+        link.Sync();
+        link.Sync();
+        Assert.Equal((false, true, 1), (used.IsClosed, unused.IsClosed, _server.Hub.FeedCount));
+    }
+
+    [Fact]
+    public void A_server_closes_invalid_subscriptions_and_those_beyond_its_limit()
+    {
+        var request = new SubscribeRequest();
+        request.Add.Add(new Subscription { Id = 1, Topic = "of-a-later-release" });
+        request.Add.Add(new Subscription { Id = 2, Topic = "node", Subject = new string('n', SubscriptionLimits.TextLengthMax + 1) });
+        request.Add.Add(new Subscription { Id = 3, Topic = "node", Token = "unknown" });
+        request.Add.AddRange(
+            Enumerable.Range(4, SubscriptionLimits.SubscriptionsPerStreamMax).Select(id => new Subscription { Id = (ulong)id, Topic = "node" }));
+        using var link = new TestLink(_views, _server, request);
+        Assert.Equal([1, 2, 3, request.Add[^1].Id], link.Poll().SelectMany(response => response.Closed).Order().ToArray());
+    }
+
+    private TestLink Connect(int instances)
+    {
+        for (int i = 0; i < instances; i++)
+        {
+            _server.Apply(TestReplica.Register(i));
+        }
+
+        return new TestLink(_views, _server);
+    }
+
+    private View<HealthRecord> Open(string service) => _views.Open(Topics.ServiceHealth, service, TestReplica.Token)!;
+}

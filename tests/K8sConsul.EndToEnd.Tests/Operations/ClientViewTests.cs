@@ -1,0 +1,77 @@
+namespace K8sConsul.EndToEnd.Tests.Operations;
+
+/// <summary>The subscription stream between real processes: failover, outage, a rebuilt cluster and servers of the previous release.</summary>
+public sealed class ClientViewTests
+{
+    private const string Watch = "/v1/health/service/web?stale&index=1";
+
+    [Fact]
+    public async Task A_view_moves_away_from_a_frozen_server_and_outlives_all_servers()
+    {
+        await using Cluster cluster = await Cluster.StartAsync(servers: 3, clients: 1);
+        await cluster.WaitForVotersAsync();
+        AgentProcess client = cluster.Clients[0];
+        await RegisterAndWatchAsync(cluster.Servers[0], client, "10.0.0.1", isStreamed: true);
+        Assert.Equal(await (await cluster.LeaderAsync()).Http.GetStringAsync(Watch), await client.Http.GetStringAsync(Watch));
+
+        AgentProcess source = await Eventually.GetAsync("the client logs its server", () => Task.FromResult(
+            cluster.Servers.Find(server => client.Log.Contains("stream opened: server=" + server.RpcAddress, StringComparison.Ordinal))));
+        await source.SendSignalAsync("STOP");
+        Assert.Equal("10.0.0.1", await ResolveAsync(client));
+        await Eventually.TrueAsync(() => client.Log.Contains("did not respond in time", StringComparison.Ordinal), "the stream times out");
+        await source.KillAsync();
+        await RegisterAndWatchAsync(cluster.Servers.First(server => server != source), client, "10.0.0.2", isStreamed: true);
+
+        await Task.WhenAll(cluster.Servers.Where(server => server.IsRunning).Select(server => server.KillAsync()));
+        Assert.Equal("10.0.0.2", await ResolveAsync(client));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_client_follows_a_server_that_returns_without_its_data(bool isPreviousRelease)
+    {
+        string program = isPreviousRelease ? Testbed.Program("consul-f23f0a2") : AgentProcess.Program;
+        await using Cluster cluster = await Cluster.StartAsync(servers: 1, clients: 1);
+        (AgentProcess server, AgentProcess client) = (cluster.Servers[0], cluster.Clients[0]);
+
+        // The new cluster must not reach the index of the old one by itself.
+        await Task.WhenAll(Enumerable.Range(0, 100).Select(i => server.PutKeyAsync($"k{i}", "v")));
+        await RegisterAndWatchAsync(server, client, "10.0.0.1", isStreamed: true);
+
+        await server.KillAsync();
+        Directory.Delete(Path.Combine(server.DataDirectory, "raft"), recursive: true);
+        server.Executable = program;
+        await server.StartWithLeaderAsync();
+        await RegisterAndWatchAsync(server, client, "10.0.0.2", isStreamed: !isPreviousRelease);
+    }
+
+    private static async Task RegisterAndWatchAsync(AgentProcess server, AgentProcess client, string address, bool isStreamed)
+    {
+        await Eventually.TrueAsync("a leader accepts the registration", async () =>
+        {
+            using var body = new StringContent($$$"""{"Node":"outside","Address":"{{{address}}}","Service":{"Service":"web"}}""");
+            using HttpResponseMessage response = await server.Http.PutAsync("/v1/catalog/register", body);
+            return response.IsSuccessStatusCode;
+        });
+        await Eventually.TrueAsync(
+            $"the client shows {address}",
+            async () =>
+            {
+                using HttpResponseMessage response = await client.Http.GetAsync(Watch);
+                response.Headers.TryGetValues("X-Consul-Query-Backend", out IEnumerable<string>? backend);
+                return (backend?.Single() == "streaming") == isStreamed
+                    && (await response.Content.ReadAsStringAsync()).Contains(address, StringComparison.Ordinal);
+            },
+            () => client.Log);
+        Assert.Equal(address, await ResolveAsync(client));
+    }
+
+    private static async Task<string> ResolveAsync(AgentProcess agent)
+    {
+        await using var dig = new BackgroundProcess(
+            Testbed.Program("dig"), ["@127.0.0.1", "-p", $"{agent.DnsPort}", "+short", "web.service.consul"]);
+        await dig.WaitForExitAsync();
+        return dig.Log.Trim();
+    }
+}
