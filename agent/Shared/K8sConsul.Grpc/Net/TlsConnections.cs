@@ -45,7 +45,7 @@ public sealed partial class TlsConnections(Func<SslServerAuthenticationOptions> 
                 }
                 catch (Exception e) when (e is AuthenticationException or IOException or OperationCanceledException)
                 {
-                    LogHandshakeFailed(logger, context.RemoteEndPoint, refusal ?? e.Message);
+                    LogHandshakeFailed(logger, context.RemoteEndPoint, refusal ?? e.GetBaseException().Message);
                     return;
                 }
             }

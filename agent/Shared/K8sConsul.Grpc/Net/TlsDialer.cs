@@ -123,7 +123,7 @@ public static class TlsDialer
         string message = error.Message;
         return message.Contains("frame", StringComparison.OrdinalIgnoreCase)
             ? "tls: first record does not look like a TLS handshake"
-            : message.Contains("EOF", StringComparison.Ordinal) ? "EOF" : message;
+            : message.Contains("EOF", StringComparison.Ordinal) ? "EOF" : error.GetBaseException().Message;
     }
 
     internal static SslClientAuthenticationOptions Copy(SslClientAuthenticationOptions options) => new()

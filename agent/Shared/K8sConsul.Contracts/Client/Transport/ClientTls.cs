@@ -60,7 +60,7 @@ internal sealed class ClientTls
         // SslStream has no code for this; a plain HTTP server's answer is no TLS record.
         return failure.Message.Contains("frame", StringComparison.Ordinal)
             ? "http: server gave HTTP response to HTTPS client"
-            : $"remote error: tls: {failure.InnerException?.Message ?? failure.Message}";
+            : $"remote error: tls: {failure.GetBaseException().Message}";
     }
 
     public SslClientAuthenticationOptions ToOptions(string host)
