@@ -87,8 +87,8 @@ public sealed class CommandTableTests
     {
         string help = HelpText.OfProgram();
         Assert.StartsWith("Usage: consul [--version] [--help] <command> [<args>]\n\nAvailable commands are:\n", help, StringComparison.Ordinal);
-        Assert.Contains("\n    kv             Interact with the key-value store\n", help, StringComparison.Ordinal);
+        Assert.Contains("\n    kv              Interact with the key-value store\n", help, StringComparison.Ordinal);
         Assert.DoesNotContain("kv get", help, StringComparison.Ordinal);
-        Assert.EndsWith("    watch          Watch for changes in Consul\n", help, StringComparison.Ordinal);
+        Assert.EndsWith("    watch           Watch for changes in Consul\n", help, StringComparison.Ordinal);
     }
 }

@@ -69,7 +69,10 @@ internal static partial class HelpSkeleton
         ];
         string kept = FlagRow().Replace(skeleton, row => later.Contains(row.Groups["name"].Value) ? string.Empty : row.Value);
         const string EmptySection = "Command Options\n\n";
-        kept = kept.EndsWith(EmptySection, StringComparison.Ordinal) ? kept[..^EmptySection.Length] : kept;
+        if (kept.EndsWith(EmptySection, StringComparison.Ordinal))
+        {
+            return kept[..^(EmptySection.Length + 1)];
+        }
 
         // The last flag of a help has no empty line behind it.
         return kept.EndsWith("\n\n", StringComparison.Ordinal) && !skeleton.EndsWith("\n\n", StringComparison.Ordinal) ? kept[..^1] : kept;

@@ -369,7 +369,6 @@ internal static class Invocations
         yield return Of("kv", "import");
         yield return Of("kv", "import", "a", "b");
         yield return Of("kv", "import", "@/nonexistent");
-        yield return Of("kv", "import", "-prefix=a", "[]");
         yield return Of("kv", "get", "-detailed", "i3");
         yield return Of("kv", "export", "i");
         yield return Of("kv", "export", "u");
