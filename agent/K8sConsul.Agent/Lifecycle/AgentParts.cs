@@ -71,6 +71,8 @@ internal sealed class AgentParts
         FloodJoin? flood = gossip.Wan is { } wan ? new FloodJoin(agent, gossip.Lan, wan) : null;
         if (server is not null)
         {
+            server.Api.Throttle = new ServerRateLimiter(agent, () => server.Raft.View.IsLeader).Throttle;
+            ServerGauges.Register(agent.Telemetry.Registry, server, agent.Source.Datacenter);
             server.LeaderSeen += (_, _) => _local.Sync.TriggerChanges();
         }
 
