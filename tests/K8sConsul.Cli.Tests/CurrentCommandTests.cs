@@ -33,6 +33,15 @@ public sealed class CurrentCommandTests(CurrentCommandTests.Server server) : ICl
         Assert.Equal("[]\n", await OutputAsync("watch", "-type=checks", "-filter=Node != n1"));
     }
 
+    [Fact]
+    public async Task A_watch_shows_the_ports_and_locality_of_a_service()
+    {
+        byte[] instances = """[{"Service":{"Ports":[{"Name":"admin","Port":9}],"Locality":{"Region":"eu"}}}]"""u8.ToArray();
+        await using var agent = new HttpPeer(request => Task.FromResult(
+            new PeerAnswer(200, [new("X-Consul-Index", "1")], request.Target == "/v1/agent/self" ? "{}"u8.ToArray() : instances)));
+        Assert.Matches("(?s)\"admin\".*\"eu\"", await OutputAsync("watch", "-type=service", "-service=web", "-http-addr=" + agent.Address));
+    }
+
     [Theory]
     [InlineData("members -filter=Nope==1", "Nope")]
     [InlineData("watch -type=key -key=a -filter=x", "Invalid parameters: [filter]")]

@@ -13,9 +13,15 @@ internal static class AnswerShapes
         new("Key", Shapes.Text), new("CreateIndex", Shapes.Number), new("ModifyIndex", Shapes.Number), new("LockIndex", Shapes.Number),
         new("Flags", Shapes.Number), new("Value", Shapes.Bytes), new("Session", Shapes.Text), new("Namespace", Shapes.Text, Omission.WhenEmpty));
 
+    private static readonly ShapeWriter _locality = Shapes.Struct(new("Region", Shapes.Text), new("Zone", Shapes.Text));
+
+    private static readonly ShapeWriter _ports =
+        Shapes.List(Shapes.Struct(new("Name", Shapes.Text), new("Port", Shapes.Number), new("Default", Shapes.Bool)));
+
     private static readonly ShapeWriter _node = Shapes.Struct(
         new("ID", Shapes.Text), new("Node", Shapes.Text), new("Address", Shapes.Text), new("Datacenter", Shapes.Text), new("TaggedAddresses", _textMap),
-        new("Meta", _textMap), new("CreateIndex", Shapes.Number), new("ModifyIndex", Shapes.Number));
+        new("Meta", _textMap), new("CreateIndex", Shapes.Number), new("ModifyIndex", Shapes.Number),
+        new("Locality", _locality, Omission.WhenNull));
 
     private static readonly ShapeWriter _definition = Shapes.Struct(
         new("Interval", Shapes.Duration), new("Timeout", Shapes.Duration), new("DeregisterCriticalServiceAfter", Shapes.Duration), new("HTTP", Shapes.Text),
@@ -57,6 +63,8 @@ internal static class AnswerShapes
         new("Port", Shapes.Number), new("Address", Shapes.Text), new("TaggedAddresses", Shapes.Map(_address), Omission.WhenEmpty), new("Weights", _weights),
         new("EnableTagOverride", Shapes.Bool), new("CreateIndex", Shapes.Number, Omission.WhenEmpty), new("ModifyIndex", Shapes.Number, Omission.WhenEmpty),
         new("ContentHash", Shapes.Text, Omission.WhenEmpty), new("Proxy", _proxy, Omission.WhenNull), new("Connect", _connect, Omission.WhenNull),
+        new("Ports", _ports, Omission.WhenEmpty), new("SocketPath", Shapes.Text, Omission.WhenEmpty),
+        new("Locality", _locality, Omission.WhenNull),
         new("Namespace", Shapes.Text, Omission.WhenEmpty));
 
     public static ShapeWriter Keys { get; } = Shapes.List(_key);
