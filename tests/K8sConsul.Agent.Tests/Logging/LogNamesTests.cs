@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Logging;
+using K8sConsul.Logging.Tests;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Tests.Logging;
