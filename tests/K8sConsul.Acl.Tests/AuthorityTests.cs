@@ -52,6 +52,17 @@ public sealed class AuthorityTests
         Assert.False(web.May(AclAccess.Read, AclResource.Key, "k"));
     }
 
+    [Theory]
+    [InlineData("""operator = "write" """, true, true)]
+    [InlineData("""operator = "write" peering = "deny" """, true, false)]
+    [InlineData("""operator = "write" mesh = "read" """, false, true)]
+    [InlineData("""operator = "deny" peering = "write" """, false, true)]
+    public void Mesh_and_peering_fall_back_to_operator(string rules, bool writesMesh, bool writesPeering)
+    {
+        Assert.Equal(writesMesh, Of(rules).May(AclAccess.Write, AclResource.Mesh));
+        Assert.Equal(writesPeering, Of(rules).May(AclAccess.Write, AclResource.Peering));
+    }
+
     /// <summary>The compiled rules against a look at every rule for every question.</summary>
     [Fact]
     public void Compiled_rules_answer_as_a_slow_look_at_each_of_them()
@@ -62,7 +73,7 @@ public sealed class AuthorityTests
             AclRule[] rules = [.. Enumerable.Range(0, random.Next(9)).Select(_ => new AclRule(
                 random.Next(2) == 0 ? AclResource.Key : AclResource.Node, random.Next(2) == 0, Name(random), (AclAccess)random.Next(4)))];
             bool allows = random.Next(2) == 0;
-            var authority = Authority.Compile(rules, allows, "x");
+            var authority = new Authority(rules.Chunk(random.Next(1, 9)).Select(policy => new RuleSet(policy)), allows, "x");
             string[] names = [.. Enumerable.Range(0, 12).Select(_ => Name(random))];
             foreach (string name in names)
             {
@@ -75,10 +86,10 @@ public sealed class AuthorityTests
                         Assert.True(expected >= access);
                     }
 
-                    if (authority.MayBelow(access, AclResource.Key, name))
-                    {
-                        Assert.All(names.Where(n => n.StartsWith(name, StringComparison.Ordinal)), n => Assert.True(Slow(rules, allows, n) >= access));
-                    }
+                    // No rule has a "z": it stands for all names that only a prefix rule matches.
+                    IEnumerable<string> below = rules.Select(r => r.Name).Append(name).SelectMany(n => new[] { n, n + "z" })
+                        .Where(n => n.StartsWith(name, StringComparison.Ordinal));
+                    Assert.Equal(below.All(n => Slow(rules, allows, n) >= access), authority.MayBelow(access, AclResource.Key, name));
                 }
             }
         }

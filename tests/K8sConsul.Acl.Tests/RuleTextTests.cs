@@ -14,6 +14,12 @@ public sealed class RuleTextTests
     [InlineData("""service "x" { policy = "deny" }""", "Service x Deny|Intention x Deny")]
     [InlineData("""node "n" { policy = "read" } node "m" { policy = "write" }""", "Node n Read|Node m Write")]
     [InlineData("""identity_prefix "" { policy = "read" } mesh = "write" agent "a" { policy = "read" }""", "Mesh * Write|Agent a Read")]
+    [InlineData("""key "A" { policy = "write" } Key_Prefix "B" { POLICY = "Deny" }""", "Key A Write|Key B* Deny")]
+    [InlineData("""{"KEY":[{"a":[{"Policy":"deny"}]}],"KEY":{"a":{"policy":"read"}},"Peering":"READ"}""",
+        "Key a Deny|Key a Read|Peering * Read")]
+    [InlineData("""key "a" { policy = "read" } key = { "b" = { policy = "deny" } }""", "Key a Read|Key b Deny")]
+    [InlineData("""operator = "" service "a" { policy = "read" intentions = "" }""", "Service a Read|Intention a Read")]
+    [InlineData("""{"key":null,"acl":"read","acl":"read"}""", "Acl * Read")]
     public void Rules_are_read_from_HCL_and_JSON(string text, string expected)
     {
         Assert.True(RuleText.TryParse(text, out IReadOnlyList<AclRule> rules, out string error), error);
@@ -32,6 +38,72 @@ public sealed class RuleTextTests
     {
         Assert.False(RuleText.TryParse(text, out _, out string error));
         Assert.Equal(expected, error);
+    }
+
+    [Theory]
+    [InlineData("""key_prefix = "deny" """, PolicyProblemSeverity.Error)]
+    [InlineData("""key_prefix = ["a"]""", PolicyProblemSeverity.Error)]
+    [InlineData("""key_prefx "a" { policy = "deny" }""", PolicyProblemSeverity.Error)]
+    [InlineData("""namespace "default" { key "a" { policy = "deny" } }""", PolicyProblemSeverity.Error)]
+    [InlineData("""key "a" { policy = "read" key "b" { policy = "deny" } }""", PolicyProblemSeverity.Error)]
+    [InlineData("""key "a" { policy = "deny" Policy = "write" }""", PolicyProblemSeverity.Error)]
+    [InlineData("""operator = "deny" operator = "write" """, PolicyProblemSeverity.Error)]
+    [InlineData("""mesh { policy = "read" }""", PolicyProblemSeverity.Error)]
+    [InlineData("""identity_prefix "" { policy = "read" }""", PolicyProblemSeverity.Warning)]
+    [InlineData("""service "a" { policy = "read" intention = "write" }""", PolicyProblemSeverity.Warning)]
+    public void A_part_without_effect_is_reported_and_a_stored_policy_keeps_its_other_rules(string part, PolicyProblemSeverity severity)
+    {
+        string text = part + "\nnode \"n\" { policy = \"read\" }";
+        ParsedPolicy stored = RuleText.Read(text);
+        Assert.Equal(severity, Assert.Single(stored.Problems).Severity);
+        Assert.Contains(AclRule.One(AclResource.Node, "n", AclAccess.Read), stored.Rules);
+        Assert.Equal(severity == PolicyProblemSeverity.Warning, RuleText.TryParse(text, out _, out _));
+    }
+
+    [Fact]
+    public void The_size_limit_applies_only_to_new_policies()
+    {
+        string text = "acl = \"read\"".PadRight(RuleText.BytesMax + 1);
+        Assert.True(RuleText.TryParse(text[..^1], out _, out _));
+        Assert.False(RuleText.TryParse(text, out _, out string error));
+        Assert.Contains("too large", error, StringComparison.Ordinal);
+        Assert.Single(RuleText.Read(text).Rules);
+    }
+
+    [Fact]
+    public void Labels_cannot_overflow_the_stack() => Assert.Equal(
+        PolicyProblemSeverity.Fatal, Assert.Single(RuleText.Read(string.Concat(Enumerable.Repeat("a ", 50_000)) + "{}").Problems).Severity);
+
+    [Fact]
+    public void No_accepted_text_loses_a_deny()
+    {
+        var random = new Random(26);
+        string[] keys = ["key", "Key_Prefix", "service", "policy", "Policy", "intentions", "operator", "a"];
+        int denials = 0;
+        for (int round = 0; round < 5000; round++)
+        {
+            bool isJson = round % 2 == 0;
+            string text = isJson ? $"{{{Members(":", 3)}}}" : Members("=", 3);
+            _ = RuleText.Read(text.Remove(random.Next(text.Length), 1));
+            if (RuleText.TryParse(text, out IReadOnlyList<AclRule> rules, out _) && text.Contains("deny", StringComparison.Ordinal))
+            {
+                Assert.True(rules.Any(rule => rule.Access == AclAccess.Deny), text);
+                denials++;
+            }
+        }
+
+        Assert.True(denials > 50, $"only {denials} texts with a deny were accepted");
+
+        string Members(string sign, int depth) => string.Join(
+            ',', Enumerable.Range(0, random.Next(1, 3)).Select(_ => $"\"{keys[random.Next(keys.Length)]}\"{sign}{Value(sign, depth - 1)}"));
+
+        string Value(string sign, int depth) => random.Next(depth == 0 ? 2 : 6) switch
+        {
+            0 => "\"deny\"",
+            1 => "\"read\"",
+            2 => $"[{Value(sign, depth)}]",
+            _ => $"{{{Members(sign, depth)}}}",
+        };
     }
 
     [Fact]
