@@ -92,7 +92,7 @@ internal static class ServerSettings
             new(scheme, at.Address.Equals(IPAddress.Any) || at.Address.Equals(IPAddress.IPv6Any) ? string.Empty : at.Address.ToString(), at.Port);
     }
 
-    private static RaftHostOptions Raft(RaftConfig raft, string nodeId)
+    public static RaftHostOptions Raft(RaftConfig raft, string nodeId)
     {
         TimeSpan tick = raft.HeartbeatTimeout / HeartbeatTicks;
         tick = tick < TickMin ? TickMin : tick > TickMax ? TickMax : tick;
