@@ -113,6 +113,7 @@ internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs)
         }
 
         MemberList? members = wan ? agent.Wan?.Members : agent.Lan.Members;
+        Authority authority = request.Authority;
         Predicate<Member>? matches = FilterSchemas.Bind(MemberJson.Selectors, request);
         return ApiResponse.Json(request, json =>
         {
@@ -123,7 +124,7 @@ internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs)
             }
 
             json.BeginArray();
-            foreach (Member member in members.All.Where(member => request.Authority.May(AclAccess.Read, AclResource.Node, member.Name)))
+            foreach (Member member in members.All.Where(member => authority.May(AclAccess.Read, AclResource.Node, member.Name)))
             {
                 if (matches?.Invoke(member) != false)
                 {
