@@ -13,8 +13,10 @@ internal static class RegistratorProgram
             {
                 case ["pods", .. string[] rest]:
                     return await new PodCommand(surroundings).RunAsync(rest, stop).ConfigureAwait(false);
+                case ["sync", .. string[] rest]:
+                    return await new SyncCommand(surroundings).RunAsync(rest, stop).ConfigureAwait(false);
                 case ["-version" or "--version"]:
-                    await surroundings.Output.WriteLineAsync(ConsulVersion.Number).ConfigureAwait(false);
+                    await surroundings.Output.WriteLineAsync(ConsulVersion.Product).ConfigureAwait(false);
                     return 0;
                 default:
                     return await new ContainerCommand(surroundings).RunAsync(arguments, stop).ConfigureAwait(false);

@@ -1,0 +1,113 @@
+using k8s.Exceptions;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Controllers.Election;
+using K8sConsul.Registrator.Sync;
+using K8sConsul.Registrator.Sync.ToConsul;
+using K8sConsul.Registrator.Sync.ToKubernetes;
+
+namespace K8sConsul.Registrator.Commands;
+
+/// <summary><c>consul-registrator sync</c>: Kubernetes Services to Consul's catalog, and Consul's services to Kubernetes.</summary>
+internal sealed class SyncCommand(Surroundings surroundings)
+{
+    private readonly SyncFlags _flags = new();
+
+    public async Task<int> RunAsync(IReadOnlyList<string> arguments, CancellationToken stop)
+    {
+        if (!_flags.Table.TryParse(arguments, out List<string> rest, out string error) || rest.Count > 0)
+        {
+            error = rest.Count > 0 ? "unexpected argument: " + rest[0] : error;
+            string usage = $"{error}\nUsage of consul-registrator sync:\n{_flags.Table}";
+            await surroundings.Error.WriteAsync(usage.TrimStart()).ConfigureAwait(false);
+            return error.Length > 0 ? 2 : 0;
+        }
+
+        string? problem;
+        try
+        {
+            problem = _flags.Problem ?? await ConnectAndRunAsync(stop).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is KubeConfigException || SyncLoop.IsRequestFailure(failure))
+        {
+            problem = failure.Message;
+        }
+
+        return problem is null ? 0 : await surroundings.FailAsync(problem).ConfigureAwait(false);
+    }
+
+    /// <returns>Why it failed; null after an orderly end.</returns>
+    private async Task<string?> ConnectAndRunAsync(CancellationToken stop)
+    {
+        ConsulClientOptions consul = ConsulConnection.FromEnvironment(surroundings.Variable);
+        using (ConsulClient? client = ConsulClient.TryCreate(consul, out string error))
+        {
+            if (client is null)
+            {
+                return error;
+            }
+        }
+
+        using KubeApi kube = KubeApi.Connect("consul-sync", _flags.Kubeconfig);
+        if (!await kube.ServesAsync(SyncResources.EndpointSlices, stop).ConfigureAwait(false))
+        {
+            return "service sync needs the EndpointSlices of Kubernetes 1.21 or later";
+        }
+
+        string? cluster = _flags.ClusterId.Length > 0
+            ? _flags.ClusterId
+            : (await kube.GetAsync(KubeResources.Namespaces, inNamespace: null, "kube-system", stop).ConfigureAwait(false))?.Metadata.Uid;
+        if (cluster is null)
+        {
+            return "this cluster has no namespace kube-system: set -cluster-id";
+        }
+
+        // The owner is the identity of the Lease, so that processes with the same owner take turns.
+        SyncSettings settings = _flags.Settings with
+        {
+            Owner = SyncSettings.Digest(cluster, kube.Namespace, _flags.Name),
+            WriteNamespace = _flags.Settings.WriteNamespace is { Length: > 0 } named ? named : kube.Namespace,
+        };
+        var context = new SyncContext(settings, kube, consul, surroundings.Time, surroundings.Log.CreateLogger("sync"));
+        string? problem = null;
+        await StatusServer.RunBesideAsync(_flags.Listen, WorkAsync, live: () => null, ready: () => null, stop).ConfigureAwait(false);
+        return problem;
+
+        async Task WorkAsync(CancellationToken ending) => problem = await LeadAsync(context, ending).ConfigureAwait(false);
+    }
+
+    private async Task<string?> LeadAsync(SyncContext context, CancellationToken stop)
+    {
+        string identity = $"{Environment.MachineName}-{Guid.NewGuid():N}";
+        var election = new LeaderElection(context.Kube, context.Kube.Namespace, _flags.Name, identity, context.Time, context.Logger);
+        bool isComplete = !_flags.Purge;
+        if (!await election.RunAsync(_flags.Purge ? PurgeAsync : SyncAsync, stop).ConfigureAwait(false))
+        {
+            return $"the Lease {_flags.Name} was lost";
+        }
+
+        return isComplete ? null : "not everything was removed";
+
+        Task SyncAsync(CancellationToken leading) =>
+            SyncLoop.RunTogetherAsync(Directions(context).Select(one => (Func<CancellationToken, Task>)one.RunAsync), leading);
+
+        async Task PurgeAsync(CancellationToken leading)
+        {
+            bool[] results = await Task.WhenAll(Directions(context).Select(one => one.PurgeAsync(leading))).ConfigureAwait(false);
+            isComplete = Array.TrueForAll(results, isPurged => isPurged);
+        }
+    }
+
+    private static IEnumerable<ISyncDirection> Directions(SyncContext context)
+    {
+        if (context.Settings.ToConsul)
+        {
+            yield return new CatalogReconciler(context);
+        }
+
+        if (context.Settings.ToKubernetes)
+        {
+            yield return new KubeReconciler(context);
+        }
+    }
+}

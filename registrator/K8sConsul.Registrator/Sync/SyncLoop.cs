@@ -1,0 +1,184 @@
+using k8s;
+using k8s.Models;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Controllers;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Controllers.Caching;
+using K8sConsul.Registrator.Keeping;
+using Microsoft.Extensions.Logging;
+using Prometheus;
+
+namespace K8sConsul.Registrator.Sync;
+
+/// <summary>What both directions need of their process.</summary>
+internal sealed record SyncContext(SyncSettings Settings, KubeApi Kube, ConsulClientOptions Consul, TimeProvider Time, ILogger Logger);
+
+/// <summary>Runs the reconciles of one direction: after a change, with backoff after a failure, and at the resync interval.</summary>
+/// <param name="direction">For logs and metrics.</param>
+/// <param name="batchDelay">The least time between two reconciles.</param>
+internal sealed partial class SyncLoop(SyncContext context, string direction, TimeSpan batchDelay)
+{
+    private const int ConcurrentRequestsMax = 8;
+
+    private static readonly TimeSpan BlockingWait = TimeSpan.FromMinutes(1);
+
+    private readonly Counter.Child _writes =
+        Metrics.CreateCounter("service_sync_writes_total", "Changes that were written.", "direction").WithLabels(direction);
+
+    private readonly Counter.Child _failures =
+        Metrics.CreateCounter("service_sync_failures_total", "Requests that failed.", "direction").WithLabels(direction);
+
+    private readonly Gauge.Child _lastSuccess = Metrics
+        .CreateGauge("service_sync_last_success_timestamp_seconds", "When a reconcile last ended without a failure.", "direction")
+        .WithLabels(direction);
+
+    private readonly Wake _wake = new(context.Time);
+    private readonly List<Func<CancellationToken, Task>> _watches = [];
+    private readonly List<Task> _firstLists = [];
+
+    /// <summary>A request failed; it may succeed later.</summary>
+    public static bool IsRequestFailure(Exception failure) =>
+        failure is ConsulException or KubeApiException or HttpRequestException or IOException or TimeoutException;
+
+    public static Task ForEachAsync<T>(IEnumerable<T> items, Func<T, CancellationToken, ValueTask> request, CancellationToken stop) =>
+        Parallel.ForEachAsync(
+            items, new ParallelOptions { MaxDegreeOfParallelism = ConcurrentRequestsMax, CancellationToken = stop }, request);
+
+    /// <summary>Runs loops until one of them ends, so that an unexpected exception is seen at once.</summary>
+    public static async Task RunTogetherAsync(IEnumerable<Func<CancellationToken, Task>> loops, CancellationToken stop)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        Task[] running = [.. loops.Select(loop => loop(ending.Token))];
+        await Task.WhenAny(running).ConfigureAwait(false);
+        await ending.CancelAsync().ConfigureAwait(false);
+        try
+        {
+            await Task.WhenAll(running).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (ending.IsCancellationRequested)
+        {
+            // The normal end of a loop. If one of them faulted, WhenAll throws that exception instead.
+        }
+    }
+
+    /// <summary>Caches the objects of a kind, and reconciles when one changes. Call it before <see cref="RunAsync"/>.</summary>
+    public Informer<T> Watch<T>(KubeResource<T> resource, string? inNamespace = null)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        var source = new KubeSource<T>(context.Kube, resource, inNamespace, Selection.All, Random.Shared);
+        var informer = new Informer<T>(source, context.Time, context.Logger) { Changed = _ => _wake.Ring() };
+        _watches.Add(informer.RunAsync);
+        _firstLists.Add(informer.Synced);
+        return informer;
+    }
+
+    /// <summary>Reconciles when the index of a blocking query changes. Call it before <see cref="RunAsync"/>.</summary>
+    public void WatchConsul<T>(Func<QueryOptions, ConsulRequest<T>> query) => _watches.Add(stop => FollowAsync(query, stop));
+
+    /// <param name="reconcile">Returns false if some of its writes failed.</param>
+    public Task RunAsync(Func<ReloadableClient, CancellationToken, Task<bool>> reconcile, CancellationToken stop) =>
+        RunTogetherAsync([.. _watches, ending => RepeatAsync(reconcile, ending)], stop);
+
+    /// <summary>Sends independent writes. One that is refused does not stop the others; a server that does not respond does.</summary>
+    /// <returns>Whether all succeeded.</returns>
+    public async Task<bool> WriteAsync<T>(
+        string verb, IEnumerable<T> items, Func<T, string> nameOf, Func<T, CancellationToken, Task> write, CancellationToken stop)
+    {
+        bool isComplete = true;
+        await ForEachAsync(items, WriteOneAsync, stop).ConfigureAwait(false);
+        return isComplete;
+
+        async ValueTask WriteOneAsync(T item, CancellationToken cancellation)
+        {
+            string name = nameOf(item);
+            try
+            {
+                await write(item, cancellation).ConfigureAwait(false);
+                _writes.Inc();
+                LogWritten(context.Logger, direction, verb, name);
+            }
+            catch (Exception refusal) when (refusal is ConsulException { StatusCode: not 0 } or KubeApiException)
+            {
+                isComplete = false;
+                Report($"{verb} {name}", refusal);
+            }
+        }
+    }
+
+    private async Task RepeatAsync(Func<ReloadableClient, CancellationToken, Task<bool>> reconcile, CancellationToken stop)
+    {
+        // An incomplete cache would look like deleted objects, and a restart would deregister everything.
+        await Task.WhenAll(_firstLists).WaitAsync(stop).ConfigureAwait(false);
+        using var consul = new ReloadableClient(context.Consul, context.Time);
+        var backoff = new Backoff(batchDelay, context.Settings.ResyncInterval);
+        while (true)
+        {
+            bool isComplete = false;
+            try
+            {
+                isComplete = await reconcile(consul, stop).ConfigureAwait(false);
+            }
+            catch (Exception failure) when (IsRequestFailure(failure))
+            {
+                Report("reconcile", failure);
+            }
+
+            if (isComplete)
+            {
+                _lastSuccess.Set(context.Time.GetUtcNow().ToUnixTimeSeconds());
+                backoff.Reset();
+            }
+            else
+            {
+                consul.Reload();
+            }
+
+            await Task.Delay(batchDelay, context.Time, stop).ConfigureAwait(false);
+            await _wake.WaitAsync(isComplete ? context.Settings.ResyncInterval : backoff.Next(), stop).ConfigureAwait(false);
+        }
+    }
+
+    private async Task FollowAsync<T>(Func<QueryOptions, ConsulRequest<T>> query, CancellationToken stop)
+    {
+        using var consul = new ReloadableClient(context.Consul, context.Time);
+        var backoff = new Backoff(batchDelay, context.Settings.ResyncInterval);
+        ulong index = 0;
+        while (true)
+        {
+            TimeSpan pause = batchDelay;
+            try
+            {
+                ConsulRequest<T> request = query(new QueryOptions { WaitIndex = index, WaitTime = BlockingWait });
+                ulong next = (await consul.SendBlockingAsync(request, BlockingWait, stop).ConfigureAwait(false)).Meta.LastIndex;
+                if (next != index)
+                {
+                    _wake.Ring();
+                }
+
+                index = next;
+                backoff.Reset();
+            }
+            catch (ConsulException failure)
+            {
+                Report("watch Consul", failure);
+                consul.Reload();
+                index = 0;
+                pause = backoff.Next();
+            }
+
+            await Task.Delay(pause, context.Time, stop).ConfigureAwait(false);
+        }
+    }
+
+    private void Report(string action, Exception failure)
+    {
+        _failures.Inc();
+        LogFailed(context.Logger, direction, action, failure.Message);
+    }
+
+    [LoggerMessage(61, LogLevel.Information, "{Direction}: {Verb} {Name}")]
+    private static partial void LogWritten(ILogger logger, string direction, string verb, string name);
+
+    [LoggerMessage(62, LogLevel.Warning, "{Direction}: cannot {Action}: {Reason}")]
+    private static partial void LogFailed(ILogger logger, string direction, string action, string reason);
+}

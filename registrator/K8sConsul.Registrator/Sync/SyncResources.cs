@@ -1,0 +1,18 @@
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+
+namespace K8sConsul.Registrator.Sync;
+
+/// <summary>The Kubernetes kinds and labels that only service sync uses.</summary>
+internal static class SyncResources
+{
+    /// <summary>Holds <see cref="SyncSettings.Owner"/> on Services and EndpointSlices.</summary>
+    public const string OwnerLabel = "k8sconsul.io/sync-owner";
+
+    /// <summary>Links an EndpointSlice to its Service.</summary>
+    public const string ServiceNameLabel = "kubernetes.io/service-name";
+
+    public static KubeResource<V1EndpointSlice> EndpointSlices { get; } = new("discovery.k8s.io", "v1", "endpointslices", "EndpointSlice");
+
+    public static KubeResource<V1Ingress> Ingresses { get; } = new("networking.k8s.io", "v1", "ingresses", "Ingress");
+}

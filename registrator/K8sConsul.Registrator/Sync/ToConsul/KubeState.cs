@@ -1,0 +1,23 @@
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+
+namespace K8sConsul.Registrator.Sync.ToConsul;
+
+/// <summary>The objects that decide where a Service is reached, indexed for one reconcile.</summary>
+internal sealed class KubeState(IEnumerable<V1EndpointSlice> slices, IEnumerable<V1Node> nodes, IEnumerable<V1Ingress> ingresses)
+{
+    /// <summary>By their Service.</summary>
+    public ILookup<ObjectKey, V1EndpointSlice> Slices { get; } =
+        slices.ToLookup(slice => new ObjectKey(slice.Namespace(), slice.GetLabel(SyncResources.ServiceNameLabel) ?? ""));
+
+    public IReadOnlyDictionary<string, V1Node> Nodes { get; } = nodes.ToDictionary(node => node.Name(), StringComparer.Ordinal);
+
+    /// <summary>The rules that send a whole host to one Service, by that Service. A catalog entry cannot express a longer path.</summary>
+    public ILookup<ObjectKey, (V1Ingress Ingress, string? Host)> Routes { get; } = (
+        from ingress in ingresses
+        from rule in ingress.Spec?.Rules ?? []
+        from path in rule.Http?.Paths ?? []
+        where path.Path is "/" or "" or null && path.Backend?.Service is not null
+        select (Service: new ObjectKey(ingress.Namespace(), path.Backend.Service.Name), Route: (ingress, (string?)rule.Host)))
+        .ToLookup(entry => entry.Service, entry => entry.Route);
+}
