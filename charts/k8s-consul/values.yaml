@@ -143,7 +143,7 @@ server:
   extraLabels: {}
   priorityClassName: ""
 
-  # Secrets and ConfigMaps to mount at /consul/userconfig/NAME: [{type: secret, name: NAME, load: true}]. "load" reads it as configuration.
+  # Secrets and ConfigMaps to mount at /consul/userconfig/NAME: [{type: secret, name: NAME, load: true}]. "load" makes it a config-dir.
   extraVolumes: []
   extraContainers: []
   # Merged over the operator's, which meet the restricted Pod Security standard.
@@ -183,7 +183,7 @@ client:
   extraLabels: {}
   priorityClassName: ""
 
-  # Secrets and ConfigMaps to mount at /consul/userconfig/NAME: [{type: secret, name: NAME, load: true}]. "load" reads it as configuration.
+  # Secrets and ConfigMaps to mount at /consul/userconfig/NAME: [{type: secret, name: NAME, load: true}]. "load" makes it a config-dir.
   extraVolumes: []
   extraContainers: []
   # Merged over the operator's, which meet the restricted Pod Security standard.

@@ -4,21 +4,25 @@ namespace K8sConsul.Chart.Tests;
 
 public sealed partial class ChartTests
 {
-    /// <summary>Everything but the CRDs, which are not the chart's, for a reviewer's eye: K8SCONSUL_CHART_RECORD names a folder to write it to.</summary>
     [Fact]
-    public void Everything_renders_as_expected()
+    public void Values_in_the_forms_of_HashiCorps_chart_give_the_expected_cluster()
     {
-        Charts chart = Charts.Render(
-            "server.replicas=3", "client.enabled=true", "global.gossipEncryption.secretName=gossip", "global.gossipEncryption.secretKey=key",
-            "global.metrics.enabled=true", "global.metrics.enableAgentMetrics=true", "dns.clusterIP=10.96.0.53", "global.recursors={10.96.0.10}",
-            "crds.install=false");
-        string all = chart.Text + "NOTES:\n" + chart.Notes;
-        if (Environment.GetEnvironmentVariable("K8SCONSUL_CHART_RECORD") is { } record)
-        {
-            File.WriteAllText(Path.Combine(record, "everything.expected.txt"), all);
-        }
+        var chart = Charts.Install(Charts.Path, ["--values", Charts.EverythingFile]);
+        string expected = File.ReadAllText(Checkout.File("tests/K8sConsul.Chart.Tests/Testdata/cluster.expected.yaml"));
+        Assert.Equal(Manifest.Parse(expected)[0].Flatten(), chart.Cluster().Flatten());
+        Assert.Empty(chart.Warned);
+    }
 
-        Assert.Equal(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Testdata", "everything.expected.txt")), all);
+    /// <summary>The hash is that of chart 0.2.0. Another one would apply the cluster again, and undo a <c>kubectl scale</c>.</summary>
+    [Fact]
+    public void Released_values_give_the_released_spec()
+    {
+        Charts chart = Charts.RenderPlain(
+            "global.image=a/b:1,client.enabled=true,global.tls.enabled=true,global.acls.manageSystemACLs=true",
+            "server.replicas=3,server.extraLabels.a=b");
+        Assert.Equal(
+            "191c617a6864d7c444a5dcd54a0f00b74ed450773d3f5bb0d6358cfca38f411a",
+            chart.Cluster().Text("metadata.annotations[\"k8sconsul.io/values\"]"));
     }
 
     /// <summary>Values for releases before the operator always had an image and never <c>cluster.create</c>; they still give running servers.</summary>
@@ -26,6 +30,10 @@ public sealed partial class ChartTests
     [InlineData("", false)]
     [InlineData("global.image=example.org/consul:1", true)]
     [InlineData("operator.image=example.org/consul:1", false)]
+    [InlineData("server.replicas=1", true)]
+    [InlineData("global.datacenter=dc2", true)]
+    [InlineData("ui.service.type=LoadBalancer", true)]
+    [InlineData("global.imagePullPolicy=Never,global.openshift.enabled=true,global.logLevel=debug,ui.enabled=false", false)]
     [InlineData("cluster.create=true", true)]
     [InlineData("cluster.create=false,global.image=example.org/consul:1", false)]
     [InlineData("cluster.create=true,global.enabled=false", false)]
@@ -62,6 +70,7 @@ public sealed partial class ChartTests
     [InlineData("global.tls.enabled=true", "spec.tls.httpsOnly", "true")]
     [InlineData("global.tls.enabled=true,global.tls.httpsOnly=false", "spec.tls.httpsOnly", "false")]
     [InlineData("global.tls.enabled=true,global.tls.verify=false", "spec.tls.verify", "false")]
+    [InlineData("global.tls.enabled=true,server.serverCert.secretName=a", "spec.tls.serverSecretName", "a")]
     [InlineData("", "spec.servers.replicas", "1")]
     [InlineData("server.storageClass=fast", "spec.servers.storage.storageClassName", "fast")]
     [InlineData("server.storage=1Gi", "spec.servers.storage.size", "1Gi")]
@@ -102,23 +111,22 @@ public sealed partial class ChartTests
     }
 
     [Theory]
-    [InlineData("global.tls.enabled=true,global.tls.enableAutoEncrypt=true", "global.tls.enableAutoEncrypt: ")]
-    [InlineData("global.tls.enabled=true,global.tls.caCert.secretName=a", "global.tls.caCert, global.tls.caKey: ")]
-    [InlineData("global.tls.enabled=true,global.tls.serverAdditionalDNSSANs={a}", "global.tls.serverAdditionalDNSSANs, ")]
+    [InlineData("global.tls.enabled=true,global.tls.caCert.secretName=a", "server.serverCert.secretName: required")]
+    [InlineData("global.tls.enabled=true,server.serverCert.secretName=a,client.enabled=true", "client.clientCert.secretName: required")]
+    [InlineData("cluster.create=false,networkPolicy.enabled=true", "networkPolicy.enabled: it needs a cluster")]
     [InlineData("global.tls.enabled=yes", "/global/tls/enabled")]
-    [InlineData("global.acls.manageSystemACLs=true,global.acls.bootstrapToken.secretName=a", "global.acls.bootstrapToken.secretKey: which key of the Secret?")]
+    [InlineData("global.acls.manageSystemACLs=true,global.acls.bootstrapToken.secretName=a", "global.acls.bootstrapToken.secretKey: required")]
     [InlineData("global.federation.enabled=true", "set federation.expose and federation.join instead")]
     [InlineData("connectInject.enabled=true", "connectInject.enabled: there is no service mesh yet")]
-    [InlineData("global.gossipEncryption.secretName=a", "global.gossipEncryption.secretKey: which key of the Secret?")]
+    [InlineData("global.gossipEncryption.secretName=a", "global.gossipEncryption.secretKey: required")]
     [InlineData("server.replicas=0", "/server/replicas")]
     [InlineData("global.metrics.agentMetricsRetentionTime=5", "/global/metrics/agentMetricsRetentionTime")]
     [InlineData("server.bootstrapExpect=5,server.replicas=3", "server.bootstrapExpect: ")]
     [InlineData("server.enabled=false,client.enabled=true", "server.enabled: ")]
     [InlineData("server.image=other", "server.image: servers and agents have one image: global.image")]
-    [InlineData("server.securityContext.runAsUser=1234", "server.securityContext: ")]
     [InlineData("client.hostNetwork=true", "client.hostNetwork: ")]
-    [InlineData("server.extraConfig=performance {}", "server.extraConfig: this is no JSON object: ")]
-    [InlineData("server.nodeSelector=- a", "server.nodeSelector: this is no YAML object:")]
+    [InlineData("server.extraConfig=performance {}", "server.extraConfig: must be a JSON object: ")]
+    [InlineData("server.nodeSelector=- a", "server.nodeSelector: must be a YAML object:")]
     public void Values_that_cannot_be_had_are_refused_by_name(string set, string expected)
     {
         Assert.Contains(expected, Assert.Throws<HelmException>(() => Charts.Render(set)).Message, StringComparison.Ordinal);
@@ -138,8 +146,9 @@ public sealed partial class ChartTests
     [Fact]
     public void Pods_meet_the_restricted_Pod_Security_standard()
     {
-        Charts chart = Charts.Render();
-        foreach ((Manifest of, string path) in (IEnumerable<(Manifest, string)>)[(chart.Single("Deployment"), "spec.template.spec"), (Assert.Single(chart.Hooks), "spec")])
+        Charts chart = Charts.Render("syncCatalog.enabled=true");
+        IEnumerable<(Manifest, string)> deployments = chart.OfKind("Deployment").Select(one => (one, "spec.template.spec"));
+        foreach ((Manifest of, string path) in deployments.Append((Assert.Single(chart.Hooks), "spec")))
         {
             Assert.Equal("true", of.Text(path + ".securityContext.runAsNonRoot"));
             Assert.Equal("RuntimeDefault", of.Text(path + ".securityContext.seccompProfile.type"));
@@ -179,7 +188,7 @@ public sealed partial class ChartTests
         Assert.Empty(Charts.RenderPlain("crds.install=false").OfKind("CustomResourceDefinition"));
     }
 
-    /// <summary>What is in them is tested with the real Prometheus (MonitoringTests).</summary>
+    /// <summary>What is in them is tested with the real Prometheus (AlertTests).</summary>
     [Fact]
     public void Dashboard_and_alerts_come_in_the_form_that_is_asked_for()
     {

@@ -17,11 +17,16 @@ internal sealed class Charts
         Hooks = [.. _release["hooks"]!.AsArray().SelectMany(hook => Manifest.Parse((string)hook!["manifest"]!))];
     }
 
-    public static string Path { get; } = System.IO.Path.Combine(AppContext.BaseDirectory, "Chart");
+    public static string Path { get; } = Checkout.File("charts/k8s-consul");
+
+    public static string EverythingFile { get; } = Checkout.File("tests/K8sConsul.Chart.Tests/Testdata/everything.yaml");
 
     public string Text => (string)_release["manifest"]!;
 
     public string Notes => (string)_release["info"]!["notes"]!;
+
+    /// <summary>The paths of the values that caused a warning.</summary>
+    public string[] Warned => Reported(Text, "# WARNING: ");
 
     public IReadOnlyList<Manifest> Objects { get; }
 
@@ -50,10 +55,22 @@ internal sealed class Charts
     public static Charts Install(string chart, IEnumerable<string> arguments) =>
         new(Helm.Run(["install", "consul", chart, "--namespace", "shop", "--dry-run=client", "--output", "json", .. arguments]));
 
+    /// <summary>Installs or upgrades the release on an API server.</summary>
+    public static Charts Deploy(KubeApiServer server, string inNamespace, params string[] arguments) => new(Helm.Run(
+        ["upgrade", "--install", "consul", Path, "--kubeconfig", server.Kubeconfig, "-n", inNamespace, "--output", "json", .. arguments]));
+
+    public static string[] Reported(string text, string prefix) =>
+    [
+        .. text.Split('\n').Where(line => line.StartsWith(prefix, StringComparison.Ordinal))
+            .Select(line => line[prefix.Length..].Split(':')[0]).Order(StringComparer.Ordinal),
+    ];
+
     public IEnumerable<Manifest> OfKind(string kind) => Objects.Where(manifest => manifest.Kind == kind);
 
     public Manifest Single(string kind, string? name = null) => Assert.Single(OfKind(kind), manifest => name is null || manifest.Name == name);
 
     /// <summary>What the operator is told to make.</summary>
-    public Manifest Cluster() => Assert.Single(Manifest.Parse(Single("ConfigMap").Text("data[\"cluster.yaml\"]")));
+    public Manifest Cluster() => Assert.Single(Manifest.Parse(ClusterYaml()));
+
+    public string ClusterYaml() => Assert.Single(Objects, one => one.Has("data[\"cluster.yaml\"]")).Text("data[\"cluster.yaml\"]");
 }

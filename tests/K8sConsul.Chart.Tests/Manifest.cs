@@ -32,6 +32,9 @@ internal sealed partial class Manifest(YamlNode document)
             ? map.ToDictionary(entry => ((YamlScalarNode)entry.Key).Value!, entry => ((YamlScalarNode)entry.Value).Value!, StringComparer.Ordinal)
             : throw new KeyNotFoundException($"{this} has no map at {path}");
 
+    /// <summary>Each scalar with its path, sorted: equal for equal YAML, whatever its layout and comments.</summary>
+    public string[] Flatten() => [.. Flatten(document, "").Order(StringComparer.Ordinal)];
+
     public override string ToString() => Has("kind") && Has("metadata.name") ? $"{Kind} {Name}" : document.ToString();
 
     /// <param name="path">As in <c>spec.containers[0].image</c>, <c>spec.containers[name=web].image</c> and <c>metadata.labels["app.kubernetes.io/name"]</c>.</param>
@@ -51,6 +54,13 @@ internal sealed partial class Manifest(YamlNode document)
 
         return found;
     }
+
+    private static IEnumerable<string> Flatten(YamlNode node, string path) => node switch
+    {
+        YamlMappingNode { Children.Count: > 0 } map => map.SelectMany(entry => Flatten(entry.Value, $"{path}/{entry.Key}")),
+        YamlSequenceNode { Children.Count: > 0 } list => list.SelectMany((item, index) => Flatten(item, $"{path}/{index}")),
+        _ => [$"{path}: {node}"],
+    };
 
     private static YamlNode? Child(YamlNode? within, string key) =>
         (within as YamlMappingNode)?.FirstOrDefault(entry => ((YamlScalarNode)entry.Key).Value == key).Value;

@@ -73,7 +73,7 @@ Every template begins with this. It reads the values once, fails with all errors
       {{- $create = or (not $live) (dig "metadata" "annotations" "k8sconsul.io/values" "" $live) -}}
       {{- $_ := set .Consul "inferred" true -}}
       {{- if not $create -}}
-        {{- include "consul.warn" (list . "cluster.create" (printf "the ConsulCluster %s is not this release's, and is left alone" $name)) -}}
+        {{- include "consul.warn" (list . "cluster.create" (printf "the ConsulCluster %s has another owner and is left alone" $name)) -}}
       {{- end -}}
     {{- end -}}
   {{- end -}}

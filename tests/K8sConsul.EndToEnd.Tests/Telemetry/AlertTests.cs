@@ -25,6 +25,8 @@ public sealed partial class AlertTests
         ("ConsulOperatorBusy", 10, [("k8sconsul_reconcile_queue_depth", "21" + Constant)]),
         ("ConsulRegistratorStopped", 5, [("registrator_last_pass_timestamp_seconds", "0" + Constant)]),
         ("ConsulRegistratorFails", 11, [("registrator_failures_total", Rising)]),
+        ("ConsulBackupOverdue", 5, [("k8sconsul_backup_overdue_seconds", "3601" + Constant)]),
+        ("ConsulServiceSyncFails", 16, [("service_sync_failures_total", Rising)]),
     ];
 
     [Fact]
