@@ -49,6 +49,7 @@ public sealed partial class KubernetesTests
         await InstallAsync(servers: 3, $"metrics: {{enabled: true}}\n  tracing: {{endpoint: {receiver.Endpoint}}}", "--set global.tracing.endpoint=" + receiver.Endpoint);
         await DeployWebAsync();
         await HealthyAsync();
+        await _cluster.RunAsync($"kubectl apply -f '{Checkout.File("crds/examples/backup.yaml")}'");
         await using PrometheusProcess prometheus = await ScrapeAsync();
 
         // Programs tell of their work some seconds later. What is killed before that says nothing.
