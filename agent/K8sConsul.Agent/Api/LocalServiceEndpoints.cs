@@ -1,6 +1,5 @@
 using K8sConsul.Acl;
 using K8sConsul.Agent.Local;
-using K8sConsul.Agent.Local.Definitions;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Filter;
 using K8sConsul.Go;
@@ -16,23 +15,15 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, string nodeN
 {
     public IEnumerable<ApiRoute> Routes()
     {
-        var writesService = Permission.AskedByHandler(AclAccess.Write, AclResource.Service);
-        var writesCheck = Permission.AskedByHandler(AclAccess.Write, AclResource.Service, AclResource.Node);
         yield return Route("/v1/agent/services", "GET", Permission.ToSee(AclResource.Service), Services);
         yield return new ApiRoute("/v1/agent/service/", new ApiOperation("GET", ApiScope.Agent, Permission.AskedByHandler(AclAccess.Read, AclResource.Service), ServiceAsync));
         yield return Route("/v1/agent/checks", "GET", Permission.ToSee(AclResource.Service, AclResource.Node), Checks);
-        yield return Route("/v1/agent/service/register", "PUT", writesService, RegisterService);
-        yield return Route("/v1/agent/service/deregister/", "PUT", writesService, DeregisterService);
-        yield return Route("/v1/agent/service/maintenance/", "PUT", writesService, ServiceMaintenance);
-        yield return Route("/v1/agent/maintenance", "PUT", Permission.To(AclAccess.Write, AclResource.Node, _ => nodeName), NodeMaintenance);
-        yield return Route("/v1/agent/check/register", "PUT", writesCheck, RegisterCheck);
-        yield return Route("/v1/agent/check/deregister/", "PUT", writesCheck, DeregisterCheck);
-        yield return Route("/v1/agent/check/pass/", "PUT", writesCheck, r => Update(r, CheckStatus.Passing));
-        yield return Route("/v1/agent/check/warn/", "PUT", writesCheck, r => Update(r, CheckStatus.Warning));
-        yield return Route("/v1/agent/check/fail/", "PUT", writesCheck, r => Update(r, CheckStatus.Critical));
-        yield return Route("/v1/agent/check/update/", "PUT", writesCheck, UpdateFromBody);
         yield return Route("/v1/agent/health/service/id/", "GET", Permission.AskedByHandler(AclAccess.Read, AclResource.Service), HealthById);
         yield return Route("/v1/agent/health/service/name/", "GET", Permission.To(AclAccess.Read, AclResource.Service, static r => r.Argument), HealthByName);
+        foreach (ApiRoute route in new LocalWriteEndpoints(registry, nodeName).Routes())
+        {
+            yield return route;
+        }
     }
 
     internal static ApiRoute Route(string path, string method, Permission permission, Func<ApiRequest, ApiResponse> handler) =>
@@ -41,13 +32,14 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, string nodeN
     private ApiResponse Services(ApiRequest request)
     {
         Predicate<ServiceRecord>? keep = FilterSchemas.Bind(FilterSchemas.Service, request);
+        Authority authority = request.Authority;
         LocalSnapshot snapshot = registry.State.Current;
         return ApiResponse.Json(request, json =>
         {
             json.BeginObject();
             foreach ((string id, LocalService service) in snapshot.Services)
             {
-                if (request.Authority.May(AclAccess.Read, AclResource.Service, service.Record.Service)
+                if (authority.May(AclAccess.Read, AclResource.Service, service.Record.Service)
                     && (keep is null || keep(service.Record)))
                 {
                     json.Name(id);
@@ -61,6 +53,7 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, string nodeN
 
     private ApiResponse Checks(ApiRequest request)
     {
+        Authority authority = request.Authority;
         LocalSnapshot snapshot = registry.State.Current;
         Predicate<CheckRecord>? keep = BindChecks(request, snapshot);
         return ApiResponse.Json(request, json =>
@@ -69,7 +62,7 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, string nodeN
             foreach ((string id, LocalCheck check) in snapshot.Checks)
             {
                 CheckRecord record = check.Record;
-                if (May(request, AclAccess.Read, record.ServiceName) && (keep is null || keep(record)))
+                if (MayRead(authority, record) && (keep is null || keep(record)))
                 {
                     json.Name(id);
                     RecordJson.WriteCheck(json, record);
@@ -138,142 +131,6 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, string nodeN
             .WithHeader("X-Consul-Contenthash", service.ContentHash);
     }
 
-    private ApiResponse RegisterService(ApiRequest request)
-    {
-        ServiceDefinition definition = Decode(request, ServiceDefinitionBody.GoType, static body => ServiceDefinitionBody.Decode(body));
-
-        // What is wrong in itself is refused before rights are asked for.
-        if (definition.Validate() is { } wrong)
-        {
-            throw ApiRefusedException.BadRequest(wrong);
-        }
-
-        request.Authority.Demand(AclAccess.Write, AclResource.Service, definition.Name);
-        DemandWriteOfService(request, definition.Id);
-        bool replace = request.Query.Has("replace-existing-checks") && request.Query["replace-existing-checks"] is "" or "true";
-        return Answer(registry.RegisterService(
-            definition with { Token = definition.Token.Length > 0 ? definition.Token : request.Token },
-            RegistrationSource.Api,
-            replace));
-    }
-
-    private ApiResponse DeregisterService(ApiRequest request)
-    {
-        if (request.Argument.Length == 0)
-        {
-            return ApiResponse.Text(500, "ServiceID missing");
-        }
-
-        DemandWriteOfService(request, request.Argument);
-        registry.DeregisterService(request.Argument);
-        return ApiResponse.Empty();
-    }
-
-    private ApiResponse RegisterCheck(ApiRequest request)
-    {
-        CheckDefinition definition = Decode(request, CheckDefinitionBody.GoType, static body => CheckDefinitionBody.Decode(body));
-        if (ServiceRules.Check(definition.Record) is { } wrong)
-        {
-            throw ApiRefusedException.BadRequest(wrong);
-        }
-
-        string serviceId = definition.Record.ServiceId;
-        DemandWrite(request, serviceId.Length > 0 ? ServiceNameOf(serviceId) : string.Empty);
-        DemandWriteOfCheck(request, definition.Id.Length > 0 ? definition.Id : definition.Name);
-        return Answer(registry.RegisterCheck(
-            definition with { Token = definition.Token.Length > 0 ? definition.Token : request.Token },
-            RegistrationSource.Api));
-    }
-
-    private ApiResponse DeregisterCheck(ApiRequest request)
-    {
-        if (request.Argument.Length == 0)
-        {
-            return ApiResponse.Text(500, "CheckID missing");
-        }
-
-        DemandWriteOfCheck(request, request.Argument);
-        registry.DeregisterCheck(request.Argument);
-        return ApiResponse.Empty();
-    }
-
-    private ApiResponse Update(ApiRequest request, string status)
-    {
-        DemandWriteOfCheck(request, request.Argument);
-        return Answer(registry.UpdateTtl(request.Argument, status, request.Query["note"]));
-    }
-
-    private ApiResponse UpdateFromBody(ApiRequest request)
-    {
-        (string status, string output) = Decode(request, "agent.checkUpdate", static body =>
-        {
-            string status = string.Empty;
-            string output = string.Empty;
-            foreach ((string name, GoJsonValue value) in body.Members)
-            {
-                switch (name.ToLowerInvariant())
-                {
-                    case "status":
-                        status = JsonDecode.Text(value, "checkUpdate.Status");
-                        break;
-                    case "output":
-                        output = JsonDecode.Text(value, "checkUpdate.Output");
-                        break;
-                    default:
-                        throw JsonDecode.Unknown(name);
-                }
-            }
-
-            return (status, output);
-        });
-        DemandWriteOfCheck(request, request.Argument);
-        return CheckStatus.IsKnown(status)
-            ? Answer(registry.UpdateTtl(request.Argument, status, output))
-            : ApiResponse.Text(400, $"Invalid check status: '{status}'");
-    }
-
-    private ApiResponse ServiceMaintenance(ApiRequest request)
-    {
-        string id = request.Argument;
-        if (id.Length == 0)
-        {
-            return ApiResponse.Text(400, "Missing service ID");
-        }
-
-        DemandWriteOfService(request, id);
-        Refusal? refusal = Enable(request)
-            ? registry.EnableServiceMaintenance(id, request.Query["reason"], request.Token)
-            : registry.DisableServiceMaintenance(id);
-        return refusal is null ? ApiResponse.Empty() : ApiResponse.Text(404, refusal.Text);
-    }
-
-    private ApiResponse NodeMaintenance(ApiRequest request)
-    {
-        if (Enable(request))
-        {
-            registry.EnableNodeMaintenance(request.Query["reason"], request.Token);
-        }
-        else
-        {
-            registry.DisableNodeMaintenance();
-        }
-
-        return ApiResponse.Empty();
-    }
-
-    private static bool Enable(ApiRequest request)
-    {
-        if (!request.Query.Has("enable"))
-        {
-            throw ApiRefusedException.BadRequest("Missing value for enable");
-        }
-
-        string text = request.Query["enable"];
-        return GoNumber.TryParseBool(text, out bool isEnabled)
-            ? isEnabled
-            : throw ApiRefusedException.BadRequest($"Invalid value for enable: {GoText.Quote(text)}");
-    }
-
     private ApiResponse HealthById(ApiRequest request)
     {
         string id = request.Argument;
@@ -330,40 +187,10 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, string nodeN
         });
     }
 
-    /// <summary>Who changes or removes a service must have the right for the name that it has now. About one that does not exist there is nothing to refuse.</summary>
-    private void DemandWriteOfService(ApiRequest request, string id)
-    {
-        if (registry.State.Current.TryGetService(id, out LocalService? service))
-        {
-            request.Authority.Demand(AclAccess.Write, AclResource.Service, service.Record.Service);
-        }
-    }
-
-    private void DemandWriteOfCheck(ApiRequest request, string id)
-    {
-        if (registry.State.Current.Checks.TryGetValue(id, out LocalCheck? check))
-        {
-            DemandWrite(request, check.Record.ServiceName);
-        }
-    }
-
     /// <summary>A check of no service is one of the node.</summary>
-    private void DemandWrite(ApiRequest request, string serviceName)
-    {
-        if (!May(request, AclAccess.Write, serviceName))
-        {
-            throw serviceName.Length > 0
-                ? AclDenial.Refusal(request.Authority, AclAccess.Write, AclResource.Service, serviceName)
-                : AclDenial.Refusal(request.Authority, AclAccess.Write, AclResource.Node, nodeName);
-        }
-    }
-
-    private bool May(ApiRequest request, AclAccess access, string serviceName) => serviceName.Length > 0
-        ? request.Authority.May(access, AclResource.Service, serviceName)
-        : request.Authority.May(access, AclResource.Node, nodeName);
-
-    /// <summary>The registry refuses a check of a service that it does not know.</summary>
-    private string ServiceNameOf(string id) => registry.State.Current.TryGetService(id, out LocalService? service) ? service.Record.Service : string.Empty;
+    private bool MayRead(Authority authority, CheckRecord check) => check.ServiceName.Length > 0
+        ? authority.May(AclAccess.Read, AclResource.Service, check.ServiceName)
+        : authority.May(AclAccess.Read, AclResource.Node, nodeName);
 
     private void WriteHealth(GoJsonWriter json, ServiceHealth health)
     {
@@ -395,20 +222,4 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, string nodeN
             : ApiResponse.Json(request, write, status);
         return answer.WithHeader("X-Consul-Reason", reason);
     }
-
-    private static T Decode<T>(ApiRequest request, string goType, Func<GoJsonValue, T> decode)
-    {
-        try
-        {
-            return decode(JsonDecode.Object(request.Body.Span, goType));
-        }
-        catch (GoJsonException error)
-        {
-            throw ApiRefusedException.BadRequest("Request decode failed: " + error.Message);
-        }
-    }
-
-    private static ApiResponse Answer(Refusal? refusal) => refusal is null
-        ? ApiResponse.Empty()
-        : ApiResponse.Text(refusal.Kind == RefusalKind.BadRequest ? 400 : 500, refusal.Text);
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using K8sConsul.Agent.Checks;
 using K8sConsul.Agent.Local.Definitions;
 using K8sConsul.Go;
@@ -146,12 +145,9 @@ public sealed partial class LocalRegistry
         List<CheckDefinition> result = [];
         foreach (CheckDefinition check in service.Checks)
         {
-            string id = check.Id.Length > 0 ? check.Id
-                : service.Checks.Length == 1 ? $"service:{service.Id}"
-                : string.Create(CultureInfo.InvariantCulture, $"service:{service.Id}:{result.Count + 1}");
             result.Add(Effective(new CheckDefinition(check.Record with
             {
-                CheckId = id,
+                CheckId = service.CheckId(result.Count),
                 Name = check.Name.Length > 0 ? check.Name : $"Service '{service.Name}' check",
                 ServiceId = service.Id,
             })

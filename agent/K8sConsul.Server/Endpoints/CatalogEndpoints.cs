@@ -4,7 +4,6 @@ using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Filtering;
 using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.Api.Shapes;
-using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Radix;
@@ -14,7 +13,7 @@ namespace K8sConsul.Server.Endpoints;
 
 /// <summary><c>/v1/catalog/…</c></summary>
 public sealed class CatalogEndpoints(
-    StateReader reader, RepeatedAnswers repeated, ICommandLog log, IDatacenters datacenters, string datacenter, ServerMetrics metrics)
+    StateReader reader, RepeatedAnswers repeated, CatalogWriter writer, IDatacenters datacenters, string datacenter, ServerMetrics metrics)
 {
     /// <summary>Followed by an IP address: who has it. For the reverse look-ups of clients' DNS; the HTTP port does not serve it.</summary>
     public const string AddressOwnerPath = "/v1/internal/address-owner/";
@@ -32,9 +31,7 @@ public sealed class CatalogEndpoints(
         }
 
         RegisterBody.Validate(command);
-        CatalogRights.Demand(request.Authority, reader.Current, command);
-        ApplyOutcome outcome = await log.ApplyAsync(command).ConfigureAwait(false);
-        return outcome.Result.Refused is { } reason ? ApiResponse.Text(500, reason) : ApiResponse.Json(request, value: true);
+        return await WriteAsync(request, command, authorizer => authorizer.Register(command), cancellationToken).ConfigureAwait(false);
     }
 
     internal async ValueTask<ApiResponse> DeregisterAsync(ApiRequest request, CancellationToken cancellationToken)
@@ -54,10 +51,20 @@ public sealed class CatalogEndpoints(
             throw ApiRefusedException.Failed("Must provide node");
         }
 
-        CatalogRights.Demand(request.Authority, reader.Current, command);
+        return await WriteAsync(request, command, authorizer => authorizer.Deregister(command), cancellationToken).ConfigureAwait(false);
+    }
 
-        await log.ApplyAsync(command).ConfigureAwait(false);
-        return ApiResponse.Json(request, value: true);
+    private async ValueTask<ApiResponse> WriteAsync(
+        ApiRequest request, StateCommand command, Action<CatalogAuthorizer> authorize, CancellationToken cancellationToken)
+    {
+        CommandResult result = await writer.WriteAsync(request.Authority, command, Authorize, cancellationToken).ConfigureAwait(false);
+        return result.Refused is { } reason ? ApiResponse.Text(500, reason) : ApiResponse.Json(request, value: true);
+
+        IReadOnlyList<TxnError> Authorize(CatalogAuthorizer authorizer)
+        {
+            authorize(authorizer);
+            return [];
+        }
     }
 
     internal ValueTask<ApiResponse> DatacentersAsync(ApiRequest request, CancellationToken cancellationToken)

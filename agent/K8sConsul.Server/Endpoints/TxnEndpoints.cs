@@ -5,7 +5,6 @@ using K8sConsul.Go;
 using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.Api.Shapes;
-using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
@@ -25,7 +24,7 @@ public interface IConsistencyGate
 /// <summary><c>/v1/txn</c></summary>
 public sealed class TxnEndpoints(
     StateStore store,
-    ICommandLog log,
+    CatalogWriter writer,
     IConsistencyGate gate,
     Func<ReadFreshness> freshness,
     LockDelayTable lockDelays,
@@ -38,7 +37,7 @@ public sealed class TxnEndpoints(
         List<TxnOperation> operations = TxnBody.Decode(request.Body.Span, datacenter, valueBytesMax);
         if (operations.Exists(TxnBody.IsWrite))
         {
-            return await gate.AtLeaderAsync(request, (r, _) => WriteAsync(r, operations), cancellationToken).ConfigureAwait(false);
+            return await gate.AtLeaderAsync(request, (r, stop) => WriteAsync(r, operations, stop), cancellationToken).ConfigureAwait(false);
         }
 
         long started = metrics.Now;
@@ -53,7 +52,7 @@ public sealed class TxnEndpoints(
             .WithHeader("X-Consul-Lastcontact", ((long)now.LastContact.TotalMilliseconds).ToString(CultureInfo.InvariantCulture));
     }
 
-    private async ValueTask<ApiResponse> WriteAsync(ApiRequest request, List<TxnOperation> operations)
+    private async ValueTask<ApiResponse> WriteAsync(ApiRequest request, List<TxnOperation> operations, CancellationToken cancellationToken)
     {
         List<TxnError> refused = Refuse(request.Authority, operations);
         if (refused.Count > 0)
@@ -62,9 +61,11 @@ public sealed class TxnEndpoints(
         }
 
         long started = metrics.Now;
-        ApplyOutcome outcome = await log.ApplyAsync(new TxnCommand(operations)).ConfigureAwait(false);
+        CommandResult result = await writer
+            .WriteAsync(request.Authority, new TxnCommand(operations), catalog => TxnRights.Refuse(catalog, operations), cancellationToken)
+            .ConfigureAwait(false);
         metrics.TxnApply.Since(started);
-        return Answer(request, outcome.Result, read: null);
+        return Answer(request, result, read: null);
     }
 
     private List<TxnError> Refuse(Authority authority, List<TxnOperation> operations)
@@ -72,7 +73,7 @@ public sealed class TxnEndpoints(
         var errors = new List<TxnError>();
         for (int i = 0; i < operations.Count; i++)
         {
-            if ((TxnBody.Refuse(operations[i], lockDelays) ?? TxnRights.Refuse(authority, store.Current, operations[i])) is { } what)
+            if ((TxnBody.Refuse(operations[i], lockDelays) ?? TxnRights.Refuse(authority, operations[i])) is { } what)
             {
                 errors.Add(new TxnError(i, what));
             }

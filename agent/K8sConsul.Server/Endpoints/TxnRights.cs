@@ -1,6 +1,5 @@
 using K8sConsul.Acl;
 using K8sConsul.Server.Api;
-using K8sConsul.State;
 using K8sConsul.State.Commands;
 
 namespace K8sConsul.Server.Endpoints;
@@ -11,23 +10,41 @@ namespace K8sConsul.Server.Endpoints;
 /// </summary>
 internal static class TxnRights
 {
-    /// <returns>Why the token may not do it, or null.</returns>
-    public static string? Refuse(Authority authority, StateSnapshot state, TxnOperation operation)
+    /// <returns>Why the token may not do an operation on keys; null if it may, and for all other operations.</returns>
+    public static string? Refuse(Authority authority, TxnOperation operation)
     {
-        if (authority.IsUnlimited)
+        if (operation is not TxnKvOperation { Verb: not (KvVerb.Get or KvVerb.GetTree), Entry.Key: var key })
         {
             return null;
         }
 
-        try
+        AclAccess access = KvVerb.IsWrite(operation.Verb) ? AclAccess.Write : AclAccess.Read;
+        bool isAllowed = operation.Verb == KvVerb.DeleteTree
+            ? authority.MayBelow(access, AclResource.Key, key)
+            : authority.May(access, AclResource.Key, key);
+        return isAllowed ? null : AclDenial.Refusal(authority, access, AclResource.Key, key).Message;
+    }
+
+    /// <returns>The catalog writes that the token may not do.</returns>
+    public static List<TxnError> Refuse(CatalogAuthorizer catalog, IReadOnlyList<TxnOperation> operations)
+    {
+        var errors = new List<TxnError>();
+        for (int i = 0; i < operations.Count; i++)
         {
-            Demand(authority, state, operation);
-            return null;
+            try
+            {
+                if (operations[i] is TxnCatalogOperation { Verb: not CatalogVerb.Get } write)
+                {
+                    catalog.Operation(write);
+                }
+            }
+            catch (ApiRefusedException refused)
+            {
+                errors.Add(new TxnError(i, refused.Message));
+            }
         }
-        catch (ApiRefusedException refused)
-        {
-            return refused.Message;
-        }
+
+        return errors;
     }
 
     public static bool Sees(Authority authority, TxnResult row) => row switch
@@ -39,34 +56,4 @@ internal static class TxnRights
         { Check: { } check } => authority.May(AclAccess.Read, AclResource.Node, check.Node),
         _ => throw new System.Diagnostics.UnreachableException(),
     };
-
-    private static void Demand(Authority authority, StateSnapshot state, TxnOperation operation)
-    {
-        switch (operation)
-        {
-            case TxnKvOperation { Verb: KvVerb.DeleteTree } kv when !authority.MayBelow(AclAccess.Write, AclResource.Key, kv.Entry.Key):
-                throw AclDenial.Refusal(authority, AclAccess.Write, AclResource.Key, kv.Entry.Key);
-            case TxnKvOperation { Verb: KvVerb.Get or KvVerb.GetTree or KvVerb.DeleteTree }:
-            case TxnNodeOperation { Verb: CatalogVerb.Get } or TxnServiceOperation { Verb: CatalogVerb.Get } or TxnCheckOperation { Verb: CatalogVerb.Get }:
-                break;
-            case TxnKvOperation kv:
-                authority.Demand(KvVerb.IsWrite(kv.Verb) ? AclAccess.Write : AclAccess.Read, AclResource.Key, kv.Entry.Key);
-                break;
-            case TxnNodeOperation node:
-                authority.Demand(AclAccess.Write, AclResource.Node, node.Node.Node);
-                break;
-            case TxnServiceOperation service:
-                CatalogRights.Demand(authority, state, service.Service.Node, service.Service);
-                break;
-            case TxnCheckOperation { Check: { ServiceId.Length: > 0 } check } when state.Service(check.Node, check.ServiceId) is null:
-                // An earlier operation of the same transaction may register it.
-                authority.Demand(AclAccess.Write, AclResource.Service, check.ServiceName);
-                break;
-            case TxnCheckOperation check:
-                CatalogRights.Demand(authority, state, check.Check);
-                break;
-            default:
-                throw new System.Diagnostics.UnreachableException();
-        }
-    }
 }

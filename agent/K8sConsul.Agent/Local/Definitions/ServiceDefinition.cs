@@ -27,6 +27,12 @@ public sealed record ServiceDefinition(ServiceRecord Record)
 
     public string Id => Record.Id.Length > 0 ? Record.Id : Record.Service;
 
+    /// <summary>The ID under which one of <see cref="Checks"/> is registered.</summary>
+    public string CheckId(int position) =>
+        Checks[position].Id is { Length: > 0 } given ? given
+        : Checks.Length == 1 ? $"service:{Id}"
+        : FormattableString.Invariant($"service:{Id}:{position + 1}");
+
     /// <summary>The first rule that the definition breaks, in the words and order of the API, or null.</summary>
     public string? Validate() => ServiceRules.Service(Record, HasSidecarService, Checks.Select(static check => check.Record));
 

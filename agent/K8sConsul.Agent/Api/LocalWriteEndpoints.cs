@@ -1,0 +1,231 @@
+using K8sConsul.Acl;
+using K8sConsul.Agent.Local;
+using K8sConsul.Agent.Local.Definitions;
+using K8sConsul.Contracts.GoJson;
+using K8sConsul.Go;
+using K8sConsul.Server.Api;
+using K8sConsul.Server.Endpoints;
+using K8sConsul.State.Records;
+
+namespace K8sConsul.Agent.Api;
+
+/// <summary>The writes to the agent's own services and checks: registration, TTL updates and maintenance mode.</summary>
+internal sealed class LocalWriteEndpoints(LocalRegistry registry, string nodeName)
+{
+    // Held from authorization to change, so that no other request gives the ID a new owner in between.
+    private readonly Lock _lock = new();
+
+    public IEnumerable<ApiRoute> Routes()
+    {
+        var writesService = Permission.AskedByHandler(AclAccess.Write, AclResource.Service);
+        var writesCheck = Permission.AskedByHandler(AclAccess.Write, AclResource.Service, AclResource.Node);
+        yield return Route("/v1/agent/service/register", writesService, RegisterService);
+        yield return Route("/v1/agent/service/deregister/", writesService, DeregisterService);
+        yield return Route("/v1/agent/service/maintenance/", writesService, ServiceMaintenance);
+        yield return Route("/v1/agent/maintenance", Permission.To(AclAccess.Write, AclResource.Node, _ => nodeName), NodeMaintenance);
+        yield return Route("/v1/agent/check/register", writesCheck, RegisterCheck);
+        yield return Route("/v1/agent/check/deregister/", writesCheck, DeregisterCheck);
+        yield return Route("/v1/agent/check/pass/", writesCheck, r => Update(r, CheckStatus.Passing));
+        yield return Route("/v1/agent/check/warn/", writesCheck, r => Update(r, CheckStatus.Warning));
+        yield return Route("/v1/agent/check/fail/", writesCheck, r => Update(r, CheckStatus.Critical));
+        yield return Route("/v1/agent/check/update/", writesCheck, UpdateFromBody);
+    }
+
+    private ApiRoute Route(string path, Permission permission, Func<ApiRequest, ApiResponse> handler) =>
+        LocalServiceEndpoints.Route(path, "PUT", permission, handler);
+
+    private ApiResponse RegisterService(ApiRequest request)
+    {
+        ServiceDefinition definition = Decode(request, ServiceDefinitionBody.GoType, static body => ServiceDefinitionBody.Decode(body));
+
+        // What is wrong in itself is refused before rights are asked for.
+        if (definition.Validate() is { } wrong)
+        {
+            throw ApiRefusedException.BadRequest(wrong);
+        }
+
+        bool replace = request.Query.Has("replace-existing-checks") && request.Query["replace-existing-checks"] is "" or "true";
+        lock (_lock)
+        {
+            if (Authorizer(request) is { } authorizer)
+            {
+                authorizer.SetService(definition.ToRecord(nodeName));
+                for (int i = 0; i < definition.Checks.Length; i++)
+                {
+                    authorizer.SetCheck(new CheckRecord { Node = nodeName, CheckId = definition.CheckId(i), ServiceId = definition.Id });
+                }
+            }
+
+            return Answer(registry.RegisterService(
+                definition with { Token = definition.Token.Length > 0 ? definition.Token : request.Token },
+                RegistrationSource.Api,
+                replace));
+        }
+    }
+
+    private ApiResponse DeregisterService(ApiRequest request)
+    {
+        if (request.Argument.Length == 0)
+        {
+            return ApiResponse.Text(500, "ServiceID missing");
+        }
+
+        lock (_lock)
+        {
+            Authorizer(request)?.ChangeService(nodeName, request.Argument);
+            registry.DeregisterService(request.Argument);
+        }
+
+        return ApiResponse.Empty();
+    }
+
+    private ApiResponse RegisterCheck(ApiRequest request)
+    {
+        CheckDefinition definition = Decode(request, CheckDefinitionBody.GoType, static body => CheckDefinitionBody.Decode(body));
+        if (ServiceRules.Check(definition.Record) is { } wrong)
+        {
+            throw ApiRefusedException.BadRequest(wrong);
+        }
+
+        CheckRecord check = definition.Record with { Node = nodeName, CheckId = definition.Id.Length > 0 ? definition.Id : definition.Name };
+        lock (_lock)
+        {
+            if (check.ServiceId.Length > 0 && !registry.State.Current.Services.ContainsKey(check.ServiceId))
+            {
+                return ApiResponse.Text(404, $"ServiceID {GoText.Quote(check.ServiceId)} does not exist");
+            }
+
+            Authorizer(request)?.SetCheck(check);
+            return Answer(registry.RegisterCheck(
+                definition with { Token = definition.Token.Length > 0 ? definition.Token : request.Token },
+                RegistrationSource.Api));
+        }
+    }
+
+    private ApiResponse DeregisterCheck(ApiRequest request)
+    {
+        if (request.Argument.Length == 0)
+        {
+            return ApiResponse.Text(500, "CheckID missing");
+        }
+
+        lock (_lock)
+        {
+            Authorizer(request)?.ChangeCheck(nodeName, request.Argument);
+            registry.DeregisterCheck(request.Argument);
+        }
+
+        return ApiResponse.Empty();
+    }
+
+    private ApiResponse Update(ApiRequest request, string status) => Update(request, status, request.Query["note"]);
+
+    /// <summary>Heartbeats are frequent and add or remove no ID, so they take no lock and look up the exact ID only.</summary>
+    private ApiResponse Update(ApiRequest request, string status, string output)
+    {
+        string id = request.Argument;
+        LocalSnapshot local = registry.State.Current;
+        if (!local.Checks.ContainsKey(id))
+        {
+            return ApiResponse.Text(404, $"Unknown check ID {GoText.Quote(id)}. Ensure that the check ID is passed, not the check name.");
+        }
+
+        new CatalogAuthorizer(request.Authority, new LocalRecords(local, ignoreCase: false)).ChangeCheck(nodeName, id);
+        return Answer(registry.UpdateTtl(id, status, output));
+    }
+
+    private ApiResponse UpdateFromBody(ApiRequest request)
+    {
+        (string status, string output) = Decode(request, "agent.checkUpdate", static body =>
+        {
+            string status = string.Empty;
+            string output = string.Empty;
+            foreach ((string name, GoJsonValue value) in body.Members)
+            {
+                switch (name.ToLowerInvariant())
+                {
+                    case "status":
+                        status = JsonDecode.Text(value, "checkUpdate.Status");
+                        break;
+                    case "output":
+                        output = JsonDecode.Text(value, "checkUpdate.Output");
+                        break;
+                    default:
+                        throw JsonDecode.Unknown(name);
+                }
+            }
+
+            return (status, output);
+        });
+        return CheckStatus.IsKnown(status)
+            ? Update(request, status, output)
+            : ApiResponse.Text(400, $"Invalid check status: '{status}'");
+    }
+
+    private ApiResponse ServiceMaintenance(ApiRequest request)
+    {
+        string id = request.Argument;
+        if (id.Length == 0)
+        {
+            return ApiResponse.Text(400, "Missing service ID");
+        }
+
+        lock (_lock)
+        {
+            Authorizer(request)?.ChangeService(nodeName, id);
+            Authorizer(request)?.ChangeCheck(nodeName, MaintenanceMode.ServiceCheckId(id));
+            Refusal? refusal = Enable(request)
+                ? registry.EnableServiceMaintenance(id, request.Query["reason"], request.Token)
+                : registry.DisableServiceMaintenance(id);
+            return refusal is null ? ApiResponse.Empty() : ApiResponse.Text(404, refusal.Text);
+        }
+    }
+
+    private ApiResponse NodeMaintenance(ApiRequest request)
+    {
+        Authorizer(request)?.ChangeCheck(nodeName, MaintenanceMode.NodeCheckId);
+        if (Enable(request))
+        {
+            registry.EnableNodeMaintenance(request.Query["reason"], request.Token);
+        }
+        else
+        {
+            registry.DisableNodeMaintenance();
+        }
+
+        return ApiResponse.Empty();
+    }
+
+    /// <summary>Null where ACLs are off.</summary>
+    private CatalogAuthorizer? Authorizer(ApiRequest request) =>
+        request.Authority.IsUnlimited ? null : new(request.Authority, new LocalRecords(registry.State.Current, ignoreCase: true));
+
+    private static bool Enable(ApiRequest request)
+    {
+        if (!request.Query.Has("enable"))
+        {
+            throw ApiRefusedException.BadRequest("Missing value for enable");
+        }
+
+        string text = request.Query["enable"];
+        return GoNumber.TryParseBool(text, out bool isEnabled)
+            ? isEnabled
+            : throw ApiRefusedException.BadRequest($"Invalid value for enable: {GoText.Quote(text)}");
+    }
+
+    private static T Decode<T>(ApiRequest request, string goType, Func<GoJsonValue, T> decode)
+    {
+        try
+        {
+            return decode(JsonDecode.Object(request.Body.Span, goType));
+        }
+        catch (GoJsonException error)
+        {
+            throw ApiRefusedException.BadRequest("Request decode failed: " + error.Message);
+        }
+    }
+
+    private static ApiResponse Answer(Refusal? refusal) => refusal is null
+        ? ApiResponse.Empty()
+        : ApiResponse.Text(refusal.Kind == RefusalKind.BadRequest ? 400 : 500, refusal.Text);
+}
