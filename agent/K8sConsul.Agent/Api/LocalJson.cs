@@ -9,38 +9,11 @@ namespace K8sConsul.Agent.Api;
 internal static class LocalJson
 {
     /// <param name="contentHash">Only the endpoint of a single service shows it.</param>
-    public static void WriteService(GoJsonWriter json, LocalService service, string? contentHash = null)
+    public static void WriteService(GoJsonWriter json, LocalService service, string datacenter, string? contentHash = null)
     {
         ServiceRecord record = service.Record;
         json.BeginObject();
-        if (record.Kind.Length > 0)
-        {
-            json.Name("Kind"u8);
-            json.String(record.Kind);
-        }
-
-        json.Name("ID"u8);
-        json.String(record.Id);
-        json.Name("Service"u8);
-        json.String(record.Service);
-        json.Name("Tags"u8);
-        RecordJson.WriteTexts(json, record.Tags);
-        json.Name("Meta"u8);
-        RecordJson.WriteMap(json, record.Meta ?? StringMap.Empty);
-        json.Name("Port"u8);
-        json.Number(record.Port);
-        json.Name("Address"u8);
-        json.String(record.Address);
-        if (record.TaggedAddresses.Count > 0)
-        {
-            json.Name("TaggedAddresses"u8);
-            RecordJson.WriteTaggedAddresses(json, record.TaggedAddresses);
-        }
-
-        json.Name("Weights"u8);
-        RecordJson.WriteWeights(json, record.Weights);
-        json.Name("EnableTagOverride"u8);
-        json.Bool(record.EnableTagOverride);
+        ApiFields.WriteAgentMembers(json, record, JsonForm.Agent | JsonForm.EmptyForNullMap);
         if (contentHash is not null)
         {
             json.Name("ContentHash"u8);
@@ -50,15 +23,17 @@ internal static class LocalJson
         if (record.Proxy is not null && record.Kind.Length > 0)
         {
             json.Name("Proxy"u8);
-            ProxyJson.Write(json, record.Proxy, catalogForm: false);
+            ApiFields.Write(json, record.Proxy, JsonForm.Agent);
         }
 
         if (record.ConnectNative)
         {
             json.Name("Connect"u8);
-            RecordJson.WriteConnect(json, native: true);
+            ApiFields.Write(json, record.Connect);
         }
 
+        json.Name("Datacenter"u8);
+        json.String(datacenter);
         json.EndObject();
     }
 
@@ -66,9 +41,7 @@ internal static class LocalJson
     public static void WriteHealthCheck(GoJsonWriter json, CheckRecord check)
     {
         json.BeginObject();
-        RecordJson.WriteCheckMembers(json, check, tagsNullable: true);
-        json.Name("Type"u8);
-        json.String(string.Empty);
+        ApiFields.WriteAgentMembers(json, check with { Type = string.Empty }, JsonForm.NullForEmptyList);
         json.Name("Definition"u8);
         json.BeginObject();
         json.Name("Interval"u8);

@@ -43,7 +43,7 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, string nodeN
                     && (keep is null || keep(service.Record)))
                 {
                     json.Name(id);
-                    LocalJson.WriteService(json, service);
+                    LocalJson.WriteService(json, service, request.Source.Datacenter);
                 }
             }
 
@@ -127,7 +127,7 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, string nodeN
         }
 
         request.Authority.Demand(AclAccess.Read, AclResource.Service, service.Record.Service);
-        return ApiResponse.Json(request, json => LocalJson.WriteService(json, service, service.ContentHash))
+        return ApiResponse.Json(request, json => LocalJson.WriteService(json, service, request.Source.Datacenter, service.ContentHash))
             .WithHeader("X-Consul-Contenthash", service.ContentHash);
     }
 
@@ -160,7 +160,7 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, string nodeN
         }
 
         request.Authority.Demand(AclAccess.Read, AclResource.Service, health.Service.Record.Service);
-        return WithReason(request, health.Status.HttpStatus(), health.Status.Text(), json => WriteHealth(json, health));
+        return WithReason(request, health.Status.HttpStatus(), health.Status.Text(), json => WriteHealth(json, request, health));
     }
 
     private ApiResponse HealthByName(ApiRequest request)
@@ -180,7 +180,7 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, string nodeN
             json.BeginArray();
             foreach (ServiceHealth instance in instances)
             {
-                WriteHealth(json, instance);
+                WriteHealth(json, request, instance);
             }
 
             json.EndArray();
@@ -192,13 +192,13 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, string nodeN
         ? authority.May(AclAccess.Read, AclResource.Service, check.ServiceName)
         : authority.May(AclAccess.Read, AclResource.Node, nodeName);
 
-    private void WriteHealth(GoJsonWriter json, ServiceHealth health)
+    private void WriteHealth(GoJsonWriter json, ApiRequest request, ServiceHealth health)
     {
         json.BeginObject();
         json.Name("AggregatedStatus"u8);
         json.String(health.Status.Text());
         json.Name("Service"u8);
-        LocalJson.WriteService(json, health.Service);
+        LocalJson.WriteService(json, health.Service, request.Source.Datacenter);
         json.Name("Checks"u8);
         json.BeginArray();
         foreach (LocalCheck check in health.Checks)

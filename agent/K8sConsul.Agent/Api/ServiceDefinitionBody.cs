@@ -1,7 +1,7 @@
 using K8sConsul.Agent.Local.Definitions;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Api;
-using K8sConsul.Server.Endpoints;
+using K8sConsul.Server.Api.Shapes;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Api;
@@ -19,7 +19,8 @@ internal static class ServiceDefinitionBody
     /// <param name="strict">Refuses members that it does not know.</param>
     public static ServiceDefinition Decode(GoJsonValue body, bool strict = true)
     {
-        var service = new ServiceDefinition(new ServiceRecord { Node = string.Empty, Id = string.Empty, Service = string.Empty });
+        (string serviceName, string token, bool hasSidecar) = (string.Empty, string.Empty, false);
+        List<KeyValuePair<string, GoJsonValue>> ofRecord = [];
         CheckDefinition? single = null;
         List<CheckDefinition> checks = [];
         foreach ((string name, GoJsonValue value) in body.Members)
@@ -32,38 +33,39 @@ internal static class ServiceDefinitionBody
                 case "checks":
                     checks = [.. JsonDecode.List(value, ".Checks", "structs.CheckTypes").Select(check => CheckDefinitionBody.DecodeOfService(check, ".Checks"))];
                     break;
+                case "name":
+                    serviceName = JsonDecode.Text(value, ".Name");
+                    break;
+                case "token":
+                    token = JsonDecode.Text(value, ".Token");
+                    break;
+                case "tagged_addresses" or "enable_tag_override" or "socket_path":
+                    ofRecord.Add(new(name.Replace("_", string.Empty, StringComparison.Ordinal), value));
+                    break;
+                case "connect":
+                    hasSidecar = HasSidecar(value, strict);
+                    ofRecord.Add(new(name, value));
+                    break;
+                case "service" or "peername" or "createindex" or "modifyindex":
+                    // Only the catalog has these.
+                    throw JsonDecode.Unknown(name);
                 default:
-                    service = Read(service, name, value, strict);
+                    ofRecord.Add(new(name, value));
                     break;
             }
         }
 
+        // Consul decodes into an anonymous struct here, so errors name no type.
+        ServiceRecord record = ApiFields.ReadServiceRecord(GoJsonValue.Of(ofRecord), JsonPlace.Root with { GoType = "", IsStrict = strict });
+
         // The single check is the first: the others' IDs are numbered after it. Consul takes an empty one for none, but refuses
         // an empty one in the list.
-        return service with { Checks = single is null or { IsEmpty: true } ? [.. checks] : [single, .. checks] };
-    }
-
-    private static ServiceDefinition Read(ServiceDefinition service, string name, GoJsonValue value, bool strict)
-    {
-        string member = name.ToLowerInvariant();
-        switch (member)
+        return new ServiceDefinition(record with { Service = serviceName, Proxy = WithTypes(record.Proxy) })
         {
-            case "name":
-                return service with { Record = service.Record with { Service = JsonDecode.Text(value, ".Name") } };
-            case "token":
-                return service with { Token = JsonDecode.Text(value, ".Token") };
-            case "tagged_addresses" or "enable_tag_override":
-                member = member.Replace("_", string.Empty, StringComparison.Ordinal);
-                break;
-        }
-
-        if (ServiceBody.Read(service.Record, member, value, owner: ".", path: string.Empty, strict) is not { } record)
-        {
-            return JsonDecode.Unknown(name, service, strict);
-        }
-
-        service = service with { Record = record with { Proxy = WithTypes(record.Proxy) } };
-        return member == "connect" ? service with { HasSidecarService = HasSidecar(service, value, strict) } : service;
+            Token = token,
+            HasSidecarService = hasSidecar,
+            Checks = single is null or { IsEmpty: true } ? [.. checks] : [single, .. checks],
+        };
     }
 
     /// <summary>What an agent registers says of each upstream whether it is a service.</summary>
@@ -72,7 +74,7 @@ internal static class ServiceDefinitionBody
         : proxy with { Upstreams = [.. proxy.Upstreams.Select(static u => u.DestinationType.Length > 0 ? u : u with { DestinationType = "service" })] };
 
     /// <summary>A sidecar is refused later, but what is no service is refused as that.</summary>
-    private static bool HasSidecar(ServiceDefinition service, GoJsonValue connect, bool strict)
+    private static bool HasSidecar(GoJsonValue connect, bool strict)
     {
         bool found = false;
         foreach ((string name, GoJsonValue sidecar) in connect.Members)
@@ -80,10 +82,8 @@ internal static class ServiceDefinitionBody
             if (name.ToLowerInvariant() is "sidecarservice" or "sidecar_service")
             {
                 found = !sidecar.IsNull;
-                foreach ((string field, GoJsonValue part) in JsonDecode.Members(sidecar, ".Connect", GoType))
-                {
-                    _ = field.ToLowerInvariant() is "check" or "checks" ? service : Read(service, field, part, strict);
-                }
+                IEnumerable<KeyValuePair<string, GoJsonValue>> members = JsonDecode.Members(sidecar, ".Connect", GoType);
+                _ = Decode(GoJsonValue.Of(members.Where(static m => m.Key.ToLowerInvariant() is not ("check" or "checks")).ToList()), strict);
             }
         }
 

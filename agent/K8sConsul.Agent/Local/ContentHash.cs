@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Server.Api.Shapes;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Local;
@@ -26,11 +27,24 @@ internal static class ContentHash
         ("EnableTagOverride", StructureHash.Of(service.EnableTagOverride)),
         ("CreateIndex", StructureHash.Of(0)),
         ("ModifyIndex", StructureHash.Of(0)),
-        ("ContentHash", StructureHash.Of(string.Empty)),
+        ("ContentHash", StructureHash.Of(NewerFields(service))),
         ("Proxy", service.Kind.Length == 0 ? StructureHash.Nil : Of(service.Proxy ?? new ProxyRecord())),
         ("Connect", !service.ConnectNative ? StructureHash.Nil : StructureHash.OfStruct(
             "AgentServiceConnect", ("Native", StructureHash.Of(value: true)), ("SidecarService", StructureHash.Nil))))
         .ToString("x", CultureInfo.InvariantCulture);
+
+    /// <summary>Empty for a service that Consul 1.8 can describe. Else its JSON, so that new fields need no line in this file.</summary>
+    private static string NewerFields(ServiceRecord service)
+    {
+        if (service.RequiredVersion() == 1)
+        {
+            return string.Empty;
+        }
+
+        using var json = new PooledBuffer();
+        ApiFields.Write(new GoJsonWriter(json, pretty: false), service, JsonForm.ForOlderReaders);
+        return Encoding.UTF8.GetString(json.Span);
+    }
 
     private static ulong Of(TaggedAddress address) =>
         StructureHash.OfStruct("ServiceAddress", ("Address", StructureHash.Of(address.Address)), ("Port", StructureHash.Of(address.Port)));
@@ -43,9 +57,9 @@ internal static class ContentHash
         ("LocalServicePort", StructureHash.Of(proxy.LocalServicePort)),
         ("Config", OfConfig(proxy.ConfigJson)),
         ("Upstreams", StructureHash.OfSlice(proxy.Upstreams.Select(Of))),
-        ("MeshGateway", OfGateway(proxy.MeshGatewayMode)),
+        ("MeshGateway", OfGateway(proxy.MeshGateway.Mode)),
         ("Expose", StructureHash.OfStruct(
-            "ExposeConfig", ("Checks", StructureHash.Of(proxy.ExposeChecks)), ("Paths", StructureHash.OfSlice(proxy.ExposePaths.Select(Of))))));
+            "ExposeConfig", ("Checks", StructureHash.Of(proxy.Expose.Checks)), ("Paths", StructureHash.OfSlice(proxy.Expose.Paths.Select(Of))))));
 
     private static ulong Of(UpstreamRecord upstream) => StructureHash.OfStruct(
         "Upstream",
@@ -56,7 +70,7 @@ internal static class ContentHash
         ("LocalBindAddress", StructureHash.Of(upstream.LocalBindAddress)),
         ("LocalBindPort", StructureHash.Of(upstream.LocalBindPort)),
         ("Config", OfConfig(upstream.ConfigJson)),
-        ("MeshGateway", OfGateway(upstream.MeshGatewayMode)));
+        ("MeshGateway", OfGateway(upstream.MeshGateway.Mode)));
 
     private static ulong Of(ExposePathRecord path) => StructureHash.OfStruct(
         "ExposePath",

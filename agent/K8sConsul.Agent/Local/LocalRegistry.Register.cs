@@ -206,6 +206,8 @@ public sealed partial class LocalRegistry
                 ServiceName = service?.Record.Service ?? "",
                 ServiceTags = service?.Record.Tags ?? [],
                 Type = definition.Run.KindToRun().TypeName(),
+                Interval = definition.Run.Interval > TimeSpan.Zero ? GoDuration.Format(definition.Run.Interval) : "",
+                Timeout = definition.Run.Timeout > TimeSpan.Zero ? GoDuration.Format(definition.Run.Timeout) : "",
                 Definition = null,
             },
             Definition = definition.Run,

@@ -42,12 +42,15 @@ public sealed record NodeInfo
 
     public ImmutableSortedDictionary<string, string> Meta { get; init; } = ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
+    public LocalityRecord? Locality { get; init; }
+
     public bool Equals(NodeInfo? other) =>
         other is not null
         && string.Equals(Id, other.Id, StringComparison.Ordinal)
         && string.Equals(Name, other.Name, StringComparison.Ordinal)
         && string.Equals(Address, other.Address, StringComparison.Ordinal)
         && TaggedAddresses.SequenceEqual(other.TaggedAddresses)
+        && LocalityRecord.Same(Locality, other.Locality)
         && Meta.SequenceEqual(other.Meta);
 
     public override int GetHashCode() => HashCode.Combine(Id, Name, Address);

@@ -12,6 +12,9 @@ namespace K8sConsul.Server.Consensus;
 /// <param name="findObstacle">Says which server cannot read a kind of commands yet, or null. <see cref="Rpc.EntryReaders"/> asks them.</param>
 public sealed class ReadableLog(ICommandLog log, StateStore store, Func<CommandType, CancellationToken, ValueTask<string?>> findObstacle) : ICommandLog
 {
+    /// <summary>The refusal of such fields begins with this text. Agents match it, so it must not change.</summary>
+    public const string Version2Fields = "fields that are new in version 2.0";
+
     /// <inheritdoc cref="ICommandLog.ApplyAsync"/>
     /// <exception cref="ApiRefusedException">500: a server cannot read it.</exception>
     public async ValueTask<ApplyOutcome> ApplyAsync(StateCommand command)
@@ -42,7 +45,7 @@ public sealed class ReadableLog(ICommandLog log, StateStore store, Func<CommandT
             CommandType.Peering => (state.KnowsPeerings, "peerings"),
             CommandType.ExportedServices => (state.KnowsPeerings, "exported services"),
             CommandType.TemplatedPolicies => (state.KnowsTemplatedPolicies, "templated policies"),
-            CommandType.Version2Fields => (state.KnowsVersion2Fields, "fields that are new in version 2.0"),
+            CommandType.Version2Fields => (state.KnowsVersion2Fields, Version2Fields),
             _ => throw new UnreachableException(),
         };
 

@@ -27,7 +27,7 @@ public static class CatalogRules
 
     public static string? Service(ServiceRecord service)
     {
-        if (ServiceRules.Kind(service) is { } wrong)
+        if ((ServiceRules.Ports(service, mayRepeatDefault: true) ?? ServiceRules.Kind(service)) is { } wrong)
         {
             return wrong;
         }

@@ -1,5 +1,6 @@
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Api;
+using K8sConsul.Server.Api.Shapes;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 
@@ -13,64 +14,13 @@ internal static class RegisterBody
     /// <exception cref="GoJsonException">In the words of Go's decoder.</exception>
     public static RegisterCommand Decode(ReadOnlySpan<byte> body, string datacenter)
     {
-        var node = new NodeRecord { Node = string.Empty, Datacenter = datacenter };
-        bool skip = false;
-        ServiceRecord? service = null;
-        CheckRecord? single = null;
-        List<CheckRecord> checks = [];
-        foreach ((string name, GoJsonValue value) in JsonDecode.Object(body, "structs.RegisterRequest").Members)
+        RegisterRequest request = ApiFields.ReadRegisterRequest(JsonDecode.Object(body, "structs.RegisterRequest"), JsonPlace.Root);
+        RequireDatacenter(request.Datacenter, datacenter);
+        RegisterCommand command = (request with { Datacenter = datacenter }).ToCommand();
+        return command with
         {
-            switch (name.ToLowerInvariant())
-            {
-                case "id":
-                    node = node with { Id = JsonDecode.Text(value, "RegisterRequest.ID", "types.NodeID") };
-                    break;
-                case "node":
-                    node = node with { Node = JsonDecode.Text(value, "RegisterRequest.Node") };
-                    break;
-                case "address":
-                    node = node with { Address = JsonDecode.Text(value, "RegisterRequest.Address") };
-                    break;
-                case "datacenter":
-                    node = node with { Datacenter = JsonDecode.Text(value, "RegisterRequest.Datacenter") is { Length: > 0 } dc ? dc : datacenter };
-                    break;
-                case "taggedaddresses":
-                    node = node with { TaggedAddresses = JsonDecode.Map(value, "RegisterRequest.TaggedAddresses") };
-                    break;
-                case "nodemeta":
-                    node = node with { Meta = JsonDecode.Map(value, "RegisterRequest.NodeMeta") };
-                    break;
-                case "skipnodeupdate":
-                    skip = JsonDecode.Bool(value, "RegisterRequest.SkipNodeUpdate");
-                    break;
-                case "service" when !value.IsNull:
-                    service = ServiceBody.Decode(value);
-                    break;
-                case "check" when !value.IsNull:
-                    single = CheckBody.Decode(value, "Check");
-                    break;
-                case "checks":
-                    checks.AddRange(JsonDecode.List(value, "RegisterRequest.Checks", "structs.HealthChecks").Select(check => CheckBody.Decode(check, "Checks")));
-                    break;
-                case "service" or "check" or "token":
-                    break;
-                default:
-                    throw JsonDecode.Unknown(name);
-            }
-        }
-
-        if (single is not null)
-        {
-            checks.Add(single);
-        }
-
-        RequireDatacenter(node.Datacenter, datacenter);
-        return new RegisterCommand
-        {
-            Node = node,
-            SkipNodeUpdate = skip,
-            Service = service is null ? null : Complete(service, node.Node),
-            Checks = checks.ConvertAll(check => Complete(check, node.Node)),
+            Service = command.Service is { } service ? Complete(service, request.PeerName) : null,
+            Checks = [.. command.Checks.Select(check => Complete(check, request.PeerName))],
         };
     }
 
@@ -133,16 +83,17 @@ internal static class RegisterBody
         }
     }
 
-    private static ServiceRecord Complete(ServiceRecord service, string node) => service with
+    private static ServiceRecord Complete(ServiceRecord service, string peer) => service with
     {
-        Node = node,
+        PeerName = service.PeerName.Length == 0 ? peer : service.PeerName,
         Id = service.Id.Length == 0 ? service.Service : service.Id,
         Weights = CatalogRules.Weights(service.Weights),
     };
 
-    private static CheckRecord Complete(CheckRecord check, string node) => check with
+    private static CheckRecord Complete(CheckRecord check, string peer) => check with
     {
-        Node = check.Node.Length == 0 ? node : check.Node,
+        PeerName = check.PeerName.Length == 0 ? peer : check.PeerName,
+        Type = check.Type.Length == 0 ? check.Definition?.Kind ?? string.Empty : check.Type,
         CheckId = check.CheckId.Length == 0 ? check.Name : check.CheckId,
     };
 }

@@ -3,6 +3,7 @@ using System.Text;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Server.Api;
+using K8sConsul.Server.Api.Shapes;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 
@@ -153,7 +154,7 @@ internal static class TxnBody
             }
         }
 
-        return new TxnKvOperation(verb, entry);
+        return verb == "get-or-empty" ? new TxnKvOperation(KvVerb.Get, entry) { OrEmpty = true } : new TxnKvOperation(verb, entry);
     }
 
     private static TxnNodeOperation Node(GoJsonValue body, string datacenter)
@@ -168,22 +169,7 @@ internal static class TxnBody
                     verb = JsonDecode.Text(value, "NodeTxnOp.Node.Verb", "api.NodeOp");
                     break;
                 case "node":
-                    foreach ((string field, GoJsonValue member) in JsonDecode.Members(value, "NodeTxnOp.Node.Node", "api.Node"))
-                    {
-                        node = field.ToLowerInvariant() switch
-                        {
-                            "id" => node with { Id = JsonDecode.Text(member, "Node.Node.Node.ID") },
-                            "node" => node with { Node = JsonDecode.Text(member, "Node.Node.Node.Node") },
-                            "address" => node with { Address = JsonDecode.Text(member, "Node.Node.Node.Address") },
-                            "datacenter" => node with { Datacenter = JsonDecode.Text(member, "Node.Node.Node.Datacenter") },
-                            "taggedaddresses" => node with { TaggedAddresses = JsonDecode.Map(member, "Node.Node.Node.TaggedAddresses") },
-                            "meta" => node with { Meta = JsonDecode.Map(member, "Node.Node.Node.Meta") },
-                            "createindex" => node,
-                            "modifyindex" => node with { ModifyIndex = JsonDecode.UInt(member, "Node.Node.Node.ModifyIndex") },
-                            _ => throw JsonDecode.Unknown(field),
-                        };
-                    }
-
+                    node = ApiFields.ReadNodeRecord(value, new JsonPlace("NodeTxnOp.Node.Node", "Node.Node."));
                     break;
                 default:
                     throw JsonDecode.Unknown(name);
@@ -225,30 +211,13 @@ internal static class TxnBody
     }
 
     /// <summary>1.8.7 knows kind, proxy and tagged addresses of a service here, and drops them.</summary>
-    private static ServiceRecord ServiceRecord(GoJsonValue body)
-    {
-        const string Owner = "AgentService.Service.Service.";
-        var service = new ServiceRecord { Node = string.Empty, Id = string.Empty, Service = string.Empty };
-        foreach ((string name, GoJsonValue value) in JsonDecode.Members(body, "ServiceTxnOp.Service.Service", "api.AgentService"))
-        {
-            service = name.ToLowerInvariant() switch
-            {
-                "id" => service with { Id = JsonDecode.Text(value, Owner + "ID") },
-                "service" => service with { Service = JsonDecode.Text(value, Owner + "Service") },
-                "tags" => service with { Tags = JsonDecode.Texts(value, Owner + "Tags") },
-                "meta" => service with { Meta = JsonDecode.Map(value, Owner + "Meta") },
-                "port" => service with { Port = JsonDecode.Int(value, Owner + "Port") },
-                "address" => service with { Address = JsonDecode.Text(value, Owner + "Address") },
-                "weights" => service with { Weights = ServiceBody.Weights(value, Owner, "Service.Service.") },
-                "enabletagoverride" => service with { EnableTagOverride = JsonDecode.Bool(value, Owner + "EnableTagOverride") },
-                "modifyindex" => service with { ModifyIndex = JsonDecode.UInt(value, Owner + "ModifyIndex") },
-                "kind" or "taggedaddresses" or "createindex" or "contenthash" or "proxy" or "connect" or "namespace" => service,
-                _ => throw JsonDecode.Unknown(name),
-            };
-        }
+    private static ServiceRecord ServiceRecord(GoJsonValue body) => ApiFields.ReadServiceRecord(
+        Without(body, "Kind", "TaggedAddresses", "Proxy", "Connect", "Namespace"),
+        new JsonPlace("ServiceTxnOp.Service.Service", "Service.Service.", "api.AgentService")).WithDefaultPort();
 
-        return service;
-    }
+    private static GoJsonValue Without(GoJsonValue body, params string[] names) => body.Kind == GoJsonKind.Object
+        ? GoJsonValue.Of(body.Members.Where(member => !names.Contains(member.Key, StringComparer.OrdinalIgnoreCase)).ToList())
+        : body;
 
     private static TxnCheckOperation Check(GoJsonValue body)
     {
@@ -262,7 +231,8 @@ internal static class TxnBody
                     verb = JsonDecode.Text(value, "CheckTxnOp.Check.Verb", "api.CheckOp");
                     break;
                 case "check":
-                    check = TxnCheckBody.Decode(value);
+                    check = ApiFields.ReadCheckRecord(
+                        Without(value, "Namespace"), new JsonPlace("CheckTxnOp.Check.Check", "Check.Check.", "api.HealthCheck"));
                     break;
                 default:
                     throw JsonDecode.Unknown(name);

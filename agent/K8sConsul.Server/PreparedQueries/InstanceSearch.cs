@@ -19,14 +19,16 @@ internal static class InstanceSearch
         IReadOnlyList<HealthRecord> instances = isConnect || wanted.Connect
             ? view.ConnectHealth(wanted.Service, watches: null).Instances
             : view.ServiceHealth(wanted.Service, watches: null).Instances;
-        return
-        [
-            .. instances.Where(instance => IsWell(instance, wanted)
-                && HasMeta(instance.Node.Meta, wanted.NodeMeta)
-                && HasMeta(instance.Service.Meta, wanted.ServiceMeta)
-                && HasTags(instance.Service, wanted.Tags ?? [])),
-        ];
+        return Matching(instances, wanted);
     }
+
+    public static HealthRecord[] Matching(IEnumerable<HealthRecord> instances, PreparedQueryService wanted) =>
+    [
+        .. instances.Where(instance => IsWell(instance, wanted)
+            && HasMeta(instance.Node.Meta, wanted.NodeMeta)
+            && HasMeta(instance.Service.Meta, wanted.ServiceMeta)
+            && HasTags(instance.Service, wanted.Tags ?? [])),
+    ];
 
     /// <summary>Nearest first; as they are where the source is null or its place unknown.</summary>
     public static HealthRecord[] SortFrom(StateSnapshot state, string? source, HealthRecord[] instances)

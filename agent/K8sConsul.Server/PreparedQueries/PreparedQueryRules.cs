@@ -16,14 +16,22 @@ internal static class PreparedQueryRules
         string? mistake = !query.HasRules && query.Session.Length == 0 ? "Must be bound to a session"
             : query.Token == HiddenToken ? $"Bad Token '{HiddenToken}', it looks like a query definition with a redacted token was submitted"
             : query.Service.Service.Length == 0 ? "Must provide a Service name to query"
-            : query.Service.FailoverNearest < 0 ? FormattableString.Invariant($"Bad NearestN '{query.Service.FailoverNearest}', must be >= 0")
+            : MistakeOf(query.Service.Failover) is { } failover ? failover
             : ServiceRules.Meta(query.Service.NodeMeta ?? StringMap.Empty, mayBeReserved: true) is { } wrong ? wrong
-            : MistakeOfTtl(query.DnsTtl);
+            : MistakeOfTtl(query.Dns.Ttl);
         return mistake is not null ? "Invalid prepared query: " + mistake
             : query.Session.Length > 0 && Uuid.Lookup(query.Session) is { } noId ? "invalid session: index error: " + noId
             : query.IsTemplate && QueryTemplate.MistakeOf(query) is { } unusable ? "failed compiling template: " + unusable
             : null;
     }
+
+    private static string? MistakeOf(QueryFailover failover) =>
+        failover.NearestN < 0 ? FormattableString.Invariant($"Bad NearestN '{failover.NearestN}', must be >= 0")
+        : failover.Targets is not { Count: > 0 } targets ? null
+        : failover is { NearestN: > 0 } or { Datacenters.Count: > 0 } ? "Targets cannot be populated with NearestN or Datacenters"
+        : targets.Any(static target => (target.Peer.Length > 0) == (target.Datacenter.Length > 0))
+            ? "Each failover target must have either a Peer or a Datacenter"
+        : null;
 
     private static string? MistakeOfTtl(string ttl) =>
         ttl.Length == 0 ? null

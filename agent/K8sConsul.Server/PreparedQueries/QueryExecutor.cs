@@ -77,12 +77,15 @@ public sealed partial class QueryExecutor(
     private async ValueTask<ApiResponse> FailOverAsync(
         ApiRequest request, PreparedQueryRecord query, bool isConnect, int limit, ReadMeta meta, CancellationToken cancellationToken)
     {
-        string last = datacenter;
+        FailoverTarget last = new(Peer: string.Empty, datacenter);
         int failovers = 0;
-        foreach (string target in FailoverTargets(query.Service))
+        foreach (FailoverTarget target in FailoverTargets(query.Service.Failover))
         {
             failovers++;
-            ApiResponse answer = await cluster.InvokeAsync(CallFor(target, request, query, isConnect, limit, failovers), cancellationToken).ConfigureAwait(false);
+            ApiResponse answer = await (target.Peer.Length > 0
+                ? AskPeerAsync(target)
+                : cluster.InvokeAsync(CallFor(target.Datacenter, request, query, isConnect, limit, failovers), cancellationToken))
+                .ConfigureAwait(false);
             if (answer.Status == 200)
             {
                 return answer;
@@ -94,27 +97,47 @@ public sealed partial class QueryExecutor(
             }
             else
             {
-                LogFailed(target, query.Service.Service, answer.Status);
+                LogFailed(target.Peer.Length > 0 ? "peer " + target.Peer : target.Datacenter, query.Service.Service, answer.Status);
             }
 
             answer.Dispose();
         }
 
         return Answer(request, query, [], last, failovers, meta);
+
+        // Peers execute no queries: they list the instances, and the query is applied here.
+        async ValueTask<ApiResponse> AskPeerAsync(FailoverTarget peer)
+        {
+            using ApiResponse listed = await cluster
+                .InvokeAsync(PeerInstances.Request(peer.Peer, request, query, isConnect), cancellationToken).ConfigureAwait(false);
+            if (listed.Status != 200 || PeerInstances.Parse(listed.Body.Span, peer.Peer) is not { } instances)
+            {
+                return ApiResponse.EmptyWithStatus(listed.Status == 200 ? (int)HttpStatusCode.BadGateway : listed.Status);
+            }
+
+            HealthRecord[] found = InstanceSearch.Matching(instances, query.Service);
+            shuffle(found);
+            return found.Length == 0
+                ? ApiResponse.EmptyWithStatus(NoContent)
+                : Answer(request, query, Limited(found, limit), peer, failovers, meta);
+        }
     }
 
-    /// <summary>The nearest ones, then those that are named; each once, and none that nobody knows.</summary>
-    private IEnumerable<string> FailoverTargets(PreparedQueryService service)
+    /// <summary>The nearest ones, then those that are named; each once, and no datacenter that nobody knows.</summary>
+    private IEnumerable<FailoverTarget> FailoverTargets(QueryFailover failover)
     {
-        if (service is { FailoverNearest: 0, FailoverDatacenters: null or { Count: 0 } })
+        if (failover.IsSame(QueryFailover.Empty))
         {
             return [];
         }
 
         string[] others = [.. datacenters.Names.Where(name => !string.Equals(name, datacenter, StringComparison.Ordinal))];
-        return others.Take(service.FailoverNearest)
-            .Concat((service.FailoverDatacenters ?? []).Where(name => others.Contains(name, StringComparer.Ordinal)))
-            .Distinct(StringComparer.Ordinal);
+        return others.Take(failover.NearestN)
+            .Concat(failover.Datacenters ?? [])
+            .Select(static name => new FailoverTarget(Peer: string.Empty, name))
+            .Concat(failover.Targets ?? [])
+            .Where(target => target.Peer.Length > 0 || others.Contains(target.Datacenter, StringComparer.Ordinal))
+            .Distinct();
     }
 
     /// <summary>The query's token goes in place of the caller's, so that nothing secret stands in the body.</summary>
@@ -129,7 +152,10 @@ public sealed partial class QueryExecutor(
             .. request.Query.Parameters.Where(static parameter => parameter.Key is "stale" or "consistent" or "max_stale"),
         ];
         var body = new ArrayBufferWriter<byte>();
-        PreparedQueryJson.Write(new GoJsonWriter(body, pretty: false), query with { Token = string.Empty }, withToken: false);
+
+        // The other datacenter does not fail over, and its release may not know all options for that.
+        PreparedQueryRecord sent = query with { Token = string.Empty, Service = query.Service with { Failover = QueryFailover.Empty } };
+        ApiFields.Write(new GoJsonWriter(body, pretty: false), sent, JsonForm.ForOlderReaders);
         return new ApiRequest
         {
             Method = "POST",
@@ -143,9 +169,10 @@ public sealed partial class QueryExecutor(
     }
 
     private ApiResponse Answer(ApiRequest request, PreparedQueryRecord query, HealthRecord[] found, int failovers, ReadMeta meta) =>
-        Answer(request, query, found, datacenter, failovers, meta);
+        Answer(request, query, found, new FailoverTarget(Peer: string.Empty, datacenter), failovers, meta);
 
-    private static ApiResponse Answer(ApiRequest request, PreparedQueryRecord query, HealthRecord[] found, string where, int failovers, ReadMeta meta) =>
+    private static ApiResponse Answer(
+        ApiRequest request, PreparedQueryRecord query, HealthRecord[] found, FailoverTarget where, int failovers, ReadMeta meta) =>
         ApiResponse.Json(
             request,
             json => PreparedQueryJson.WriteFound(json, query, WanAddresses.For(request, found, WanAddresses.Of), where, failovers, meta)).WithMeta(meta);

@@ -73,13 +73,23 @@ internal sealed class QueryTemplate
         return service with
         {
             Service = make(".Service", service.Service),
-            FailoverDatacenters = List(".Failover.Datacenters", service.FailoverDatacenters),
+            Failover = service.Failover with
+            {
+                Datacenters = List(".Failover.Datacenters", service.Failover.Datacenters),
+                Targets = service.Failover.Targets?.Select(Target).ToArray(),
+            },
             IgnoreCheckIds = List(".IgnoreCheckIDs", service.IgnoreCheckIds),
             Near = make(".Near", service.Near),
             Tags = List(".Tags", service.Tags),
             NodeMeta = Map(".NodeMeta", service.NodeMeta),
             ServiceMeta = Map(".ServiceMeta", service.ServiceMeta),
         };
+
+        FailoverTarget Target(FailoverTarget target, int i)
+        {
+            string path = string.Create(CultureInfo.InvariantCulture, $".Failover.Targets[{i}]");
+            return new(make(path + ".Peer", target.Peer), make(path + ".Datacenter", target.Datacenter));
+        }
 
         string[]? List(string path, IReadOnlyList<string>? texts) =>
             texts?.Select((text, i) => make(string.Create(CultureInfo.InvariantCulture, $"{path}[{i}]"), text)).ToArray();

@@ -208,7 +208,7 @@ public sealed class RuntimeConfigTests
         Assert.Equal([new("wan", "1.2.3.4", 90)], service.TaggedAddresses);
         Assert.True(service.ConnectNative && definition.HasConnect);
         UpstreamRecord upstream = Assert.Single(service.Proxy!.Upstreams);
-        Assert.Equal(("service", "db", 1234, "local"), (upstream.DestinationType, upstream.DestinationName, upstream.LocalBindPort, upstream.MeshGatewayMode));
+        Assert.Equal(("service", "db", 1234, "local"), (upstream.DestinationType, upstream.DestinationName, upstream.LocalBindPort, upstream.MeshGateway.Mode));
         Assert.Equal(3, definition.Checks.Length);
         Assert.True(definition.Checks[0].Run.H2PingUseTls);
         Assert.Equal(["/bin/x", "-y"], definition.Checks[1].Run.ScriptArgs);

@@ -123,7 +123,7 @@ public sealed class DefinitionTests
             """.Replace("\\t", "\t", StringComparison.Ordinal)
         },
         {
-            ProxyOf(new() { ExposePaths = [new(3, "", 2, "", false), new(70000, "", 2, "HTTP2", false), new(3, "/a", 2, "FTP", false)] }),
+            ProxyOf(new() { Expose = new() { Paths = [new(3, "", 2, "", false), new(70000, "", 2, "HTTP2", false), new(3, "/a", 2, "FTP", false)] } }),
             """
             6 errors occurred:
             \t* expose.paths: empty path exposed
@@ -178,7 +178,7 @@ public sealed class DefinitionTests
             service with { Weights = new(2, 1) }, service with { Weights = new(1, 2) }, service with { EnableTagOverride = true }, service with { ConnectNative = true },
             service with { TaggedAddresses = [new("lan", "a", 1)] }, proxy, proxy with { Proxy = new() { DestinationServiceName = "x" } },
             proxy with { Proxy = new() { LocalServiceAddress = "x" } }, proxy with { Proxy = new() { ConfigJson = """{"a":1}""" } },
-            proxy with { Proxy = new() { Upstreams = [new() { DestinationName = "x" }] } }, proxy with { Proxy = new() { ExposePaths = [new(1, "/", 2, "http", false)] } },
+            proxy with { Proxy = new() { Upstreams = [new() { DestinationName = "x" }] } }, proxy with { Proxy = new() { Expose = new() { Paths = [new(1, "/", 2, "http", false)] } } },
         ];
         string[] hashes = [.. others.Append(service).Select(ContentHash.Of)];
         Assert.Equal(hashes.Length, hashes.Distinct().Count());
@@ -198,8 +198,11 @@ public sealed class DefinitionTests
                 DestinationServiceName = "w",
                 ConfigJson = """{"a":1,"b":[true,null,"x",{"c":1.5}]}""",
                 Upstreams = [new() { DestinationType = "service", DestinationName = "db", LocalBindPort = 9, ConfigJson = """{"k":2}""" }],
-                ExposeChecks = true,
-                ExposePaths = [new(2, "/x", 1, "http", false)],
+                Expose = new()
+                {
+                    Checks = true,
+                    Paths = [new(2, "/x", 1, "http", false)],
+                },
             } }).ToRecord("n1")));
     }
 

@@ -27,13 +27,16 @@ public sealed class LocalRegistryTests : IDisposable
             LocalServiceAddress = "127.0.0.1",
             LocalServicePort = 5,
             ConfigJson = "{\"a\":1}",
-            MeshGatewayMode = "local",
+            MeshGateway = new() { Mode = "local" },
             Upstreams =
             [
-                new() { DestinationName = "db", LocalBindPort = 7, Datacenter = "dc2", ConfigJson = "{}", MeshGatewayMode = "remote", DestinationType = "service" },
+                new() { DestinationName = "db", LocalBindPort = 7, Datacenter = "dc2", ConfigJson = "{}", MeshGateway = new() { Mode = "remote" }, DestinationType = "service" },
             ],
-            ExposeChecks = true,
-            ExposePaths = [new ExposePathRecord(1, "/m", 2, "http", true)],
+            Expose = new()
+            {
+                Checks = true,
+                Paths = [new ExposePathRecord(1, "/m", 2, "http", true)],
+            },
         },
     })
     {

@@ -65,8 +65,7 @@ public sealed class QueryExecutorTests
         Service = new PreparedQueryService
         {
             Service = "web",
-            FailoverNearest = nearest,
-            FailoverDatacenters = named.Length == 0 ? null : named.Split(' '),
+            Failover = new() { NearestN = nearest, Datacenters = named.Length == 0 ? null : named.Split(' ') },
         },
     };
 

@@ -86,7 +86,7 @@ public sealed class RealSnapshotTests
         PreparedQueryRecord query = Assert.Single(ReadFixture().Finish().PreparedQueries().Queries);
         Assert.Equal(("q", "Postgres"), (query.Name, query.Service.Service));
         var written = new ArrayBufferWriter<byte>();
-        PreparedQueryCodec.Write(new MsgPackWriter(written), query);
+        PreparedQueryRecord.Write(new MsgPackWriter(written), query);
         Assert.True(File.ReadAllBytes(Path.Combine(_folder, "state.bin")).AsSpan().IndexOf([(byte)CommandType.PreparedQuery, .. written.WrittenSpan]) > 0);
     }
 

@@ -118,14 +118,14 @@ internal static class ConsulJson
     private static JsonObject Proxy(ProxyRecord proxy)
     {
         var expose = new JsonObject();
-        if (proxy.ExposeChecks)
+        if (proxy.Expose.Checks)
         {
             expose["Checks"] = true;
         }
 
-        if (proxy.ExposePaths.Count > 0)
+        if (proxy.Expose.Paths.Count > 0)
         {
-            expose["Paths"] = Array(proxy.ExposePaths, path => new JsonObject
+            expose["Paths"] = Array(proxy.Expose.Paths, path => new JsonObject
             {
                 ["ListenerPort"] = path.ListenerPort,
                 ["Path"] = path.Path,
@@ -135,7 +135,7 @@ internal static class ConsulJson
             });
         }
 
-        var json = new JsonObject { ["MeshGateway"] = MeshGateway(proxy.MeshGatewayMode), ["Expose"] = expose };
+        var json = new JsonObject { ["MeshGateway"] = MeshGateway(proxy.MeshGateway.Mode), ["Expose"] = expose };
         Unless(json, "DestinationServiceName", proxy.DestinationServiceName);
         Unless(json, "DestinationServiceID", proxy.DestinationServiceId);
         Unless(json, "LocalServiceAddress", proxy.LocalServiceAddress);
@@ -166,7 +166,7 @@ internal static class ConsulJson
             ["Datacenter"] = upstream.Datacenter,
             ["LocalBindPort"] = upstream.LocalBindPort,
             ["Config"] = upstream.ConfigJson.Length == 0 ? null : JsonNode.Parse(upstream.ConfigJson),
-            ["MeshGateway"] = MeshGateway(upstream.MeshGatewayMode),
+            ["MeshGateway"] = MeshGateway(upstream.MeshGateway.Mode),
         };
         Unless(json, "LocalBindAddress", upstream.LocalBindAddress);
         return json;

@@ -82,11 +82,14 @@ internal sealed class RandomRecords(SeededRandom random)
             LocalBindAddress = Text(),
             LocalBindPort = Int(),
             ConfigJson = Json(),
-            MeshGatewayMode = Text(),
+            MeshGateway = new() { Mode = Text() },
         }),
-        MeshGatewayMode = Text(),
-        ExposeChecks = random.Chance(50),
-        ExposePaths = List(() => new ExposePathRecord(Int(), Text(), Int(), Text(), random.Chance(50))),
+        MeshGateway = new() { Mode = Text() },
+        Expose = new()
+        {
+            Checks = random.Chance(50),
+            Paths = List(() => new ExposePathRecord(Int(), Text(), Int(), Text(), random.Chance(50))),
+        },
     };
 
     public CheckRecord Check() => new()
@@ -161,8 +164,7 @@ internal sealed class RandomRecords(SeededRandom random)
         Service = new PreparedQueryService
         {
             Service = Text(),
-            FailoverNearest = Int(),
-            FailoverDatacenters = Texts(),
+            Failover = new() { NearestN = Int(), Datacenters = Texts() },
             OnlyPassing = random.Chance(50),
             IgnoreCheckIds = Texts(),
             Near = Text(),
@@ -171,7 +173,7 @@ internal sealed class RandomRecords(SeededRandom random)
             ServiceMeta = Map(),
             Connect = random.Chance(50),
         },
-        DnsTtl = Text(),
+        Dns = new(Text()),
         CreateIndex = Number(),
         ModifyIndex = Number(),
     };

@@ -21,107 +21,11 @@ public sealed record RegisterCommand : ChangeCommand
 
     internal override bool MayTurnBack => true;
 
-    internal static RegisterCommand Read(ref MsgPackReader reader)
-    {
-        var node = new NodeRecord { Node = string.Empty };
-        bool skip = false;
-        ServiceRecord? service = null;
-        var checks = new List<CheckRecord>();
-        for (int left = reader.ReadMapHeader(); left > 0; left--)
-        {
-            ReadOnlySpan<byte> name = reader.ReadTextBytes();
-            switch (name)
-            {
-                case var _ when name.SequenceEqual("Address"u8):
-                    node = node with { Address = reader.ReadText() };
-                    break;
-                case var _ when name.SequenceEqual("Check"u8):
-                    if (CatalogCodec.ReadCheck(ref reader, string.Empty) is { } check)
-                    {
-                        checks.Add(check);
-                    }
+    public override bool HasVersion2Fields => RegisterRequest.Of(this).RequiredVersion() >= 2;
 
-                    break;
-                case var _ when name.SequenceEqual("Checks"u8):
-                    for (int count = reader.ReadBoundedList(); count > 0; count--)
-                    {
-                        checks.Add(CatalogCodec.ReadCheck(ref reader, string.Empty)
-                            ?? throw new MsgPackFormatException("a list of checks holds nil"));
-                    }
+    internal static RegisterCommand Read(ref MsgPackReader reader) => RegisterRequest.Read(ref reader).ToCommand();
 
-                    break;
-                case var _ when name.SequenceEqual("CreateIndex"u8):
-                    node = node with { CreateIndex = reader.ReadUInt() };
-                    break;
-                case var _ when name.SequenceEqual("Datacenter"u8):
-                    node = node with { Datacenter = reader.ReadText() };
-                    break;
-                case var _ when name.SequenceEqual("ID"u8):
-                    node = node with { Id = reader.ReadText() };
-                    break;
-                case var _ when name.SequenceEqual("ModifyIndex"u8):
-                    node = node with { ModifyIndex = reader.ReadUInt() };
-                    break;
-                case var _ when name.SequenceEqual("Node"u8):
-                    node = node with { Node = reader.ReadText() };
-                    break;
-                case var _ when name.SequenceEqual("NodeMeta"u8):
-                    node = node with { Meta = reader.ReadTextMap() };
-                    break;
-                case var _ when name.SequenceEqual("Service"u8):
-                    service = CatalogCodec.ReadService(ref reader, string.Empty);
-                    break;
-                case var _ when name.SequenceEqual("SkipNodeUpdate"u8):
-                    skip = reader.ReadBool();
-                    break;
-                case var _ when name.SequenceEqual("TaggedAddresses"u8):
-                    node = node with { TaggedAddresses = reader.ReadTextMap() };
-                    break;
-                default:
-                    reader.Skip();
-                    break;
-            }
-        }
-
-        return new RegisterCommand
-        {
-            Node = node,
-            SkipNodeUpdate = skip,
-            Service = service is { Node.Length: 0 } ? service with { Node = node.Node } : service,
-            Checks = checks.ConvertAll(check => check.Node.Length == 0 ? check with { Node = node.Node } : check),
-        };
-    }
-
-    protected internal override void WriteBody(MsgPackWriter writer)
-    {
-        writer.WriteMapHeader(11);
-        writer.Field("Address"u8, Node.Address);
-        writer.WriteRaw("Checks"u8);
-        writer.WriteListHeader(Checks.Count);
-        foreach (CheckRecord check in Checks)
-        {
-            CatalogCodec.WriteCheck(writer, check);
-        }
-
-        writer.Field("CreateIndex"u8, Node.CreateIndex);
-        writer.Field("Datacenter"u8, Node.Datacenter);
-        writer.Field("ID"u8, Node.Id);
-        writer.Field("ModifyIndex"u8, Node.ModifyIndex);
-        writer.Field("Node"u8, Node.Node);
-        writer.Field("NodeMeta"u8, Node.Meta);
-        writer.WriteRaw("Service"u8);
-        if (Service is null)
-        {
-            writer.WriteNil();
-        }
-        else
-        {
-            CatalogCodec.WriteService(writer, Service);
-        }
-
-        writer.Field("SkipNodeUpdate"u8, SkipNodeUpdate);
-        writer.Field("TaggedAddresses"u8, Node.TaggedAddresses);
-    }
+    protected internal override void WriteBody(MsgPackWriter writer) => RegisterRequest.Write(writer, RegisterRequest.Of(this));
 
     internal override CommandResult ApplyTo(StateTransaction transaction) =>
         CommandResult.Of(transaction.Register(Node, SkipNodeUpdate, Service, Checks));

@@ -11,76 +11,108 @@ public static class CheckStatus
     public static bool IsKnown(string status) => status is Passing or Warning or Critical;
 }
 
-/// <summary>How a check is run. Catalog registrations may say it; agents keep theirs to themselves.</summary>
-public sealed record CheckDefinitionRecord
+/// <summary>How a check is run. Catalog registrations may say it; agents keep theirs, and only they know the transient fields.</summary>
+[WireRecord(GoType, HasGoDecoder = true, IgnoresUnknown = true)]
+public sealed partial record CheckDefinitionRecord
 {
-    /// <summary>Says nothing.</summary>
-    public static readonly CheckDefinitionRecord Empty = new();
+    private const string GoType =
+        "struct { Interval interface {}; Timeout interface {}; DeregisterCriticalServiceAfter interface {}; TTL interface {}; "
+        + "*structs.Alias }";
 
+    /// <summary>From the end of one run to the beginning of the next.</summary>
+    [Field(OmitEmpty = true)]
+    public TimeSpan Interval { get; init; }
+
+    /// <summary>Bytes of output to keep; 0 for the default. Unsigned in the catalog; agents refuse what is below 0.</summary>
+    [Field(Codec = "Size", OmitEmpty = true)]
+    public long OutputMaxSize { get; init; }
+
+    /// <summary>0: 10 s, for scripts 30 s.</summary>
+    [Field(OmitEmpty = true)]
+    public TimeSpan Timeout { get; init; }
+
+    [Field(OmitEmpty = true)]
+    public TimeSpan DeregisterCriticalServiceAfter { get; init; }
+
+    [Field("HTTP", OmitEmpty = true)]
     public string Http { get; init; } = string.Empty;
 
+    [Field("TLSServerName", Since = 2, OmitEmpty = true)]
+    public string TlsServerName { get; init; } = string.Empty;
+
+    [Field("TLSSkipVerify", OmitEmpty = true)]
     public bool TlsSkipVerify { get; init; }
 
     /// <summary>Names as given, values in order; ordered by name.</summary>
+    [Field(Codec = "Headers", OmitEmpty = true)]
     public IReadOnlyList<KeyValuePair<string, IReadOnlyList<string>>> Header { get; init; } = [];
 
     /// <summary>Empty: GET.</summary>
+    [Field(OmitEmpty = true)]
     public string Method { get; init; } = string.Empty;
 
+    [Field(OmitEmpty = true)]
     public string Body { get; init; } = string.Empty;
 
+    [Field(Since = 2, OmitEmpty = true)]
+    public bool DisableRedirects { get; init; }
+
+    [Field("TCP", OmitEmpty = true)]
     public string Tcp { get; init; } = string.Empty;
 
+    [Field("TCPUseTLS", Since = 2, OmitEmpty = true)]
+    public bool TcpUseTls { get; init; }
+
+    [Field("UDP", Since = 2, OmitEmpty = true)]
+    public string Udp { get; init; } = string.Empty;
+
+    [Field("H2PING", Since = 2, OmitEmpty = true)]
+    public string H2Ping { get; init; } = string.Empty;
+
+    [Field("OSService", Since = 2, OmitEmpty = true)]
+    public string OsService { get; init; } = string.Empty;
+
+    [Field(OmitEmpty = true)]
     public IReadOnlyList<string> ScriptArgs { get; init; } = [];
 
+    [Field("DockerContainerID", OmitEmpty = true)]
     public string DockerContainerId { get; init; } = string.Empty;
 
+    [Field(OmitEmpty = true)]
     public string Shell { get; init; } = string.Empty;
 
     /// <summary><c>host:port</c> or <c>host:port/service</c>.</summary>
+    [Field("GRPC", OmitEmpty = true)]
     public string Grpc { get; init; } = string.Empty;
 
+    [Field("GRPCUseTLS", OmitEmpty = true)]
     public bool GrpcUseTls { get; init; }
 
+    [Field(OmitEmpty = true)]
     public string AliasNode { get; init; } = string.Empty;
 
+    [Field(OmitEmpty = true)]
     public string AliasService { get; init; } = string.Empty;
 
+    /// <summary>A check of type <c>session</c> passes while its node has a session with this name.</summary>
+    [Field(Since = 2, OmitEmpty = true)]
+    public string SessionName { get; init; } = string.Empty;
+
+    [Field("TTL", Codec = "Nanoseconds", OmitEmpty = true)]
     public TimeSpan Ttl { get; init; }
 
-    /// <summary>Bytes of output to keep; 0 for the default. The catalog takes its bits as an unsigned number, and agents refuse what is below 0.</summary>
-    public long OutputMaxSize { get; init; }
-
-    /// <summary>From the end of one run to the beginning of the next.</summary>
-    public TimeSpan Interval { get; init; }
-
-    /// <summary>0: 10 s, for scripts 30 s.</summary>
-    public TimeSpan Timeout { get; init; }
-
-    public TimeSpan DeregisterCriticalServiceAfter { get; init; }
-
-    // Only agents know what follows: the catalog stores none of it.
-
+    [Field(Transient = true)]
     public int SuccessBeforePassing { get; init; }
 
+    [Field(Transient = true)]
     public int FailuresBeforeCritical { get; init; }
 
     /// <summary>0: as <see cref="FailuresBeforeCritical"/>.</summary>
+    [Field(Transient = true)]
     public int FailuresBeforeWarning { get; init; }
 
-    public string Udp { get; init; } = string.Empty;
-
-    public string H2Ping { get; init; } = string.Empty;
-
+    [Field(Transient = true)]
     public bool H2PingUseTls { get; init; } = true;
-
-    public string OsService { get; init; } = string.Empty;
-
-    public string TlsServerName { get; init; } = string.Empty;
-
-    public bool TcpUseTls { get; init; }
-
-    public bool DisableRedirects { get; init; }
 
     public bool IsScript => ScriptArgs.Count > 0;
 
@@ -100,43 +132,25 @@ public sealed record CheckDefinitionRecord
                 : IsAlias ? "alias"
                 : runsProgram && DockerContainerId.Length > 0 ? "docker"
                 : runsProgram ? "script"
+                : repeats && Udp.Length > 0 ? "udp"
+                : repeats && H2Ping.Length > 0 ? "h2ping"
+                : repeats && OsService.Length > 0 ? "os_service"
                 : string.Empty;
         }
-    }
-
-    /// <summary>None and one that says nothing are the same.</summary>
-    public static bool Same(CheckDefinitionRecord? left, CheckDefinitionRecord? right)
-    {
-        left ??= Empty;
-        right ??= Empty;
-        if (left.Header.Count != right.Header.Count
-            || !left.ScriptArgs.SequenceEqual(right.ScriptArgs, StringComparer.Ordinal)
-            || left with { Header = right.Header, ScriptArgs = right.ScriptArgs } != right)
-        {
-            return false;
-        }
-
-        for (int i = 0; i < left.Header.Count; i++)
-        {
-            if (!string.Equals(left.Header[i].Key, right.Header[i].Key, StringComparison.Ordinal)
-                || !left.Header[i].Value.SequenceEqual(right.Header[i].Value, StringComparer.Ordinal))
-            {
-                return false;
-            }
-        }
-
-        return true;
     }
 }
 
 /// <summary>A health check of a node, or of one service instance on it.</summary>
-public sealed record CheckRecord
+[WireRecord("structs.HealthCheck")]
+public sealed partial record CheckRecord
 {
     /// <summary>The check that says whether gossip sees the node alive.</summary>
     public const string SerfHealthId = "serfHealth";
 
+    [Field(IgnoreCase = true)]
     public required string Node { get; init; }
 
+    [Field("CheckID", GoType = "types.CheckID")]
     public required string CheckId { get; init; }
 
     public string Name { get; init; } = string.Empty;
@@ -148,6 +162,7 @@ public sealed record CheckRecord
     public string Output { get; init; } = string.Empty;
 
     /// <summary>Empty for a check of the node.</summary>
+    [Field("ServiceID")]
     public string ServiceId { get; init; } = string.Empty;
 
     public string ServiceName { get; init; } = string.Empty;
@@ -156,23 +171,24 @@ public sealed record CheckRecord
 
     public string Type { get; init; } = string.Empty;
 
+    /// <summary>How often an agent runs it, as a Go duration; empty for none.</summary>
+    [Field(Since = 2)]
+    public string Interval { get; init; } = string.Empty;
+
+    [Field(Since = 2)]
+    public string Timeout { get; init; } = string.Empty;
+
+    [Field(Since = 2)]
+    public int ExposedPort { get; init; }
+
+    /// <summary>Kept as registered. It does not hide the record from reads without <c>?peer</c>.</summary>
+    [Field(Since = 2, OmitEmpty = true)]
+    public string PeerName { get; init; } = string.Empty;
+
+    [Field(StoreEmptyAsNil = true, NoFilter = true)]
     public CheckDefinitionRecord? Definition { get; init; }
 
     public ulong CreateIndex { get; init; }
 
     public ulong ModifyIndex { get; init; }
-
-    /// <summary>Equal in all that a registration can say; indexes apart.</summary>
-    public bool IsSame(CheckRecord other) =>
-        string.Equals(Node, other.Node, StringComparison.OrdinalIgnoreCase)
-        && string.Equals(CheckId, other.CheckId, StringComparison.Ordinal)
-        && string.Equals(Name, other.Name, StringComparison.Ordinal)
-        && string.Equals(Status, other.Status, StringComparison.Ordinal)
-        && string.Equals(Notes, other.Notes, StringComparison.Ordinal)
-        && string.Equals(Output, other.Output, StringComparison.Ordinal)
-        && string.Equals(ServiceId, other.ServiceId, StringComparison.Ordinal)
-        && string.Equals(ServiceName, other.ServiceName, StringComparison.Ordinal)
-        && ServiceTags.SequenceEqual(other.ServiceTags, StringComparer.Ordinal)
-        && string.Equals(Type, other.Type, StringComparison.Ordinal)
-        && CheckDefinitionRecord.Same(Definition, other.Definition);
 }

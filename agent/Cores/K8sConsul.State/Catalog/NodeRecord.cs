@@ -1,9 +1,22 @@
 namespace K8sConsul.State.Records;
 
+/// <summary>Where a node or service runs.</summary>
+[WireRecord("structs.Locality")]
+public sealed partial record LocalityRecord
+{
+    [Field(OmitEmpty = true)]
+    public string Region { get; init; } = string.Empty;
+
+    [Field(OmitEmpty = true)]
+    public string Zone { get; init; } = string.Empty;
+}
+
 /// <summary>A node of the catalog. Names compare without case; the spelling given is kept.</summary>
-public sealed record NodeRecord
+[WireRecord("api.Node")]
+public sealed partial record NodeRecord
 {
     /// <summary>UUID, or empty for a node that was registered from outside without one.</summary>
+    [Field("ID")]
     public string Id { get; init; } = string.Empty;
 
     public required string Node { get; init; }
@@ -12,20 +25,18 @@ public sealed record NodeRecord
 
     public string Datacenter { get; init; } = string.Empty;
 
+    /// <summary>Kept as registered. It does not hide the record from reads without <c>?peer</c>.</summary>
+    [Field(Since = 2, OmitEmpty = true)]
+    public string PeerName { get; init; } = string.Empty;
+
     public StringMap? TaggedAddresses { get; init; }
 
     public StringMap? Meta { get; init; }
 
+    [Field(Since = 2, OmitEmpty = true)]
+    public LocalityRecord? Locality { get; init; }
+
     public ulong CreateIndex { get; init; }
 
     public ulong ModifyIndex { get; init; }
-
-    /// <summary>Equal in all that a registration can say; indexes apart.</summary>
-    public bool IsSame(NodeRecord other) =>
-        string.Equals(Id, other.Id, StringComparison.Ordinal)
-        && string.Equals(Node, other.Node, StringComparison.Ordinal)
-        && string.Equals(Address, other.Address, StringComparison.Ordinal)
-        && string.Equals(Datacenter, other.Datacenter, StringComparison.Ordinal)
-        && StringMap.Same(TaggedAddresses, other.TaggedAddresses)
-        && StringMap.Same(Meta, other.Meta);
 }

@@ -1,60 +1,85 @@
 namespace K8sConsul.State.Records;
 
+/// <summary>How traffic reaches other datacenters.</summary>
+[WireRecord("structs.MeshGatewayConfig")]
+public sealed partial record MeshGatewayRecord
+{
+    [Field(OmitEmpty = true, GoType = "structs.MeshGatewayMode")]
+    public string Mode { get; init; } = string.Empty;
+}
+
 /// <summary>A service that a proxy offers to its application on a local port.</summary>
-public sealed record UpstreamRecord
+[WireRecord("structs.Upstream")]
+public sealed partial record UpstreamRecord
 {
     public string DestinationType { get; init; } = string.Empty;
 
+    [Field(OmitEmpty = true)]
     public string DestinationNamespace { get; init; } = string.Empty;
 
     public string DestinationName { get; init; } = string.Empty;
 
+    [Field(OmitEmptyAtAgent = true)]
     public string Datacenter { get; init; } = string.Empty;
 
+    [Field(OmitEmpty = true)]
     public string LocalBindAddress { get; init; } = string.Empty;
 
     public int LocalBindPort { get; init; }
 
     /// <summary>Opaque to the catalog: compact JSON as the registration gave it, or empty.</summary>
+    [Field("Config", Codec = "Opaque", OmitEmptyAtAgent = true)]
     public string ConfigJson { get; init; } = string.Empty;
 
-    public string MeshGatewayMode { get; init; } = string.Empty;
+    public MeshGatewayRecord MeshGateway { get; init; } = MeshGatewayRecord.Empty;
 }
 
 /// <summary>A path that a proxy exposes without mutual TLS.</summary>
-public sealed record ExposePathRecord(int ListenerPort, string Path, int LocalPathPort, string Protocol, bool ParsedFromCheck);
+[WireRecord("structs.ExposePath")]
+public sealed partial record ExposePathRecord(
+    int ListenerPort, string Path, int LocalPathPort, [property: Field(OmitEmpty = true)] string Protocol, bool ParsedFromCheck);
+
+/// <summary>What a proxy exposes without mutual TLS.</summary>
+[WireRecord("structs.ExposeConfig")]
+public sealed partial record ExposeRecord
+{
+    [Field(OmitEmpty = true)]
+    public bool Checks { get; init; }
+
+    [Field(OmitEmpty = true)]
+    public IReadOnlyList<ExposePathRecord> Paths { get; init; } = [];
+}
 
 /// <summary>What a registration of kind <c>connect-proxy</c> or a gateway says about the proxy.</summary>
-public sealed record ProxyRecord
+[WireRecord(GoType, HasGoDecoder = true)]
+public sealed partial record ProxyRecord
 {
+    private const string GoType =
+        """struct { DestinationServiceNameSnake string "json:\"destination_service_name\""; """
+        + """DestinationServiceIDSnake string "json:\"destination_service_id\""; """
+        + """LocalServiceAddressSnake string "json:\"local_service_address\""; """
+        + """LocalServicePortSnake int "json:\"local_service_port\""; *structs.Alias }""";
+
+    [Field(OmitEmpty = true)]
     public string DestinationServiceName { get; init; } = string.Empty;
 
+    [Field("DestinationServiceID", OmitEmpty = true)]
     public string DestinationServiceId { get; init; } = string.Empty;
 
+    [Field(OmitEmpty = true)]
     public string LocalServiceAddress { get; init; } = string.Empty;
 
+    [Field(OmitEmpty = true)]
     public int LocalServicePort { get; init; }
 
     /// <summary>Opaque to the catalog: compact JSON as the registration gave it, or empty.</summary>
+    [Field("Config", Codec = "Opaque", OmitEmpty = true)]
     public string ConfigJson { get; init; } = string.Empty;
 
+    [Field(OmitEmpty = true, GoType = "structs.Upstreams")]
     public IReadOnlyList<UpstreamRecord> Upstreams { get; init; } = [];
 
-    public string MeshGatewayMode { get; init; } = string.Empty;
+    public MeshGatewayRecord MeshGateway { get; init; } = MeshGatewayRecord.Empty;
 
-    public bool ExposeChecks { get; init; }
-
-    public IReadOnlyList<ExposePathRecord> ExposePaths { get; init; } = [];
-
-    private static readonly ProxyRecord _empty = new();
-
-    /// <summary>None and one that says nothing are the same.</summary>
-    public static bool Same(ProxyRecord? left, ProxyRecord? right)
-    {
-        left ??= _empty;
-        right ??= _empty;
-        return left.Upstreams.SequenceEqual(right.Upstreams)
-            && left.ExposePaths.SequenceEqual(right.ExposePaths)
-            && left with { Upstreams = right.Upstreams, ExposePaths = right.ExposePaths } == right;
-    }
+    public ExposeRecord Expose { get; init; } = ExposeRecord.Empty;
 }

@@ -1,64 +1,91 @@
 namespace K8sConsul.State.Records;
 
 /// <summary>How much of the traffic an instance takes, by its health.</summary>
-public readonly record struct ServiceWeights(int Passing, int Warning)
+[WireRecord("structs.Weights")]
+public readonly partial record struct ServiceWeights(int Passing, int Warning)
 {
     public static readonly ServiceWeights Default = new(1, 1);
 }
 
 /// <summary>An address under a name such as <c>lan_ipv4</c> or <c>wan</c>.</summary>
-public readonly record struct TaggedAddress(string Name, string Address, int Port);
+[WireRecord("structs.ServiceAddress")]
+public readonly partial record struct TaggedAddress([property: Field(Transient = true)] string Name, string Address, int Port);
+
+/// <summary>One of several ports of a service.</summary>
+[WireRecord("structs.ServicePort")]
+public sealed partial record NamedPort(string Name, int Port, bool Default);
+
+/// <summary>How a service takes part in the mesh.</summary>
+[WireRecord(GoType, HasGoDecoder = true, IgnoresUnknown = true)]
+public sealed partial record ConnectRecord
+{
+    private const string GoType =
+        """struct { SidecarServiceSnake *structs.ServiceDefinition "json:\"sidecar_service\""; *structs.Alias }""";
+
+    [Field(OmitEmpty = true)]
+    public bool Native { get; init; }
+}
 
 /// <summary>An instance of a service on a node.</summary>
-public sealed record ServiceRecord
+[WireRecord("structs.NodeService", Ignores = "ContentHash Datacenter LocallyRegisteredAsSidecar")]
+public sealed partial record ServiceRecord
 {
+    [Field(NoJson = true, IgnoreCase = true)]
     public required string Node { get; init; }
 
+    /// <summary>Empty for an ordinary service, else <c>connect-proxy</c> and its relatives. Kept as given.</summary>
+    [Field(OmitEmpty = true, GoType = "structs.ServiceKind")]
+    public string Kind { get; init; } = string.Empty;
+
+    [Field("ID")]
     public required string Id { get; init; }
 
     public required string Service { get; init; }
-
-    /// <summary>Empty for an ordinary service, else <c>connect-proxy</c> and its relatives. Kept as given.</summary>
-    public string Kind { get; init; } = string.Empty;
 
     public IReadOnlyList<string> Tags { get; init; } = [];
 
     public string Address { get; init; } = string.Empty;
 
     /// <summary>Ordered by name.</summary>
+    [Field(Codec = "AddressMap", OmitEmpty = true)]
     public IReadOnlyList<TaggedAddress> TaggedAddresses { get; init; } = [];
 
     public StringMap? Meta { get; init; }
 
+    /// <summary>In a registered service with <see cref="Ports"/>, the default one.</summary>
     public int Port { get; init; }
+
+    [Field(Since = 2, OmitEmpty = true, GoType = "structs.ServicePorts")]
+    public IReadOnlyList<NamedPort> Ports { get; init; } = [];
+
+    [Field(Since = 2, OmitEmpty = true)]
+    public string SocketPath { get; init; } = string.Empty;
 
     public ServiceWeights Weights { get; init; } = ServiceWeights.Default;
 
     public bool EnableTagOverride { get; init; }
 
-    public bool ConnectNative { get; init; }
+    [Field(Since = 2, OmitEmpty = true)]
+    public LocalityRecord? Locality { get; init; }
 
     public ProxyRecord? Proxy { get; init; }
+
+    public ConnectRecord Connect { get; init; } = ConnectRecord.Empty;
+
+    /// <summary>Kept as registered. It does not hide the record from reads without <c>?peer</c>.</summary>
+    [Field(Since = 2, OmitEmpty = true)]
+    public string PeerName { get; init; } = string.Empty;
 
     public ulong CreateIndex { get; init; }
 
     public ulong ModifyIndex { get; init; }
 
-    /// <summary>Equal in all that a registration can say; indexes apart.</summary>
-    public bool IsSame(ServiceRecord other) =>
-        string.Equals(Node, other.Node, StringComparison.OrdinalIgnoreCase)
-        && string.Equals(Id, other.Id, StringComparison.Ordinal)
-        && string.Equals(Service, other.Service, StringComparison.Ordinal)
-        && string.Equals(Kind, other.Kind, StringComparison.Ordinal)
-        && Tags.SequenceEqual(other.Tags, StringComparer.Ordinal)
-        && string.Equals(Address, other.Address, StringComparison.Ordinal)
-        && TaggedAddresses.SequenceEqual(other.TaggedAddresses)
-        && StringMap.Same(Meta, other.Meta)
-        && Port == other.Port
-        && Weights == other.Weights
-        && EnableTagOverride == other.EnableTagOverride
-        && ConnectNative == other.ConnectNative
-        && ProxyRecord.Same(Proxy, other.Proxy);
+    [Field(Transient = true)]
+    public bool ConnectNative { get => Connect.Native; init => Connect = Connect with { Native = value }; }
+
+    /// <summary>Fills a missing <see cref="Port"/> from <see cref="Ports"/>, for all readers that know only one port.</summary>
+    public ServiceRecord WithDefaultPort() =>
+        Port == 0 && Ports.FirstOrDefault(static port => port.Default) is { } named ? this with { Port = named.Port } : this;
 
     public bool HasTag(string tag)
     {

@@ -13,6 +13,7 @@ public static class ServiceRules
     private const int MetaPairsMax = 64;
     private const int MetaKeyBytesMax = 128;
     private const int MetaValueBytesMax = 512;
+    private const int PortsMax = 1024;
     private const int WeightMax = 65535;
     private const string ReservedPrefix = "consul-";
 
@@ -29,7 +30,7 @@ public static class ServiceRules
             : Address(service.Address) is { } address ? address
             : Weights(service.Weights) is { } weights ? $"Invalid Weights: {weights}"
             : Meta(service.Meta ?? StringMap.Empty, service.Kind) is { } meta ? $"Invalid Service Meta: {meta}"
-            : Kind(service, hasSidecar);
+            : Ports(service) ?? Kind(service.WithDefaultPort(), hasSidecar);
         foreach (CheckRecord check in checks)
         {
             wrong ??= Run(check.Definition) is { } invalid ? InvalidCheck + invalid
@@ -67,6 +68,21 @@ public static class ServiceRules
 
     /// <summary>A service cannot be reached at "every address".</summary>
     public static string? Address(string address) => address is "0.0.0.0" or "::" or "[::]" ? "Invalid service address" : null;
+
+    /// <param name="mayRepeatDefault">The catalog takes a service back as it shows it, with the default port in <c>Port</c>.</param>
+    public static string? Ports(ServiceRecord service, bool mayRepeatDefault = false)
+    {
+        IReadOnlyList<NamedPort> ports = service.Ports;
+        string? wrong = ports.Count == 0 ? null
+            : ports.Count > PortsMax ? $"a service cannot have more than {PortsMax} ports"
+            : ports.Any(static p => string.IsNullOrWhiteSpace(p.Name)) ? "every port must have a name"
+            : ports.Any(static p => p.Port is < 1 or > ushort.MaxValue) ? "every port must be between 1 and 65535"
+            : ports.DistinctBy(static p => p.Name, StringComparer.OrdinalIgnoreCase).ToList().Count < ports.Count ? "names must be unique"
+            : ports.Where(static p => p.Default).ToList() is not [{ Port: var main }] ? "exactly one port must be the default"
+            : service.Port != 0 && !(mayRepeatDefault && service.Port == main) ? "Port and Ports cannot both be specified"
+            : null;
+        return wrong is null ? null : "Invalid Ports: " + wrong;
+    }
 
     public static string? Weights(ServiceWeights weights) =>
         weights.Passing < 1 ? "Passing must be greater than 0"
@@ -135,7 +151,7 @@ public static class ServiceRules
             errors.Add("Proxy.DestinationServiceName must be non-empty for Connect proxy services");
         }
 
-        if (service.Port == 0)
+        if (service.Port == 0 && service.SocketPath.Length == 0)
         {
             errors.Add("Port must be set for a Connect proxy");
         }
@@ -155,7 +171,7 @@ public static class ServiceRules
             }
         }
 
-        ExposedPaths(proxy.ExposePaths, errors);
+        ExposedPaths(proxy.Expose.Paths, errors);
     }
 
     private static string? Upstream(UpstreamRecord upstream) =>

@@ -62,6 +62,8 @@ public sealed record TxnNodeOperation(string Verb, NodeRecord Node) : TxnCatalog
 {
     internal override string Kind => "node";
 
+    internal override int RequiredVersion => Node.RequiredVersion();
+
     private protected override string Place => $"node {GoText.Quote(Node.Node)}";
 
     private protected override ulong ExpectedIndex => Node.ModifyIndex;
@@ -83,6 +85,8 @@ public sealed record TxnServiceOperation(string Verb, ServiceRecord Service) : T
 {
     internal override string Kind => "service";
 
+    internal override int RequiredVersion => Service.RequiredVersion();
+
     private protected override string Place => $"service {GoText.Quote(Service.Id)} on node {GoText.Quote(Service.Node)}";
 
     private protected override ulong ExpectedIndex => Service.ModifyIndex;
@@ -102,6 +106,8 @@ public sealed record TxnServiceOperation(string Verb, ServiceRecord Service) : T
 public sealed record TxnCheckOperation(string Verb, CheckRecord Check) : TxnCatalogOperation(Verb)
 {
     internal override string Kind => "check";
+
+    internal override int RequiredVersion => Check.RequiredVersion();
 
     private protected override string Place => $"check {GoText.Quote(Check.CheckId)} on node {GoText.Quote(Check.Node)}";
 

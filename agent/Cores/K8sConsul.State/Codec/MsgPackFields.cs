@@ -46,11 +46,7 @@ internal static class MsgPackFields
     public static void Field(this MsgPackWriter writer, ReadOnlySpan<byte> name, IReadOnlyList<string> values)
     {
         writer.WriteRaw(name);
-        writer.WriteListHeader(values.Count);
-        foreach (string value in values)
-        {
-            writer.WriteText(value);
-        }
+        StoredValue.WriteTextList(writer, values);
     }
 
     public static void Field(this MsgPackWriter writer, ReadOnlySpan<byte> name, StringMap? map)
@@ -62,12 +58,7 @@ internal static class MsgPackFields
             return;
         }
 
-        writer.WriteMapHeader(map.Count);
-        foreach ((string key, string value) in map)
-        {
-            writer.WriteText(key);
-            writer.WriteText(value);
-        }
+        StoredValue.WriteTextMap(writer, map);
     }
 
     public static int ReadInt32(this ref MsgPackReader reader)

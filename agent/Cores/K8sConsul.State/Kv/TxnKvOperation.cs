@@ -9,7 +9,13 @@ namespace K8sConsul.State.Commands;
 /// <summary>The expected index of compare-and-set verbs is <see cref="KvRecord.ModifyIndex"/>.</summary>
 public sealed record TxnKvOperation(string Verb, KvRecord Entry) : TxnOperation(Verb)
 {
-    internal override string Kind => "kv";
+    /// <summary>Makes a <c>get</c> the API's <c>get-or-empty</c>: a missing key gives an entry without a value.</summary>
+    /// <remarks>Older leaders log that verb as given and refuse it when they apply it. Replaying their entries must refuse it too.</remarks>
+    public bool OrEmpty { get; init; }
+
+    internal override string Kind => OrEmpty ? "kv-or-empty" : "kv";
+
+    internal override int RequiredVersion => OrEmpty ? 2 : 1;
 
     internal override void WriteObject(MsgPackWriter writer) => KvCodec.Write(writer, Entry);
 
@@ -76,12 +82,12 @@ public sealed record TxnKvOperation(string Verb, KvRecord Entry) : TxnOperation(
         switch (Verb)
         {
             case KvVerb.Get:
-                if (existing is null)
+                if (existing is null && !OrEmpty)
                 {
                     return $"key {key} doesn't exist";
                 }
 
-                results.Add(new TxnResult(Kv: existing));
+                results.Add(new TxnResult(Kv: existing ?? new KvRecord { Key = Entry.Key }));
                 return null;
             case KvVerb.GetTree:
                 foreach (KvRecord entry in transaction.KvList(Entry.Key))

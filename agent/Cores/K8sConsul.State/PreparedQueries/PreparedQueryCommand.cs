@@ -19,6 +19,8 @@ public sealed record PreparedQueryCommand(string Operation, PreparedQueryRecord 
 {
     public override CommandType Type => CommandType.PreparedQuery;
 
+    public override bool HasVersion2Fields => Query.RequiredVersion() >= 2;
+
     internal static PreparedQueryCommand Read(ref MsgPackReader reader)
     {
         string operation = string.Empty;
@@ -32,7 +34,7 @@ public sealed record PreparedQueryCommand(string Operation, PreparedQueryRecord 
             }
             else if (name.SequenceEqual("Query"u8))
             {
-                query = PreparedQueryCodec.Read(ref reader);
+                query = PreparedQueryRecord.Read(ref reader);
             }
             else
             {
@@ -48,7 +50,7 @@ public sealed record PreparedQueryCommand(string Operation, PreparedQueryRecord 
         writer.WriteMapHeader(2);
         writer.Field("Op"u8, Operation);
         writer.WriteRaw("Query"u8);
-        PreparedQueryCodec.Write(writer, Query);
+        PreparedQueryRecord.Write(writer, Query);
     }
 
     internal override CommandResult ApplyTo(StateTransaction transaction)

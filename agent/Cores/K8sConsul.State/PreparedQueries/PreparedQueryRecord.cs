@@ -1,12 +1,14 @@
 namespace K8sConsul.State.Records;
 
 /// <summary>A stored question for the instances of a service, which clients ask by its name or ID.</summary>
-public sealed record PreparedQueryRecord
+[WireRecord("structs.PreparedQuery")]
+public sealed partial record PreparedQueryRecord
 {
     /// <summary>The one type of <see cref="PreparedQueryTemplate"/> that there is.</summary>
     public const string NamePrefixMatch = "name_prefix_match";
 
     /// <summary>A UUID. Of a query without a name it is the secret that lets use it.</summary>
+    [Field("ID")]
     public required string Id { get; init; }
 
     /// <summary>Unique, compared without case. Empty for a query that is asked by its ID, and for the template of all names.</summary>
@@ -22,8 +24,8 @@ public sealed record PreparedQueryRecord
 
     public PreparedQueryService Service { get; init; } = new();
 
-    /// <summary>How long DNS clients may keep an answer, as a Go duration; empty for the agent's configuration.</summary>
-    public string DnsTtl { get; init; } = string.Empty;
+    [Field("DNS")]
+    public QueryDnsOptions Dns { get; init; } = QueryDnsOptions.Empty;
 
     public ulong CreateIndex { get; init; }
 
@@ -42,26 +44,25 @@ public sealed record PreparedQueryRecord
 /// <param name="Type">Empty for a query that is no template.</param>
 /// <param name="Regexp">Of Go, matched with the name that was asked for; empty for none.</param>
 /// <param name="RemoveEmptyTags">Tags that turn out to be empty are no condition.</param>
-public sealed record PreparedQueryTemplate(string Type, string Regexp, bool RemoveEmptyTags)
+[WireRecord("structs.QueryTemplateOptions")]
+public sealed partial record PreparedQueryTemplate(string Type, string Regexp, bool RemoveEmptyTags)
 {
     public static readonly PreparedQueryTemplate None = new(string.Empty, string.Empty, RemoveEmptyTags: false);
 }
 
 /// <summary>Which instances a query finds. Clients see the difference between an absent list and an empty one.</summary>
-public sealed record PreparedQueryService
+[WireRecord("structs.ServiceQuery")]
+public sealed partial record PreparedQueryService
 {
     public string Service { get; init; } = string.Empty;
 
-    /// <summary>So many of the nearest datacenters are asked when the own one has no instance.</summary>
-    public int FailoverNearest { get; init; }
-
-    /// <summary>Then these, in their order.</summary>
-    public IReadOnlyList<string>? FailoverDatacenters { get; init; }
+    public QueryFailover Failover { get; init; } = QueryFailover.Empty;
 
     /// <summary>Instances with a warning are left out, as those that are critical always are.</summary>
     public bool OnlyPassing { get; init; }
 
     /// <summary>Checks that say nothing about an instance.</summary>
+    [Field("IgnoreCheckIDs", GoType = "types.CheckID")]
     public IReadOnlyList<string>? IgnoreCheckIds { get; init; }
 
     /// <summary>A node from which to sort, <c>_agent</c>, <c>_ip</c>, or empty.</summary>
@@ -77,3 +78,26 @@ public sealed record PreparedQueryService
     /// <summary>Find mesh-capable instances.</summary>
     public bool Connect { get; init; }
 }
+
+/// <summary>Where a query looks when its own datacenter has no instance.</summary>
+[WireRecord("structs.QueryDatacenterOptions")]
+public sealed partial record QueryFailover
+{
+    /// <summary>So many of the nearest datacenters are asked first.</summary>
+    public int NearestN { get; init; }
+
+    /// <summary>Then these, in their order.</summary>
+    public IReadOnlyList<string>? Datacenters { get; init; }
+
+    /// <summary>Instead of both: datacenters and peers, in their order.</summary>
+    [Field(Since = 2)]
+    public IReadOnlyList<FailoverTarget>? Targets { get; init; }
+}
+
+/// <summary>A peer or a datacenter; the other name is empty.</summary>
+[WireRecord("structs.QueryFailoverTarget")]
+public sealed partial record FailoverTarget(string Peer, string Datacenter);
+
+/// <param name="Ttl">How long DNS clients may keep an answer, as a Go duration; empty for the agent's configuration.</param>
+[WireRecord("structs.QueryDNSOptions")]
+public sealed partial record QueryDnsOptions([property: Field("TTL")] string Ttl);

@@ -88,7 +88,7 @@ internal static class Schema
         "tombstones", static tombstone => TableKey.Exact(tombstone.Key), CommandType.Tombstone, KvCodec.WriteTombstone, KvCodec.ReadTombstone);
 
     public static readonly Table<PreparedQueryRecord> PreparedQueries = Declare<PreparedQueryRecord>(
-        "prepared-queries", static query => new(query.Id), CommandType.PreparedQuery, PreparedQueryCodec.Write, PreparedQueryCodec.Read);
+        "prepared-queries", static query => new(query.Id), CommandType.PreparedQuery, PreparedQueryRecord.Write, PreparedQueryRecord.Read);
 
     /// <summary>Templates too.</summary>
     public static readonly Lookup<PreparedQueryRecord> PreparedQueriesByName = Declare(PreparedQueries, static query => TableKey.OfAny(query.Name));

@@ -10,6 +10,9 @@ public abstract record TxnOperation(string Verb)
     /// <summary>What it is about, as the log says it.</summary>
     internal abstract string Kind { get; }
 
+    /// <summary>The oldest format version that can hold the operation.</summary>
+    internal abstract int RequiredVersion { get; }
+
     internal abstract void WriteObject(MsgPackWriter writer);
 
     /// <returns>Why the operation was refused, in Consul's words, or null.</returns>
@@ -22,6 +25,8 @@ public sealed record TxnCommand(IReadOnlyList<TxnOperation> Operations) : Change
     public override CommandType Type => CommandType.Txn;
 
     internal override bool MayTurnBack => true;
+
+    public override bool HasVersion2Fields => Operations.Any(static operation => operation.RequiredVersion >= 2);
 
     internal static TxnCommand Read(ref MsgPackReader reader)
     {
@@ -39,6 +44,7 @@ public sealed record TxnCommand(IReadOnlyList<TxnOperation> Operations) : Change
             operations.Add(kind switch
             {
                 "kv" => new TxnKvOperation(verb, KvCodec.Read(ref reader)),
+                "kv-or-empty" => new TxnKvOperation(verb, KvCodec.Read(ref reader)) { OrEmpty = true },
                 "node" => new TxnNodeOperation(verb, RegisterCommand.Read(ref reader).Node),
                 "service" => new TxnServiceOperation(verb, CatalogCodec.ReadService(ref reader, string.Empty) ?? throw Missing()),
                 "check" => new TxnCheckOperation(verb, CatalogCodec.ReadCheck(ref reader, string.Empty) ?? throw Missing()),

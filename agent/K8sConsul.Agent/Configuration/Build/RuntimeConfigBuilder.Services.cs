@@ -66,7 +66,7 @@ internal sealed partial class RuntimeConfigBuilder
         }
 
         string socketPath = service.Text("socket_path") ?? string.Empty;
-        if (service.Has("socket_path") && (service.Has("port") || service.Has("address")))
+        if (service.Has("socket_path") && (service.Has("port") || service.Has("ports") || service.Has("address")))
         {
             Mistakes.Add($"service {name} cannot have both socket path {socketPath} and address/port");
         }
@@ -74,12 +74,16 @@ internal sealed partial class RuntimeConfigBuilder
         JudgeSidecar(service.Section("connect"));
         JudgeGatewayModes(service.Section("proxy"));
         ServiceDefinition definition = ServiceDefinitionBody.Decode(SettingsJson.Of(service, without: ["check", "checks"]), strict: false);
+        if (ServiceRules.Ports(definition.Record) is { } portsMistake)
+        {
+            Mistakes.Add($"service {name}: {portsMistake}");
+        }
+
         return definition with
         {
             Record = definition.Record with { Kind = kind, Weights = weights },
             Checks = [.. checks],
             HasConnect = service.Has("connect"),
-            SocketPath = socketPath,
         };
     }
 

@@ -36,6 +36,7 @@ internal static partial class AgentSchema
                 .. All(_text, "id name kind address token socket_path"),
                 Key("tags", _texts),
                 Key("port", _integer),
+                Key("ports", new ListSchema(Object(Key("name", _text), Key("port", _integer), Key("default", _flag)))),
                 Key("meta", _textMap),
                 Key("enable_tag_override", _flag),
                 Key("tagged_addresses", new MapSchema(Object(Key("address", _text), Key("port", _integer)))),

@@ -34,7 +34,8 @@ internal sealed partial class LocalServices : IAgentPart
             AgentContext.Stagger,
             agent.Time,
             _logger);
-        Sync = new AntiEntropy(_state, new CatalogSync(cluster, () => agent.Source), agent.Tokens, AgentContext.Stagger, agent.Time, _logger);
+        var catalog = new CatalogSync(cluster, () => agent.Source, _logger);
+        Sync = new AntiEntropy(_state, catalog, agent.Tokens, AgentContext.Stagger, agent.Time, _logger);
         RegistrationStore? store = config.Identity.DataDirectory.Length == 0
             ? null
             : new RegistrationStore(config.Identity.DataDirectory, _logger);

@@ -20,9 +20,6 @@ public sealed record ServiceDefinition(ServiceRecord Record)
     /// <summary>It asks for <c>connect.sidecar_service</c>, which this build does not register.</summary>
     public bool HasSidecarService { get; init; }
 
-    /// <summary>In files only. <c>consul services register</c> passes it on; the agent does not use it.</summary>
-    public string SocketPath { get; init; } = "";
-
     public string Name => Record.Service;
 
     public string Id => Record.Id.Length > 0 ? Record.Id : Record.Service;
@@ -42,7 +39,7 @@ public sealed record ServiceDefinition(ServiceRecord Record)
     /// </summary>
     public ServiceRecord ToRecord(string node)
     {
-        ServiceRecord record = Record with { Node = node, Id = Id, Meta = Record.Meta is { Count: > 0 } meta ? meta : null };
+        ServiceRecord record = Record.WithDefaultPort() with { Node = node, Id = Id, Meta = Record.Meta is { Count: > 0 } ? Record.Meta : null };
         if (!IPAddress.TryParse(record.Address, out IPAddress? address))
         {
             return record;

@@ -42,6 +42,9 @@ internal static class RegistrationJson
 
         // Files have the proxy of every service, and most services have none.
         record = record with { Proxy = ProxyRecord.Same(record.Proxy, null) ? null : record.Proxy };
+
+        // The saved record repeats its default port, which a definition must not.
+        record = record.Ports.Count > 0 ? record with { Port = 0 } : record;
         return new ServiceDefinition(record) { Token = JsonDecode.Text(root["Token"], "Token") };
     }
 
@@ -50,7 +53,7 @@ internal static class RegistrationJson
     {
         json.BeginObject();
         json.Name("Check"u8);
-        RecordJson.WriteCheck(json, check.Record with { Output = string.Empty });
+        ApiFields.Write(json, check.Record.ForVersion(1) with { Output = string.Empty }, JsonForm.ForOlderReaders);
         json.Name("ChkType"u8);
         if (check.Definition is { } definition)
         {

@@ -26,7 +26,11 @@ internal static class ServiceBodies
             Tags = Said(service.Tags),
             Port = service.Port,
             Address = Said(service.Address),
-            SocketPath = Said(definition.SocketPath),
+            SocketPath = Said(service.SocketPath),
+            Ports = service.Ports.Count == 0
+                ? null
+                : [.. service.Ports.Select(static port => new ServicePort { Name = port.Name, Port = port.Port, Default = port.Default })],
+            Locality = service.Locality is { } locality ? new Locality { Region = locality.Region, Zone = locality.Zone } : null,
             TaggedAddresses = service.TaggedAddresses.Count == 0 ? null : service.TaggedAddresses.ToDictionary(
                 static tagged => tagged.Name, static tagged => new ServiceAddress { Address = tagged.Address, Port = tagged.Port }, StringComparer.Ordinal),
             Meta = service.Meta is { Count: > 0 } meta ? meta.ToDictionary<string, string>(StringComparer.Ordinal) : null,
@@ -64,7 +68,7 @@ internal static class ServiceBodies
     private static ServiceProxy ProxyOf(ProxyRecord proxy)
     {
         using var json = new PooledBuffer();
-        ProxyJson.Write(new GoJsonWriter(json, pretty: false), proxy, catalogForm: false);
+        ApiFields.Write(new GoJsonWriter(json, pretty: false), proxy, JsonForm.Agent);
         return JsonSerializer.Deserialize(json.Span, ConsulJsonContext.Default.ServiceProxy)!;
     }
 }

@@ -18,6 +18,15 @@ public sealed class AgentService
 
     public int Port { get; set; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public List<ServicePort>? Ports { get; set; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? SocketPath { get; set; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Locality? Locality { get; set; }
+
     public string Address { get; set; } = string.Empty;
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -52,4 +61,21 @@ public sealed class ServiceWeights
     public int Passing { get; set; } = 1;
 
     public int Warning { get; set; } = 1;
+}
+
+/// <summary>One of several named ports of a service. Exactly one is the default.</summary>
+public sealed class ServicePort
+{
+    public string Name { get; set; } = string.Empty;
+
+    public int Port { get; set; }
+
+    public bool Default { get; set; }
+}
+
+public sealed class Locality
+{
+    public string Region { get; set; } = string.Empty;
+
+    public string Zone { get; set; } = string.Empty;
 }

@@ -36,6 +36,15 @@ public sealed class CatalogService
 
     public int ServicePort { get; set; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public List<ServicePort>? ServicePorts { get; set; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ServiceSocketPath { get; set; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Locality? ServiceLocality { get; set; }
+
     public bool ServiceEnableTagOverride { get; set; }
 
     public CatalogProxy ServiceProxy { get; set; } = new();

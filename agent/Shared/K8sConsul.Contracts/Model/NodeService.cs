@@ -24,6 +24,15 @@ public sealed class NodeService
 
     public int Port { get; set; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public List<ServicePort>? Ports { get; set; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? SocketPath { get; set; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Locality? Locality { get; set; }
+
     public ServiceWeights? Weights { get; set; }
 
     public bool EnableTagOverride { get; set; }

@@ -70,6 +70,17 @@ public sealed class PreparedQueryFailover
     public int NearestN { get; set; }
 
     public List<string>? Datacenters { get; set; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public List<PreparedQueryTarget>? Targets { get; set; }
+}
+
+/// <summary>A peer or a datacenter to fail over to; the other name is empty.</summary>
+public sealed class PreparedQueryTarget
+{
+    public string Peer { get; set; } = string.Empty;
+
+    public string Datacenter { get; set; } = string.Empty;
 }
 
 public sealed class PreparedQueryDns
@@ -90,6 +101,9 @@ public sealed class PreparedQueryResult
 
     /// <summary>Where the instances are.</summary>
     public string Datacenter { get; set; } = string.Empty;
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? PeerName { get; set; }
 
     /// <summary>How many other datacenters were asked.</summary>
     public int Failovers { get; set; }

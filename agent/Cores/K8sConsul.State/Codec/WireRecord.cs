@@ -1,0 +1,81 @@
+using K8sConsul.MessagePack;
+
+namespace K8sConsul.State.Records;
+
+/// <summary>The members that the source generator adds to a record with <see cref="WireRecordAttribute"/>.</summary>
+public interface IWireRecord<T>
+    where T : IWireRecord<T>
+{
+    /// <summary>Every field has its default.</summary>
+    static abstract T Empty { get; }
+
+    static abstract void Write(MsgPackWriter writer, T value);
+
+    /// <summary>Unknown fields are skipped; missing ones and nil have their default.</summary>
+    static abstract T Read(ref MsgPackReader reader);
+
+    /// <summary>Equal by content, apart from the Raft indexes. A missing inner record equals an empty one.</summary>
+    bool IsSame(T other);
+
+    /// <summary>The highest <see cref="FieldAttribute.Since"/> of the fields that are set, at any depth.</summary>
+    int RequiredVersion();
+
+    /// <summary>The record without the fields that this format version lacks.</summary>
+    T ForVersion(int version);
+}
+
+/// <summary>Generates the record's MessagePack, JSON, filter and comparison code. Each settable public property is a field.</summary>
+/// <param name="goType">The name of Consul's type, which decoding errors show.</param>
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Struct)]
+public sealed class WireRecordAttribute(string goType) : Attribute
+{
+    public string GoType => goType;
+
+    /// <summary>Consul has an <c>UnmarshalJSON</c> for it: errors name no field inside, and names may be in snake case.</summary>
+    public bool HasGoDecoder { get; set; }
+
+    /// <summary>Unknown JSON members are no error.</summary>
+    public bool IgnoresUnknown { get; set; }
+
+    /// <summary>JSON members without meaning in a request, such as those that only responses fill; separated by spaces.</summary>
+    public string Ignores { get; set; } = string.Empty;
+}
+
+/// <summary>Options of a field. Without any it is stored, compared, shown, accepted and selectable under the property's name.</summary>
+/// <param name="name">Consul's name, where it differs.</param>
+[AttributeUsage(AttributeTargets.Property)]
+public sealed class FieldAttribute(string? name = null) : Attribute
+{
+    public string? Name => name;
+
+    /// <summary>The format version that added it. Above 1 it is stored only when set, and must be empty by default.</summary>
+    public int Since { get; set; } = 1;
+
+    /// <summary>JSON leaves it out when it is empty, zero or false.</summary>
+    public bool OmitEmpty { get; set; }
+
+    /// <summary>As <see cref="OmitEmpty"/>, for the agent's endpoints only.</summary>
+    public bool OmitEmptyAtAgent { get; set; }
+
+    /// <summary>For a nullable record: an empty one is stored as none.</summary>
+    public bool StoreEmptyAsNil { get; set; }
+
+    /// <summary>Compared without case.</summary>
+    public bool IgnoreCase { get; set; }
+
+    /// <summary>Read from both formats, and never written.</summary>
+    public bool InputOnly { get; set; }
+
+    /// <summary>Only compared: in neither format.</summary>
+    public bool Transient { get; set; }
+
+    public bool NoJson { get; set; }
+
+    public bool NoFilter { get; set; }
+
+    /// <summary>Go's type in decoding errors, where it has its own name. For a list of strings, that of the elements.</summary>
+    public string? GoType { get; set; }
+
+    /// <summary>The suffix of the <c>Read</c> and <c>Write</c> methods for a type or format that the generator does not know.</summary>
+    public string? Codec { get; set; }
+}

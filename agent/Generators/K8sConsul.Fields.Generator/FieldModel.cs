@@ -1,0 +1,77 @@
+using Microsoft.CodeAnalysis;
+
+namespace K8sConsul.Fields.Generator;
+
+/// <summary>A property with the options of its <c>[Field]</c>, which documents them.</summary>
+internal sealed class FieldModel(IPropertySymbol symbol)
+{
+    private readonly AttributeData? _attribute = symbol.Attribute("Field");
+
+    public string Property => symbol.Name;
+
+    public string Name => _attribute.Argument() ?? symbol.Name;
+
+    public bool IsNullable => symbol.NullableAnnotation == NullableAnnotation.Annotated;
+
+    public bool IsRequired => symbol.IsRequired;
+
+    public ITypeSymbol Type => symbol.Type;
+
+    /// <summary>The field's type, if that is a record.</summary>
+    public RecordModel? Record => RecordModel.Of(Type);
+
+    /// <summary>The type of the elements, if the field is a list of records.</summary>
+    public RecordModel? Element => OwnCodec is null ? RecordModel.Of(ElementType) : null;
+
+    /// <summary>For any other field: the suffix of the methods of <c>StoredValue</c> and <c>JsonValues</c> that handle it.</summary>
+    public string Codec => OwnCodec ?? Type.Name switch
+    {
+        "String" => "Text",
+        "Boolean" => "Bool",
+        "Int32" => "Int",
+        "UInt64" => "UInt",
+        "TimeSpan" => "Duration",
+        "StringMap" => "TextMap",
+        _ when ElementType?.SpecialType == SpecialType.System_String => "TextList",
+        _ => throw new NotSupportedException($"{symbol}: {Type} needs [WireRecord], or the property needs [Field(Codec = ...)]"),
+    };
+
+    public string? GoType => _attribute.Option<string?>(nameof(GoType), null);
+
+    public int Since => _attribute.Option(nameof(Since), absent: 1);
+
+    public bool OmitEmpty => Flag(nameof(OmitEmpty));
+
+    public bool OmitEmptyAtAgent => Flag(nameof(OmitEmptyAtAgent));
+
+    public bool StoreEmptyAsNil => Flag(nameof(StoreEmptyAsNil));
+
+    public bool IgnoreCase => Flag(nameof(IgnoreCase));
+
+    public bool InputOnly => Flag(nameof(InputOnly));
+
+    public bool IsStored => !Flag("Transient");
+
+    public bool InJson => IsStored && !Flag("NoJson");
+
+    public bool InFilter => InJson && !Flag("NoFilter");
+
+    public bool IsRaftIndex => Name is "CreateIndex" or "ModifyIndex";
+
+    /// <summary>The expression for the field of a variable named <c>value</c>.</summary>
+    public string Value => "value." + Property;
+
+    /// <summary>The expression for whether <see cref="Value"/> is not empty.</summary>
+    public string IsSet =>
+        Record is { } record ? $"!{record.FullName}.Same({Value}, null)"
+        : Type.SpecialType == SpecialType.System_String ? $"{Value}.Length > 0"
+        : Type.IsValueType ? $"{Value} != default"
+        : IsNullable ? $"{Value} is {{ Count: > 0 }}"
+        : $"{Value}.Count > 0";
+
+    private string? OwnCodec => _attribute.Option<string?>(nameof(Codec), null);
+
+    private ITypeSymbol? ElementType => Type is INamedTypeSymbol { Name: "IReadOnlyList" } list ? list.TypeArguments[0] : null;
+
+    private bool Flag(string name) => _attribute.Option(name, absent: false);
+}
