@@ -11,7 +11,8 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Agent.Api;
 
 /// <summary>The agent's own services and checks: <c>/v1/agent/service…</c>, <c>/v1/agent/check…</c>, <c>/v1/agent/health…</c>.</summary>
-internal sealed class LocalServiceEndpoints(LocalRegistry registry, string nodeName, Func<TimeSpan> hashWaitMax, TimeProvider time)
+internal sealed class LocalServiceEndpoints(
+    LocalRegistry registry, AntiEntropy sync, string nodeName, Func<TimeSpan> hashWaitMax, TimeProvider time)
 {
     public IEnumerable<ApiRoute> Routes()
     {
@@ -20,7 +21,7 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, string nodeN
         yield return Route("/v1/agent/checks", "GET", Permission.ToSee(AclResource.Service, AclResource.Node), Checks);
         yield return Route("/v1/agent/health/service/id/", "GET", Permission.AskedByHandler(AclAccess.Read, AclResource.Service), HealthById);
         yield return Route("/v1/agent/health/service/name/", "GET", Permission.To(AclAccess.Read, AclResource.Service, static r => r.Argument), HealthByName);
-        foreach (ApiRoute route in new LocalWriteEndpoints(registry, nodeName).Routes())
+        foreach (ApiRoute route in new LocalWriteEndpoints(registry, sync, nodeName).Routes())
         {
             yield return route;
         }

@@ -10,7 +10,7 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Agent.Api;
 
 /// <summary>The writes to the agent's own services and checks: registration, TTL updates and maintenance mode.</summary>
-internal sealed class LocalWriteEndpoints(LocalRegistry registry, string nodeName)
+internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sync, string nodeName)
 {
     // Held from authorization to change, so that no other request gives the ID a new owner in between.
     private readonly Lock _lock = new();
@@ -31,8 +31,18 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, string nodeNam
         yield return Route("/v1/agent/check/update/", writesCheck, UpdateFromBody);
     }
 
+    /// <summary>A change is sent to the servers before the response, so that a read of the catalog that follows finds it.</summary>
     private ApiRoute Route(string path, Permission permission, Func<ApiRequest, ApiResponse> handler) =>
-        LocalServiceEndpoints.Route(path, "PUT", permission, handler);
+        new(path, new ApiOperation("PUT", ApiScope.Agent, permission, async (request, cancellationToken) =>
+        {
+            ApiResponse response = handler(request);
+            if (response.Status == 200)
+            {
+                await sync.FlushAsync(cancellationToken).ConfigureAwait(false);
+            }
+
+            return response;
+        }));
 
     private ApiResponse RegisterService(ApiRequest request)
     {

@@ -89,7 +89,7 @@ public sealed class PermissionTests
             .Concat(new EventEndpoints(null!, null!, null!, null!).Routes())
             .Concat(new MetricsEndpoint(null!, null!, "n1").Routes())
             .Concat(new AgentTokenEndpoints(null!, "n1", null!).Routes())
-            .Concat(new LocalServiceEndpoints(null!, "n1", null!, null!).Routes())
+            .Concat(new LocalServiceEndpoints(null!, null!, "n1", null!, null!).Routes())
             .SelectMany(route => route.Operations.Select(operation => (route, operation)));
 
     private static async Task PrepareAsync(HttpClient http)
