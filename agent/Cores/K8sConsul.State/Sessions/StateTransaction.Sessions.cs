@@ -22,7 +22,7 @@ internal sealed partial class StateTransaction
                 return $"Missing check '{checkId}' registration";
             }
 
-            if (string.Equals(check.Status, CheckStatus.Critical, StringComparison.Ordinal))
+            if (string.Equals(check.Status, CheckStatus.Critical, StringComparison.Ordinal) && !Follows(check, session))
             {
                 return $"Check '{checkId}' is in {check.Status} state";
             }
@@ -30,6 +30,7 @@ internal sealed partial class StateTransaction
 
         Set(Schema.Sessions, session with { CreateIndex = _index, ModifyIndex = _index });
         Touch(Schema.Sessions);
+        UpdateSessionChecks(session);
         return null;
     }
 
@@ -44,6 +45,28 @@ internal sealed partial class StateTransaction
         Touch(Schema.Sessions);
         GiveUpKeys(session);
         DeletePreparedQueriesOf(session.Id);
+        UpdateSessionChecks(session);
+    }
+
+    // Older releases store no SessionName, so their log entries are applied as they always were.
+    private static bool Follows(CheckRecord check, SessionRecord session) =>
+        check is { Type: "session", Definition.SessionName: { Length: > 0 } name } && name == session.Name;
+
+    /// <summary>A check of type <c>session</c> passes while its node has any session with the name that the check gives.</summary>
+    private void UpdateSessionChecks(SessionRecord changed)
+    {
+        if (changed.Name.Length == 0)
+        {
+            return;
+        }
+
+        foreach (CheckRecord check in List(Schema.Checks, TableKey.Under(changed.Node)).Where(check => Follows(check, changed)))
+        {
+            // The check exists, so its node and service do, and nothing can be refused.
+            _ = EnsureCheck(List(Schema.SessionsByNode, TableKey.Under(changed.Node)).Find(session => Follows(check, session)) is { } alive
+                ? check with { Status = CheckStatus.Passing, Output = $"Session '{alive.Id}' in force" }
+                : check with { Status = CheckStatus.Critical, Output = $"Session '{changed.Id}' is invalid" });
+        }
     }
 
     private void GiveUpKeys(SessionRecord session)
