@@ -101,18 +101,25 @@ public sealed class CatalogEndpoints(
 
     internal ValueTask<ApiResponse> ServicesAsync(ApiRequest request, CancellationToken cancellationToken)
     {
+        Predicate<CatalogRow>? keep = FilterSchemas.Bind(FilterSchemas.Catalog, request);
         IReadOnlyList<(string, string)> meta = NodeMetaFilter.Parse(request);
         return reader.ReadAsync(
             request,
             (state, watches) =>
             {
-                (ulong index, RadixRange<ServiceRecord> services) = meta.Count == 0
+                (ulong index, RadixRange<ServiceRecord> services) = meta.Count == 0 && keep is null
                     ? state.ServiceList(watches)
                     : state.ServiceListByNodeMeta(watches);
                 var tags = new SortedDictionary<string, SortedSet<string>>(StringComparer.Ordinal);
                 foreach (ServiceRecord service in services)
                 {
                     if (meta.Count > 0 && (state.Whole.Node(service.Node) is not { } node || !NodeMetaFilter.Matches(node, meta)))
+                    {
+                        continue;
+                    }
+
+                    // A filter must not reveal anything about a node that the token may not read.
+                    if (keep is not null && !keep(new(state.SeesNode(service.Node) ? state.Whole.Node(service.Node)! : NodeRecord.Empty, service)))
                     {
                         continue;
                     }
