@@ -59,6 +59,10 @@ public static class ExportsBody
                 case "name":
                     service = JsonDecode.Text(value, "Services.Name");
                     break;
+                case "namespace" when JsonDecode.Text(value, "Services.Namespace") is "" or "default" or "*":
+                    break;
+                case "namespace":
+                    throw new GoJsonException("Namespaces are a Consul Enterprise feature: only \"default\" and \"*\" can be exported");
                 case "consumers":
                     peers.AddRange(ListOrOne(value, "Services.Consumers", "[]ServiceConsumer").Select(Peer));
                     break;

@@ -7,14 +7,13 @@ using K8sConsul.Go;
 using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.Api.Shapes;
-using K8sConsul.State;
 using K8sConsul.State.Records;
 using ApiRequest = K8sConsul.Server.Api.ApiRequest;
 
 namespace K8sConsul.Server.Peering;
 
 /// <summary>Reads with <c>?peer=</c>: the other cluster answers, from what it exports to this one.</summary>
-internal sealed class PeerReads(StateStore store, PeerLinks links, ReadLimits limits)
+internal sealed class PeerReads(StateReader reader, PeerLinks links, ReadLimits limits)
 {
     /// <summary>The reads that peers answer. Whoever asks for anything else is told so.</summary>
     private static readonly string[] _paths = ["/v1/catalog/service/", "/v1/health/service/", "/v1/health/checks/"];
@@ -46,7 +45,11 @@ internal sealed class PeerReads(StateStore store, PeerLinks links, ReadLimits li
             request.Authority.Demand(AclAccess.Read, AclResource.Service, request.Argument);
         }
 
-        PeeringRecord peer = store.Current.Peering(name).Peering ?? throw ApiRefusedException.Failed($"No peering with the name {GoText.Quote(name)}");
+        if (reader.Current.Peering(name).Peering is not { } peer)
+        {
+            return await ReadUnknownAsync(name, request, cancellationToken).ConfigureAwait(false);
+        }
+
         ReadOptions reading = ReadOptions.Parse(request);
         ConsulReply<PeerAnswer> reply = await AskAsync(peer, request, reading.MinIndex == 0 ? TimeSpan.Zero : limits.WaitOf(reading), cancellationToken).ConfigureAwait(false);
         var meta = new ReadMeta(reply.Meta.LastIndex, reply.Meta.KnownLeader, reply.Meta.LastContact, Consistency: null);
@@ -74,6 +77,21 @@ internal sealed class PeerReads(StateStore store, PeerLinks links, ReadLimits li
         return reply.Value.Status == 200
             ? [.. Names(reply.Value.Body.Span).Keys.Order(StringComparer.Ordinal)]
             : throw new ConsulException(TextOf(reply.Value));
+    }
+
+    /// <summary>An unknown peer has no services. A blocking query waits for the peering.</summary>
+    private async ValueTask<ApiResponse> ReadUnknownAsync(string name, ApiRequest request, CancellationToken cancellationToken)
+    {
+        // Other indexes are the peer's and cannot be compared with ours. 1 is below them all, and whoever has another is told at once.
+        bool knowsAbsence = ReadOptions.Parse(request).MinIndex <= 1;
+        using ApiResponse waited = await reader.ReadAsync(
+            request,
+            (state, watches) => (state.Whole.Peering(name, watches).Peering is null && knowsAbsence ? 1 : ulong.MaxValue, name),
+            static _ => ApiResponse.Empty(),
+            tellConsistency: false,
+            cancellationToken).ConfigureAwait(false);
+        return ApiResponse.Bytes(200, ApiResponse.JsonType, request.Path == AllServices ? "{}"u8 : "[]"u8)
+            .WithMeta(waited.Meta!.Value with { Index = 1 });
     }
 
     private async ValueTask<ConsulReply<PeerAnswer>> AskAsync(PeeringRecord peer, ApiRequest request, TimeSpan wait, CancellationToken cancellationToken)
