@@ -11,6 +11,8 @@ namespace K8sConsul.Server.Api;
 /// </summary>
 public static class JsonDecode
 {
+    private const int ElementsMax = 65_000;
+
     /// <summary>Parses a body that must be an object.</summary>
     /// <exception cref="GoJsonException">The body is no JSON, or no object.</exception>
     public static GoJsonValue Object(ReadOnlySpan<byte> body, string goType)
@@ -90,7 +92,7 @@ public static class JsonDecode
 
     public static IReadOnlyList<GoJsonValue> List(GoJsonValue value, string field, string type) => value.Kind switch
     {
-        GoJsonKind.Array => value.Items,
+        GoJsonKind.Array => Bounded(value.Items, field),
         GoJsonKind.Null => [],
         _ => throw Wrong(value, field, type),
     };
@@ -119,7 +121,7 @@ public static class JsonDecode
             throw Wrong(value, field, "map[string]string");
         }
 
-        return StringMap.Of(value.Members.Select(m => new KeyValuePair<string, string>(m.Key, Text(m.Value, field))));
+        return StringMap.Of(Bounded(value.Members, field).Select(m => new KeyValuePair<string, string>(m.Key, Text(m.Value, field))));
     }
 
     /// <summary>
@@ -145,10 +147,14 @@ public static class JsonDecode
     /// <summary>The members of an object; none of null.</summary>
     public static IReadOnlyList<KeyValuePair<string, GoJsonValue>> Members(GoJsonValue value, string field, string type) => value.Kind switch
     {
-        GoJsonKind.Object => value.Members,
+        GoJsonKind.Object => Bounded(value.Members, field),
         GoJsonKind.Null => [],
         _ => throw Wrong(value, field, type),
     };
+
+    /// <summary>Below the bound of the log's decoder, which would stop every server at such an entry. Handlers may add a few elements.</summary>
+    private static IReadOnlyList<T> Bounded<T>(IReadOnlyList<T> elements, string field) =>
+        elements.Count <= ElementsMax ? elements : throw new GoJsonException($"field {field} has more than {ElementsMax} elements");
 
     public static GoJsonException Wrong(GoJsonValue value, string field, string type) =>
         new($"json: cannot unmarshal {value.GoKind} into Go struct field {field} of type {type}");
