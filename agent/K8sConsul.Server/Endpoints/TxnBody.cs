@@ -210,9 +210,9 @@ internal static class TxnBody
         });
     }
 
-    /// <summary>1.8.7 knows kind, proxy and tagged addresses of a service here, and drops them.</summary>
+    /// <summary>As in 1.8.7, a transaction registers plain services: the members of the mesh are accepted and dropped.</summary>
     private static ServiceRecord ServiceRecord(GoJsonValue body) => ApiFields.ReadServiceRecord(
-        Without(body, "Kind", "TaggedAddresses", "Proxy", "Connect", "Namespace"),
+        Without(body, "Kind", "Proxy", "Connect", "Namespace"),
         new JsonPlace("ServiceTxnOp.Service.Service", "Service.Service.", "api.AgentService")).WithDefaultPort();
 
     private static GoJsonValue Without(GoJsonValue body, params string[] names) => body.Kind == GoJsonKind.Object

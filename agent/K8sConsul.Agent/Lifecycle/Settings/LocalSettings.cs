@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using K8sConsul.Agent.Checks;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Local;
+using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Lifecycle.Settings;
 
@@ -27,6 +28,7 @@ internal static class LocalSettings
         Name = config.Identity.NodeName,
         Address = config.Addresses.AdvertiseLan.ToString(),
         TaggedAddresses = config.Addresses.Tagged.ToImmutableSortedDictionary(StringComparer.Ordinal),
+        Locality = new LocalityRecord { Region = config.Identity.Region, Zone = config.Identity.Zone },
         Meta = NodeMeta(config),
     };
 
