@@ -76,7 +76,7 @@ public sealed class PreparedQueryEndpoints(StateReader reader, ReadableLog log, 
         }
 
         query = query with { Id = Uuid.Create() };
-        DemandWrite(request, query);
+        DemandWrite(request.Authority, query);
         await StoreAsync(PreparedQueryOperation.Create, query).ConfigureAwait(false);
         return ApiResponse.Json(request, json =>
         {
@@ -90,7 +90,7 @@ public sealed class PreparedQueryEndpoints(StateReader reader, ReadableLog log, 
     internal async ValueTask<ApiResponse> UpdateAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         PreparedQueryRecord query = request.Body.IsEmpty ? new PreparedQueryRecord { Id = string.Empty } : PreparedQueryBody.Read(request);
-        DemandWrite(request, query);
+        DemandWrite(request.Authority, query);
         await StoreAsync(PreparedQueryOperation.Update, query with { Id = FindToChange(request).Id }).ConfigureAwait(false);
         return ApiResponse.Empty();
     }
@@ -185,7 +185,7 @@ public sealed class PreparedQueryEndpoints(StateReader reader, ReadableLog log, 
 
         PreparedQueryRecord present = reader.Current.PreparedQuery(request.Argument).Query
             ?? throw ApiRefusedException.Failed($"Cannot modify non-existent prepared query: '{request.Argument}'");
-        DemandWrite(request, present);
+        DemandWrite(request.Authority, present);
         return present;
     }
 
@@ -193,11 +193,11 @@ public sealed class PreparedQueryEndpoints(StateReader reader, ReadableLog log, 
 
     private static bool SeesTokens(ApiRequest request) => request.Authority.May(AclAccess.Write, AclResource.Acl);
 
-    private static void DemandWrite(ApiRequest request, PreparedQueryRecord query)
+    private static void DemandWrite(Authority authority, PreparedQueryRecord query)
     {
         if (query.HasRules)
         {
-            request.Authority.Demand(AclAccess.Write, AclResource.Query, query.Name);
+            authority.Demand(AclAccess.Write, AclResource.Query, query.Name);
         }
     }
 

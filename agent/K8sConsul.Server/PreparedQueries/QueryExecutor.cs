@@ -24,7 +24,7 @@ namespace K8sConsul.Server.PreparedQueries;
 /// <param name="logger">Told of datacenters that failed to answer.</param>
 public sealed partial class QueryExecutor(
     StateReader reader,
-    Func<string, Authority?> authorities,
+    Func<string, CancellationToken, ValueTask<Authority?>> authorities,
     IClusterApi cluster,
     IDatacenters datacenters,
     string datacenter,
@@ -45,20 +45,26 @@ public sealed partial class QueryExecutor(
 
     /// <summary>Answers with the instances that a query finds.</summary>
     /// <param name="query">No template any more.</param>
-    internal ValueTask<ApiResponse> ExecuteAsync(ApiRequest request, PreparedQueryRecord query, CancellationToken cancellationToken)
+    internal async ValueTask<ApiResponse> ExecuteAsync(ApiRequest request, PreparedQueryRecord query, CancellationToken cancellationToken)
     {
         (int limit, bool isConnect) = Parse(request);
         StateSnapshot state = reader.Current;
         ReadMeta meta = reader.Meta(state, index: 1, ReadOptions.Parse(request), tellConsistency: true);
-        Authority authority = query.Token.Length == 0 ? request.Authority
-            : authorities(query.Token) ?? throw new ApiRefusedException(403, AclDenial.NotFound, withReadMeta: true);
+        Authority authority = request.Authority;
+        if (query.Token.Length > 0)
+        {
+            authority = await authorities(query.Token, cancellationToken).ConfigureAwait(false)
+                ?? throw new ApiRefusedException(403, AclDenial.NotFound, withReadMeta: true);
+        }
+
         var view = new StateView(state, authority);
         HealthRecord[] found = InstanceSearch.Find(view, query.Service, isConnect);
         shuffle(found);
         found = InstanceSearch.SortFrom(state, SourceOf(request, query, state), found);
+        meta = meta with { HasHidden = view.HasHidden };
         return found.Length == 0
-            ? FailOverAsync(request, query, isConnect, limit, meta with { HasHidden = view.HasHidden }, cancellationToken)
-            : ValueTask.FromResult(Answer(request, query, Limited(found, limit), failovers: 0, meta with { HasHidden = view.HasHidden }));
+            ? await FailOverAsync(request, query, isConnect, limit, meta, cancellationToken).ConfigureAwait(false)
+            : Answer(request, query, Limited(found, limit), failovers: 0, meta);
     }
 
     /// <summary>For a server of another datacenter, whose client's token says what may be seen. Without an instance the answer is empty.</summary>

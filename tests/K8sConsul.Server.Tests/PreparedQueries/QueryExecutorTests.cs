@@ -93,7 +93,8 @@ public sealed class QueryExecutorTests
                 var log = new StoreLog();
                 _logs.Add(name, log);
                 StateReader reader = log.NewReader();
-                Executors.Add(name, new QueryExecutor(reader, static _ => Authority.Unlimited, this, this, name, static _ => { }, NullLogger<QueryExecutor>.Instance));
+                Executors.Add(name, new QueryExecutor(
+                    reader, static (_, _) => new(Authority.Unlimited), this, this, name, static _ => { }, NullLogger<QueryExecutor>.Instance));
             }
         }
 
