@@ -101,8 +101,23 @@ public sealed class PeeringTests : IAsyncLifetime
         await SendAsync(_west, "DELETE", "/v1/peering/east");
         Assert.Equal("[]", await ReadAsync(_west, "/v1/peerings"));
         Assert.Equal("TERMINATED", await StateAsync(_east, "west"));
-        using HttpResponseMessage gone = await _west.Http.GetAsync("/v1/health/service/web?peer=east");
-        Assert.Equal(HttpStatusCode.InternalServerError, gone.StatusCode);
+        Assert.Equal("[]", await ReadAsync(_west, "/v1/health/service/web?peer=east&index=99"));
+    }
+
+    [Fact]
+    public async Task A_prepared_query_fails_over_to_a_peer()
+    {
+        Task<string> waiting = ReadAsync(_west, "/v1/catalog/services?peer=east&index=1");
+        await ConnectAsync();
+        await ExportAsync(_east, "web", "west");
+        await waiting.InTimeAsync();
+        await SendAsync(_west, "POST", "/v1/query", """
+            {"Name":"web-","Template":{"Type":"name_prefix_match"},
+             "Service":{"Service":"web","Failover":{"Targets":[{"Peer":"nobody"},{"Peer":"${name.suffix}"}]}}}
+            """);
+        string found = await ReadAsync(_west, "/v1/query/web-east/execute");
+        Assert.Contains("\"PeerName\":\"east\",\"Failovers\":2", found, StringComparison.Ordinal);
+        Assert.Contains("10.1.2.3", await ResolveAsync("web-east.query.consul"), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -59,6 +59,16 @@ public sealed class QueryExecutorTests
         Assert.DoesNotContain("secret", Encoding.UTF8.GetString(call.Body.Span), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Targets_are_tried_in_order_and_not_sent_to_datacenters_that_may_not_know_them()
+    {
+        _world.Register("dc2");
+        _world.Register("dc3");
+        QueryFailover failover = new() { Targets = [new("", "dc4"), new("", "dc9"), new("", "dc3"), new("", "dc2")] };
+        Assert.Equal("dc3 2 web-dc3", await ExecuteAsync(new() { Id = "1", Service = new() { Service = "web", Failover = failover } }));
+        Assert.All(_world.Asked, call => Assert.DoesNotContain("Targets", Encoding.UTF8.GetString(call.Body.Span), StringComparison.Ordinal));
+    }
+
     private static PreparedQueryRecord Failover(int nearest, string named) => new()
     {
         Id = "1",
