@@ -17,7 +17,7 @@ public static class JsonDecode
     /// <exception cref="GoJsonException">The body is no JSON, or no object.</exception>
     public static GoJsonValue Object(ReadOnlySpan<byte> body, string goType)
     {
-        GoJsonValue value = GoJsonParser.Parse(body);
+        GoJsonValue value = GoJsonParser.ParseRequest(body);
         return value.Kind is GoJsonKind.Object or GoJsonKind.Null
             ? value
             : throw new GoJsonException($"json: cannot unmarshal {value.GoKind} into Go value of type {goType}");

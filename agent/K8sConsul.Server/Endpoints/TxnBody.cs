@@ -27,7 +27,7 @@ internal static class TxnBody
         int given;
         try
         {
-            GoJsonValue list = GoJsonParser.Parse(body);
+            GoJsonValue list = GoJsonParser.ParseRequest(body);
             if (list.Kind is not (GoJsonKind.Array or GoJsonKind.Null))
             {
                 throw new GoJsonException($"json: cannot unmarshal {list.GoKind} into Go value of type api.TxnOps");
