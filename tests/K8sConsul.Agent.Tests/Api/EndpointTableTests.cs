@@ -108,7 +108,7 @@ public sealed partial class EndpointTableTests
     private static IEnumerable<(string Endpoint, string Reason)> Differences(ApiRouter router)
     {
         string reason = string.Empty;
-        foreach (string line in File.ReadLines(Path.Combine(_scripts, "accepted.txt")))
+        foreach (string line in Directory.GetFiles(_scripts, "accepted*.txt").Order(StringComparer.Ordinal).SelectMany(File.ReadLines))
         {
             if (line.StartsWith("reason: ", StringComparison.Ordinal))
             {
