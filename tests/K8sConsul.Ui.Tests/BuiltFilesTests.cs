@@ -10,7 +10,7 @@ public sealed class BuiltFilesTests : IDisposable
     public void Dispose() => _copy.Delete(recursive: true);
 
     [Fact]
-    public async Task The_committed_files_are_built_from_the_source()
+    public async Task The_source_passes_ESLint_and_builds_the_committed_files()
     {
         string npm = Testbed.Program("npm");
         string source = Checkout.File("agent/K8sConsul.Ui");
@@ -26,6 +26,7 @@ public sealed class BuiltFilesTests : IDisposable
         }
 
         await RunAsync(npm, "ci");
+        await RunAsync(npm, "run", "lint");
         await RunAsync(npm, "run", "build");
         string built = Path.Combine(_copy.FullName, "dist");
         string committed = Path.Combine(source, "dist");

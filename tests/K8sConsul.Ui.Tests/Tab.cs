@@ -31,6 +31,14 @@ public sealed class Tab : IAsyncDisposable
 
     public ILocator Link(string name) => Page.GetByRole(AriaRole.Link, new PageGetByRoleOptions { Name = name, Exact = true });
 
+    public ILocator Field(string label) => Page.GetByLabel(label, new PageGetByLabelOptions { Exact = true });
+
+    public async Task SaveAsync()
+    {
+        await Button("Save").ClickAsync();
+        await SeesAsync(Page.GetByText("Saved.", new PageGetByTextOptions { Exact = true }));
+    }
+
     public static Task SeesAsync(ILocator what) => Assertions.Expect(what).ToBeVisibleAsync();
 
     public async ValueTask DisposeAsync()

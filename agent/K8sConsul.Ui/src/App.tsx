@@ -3,8 +3,9 @@ import { read } from './api';
 import { datacentersPath } from './first.js';
 import { Login } from './parts/Login';
 import { ThemeSwitch } from './parts/ThemeSwitch';
-import { navigate, to, usePlace } from './router';
-import { currentToken, onTokenChange } from './token';
+import { leaveFor, navigate, to, usePlace } from './router';
+import { onTokenChange } from './token';
+import { hasUnsavedEdit } from './unsaved';
 import { AccessControl } from './views/AccessControl';
 import { ClusterView } from './views/Cluster';
 import { Keys } from './views/Keys';
@@ -24,8 +25,9 @@ const sections: Record<string, string> = {
 export function App() {
   const place = usePlace();
   const datacenters = useDatacenters();
-  const [login, setLogin] = useState(0);
-  useEffect(() => onTokenChange(() => setLogin((number) => number + 1)), []);
+  // Another token reloads the view, unless it has an unsaved edit: the user may have logged in to save it.
+  const [login, setLogin] = useState({ reloads: 0 });
+  useEffect(() => onTokenChange(() => setLogin(({ reloads }) => ({ reloads: hasUnsavedEdit() ? reloads : reloads + 1 }))), []);
   const datacenter = place.parts[0] || datacenters[0] || '';
   const section = place.parts[1] || 'services';
   const isKnown = section in sections;
@@ -71,10 +73,10 @@ export function App() {
           <Login />
         </div>
       </header>
-      <main id="main" ref={main} tabindex={-1} key={`${login} ${currentToken()?.AccessorID ?? ''}`}>
+      <main id="main" ref={main} tabindex={-1} key={login.reloads}>
         {!datacenter ? <p class="empty" aria-busy="true">Loading …</p>
           : !isKnown ? <><h1>Not found</h1><p>This page has no view at this address.</p></>
-          : <View datacenter={datacenter} section={section} parts={place.parts.slice(2)} />}
+          : <View key={datacenter} datacenter={datacenter} section={section} parts={place.parts.slice(2)} />}
       </main>
     </>
   );
@@ -108,7 +110,16 @@ function DatacenterMenu({ datacenter, all, section }: { datacenter: string; all:
   return known.length < 2 ? (
     <span class="datacenter">{datacenter}</span>
   ) : (
-    <select class="datacenter" aria-label="Datacenter" value={datacenter} onChange={(event) => navigate(to([event.currentTarget.value, section]))}>
+    <select
+      class="datacenter"
+      aria-label="Datacenter"
+      value={datacenter}
+      onChange={({ currentTarget: menu }) => {
+        if (!leaveFor(to([menu.value, section]))) {
+          menu.value = datacenter;
+        }
+      }}
+    >
       {known.map((name) => <option key={name}>{name}</option>)}
     </select>
   );

@@ -47,10 +47,18 @@ export async function call(method: string, path: string, options: CallOptions = 
   return response;
 }
 
+/** The JSON of a response. The flags of keys become strings, because a JavaScript number holds only 53 of their 64 bits. */
+export async function bodyOf<T>(path: string, response: Response): Promise<T> {
+  // The pattern cannot match within a string, where quotes are escaped.
+  return path.startsWith('/v1/kv/')
+    ? (JSON.parse((await response.text()).replace(/"Flags":\s*(\d+)/g, '"Flags":"$1"')) as T)
+    : ((await response.json()) as T);
+}
+
 /** Undefined when there is no such thing. */
 export async function read<T>(path: string, options?: CallOptions): Promise<T | undefined> {
   const response = await call('GET', path, options);
-  return response.status === 404 ? undefined : ((await response.json()) as T);
+  return response.status === 404 ? undefined : bodyOf<T>(path, response);
 }
 
 /** A write, and what it answers. */

@@ -1,6 +1,6 @@
 // Data that follows the cluster by blocking queries.
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { ApiError, call, messageOf } from './api';
+import { ApiError, bodyOf, call, messageOf } from './api';
 
 export interface Live<T> {
   /** Undefined until the first answer, and when there is no such thing. */
@@ -56,7 +56,7 @@ async function run<T>(path: string, report: (live: Live<T>) => void, end: AbortS
       const next = Number(response.headers.get('X-Consul-Index') ?? 0);
       if (next !== index || last.error) {
         const hasHidden = response.headers.get('X-Consul-Results-Filtered-By-ACLs') === 'true';
-        last = isMissing ? { index: next, isMissing, hasHidden } : { index: next, isMissing, hasHidden, data: (await response.json()) as T };
+        last = { index: next, isMissing, hasHidden, ...(isMissing ? {} : { data: await bodyOf<T>(path, response) }) };
         report(last);
       }
 

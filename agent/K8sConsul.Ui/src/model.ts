@@ -65,7 +65,8 @@ export interface Entry {
   Key: string;
   /** Base64; null when empty. */
   Value: string | null;
-  Flags: number;
+  /** A 64-bit number in decimal: see `bodyOf`. */
+  Flags: string;
   Session?: string;
   LockIndex: number;
   CreateIndex: number;

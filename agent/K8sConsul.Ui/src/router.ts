@@ -1,6 +1,7 @@
 // Addresses of views. The paths are those of Consul's own page where they mean the same.
 import { useEffect, useState } from 'preact/hooks';
 import { root } from './first.js';
+import { confirmDiscard } from './unsaved';
 
 export interface Place {
   /** Decoded parts of the path below the root. The first is the datacenter. */
@@ -10,6 +11,9 @@ export interface Place {
 
 const listeners = new Set<() => void>();
 
+/** The history entry that is shown. Entries hold their position, so that Back and Forward can be undone. */
+let shown = currentEntry();
+
 /** An address of this page. Empty values of the query are left out. */
 export function to(parts: readonly string[], query: Record<string, string> = {}): string {
   const search = new URLSearchParams(Object.entries(query).filter(([, value]) => value !== '')).toString();
@@ -18,13 +22,23 @@ export function to(parts: readonly string[], query: Record<string, string> = {})
 
 export function navigate(address: string, replace = false): void {
   if (replace) {
-    history.replaceState(null, '', address);
+    history.replaceState(shown.position, '', address);
   } else {
-    history.pushState(null, '', address);
+    history.pushState(shown.position + 1, '', address);
     scrollTo(0, 0);
   }
 
-  listeners.forEach((listener) => listener());
+  showCurrentEntry();
+}
+
+/** Navigates at the user's request. False if they choose to keep an unsaved edit instead. */
+export function leaveFor(address: string): boolean {
+  const isAllowed = mayShow(new URL(address, location.href).pathname);
+  if (isAllowed) {
+    navigate(address);
+  }
+
+  return isAllowed;
 }
 
 export function usePlace(): Place {
@@ -32,11 +46,7 @@ export function usePlace(): Place {
   useEffect(() => {
     const changed = () => setPlace(currentPlace());
     listeners.add(changed);
-    addEventListener('popstate', changed);
-    return () => {
-      listeners.delete(changed);
-      removeEventListener('popstate', changed);
-    };
+    return () => void listeners.delete(changed);
   }, []);
   return place;
 }
@@ -57,6 +67,19 @@ export function useQueryValue(name: string): [string, (value: string) => void] {
   return [value, set];
 }
 
+function mayShow(path: string): boolean {
+  return path === shown.path || confirmDiscard();
+}
+
+function currentEntry(): { position: number; path: string } {
+  return { position: typeof history.state === 'number' ? history.state : 0, path: location.pathname };
+}
+
+function showCurrentEntry(): void {
+  shown = currentEntry();
+  listeners.forEach((listener) => listener());
+}
+
 function currentPlace(): Place {
   const path = location.pathname.startsWith(root) ? location.pathname.slice(root.length) : '';
   return { parts: path === '' ? [] : path.split('/').map(decode), query: new URLSearchParams(location.search) };
@@ -71,12 +94,20 @@ function decode(part: string): string {
   }
 }
 
+addEventListener('popstate', () => {
+  if (mayShow(location.pathname)) {
+    showCurrentEntry();
+  } else {
+    history.go(shown.position - currentEntry().position);
+  }
+});
+
 // Links are ordinary ones; those to other views do not load the page again.
 document.addEventListener('click', (event) => {
   const link = event.target instanceof Element ? event.target.closest('a') : null;
   const isPlain = event.button === 0 && !event.ctrlKey && !event.metaKey && !event.shiftKey && !event.altKey;
   if (link && isPlain && !link.target && link.origin === location.origin && link.pathname.startsWith(root) && !event.defaultPrevented) {
     event.preventDefault();
-    navigate(link.pathname + link.search);
+    leaveFor(link.pathname + link.search);
   }
 });

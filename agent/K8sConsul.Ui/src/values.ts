@@ -3,11 +3,11 @@ export function decodeValue(base64: string | null): Uint8Array {
   return Uint8Array.from(atob(base64 ?? ''), (char) => char.charCodeAt(0));
 }
 
-/** Null when the bytes are no text, or one that an edit field would change. */
+/** Null when the bytes are not UTF-8 text. */
 export function textOf(bytes: Uint8Array): string | null {
   try {
     const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
-    return /[\0\r]/.test(text) ? null : text;
+    return text.includes('\0') ? null : text;
   } catch {
     return null;
   }

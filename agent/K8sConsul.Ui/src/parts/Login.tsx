@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, messageOf, read } from '../api';
 import { currentToken, setToken, type Token } from '../token';
+import { confirmDiscard } from '../unsaved';
 import { Dialog } from './Dialog';
 
 const askEvent = 'ask-for-token';
@@ -22,7 +23,7 @@ export function Login() {
   return (
     <>
       {token ? (
-        <button type="button" onClick={() => setToken(undefined)} title={`Token ${token.AccessorID}`}>Log out</button>
+        <button type="button" onClick={() => confirmDiscard() && setToken(undefined)} title={`Token ${token.AccessorID}`}>Log out</button>
       ) : (
         <button type="button" onClick={askForToken}>Log in</button>
       )}

@@ -1,4 +1,6 @@
+import { indentJson } from '../indentJson';
 import { jsonProblem } from '../values';
+import { TextArea } from './TextArea';
 
 export type Format = 'text' | 'json';
 
@@ -21,18 +23,10 @@ export function ValueField({ text, format, onText, onFormat }: Props) {
           <option value="json">JSON</option>
         </select>
         {format === 'json' && (
-          <button type="button" disabled={problem !== ''} onClick={() => onText(JSON.stringify(JSON.parse(text), null, 2))}>Indent</button>
+          <button type="button" disabled={problem !== ''} onClick={() => onText(indentJson(text))}>Indent</button>
         )}
       </div>
-      <textarea
-        id="value"
-        rows={14}
-        spellcheck={false}
-        value={text}
-        aria-invalid={problem !== ''}
-        aria-describedby="value-problem"
-        onInput={(event) => onText(event.currentTarget.value)}
-      />
+      <TextArea id="value" rows={14} aria-invalid={problem !== ''} aria-describedby="value-problem" text={text} onText={onText} />
       <p id="value-problem" class="problem">{problem && `No valid JSON: ${problem}`}</p>
     </>
   );

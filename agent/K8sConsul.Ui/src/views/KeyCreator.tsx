@@ -1,8 +1,9 @@
 import { useState } from 'preact/hooks';
 import { keyPath, messageOf, write } from '../api';
-import { keyAddress } from '../keyAddress';
+import { hasAddress, keyAddress } from '../keyAddress';
 import { ValueField, type Format } from '../parts/ValueField';
 import { navigate } from '../router';
+import { useUnsavedEdit } from '../unsaved';
 import { jsonProblem } from '../values';
 import { KeyPath } from './KeyPath';
 
@@ -12,7 +13,14 @@ export function KeyCreator({ datacenter, folder }: { datacenter: string; folder:
   const [format, setFormat] = useState<Format>('text');
   const [error, setError] = useState('');
   const isFolder = name.endsWith('/');
+  useUnsavedEdit(name !== '' || text !== '');
   const create = async () => {
+    if (!hasAddress(folder + name)) {
+      // The browser would normalize the URL and write another key.
+      setError('No part of a name can be empty, "." or "..".');
+      return;
+    }
+
     try {
       // Index 0: only if there is no such key.
       if (await write<boolean>('PUT', keyPath(datacenter, folder + name, { cas: '0' }), isFolder ? '' : text)) {

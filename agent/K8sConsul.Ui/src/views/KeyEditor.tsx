@@ -8,6 +8,7 @@ import { Facts } from '../parts/Facts';
 import { Notice, Trouble } from '../parts/Notices';
 import { ValueField, type Format } from '../parts/ValueField';
 import { navigate, to } from '../router';
+import { useUnsavedEdit } from '../unsaved';
 import { decodeValue, hexDump, isJsonDocument, jsonProblem, textOf } from '../values';
 import { KeyPath } from './KeyPath';
 
@@ -46,6 +47,7 @@ function Editor({ datacenter, name, now, answer }: EditorProps) {
   const [message, setMessage] = useState('');
   const [error, setError] = useState('');
   const isEdited = text !== (textOfEntry(base) ?? '');
+  useUnsavedEdit(isEdited);
   // What was there before an own save is no news, although it shows a moment longer.
   const [replaced, setReplaced] = useState(-1);
   const isOutdated = answer !== replaced && now?.ModifyIndex !== base?.ModifyIndex;
@@ -56,9 +58,11 @@ function Editor({ datacenter, name, now, answer }: EditorProps) {
     setText(textOfEntry(entry) ?? '');
   };
   useEffect(() => {
-    if (isOutdated && (!isEdited || isSameValue)) {
+    if (isOutdated && isSameValue) {
       // A lock changes the entry and not its value: then the edit stays.
-      isSameValue ? setBase(now) : take(now);
+      setBase(now);
+    } else if (isOutdated && !isEdited) {
+      take(now);
     }
   }, [isOutdated, isEdited, isSameValue, now]);
 
@@ -66,11 +70,12 @@ function Editor({ datacenter, name, now, answer }: EditorProps) {
     setError('');
     setMessage('');
     try {
-      const isSaved = await write<boolean>('PUT', keyPath(datacenter, name, { cas: String(base?.ModifyIndex ?? 0), flags: String(base?.Flags ?? 0) }), text);
-      if (isSaved) {
+      const query = { cas: String(base?.ModifyIndex ?? 0), flags: base?.Flags ?? '0' };
+      if (await write<boolean>('PUT', keyPath(datacenter, name, query), text)) {
         const saved = (await read<Entry[]>(keyPath(datacenter, name)))?.[0];
         setReplaced(answer);
-        setBase(saved);
+        // Another value is of a later write by somebody else, and must show as a conflict.
+        setBase(textOfEntry(saved) === text ? saved : base);
         setMessage('Saved.');
       } else {
         setError('Not saved: somebody else has changed this key.');
@@ -85,7 +90,7 @@ function Editor({ datacenter, name, now, answer }: EditorProps) {
   }
 
   const bytes = decodeValue(now?.Value ?? null);
-  const isText = !now || textOf(bytes) !== null;
+  const isText = !now || isEdited || textOf(bytes) !== null;
   return (
     <>
       {isOutdated && isEdited && !isSameValue && (
@@ -123,7 +128,17 @@ function Editor({ datacenter, name, now, answer }: EditorProps) {
           {now && <div class="actions"><DeleteKey datacenter={datacenter} name={name} entry={now} /></div>}
         </>
       )}
-      {now && <Facts of={{ Key: <code>{name}</code>, Size: `${numberText(bytes.length)} bytes`, Flags: now.Flags || undefined, 'Modify index': now.ModifyIndex, 'Times locked': now.LockIndex || undefined }} />}
+      {now && (
+        <Facts
+          of={{
+            Key: <code>{name}</code>,
+            Size: `${numberText(bytes.length)} bytes`,
+            Flags: now.Flags === '0' ? undefined : now.Flags,
+            'Modify index': now.ModifyIndex,
+            'Times locked': now.LockIndex || undefined,
+          }}
+        />
+      )}
     </>
   );
 }

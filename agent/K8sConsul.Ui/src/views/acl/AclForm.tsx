@@ -4,6 +4,7 @@ import { apiPath, ApiError, messageOf, read, write } from '../../api';
 import { Notice } from '../../parts/Notices';
 import { DangerButton } from '../../parts/Dialog';
 import { navigate, to } from '../../router';
+import { useUnsavedEdit } from '../../unsaved';
 
 interface Props<T> {
   datacenter: string;
@@ -25,12 +26,14 @@ interface Props<T> {
 export function AclForm<T extends object>({ datacenter, kind, one, id, empty, idOf, titleOf, lockedBecause, children }: Props<T>) {
   const isNew = id === 'create';
   const [item, setItem] = useState<T | undefined>(isNew ? empty : undefined);
-  const [title, setTitle] = useState(isNew ? `New ${one}` : '');
+  const [stored, setStored] = useState(item);
+  const title = isNew ? `New ${one}` : stored && titleOf(stored);
+  useUnsavedEdit(JSON.stringify(item) !== JSON.stringify(stored));
   const [error, setError] = useState('');
   const [message, setMessage] = useState('');
   const load = (loaded: T) => {
     setItem(loaded);
-    setTitle(titleOf(loaded));
+    setStored(loaded);
   };
   useEffect(() => {
     if (!isNew) {
@@ -45,11 +48,19 @@ export function AclForm<T extends object>({ datacenter, kind, one, id, empty, id
     setError('');
     setMessage('');
     try {
+      // The ACL API has no check-and-set. Without this check, a form that was left open would restore rights that were revoked since.
+      if (!isNew && modifyIndexOf(await read<T>(apiPath(datacenter, ['acl', one, id]))) !== modifyIndexOf(stored)) {
+        setError(`Not saved: somebody else has changed this ${one}. Reload the page to see their version.`);
+        return;
+      }
+
       const saved = await write<T>('PUT', apiPath(datacenter, ['acl', one, ...(isNew ? [] : [id])]), item);
       if (isNew) {
         navigate(to([datacenter, 'acls', kind, idOf(saved)]));
       } else {
-        load(saved);
+        setStored(saved);
+        // Keep what was typed during the request.
+        setItem((current) => (current === item ? saved : current));
         setMessage('Saved.');
       }
     } catch (failure) {
@@ -90,4 +101,8 @@ export function AclForm<T extends object>({ datacenter, kind, one, id, empty, id
       )}
     </>
   );
+}
+
+function modifyIndexOf(item: { ModifyIndex?: number } | undefined): number | undefined {
+  return item?.ModifyIndex;
 }

@@ -1,5 +1,7 @@
+import { TextArea } from '../../parts/TextArea';
 import { AclForm } from './AclForm';
 import { AclList } from './AclList';
+import { DescriptionField } from './DescriptionField';
 
 interface Policy {
   ID?: string;
@@ -35,21 +37,23 @@ export function Policies({ datacenter, id }: { datacenter: string; id: string | 
             Name
             <input required pattern="[A-Za-z0-9_\-]+" title="Letters, digits, hyphens and underscores" spellcheck={false} value={policy.Name} onInput={(event) => change({ Name: event.currentTarget.value })} />
           </label>
-          <label class="field">
-            Description
-            <input value={policy.Description} onInput={(event) => change({ Description: event.currentTarget.value })} />
-          </label>
+          <DescriptionField text={policy.Description} onText={(Description) => change({ Description })} />
           <label class="field">
             Rules (HCL or JSON)
-            <textarea rows={12} spellcheck={false} placeholder={'service_prefix "" {\n  policy = "read"\n}'} value={policy.Rules ?? ''} onInput={(event) => change({ Rules: event.currentTarget.value })} />
+            <TextArea
+              rows={12}
+              placeholder={'service_prefix "" {\n  policy = "read"\n}'}
+              text={policy.Rules ?? ''}
+              onText={(Rules) => change({ Rules })}
+            />
           </label>
           <label class="field">
             Valid in datacenters
             <input
               placeholder="All"
               spellcheck={false}
-              value={(policy.Datacenters ?? []).join(' ')}
-              onChange={(event) => change({ Datacenters: event.currentTarget.value.split(/[\s,]+/).filter(Boolean) })}
+              defaultValue={(policy.Datacenters ?? []).join(' ')}
+              onInput={(event) => change({ Datacenters: event.currentTarget.value.split(/[\s,]+/).filter(Boolean) })}
             />
           </label>
         </>

@@ -1,21 +1,29 @@
 import { AclForm } from './AclForm';
 import { AclList } from './AclList';
-import { LinkNames, LinkPicker, ServiceIdentities, type Link, type ServiceIdentity } from './Links';
+import { DescriptionField } from './DescriptionField';
+import { GrantFields, GrantSummary } from './GrantFields';
+import { grantLabels, type Grants } from './grants';
 
-interface Role {
+interface Role extends Grants {
   ID?: string;
   Name: string;
   Description: string;
-  Policies?: Link[] | null;
-  ServiceIdentities?: ServiceIdentity[] | null;
 }
 
 const empty: Role = { Name: '', Description: '' };
 
 export function Roles({ datacenter, id }: { datacenter: string; id: string | undefined }) {
   return id === undefined ? (
-    <AclList<Role> datacenter={datacenter} kind="roles" one="role" title="Roles" idOf={(role) => role.ID ?? ''} nameOf={(role) => role.Name} textOf={(role) => role.Description}>
-      {(role) => <LinkNames of={[role.Policies]} />}
+    <AclList<Role>
+      datacenter={datacenter}
+      kind="roles"
+      one="role"
+      title="Roles"
+      idOf={(role) => role.ID ?? ''}
+      nameOf={(role) => role.Name}
+      textOf={(role) => [role.Description, ...grantLabels(role)].join(' ')}
+    >
+      {(role) => <GrantSummary grants={role} />}
     </AclList>
   ) : (
     <AclForm<Role> key={id} datacenter={datacenter} kind="roles" one="role" id={id} empty={empty} idOf={(role) => role.ID ?? ''} titleOf={(role) => role.Name}>
@@ -25,12 +33,8 @@ export function Roles({ datacenter, id }: { datacenter: string; id: string | und
             Name
             <input required pattern="[A-Za-z0-9_\-]+" title="Letters, digits, hyphens and underscores" spellcheck={false} value={role.Name} onInput={(event) => change({ Name: event.currentTarget.value })} />
           </label>
-          <label class="field">
-            Description
-            <input value={role.Description} onInput={(event) => change({ Description: event.currentTarget.value })} />
-          </label>
-          <LinkPicker datacenter={datacenter} kind="policies" label="Policies" chosen={role.Policies} onChange={(Policies) => change({ Policies })} />
-          <ServiceIdentities chosen={role.ServiceIdentities} onChange={(ServiceIdentities) => change({ ServiceIdentities })} />
+          <DescriptionField text={role.Description} onText={(Description) => change({ Description })} />
+          <GrantFields datacenter={datacenter} grants={role} change={change} />
         </>
       )}
     </AclForm>

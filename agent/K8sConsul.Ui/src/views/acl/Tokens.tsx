@@ -2,15 +2,14 @@ import { Facts } from '../../parts/Facts';
 import { currentToken } from '../../token';
 import { AclForm } from './AclForm';
 import { AclList } from './AclList';
-import { LinkNames, LinkPicker, ServiceIdentities, type Link, type ServiceIdentity } from './Links';
+import { DescriptionField } from './DescriptionField';
+import { GrantFields, GrantSummary } from './GrantFields';
+import { grantLabels, type Grants } from './grants';
 
-interface Token {
+interface Token extends Grants {
   AccessorID?: string;
   SecretID?: string;
   Description: string;
-  Policies?: Link[] | null;
-  Roles?: Link[] | null;
-  ServiceIdentities?: ServiceIdentity[] | null;
   Local?: boolean;
   CreateTime?: string;
   ExpirationTime?: string;
@@ -23,10 +22,18 @@ const anonymous = '00000000-0000-0000-0000-000000000002';
 
 export function Tokens({ datacenter, id }: { datacenter: string; id: string | undefined }) {
   return id === undefined ? (
-    <AclList<Token> datacenter={datacenter} kind="tokens" one="token" title="Tokens" idOf={(token) => token.AccessorID ?? ''} nameOf={titleOf} textOf={(token) => [...(token.Policies ?? []), ...(token.Roles ?? [])].map((link) => link.Name).join(' ')}>
+    <AclList<Token>
+      datacenter={datacenter}
+      kind="tokens"
+      one="token"
+      title="Tokens"
+      idOf={(token) => token.AccessorID ?? ''}
+      nameOf={titleOf}
+      textOf={(token) => grantLabels(token).join(' ')}
+    >
       {(token) => (
         <>
-          <LinkNames of={[token.Policies, token.Roles]} />
+          <GrantSummary grants={token} />
           <span class="figures">
             {token.AccessorID === currentToken()?.AccessorID && <b>Yours</b>}
             {token.Local && <span class="muted">Only {datacenter}</span>}
@@ -50,13 +57,8 @@ export function Tokens({ datacenter, id }: { datacenter: string; id: string | un
               }}
             />
           )}
-          <label class="field">
-            Description
-            <input value={token.Description} onInput={(event) => change({ Description: event.currentTarget.value })} />
-          </label>
-          <LinkPicker datacenter={datacenter} kind="policies" label="Policies" chosen={token.Policies} onChange={(Policies) => change({ Policies })} />
-          <LinkPicker datacenter={datacenter} kind="roles" label="Roles" chosen={token.Roles} onChange={(Roles) => change({ Roles })} />
-          <ServiceIdentities chosen={token.ServiceIdentities} onChange={(ServiceIdentities) => change({ ServiceIdentities })} />
+          <DescriptionField text={token.Description} onText={(Description) => change({ Description })} />
+          <GrantFields datacenter={datacenter} grants={token} hasRoles change={change} />
           {isNew && (
             <>
               <label class="field">
