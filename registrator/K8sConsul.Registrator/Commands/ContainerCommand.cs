@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Docker.DotNet;
@@ -177,7 +176,8 @@ internal sealed partial class ContainerCommand(Surroundings surroundings)
     }
 
     private static string Usage(FlagTable flags) =>
-        string.Create(CultureInfo.InvariantCulture, $"Usage of consul-registrator:\n  consul-registrator [options] <registry URI>\n  consul-registrator pods [options]\n\n{flags}");
+        "Usage of consul-registrator:\n  consul-registrator [options] <registry URI>\n"
+        + $"  consul-registrator pods [options]\n  consul-registrator sync [options]\n\n{flags}";
 
     [LoggerMessage(30, LogLevel.Warning, "the Consul agent does not answer: {Failure}")]
     private static partial void LogPing(ILogger logger, string failure);
