@@ -201,6 +201,7 @@ public sealed class KubeApi : IDisposable
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         ObjectDecoder.WithKind(resource, entity);
+        entity.Metadata.ManagedFields = null; // The client package cannot serialize them, and the server keeps them.
         string path = resource.Path(entity.Metadata.NamespaceProperty, entity.Metadata.Name, subresource) +
             $"?fieldManager={Uri.EscapeDataString(FieldManager)}";
         return Read(resource, await SendAsync(HttpMethod.Put, path, KubernetesJson.Serialize(entity), "application/json", cancellation).ConfigureAwait(false));
