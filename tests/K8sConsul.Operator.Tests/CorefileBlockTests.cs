@@ -15,17 +15,17 @@ public sealed class CorefileBlockTests
     public void Added_block_leaves_the_rest_as_it_is_and_goes_without_a_trace(string file)
     {
         string before = File.ReadAllText(file);
-        string with = s_block.AddTo(before, out _)!;
+        string with = s_block.AddTo(before);
         Assert.Equal(before + "# BEGIN k8sconsul uid-1\n" + s_block.Text + "# END k8sconsul uid-1\n", with);
-        Assert.Equal(with, s_block.AddTo(with, out _));
+        Assert.Equal(with, s_block.AddTo(with));
         Assert.Equal(before, s_block.RemoveFrom(with));
     }
 
     [Fact]
     public void Another_address_replaces_the_block_where_it_is()
     {
-        string corefile = s_block.AddTo(".:53 {\n}\n", out _) + "example.org {\n}\n";
-        string moved = (s_block with { Address = "10.96.0.99" }).AddTo(corefile, out _)!;
+        string corefile = s_block.AddTo(".:53 {\n}\n") + "example.org {\n}\n";
+        string moved = (s_block with { Address = "10.96.0.99" }).AddTo(corefile);
         Assert.Equal(corefile.Replace("10.96.0.53", "10.96.0.99", StringComparison.Ordinal), moved);
     }
 
@@ -33,24 +33,34 @@ public sealed class CorefileBlockTests
     public void Two_clusters_with_domains_of_their_own_do_not_meet()
     {
         var other = new CorefileBlock("uid-2", "dc2.consul", "10.96.0.54");
-        string both = other.AddTo(s_block.AddTo(".:53 {\n}\n", out _)!, out _)!;
-        Assert.Equal(other.AddTo(".:53 {\n}\n", out _), s_block.RemoveFrom(both));
+        string both = other.AddTo(s_block.AddTo(".:53 {\n}\n"));
+        Assert.Equal(other.AddTo(".:53 {\n}\n"), s_block.RemoveFrom(both));
     }
 
     [Theory]
-    [InlineData("consul {\n}\n", CorefileRefusal.ForeignBlock)]
-    [InlineData(".:53 {\n}\nCONSUL.:53 {\n forward . 1.2.3.4\n}\n", CorefileRefusal.ForeignBlock)]
-    [InlineData("example.org, dns://consul:53 {\n}\n", CorefileRefusal.ForeignBlock)]
-    [InlineData("# consul {\n.:53 {\n}\n", CorefileRefusal.None)]
-    [InlineData(".:53 {\n template IN A consul {\n }\n}\n", CorefileRefusal.None)]
-    [InlineData(".:53 {\n rewrite name \"}\" x\n}\n", CorefileRefusal.None)]
-    [InlineData(".:53 {\n", CorefileRefusal.Unbalanced)]
-    [InlineData(".:53 {\n}\n}\n", CorefileRefusal.Unbalanced)]
-    public void Corefile_is_refused(string corefile, CorefileRefusal expected)
+    [InlineData("# BEGIN k8sconsul uid-1\n.:53 {\n}\n")]
+    [InlineData("# END k8sconsul uid-1\n.:53 {\n}\n")]
+    public void A_single_marker_encloses_nothing(string corefile) => Assert.Equal(corefile, s_block.RemoveFrom(s_block.AddTo(corefile)));
+
+    [Theory]
+    [MemberData(nameof(Corefiles))]
+    public void Every_mutation_that_parses_can_be_extended(string file)
     {
-        string? with = s_block.AddTo(corefile, out CorefileRefusal refusal);
-        Assert.Equal(expected, refusal);
-        Assert.Equal(expected == CorefileRefusal.None, with is not null);
+        string original = File.ReadAllText(file);
+        Assert.Contains("cluster.local", Corefile.Parse(original)!.KubernetesZones);
+        string[] pieces = ["{", " }", "\"", "#", "\n", ",", "\\", "import ", "://", "\r", " \"\" "];
+        var random = new Random(1);
+        for (int round = 0; round < 300; round++)
+        {
+            string text = original;
+            for (int edits = random.Next(1, 4); edits > 0; edits--)
+            {
+                int at = random.Next(text.Length - 3);
+                text = text.Remove(at, random.Next(3)).Insert(at, pieces[random.Next(pieces.Length)]);
+            }
+
+            Assert.True(Corefile.Parse(text) is null || Corefile.Parse(s_block.AddTo(text))?.Serves("consul") == true, text);
+        }
     }
 
     private static string Here([CallerFilePath] string path = "") => path;

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
@@ -9,156 +8,153 @@ using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Forwarding;
 
-/// <summary>How it stands with the names below the domain in every pod.</summary>
-/// <param name="IsTrue">They resolve.</param>
-public sealed record ForwardingState(bool IsTrue, string Reason, string Message, string? Instructions = null);
-
-/// <summary>Tells the cluster's own DNS, CoreDNS, who answers for the domain.</summary>
+/// <summary>Reads the configuration of the cluster DNS, and carries out the <see cref="ForwardingPlan"/>.</summary>
 public sealed class DnsForwarder(KubeApi api, TimeProvider time)
 {
-    private const string SystemNamespace = "kube-system";
-    private const string ConfigName = "coredns";
-    private const string CustomName = "coredns-custom";
-    private const string Corefile = "Corefile";
+    private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>The ConfigMap reaches CoreDNS's pods within a minute, and they read it every half minute.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    /// <summary>Resolves a name as any pod would: the operator's pod uses the same DNS.</summary>
+    public Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = Dns.GetHostAddressesAsync;
 
-    /// <summary>Somebody who takes the block away again and again owns the file: an operator that fought him would have CoreDNS reload for ever.</summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromMinutes(10);
-
-    private readonly ConcurrentDictionary<string, long> _writtenAt = new(StringComparer.Ordinal);
-
+    /// <returns>Null: forwarding is off.</returns>
     public async Task<ForwardingState?> EnsureAsync(ClusterLayout layout, CancellationToken cancellation)
     {
-        DnsSpec dns = layout.Cluster.Spec.Dns;
-        if (!dns.Enabled || dns.Forwarding == "off")
+        DnsSpec spec = layout.Cluster.Spec.Dns;
+        V1Service? service = await OwnServiceAsync(layout, cancellation).ConfigureAwait(false);
+        if (!spec.Enabled || spec.Forwarding == "off")
         {
             await RemoveAsync(layout, cancellation).ConfigureAwait(false);
+            await RecordAsync(service, history: null, cancellation).ConfigureAwait(false);
             return null;
         }
 
-        V1Service? service = await api.GetAsync(KubeResources.Services, layout.Namespace, layout.DnsName, cancellation).ConfigureAwait(false);
-        if (service?.Spec.ClusterIP is not { Length: > 0 } address)
+        CorefileBlock block = BlockOf(layout, service?.Spec.ClusterIP ?? "");
+        string fileName = $"k8sconsul-{layout.Namespace}-{layout.Name}";
+        var request = new ForwardingRequest(block, fileName, layout.ClusterDomain, IsManaged: spec.Forwarding == "manage");
+        List<V1ConfigMap> maps = await ReadAsync(ClusterDns.KnownConfigMaps, cancellation).ConfigureAwait(false);
+        try
         {
-            return new ForwardingState(false, "NoAddress", $"the Service {layout.DnsName} has no address yet");
+            return await ReconcileAsync(request, maps, service, cancellation).ConfigureAwait(false);
         }
-
-        CorefileBlock block = BlockOf(layout, address);
-        if (dns.Forwarding == "instructions")
+        catch (KubeApiException refused) when (refused.IsForbidden)
         {
-            await RemoveAsync(layout, cancellation).ConfigureAwait(false);
-            return new ForwardingState(
-                false, "LeftToYou", "the cluster's DNS has to be told of the domain: see status.dnsInstructions",
-                $"Add this to the Corefile of CoreDNS (kubectl -n {SystemNamespace} edit configmap {ConfigName}):\n{block.Text}");
+            ForwardingState manual = ForwardingPlan.Of(request with { IsManaged = false }, DnsOf(maps), [], null, default).State;
+            string message = $"grant the operator access to {ClusterDns.Namespace}, or follow status.dnsInstructions: {refused.Message}";
+            return manual.Instructions is null ? manual : manual with { Reason = "Forbidden", Message = message };
         }
-
-        return await ManageAsync(layout, block, cancellation).ConfigureAwait(false);
     }
 
     public async Task RemoveAsync(ClusterLayout layout, CancellationToken cancellation)
     {
-        CorefileBlock block = BlockOf(layout, "");
-        _writtenAt.TryRemove(block.Owner, out _);
-        foreach (string name in (string[])[ConfigName, CustomName])
+        List<V1ConfigMap> maps = await ReadAsync([ClusterDns.CoreDns, ClusterDns.Custom], cancellation).ConfigureAwait(false);
+        await WriteAsync(maps, DnsOf(maps).Without(BlockOf(layout, "")), cancellation).ConfigureAwait(false);
+    }
+
+    private async Task<ForwardingState> ReconcileAsync(
+        ForwardingRequest request, List<V1ConfigMap> maps, V1Service? service, CancellationToken cancellation)
+    {
+        var selection = new Selection(CoreDnsHealth.PodSelector);
+        IReadOnlyList<V1Pod> pods = request.IsManaged
+            ? (await api.ListAsync(KubeResources.Pods, ClusterDns.Namespace, selection, cancellation).ConfigureAwait(false)).Items
+            : [];
+        var plan = ForwardingPlan.Of(request, DnsOf(maps), pods, HistoryOf(service), time.GetUtcNow().UtcDateTime);
+        if (plan.History?.Rollback is not null)
         {
-            V1ConfigMap? map = await api.GetAsync(KubeResources.ConfigMaps, SystemNamespace, name, cancellation).ConfigureAwait(false);
-            foreach ((string key, string text) in map?.Data ?? new Dictionary<string, string>(StringComparer.Ordinal))
+            // Recorded first: after a crash in between, a missing block without this record would be added again.
+            await RecordAsync(service, plan.History, cancellation).ConfigureAwait(false);
+            await WriteAsync(maps, plan.Desired, cancellation).ConfigureAwait(false);
+            return plan.State;
+        }
+
+        await WriteAsync(maps, plan.Desired, cancellation).ConfigureAwait(false);
+        await RecordAsync(service, plan.History, cancellation).ConfigureAwait(false);
+
+        string name = $"consul.service.{DnsZone.Normalize(request.Block.Domain)}.";
+        return plan.Verifies && await ResolvesAsync(name, cancellation).ConfigureAwait(false)
+            ? new ForwardingState(true, "Verified", $"{name} resolves in pods")
+            : plan.State;
+    }
+
+    /// <summary>A foreign Service of the same name must not receive the queries.</summary>
+    private async Task<V1Service?> OwnServiceAsync(ClusterLayout layout, CancellationToken cancellation)
+    {
+        V1Service? found = await api.GetAsync(KubeResources.Services, layout.Namespace, layout.DnsName, cancellation).ConfigureAwait(false);
+        return found?.Metadata.OwnerReferences?.Any(owner => owner.Uid == layout.Cluster.Metadata.Uid) == true ? found : null;
+    }
+
+    private async Task<List<V1ConfigMap>> ReadAsync(IEnumerable<string> names, CancellationToken cancellation)
+    {
+        List<V1ConfigMap> maps = [];
+        try
+        {
+            foreach (string name in names)
             {
-                string without = block.RemoveFrom(text);
-                if (without != text)
+                if (await api.GetAsync(KubeResources.ConfigMaps, ClusterDns.Namespace, name, cancellation).ConfigureAwait(false) is { } map)
                 {
-                    // A file of our own goes whole.
-                    await WriteAsync(map!, key, without.Length == 0 ? null : without, cancellation).ConfigureAwait(false);
+                    maps.Add(map);
                 }
             }
         }
+        catch (KubeApiException refused) when (refused.IsForbidden)
+        {
+            // Normal with namespaced RBAC: there is no block to remove, and the instructions are the general ones.
+        }
+
+        return maps;
     }
 
-    private async Task<ForwardingState> ManageAsync(ClusterLayout layout, CorefileBlock block, CancellationToken cancellation)
+    /// <summary>A concurrent change is a conflict. Not server-side apply: the Corefile is one field, and would become ours.</summary>
+    private async Task WriteAsync(List<V1ConfigMap> maps, ClusterDns desired, CancellationToken cancellation)
     {
-        V1ConfigMap? main = await api.GetAsync(KubeResources.ConfigMaps, SystemNamespace, ConfigName, cancellation).ConfigureAwait(false);
-        if (main?.Data?.TryGetValue(Corefile, out string? corefile) != true)
+        // A block that moves to another ConfigMap leaves the Corefile first, so that the zone is never defined twice.
+        foreach (IGrouping<string, (DnsFile File, string? Text)> changes in DnsOf(maps).ChangesTo(desired).GroupBy(
+            change => change.File.ConfigMap, StringComparer.Ordinal))
         {
-            return new ForwardingState(
-                false, "NoCoreDns", $"there is no ConfigMap {SystemNamespace}/{ConfigName} with a Corefile: this cluster's DNS is not CoreDNS as far as the operator knows it",
-                $"Forward the domain {block.Domain} to {block.Address}.");
-        }
-
-        // k3s and AKS own their Corefile, and read further files from a ConfigMap that is the user's.
-        bool isImporting = corefile!.Contains("custom/*.server", StringComparison.Ordinal);
-        V1ConfigMap? target = isImporting ? await api.GetAsync(KubeResources.ConfigMaps, SystemNamespace, CustomName, cancellation).ConfigureAwait(false) : main;
-        string key = isImporting ? $"k8sconsul-{layout.Namespace}-{layout.Name}.server" : Corefile;
-        string present = target?.Data?.TryGetValue(key, out string? text) == true ? text : "";
-        if (block.AddTo(isImporting ? corefile : present, out CorefileRefusal refusal) is null)
-        {
-            return new ForwardingState(
-                false, refusal.ToString(),
-                refusal == CorefileRefusal.ForeignBlock ? $"the Corefile has a block for {block.Domain} that is not the operator's" : "the braces of the Corefile do not match");
-        }
-
-        string wanted = block.AddTo(present, out _)!;
-        if (wanted == present)
-        {
-            return await VerifyAsync(block).ConfigureAwait(false);
-        }
-
-        if (_writtenAt.TryGetValue(block.Owner, out long before) && time.GetElapsedTime(before) < Pause && !present.Contains(block.Owner, StringComparison.Ordinal))
-        {
-            return new ForwardingState(false, "Contested", $"somebody took the block out of {SystemNamespace}/{target?.Metadata.Name}; it is added again ten minutes after the last time");
-        }
-
-        if (target is null)
-        {
-            var created = new V1ConfigMap
+            var empty = new V1ConfigMap { Metadata = new V1ObjectMeta { Name = changes.Key, NamespaceProperty = ClusterDns.Namespace } };
+            V1ConfigMap map = maps.Find(known => known.Metadata.Name == changes.Key)
+                ?? await api.CreateAsync(KubeResources.ConfigMaps, empty, cancellation).ConfigureAwait(false);
+            var patch = new JsonObject
             {
-                Metadata = new V1ObjectMeta { Name = CustomName, NamespaceProperty = SystemNamespace },
-                Data = new Dictionary<string, string>(StringComparer.Ordinal) { [key] = wanted },
+                ["metadata"] = new JsonObject { ["resourceVersion"] = map.Metadata.ResourceVersion },
+                ["data"] = new JsonObject(changes.Select(change => KeyValuePair.Create(change.File.Key, (JsonNode?)change.Text))),
             };
-            await api.CreateAsync(KubeResources.ConfigMaps, created, cancellation).ConfigureAwait(false);
+            await api.MergeAsync(KubeResources.ConfigMaps, ClusterDns.Namespace, changes.Key, patch, cancellation).ConfigureAwait(false);
         }
-        else
-        {
-            await WriteAsync(target, key, wanted, cancellation).ConfigureAwait(false);
-        }
-
-        _writtenAt[block.Owner] = time.GetTimestamp();
-        return new ForwardingState(false, "Written", "CoreDNS was told of the domain, and reads that within two minutes");
     }
 
-    /// <summary>Asks as any pod would: this program's own pod uses the same DNS.</summary>
-    private async Task<ForwardingState> VerifyAsync(CorefileBlock block)
+    private Task RecordAsync(V1Service? service, ForwardingHistory? history, CancellationToken cancellation)
     {
-        string name = $"consul.service.{block.Domain}.";
+        if (service is null || history == HistoryOf(service))
+        {
+            return Task.CompletedTask;
+        }
+
+        var annotations = new JsonObject { [ForwardingHistory.Annotation] = history?.ToString() };
+        var patch = new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } };
+        return api.MergeAsync(KubeResources.Services, service.Metadata.NamespaceProperty, service.Metadata.Name, patch, cancellation);
+    }
+
+    private async Task<bool> ResolvesAsync(string name, CancellationToken cancellation)
+    {
         try
         {
-            IPAddress[] found = await Dns.GetHostAddressesAsync(name).WaitAsync(TimeSpan.FromSeconds(5), time).ConfigureAwait(false);
-            if (found.Length > 0)
-            {
-                return new ForwardingState(true, "Verified", $"{name} resolves in pods");
-            }
+            return (await Resolve(name, cancellation).WaitAsync(LookupTimeout, time, cancellation).ConfigureAwait(false)).Length > 0;
         }
         catch (Exception failure) when (failure is SocketException or TimeoutException)
         {
-            // Told below: for a while this is to be expected.
+            return false;
         }
-
-        return _writtenAt.TryGetValue(block.Owner, out long since) && time.GetElapsedTime(since) < Patience
-            ? new ForwardingState(false, "Written", "CoreDNS was told of the domain, and reads that within two minutes")
-            : new ForwardingState(false, "NotAnswering", $"{name} does not resolve, although CoreDNS was told of the domain");
     }
 
-    /// <summary>Only if nobody changed it since it was read. Not by server-side apply: the Corefile is one field, and would be ours as a whole.</summary>
-    private Task WriteAsync(V1ConfigMap map, string key, string? text, CancellationToken cancellation) => api.MergeAsync(
-        KubeResources.ConfigMaps,
-        SystemNamespace,
-        map.Metadata.Name,
-        new JsonObject
-        {
-            ["metadata"] = new JsonObject { ["resourceVersion"] = map.Metadata.ResourceVersion },
-            ["data"] = new JsonObject { [key] = text },
-        },
-        cancellation);
+    private static ForwardingHistory? HistoryOf(V1Service? service) =>
+        ForwardingHistory.Parse(service?.Metadata.Annotation(ForwardingHistory.Annotation));
 
-    private static CorefileBlock BlockOf(ClusterLayout layout, string address) => new(layout.Cluster.Metadata.Uid, layout.Cluster.Spec.Domain, address);
+    private static ClusterDns DnsOf(List<V1ConfigMap> maps) => new(
+        [.. maps.Select(map => map.Metadata.Name)],
+        maps.Where(map => map.Data is not null)
+            .SelectMany(map => map.Data, (map, entry) => (new DnsFile(map.Metadata.Name, entry.Key), entry.Value))
+            .ToDictionary());
+
+    private static CorefileBlock BlockOf(ClusterLayout layout, string address) =>
+        new(layout.Cluster.Metadata.Uid, layout.Cluster.Spec.Domain, address);
 }

@@ -1,0 +1,72 @@
+using System.Net;
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Entities;
+using K8sConsul.Operator.Forwarding;
+using K8sConsul.Operator.Objects;
+
+namespace K8sConsul.Operator.Tests.Forwarding;
+
+[Tier(Tier.Ci)]
+public sealed class DnsForwarderTests : NamespaceTest
+{
+    private ClusterLayout _layout = null!;
+
+    public override async ValueTask InitializeAsync()
+    {
+        await base.InitializeAsync();
+        _layout = new(await Api.CreateAsync(ConsulCluster.Resource, new ConsulCluster { Metadata = Named("consul") }, default), "consul");
+        var service = new V1Service { Metadata = _layout.Metadata(_layout.DnsName, "dns"), Spec = new() { Ports = [new() { Port = 53 }] } };
+        await Api.CreateAsync(KubeResources.Services, service, default);
+    }
+
+    [Theory]
+    [InlineData(".:53 {\n}\n", ClusterDns.CoreDns)]
+    [InlineData(".:53 {\n}\nimport custom/*.server\n", ClusterDns.Custom)]
+    public async Task A_block_is_written_verified_rolled_back_retried_and_removed(string corefile, string target)
+    {
+        async Task<bool> HasBlockAsync() => (await Api.GetAsync(KubeResources.ConfigMaps, ClusterDns.Namespace, target, default))!
+            .Data?.Values.Any(text => text.Contains(_layout.Cluster.Metadata.Uid)) == true;
+
+        var metadata = new V1ObjectMeta { Name = ClusterDns.CoreDns, NamespaceProperty = ClusterDns.Namespace };
+        var data = new Dictionary<string, string> { ["Corefile"] = corefile };
+        await Api.ApplyAsync(KubeResources.ConfigMaps, new V1ConfigMap { Metadata = metadata, Data = data }, default);
+        Assert.Equal(("Written", true), (await EnsureAsync(Api, "manage"), await HasBlockAsync()));
+        Assert.Equal("Verified", await EnsureAsync(Api, "manage"));
+
+        metadata.Labels = new Dictionary<string, string> { ["k8s-app"] = "kube-dns" };
+        await CreatePodAsync(metadata, ForwardingPlanTests.Failing(sinceMinute: 0, exitCode: 1).Status);
+        Assert.Equal(("RolledBack", false), (await EnsureAsync(Api, "manage"), await HasBlockAsync()));
+        await Api.DeleteAsync(KubeResources.Pods, ClusterDns.Namespace, metadata.Name, default);
+        Assert.Equal(("RolledBack", false), (await EnsureAsync(Api, "manage"), await HasBlockAsync()));
+
+        Assert.Equal("LeftToYou", await EnsureAsync(Api, "instructions"));
+        Assert.Equal(("Written", true), (await EnsureAsync(Api, "manage"), await HasBlockAsync()));
+        Assert.Equal((null, false), (await EnsureAsync(Api, "off"), await HasBlockAsync()));
+        Assert.Equal(data, (await Api.GetAsync(KubeResources.ConfigMaps, ClusterDns.Namespace, ClusterDns.CoreDns, default))!.Data);
+    }
+
+    [Fact]
+    public async Task Only_managing_needs_access_to_kube_system()
+    {
+        using KubeApi limited = KubeApi.Connect(OperatorRun.Name, await NamespacedKubeconfigAsync());
+        Assert.Null(await EnsureAsync(limited, "off"));
+        Assert.Equal("LeftToYou", await EnsureAsync(limited, "instructions"));
+        Assert.Equal("Forbidden", await EnsureAsync(limited, "manage"));
+    }
+
+    [Fact]
+    public async Task Nothing_is_forwarded_to_a_foreign_Service()
+    {
+        await PatchAsync(KubeResources.Services, _layout.DnsName, "metadata", """{"ownerReferences": null}""");
+        Assert.Equal("NoAddress", await EnsureAsync(Api, "manage"));
+    }
+
+    /// <summary>Uses a new forwarder each time, like an operator that has restarted.</summary>
+    private async Task<string?> EnsureAsync(KubeApi api, string mode)
+    {
+        _layout.Cluster.Spec.Dns.Forwarding = mode;
+        var forwarder = new DnsForwarder(api, new FakeTimeProvider()) { Resolve = (_, _) => Task.FromResult(new[] { IPAddress.Loopback }) };
+        return (await forwarder.EnsureAsync(_layout, default))?.Reason;
+    }
+}
