@@ -46,7 +46,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: Snapshots of a cluster's data, taken once or on a schedule, and kept on a volume.
+          description: Snapshots of a cluster's data, taken once or on a schedule, and kept on a volume or in S3.
           properties:
             apiVersion:
               type: string
@@ -93,6 +93,99 @@ spec:
                       description: "Its StorageClass. Left out: the cluster's default."
                       type: string
                   default: {}
+                s3:
+                  description: A bucket for the snapshots, instead of a volume.
+                  type: object
+                  properties:
+                    bucket:
+                      description: The bucket. It must exist.
+                      type: string
+                      minLength: 3
+                      maxLength: 255
+                      pattern: ^[A-Za-z0-9][A-Za-z0-9._-]*$
+                    prefix:
+                      description: Snapshots are stored as PREFIX/NAMESPACE/FILE. Each Kubernetes cluster needs its own prefix or bucket.
+                      type: string
+                      minLength: 0
+                      maxLength: 512
+                      pattern: ^([A-Za-z0-9_-][A-Za-z0-9._=-]*(/|$))*$
+                    endpoint:
+                      description: 'The URL of the service, such as https://s3.example.com. Default: Amazon S3.'
+                      type: string
+                      minLength: 0
+                      maxLength: 512
+                      pattern: ^https?://[^@?# ]+$
+                    region:
+                      description: The region of the bucket.
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                      pattern: ^[A-Za-z0-9-]+$
+                      default: us-east-1
+                    forcePathStyle:
+                      description: 'Whether the bucket is part of the path and not of the host name. Default: true if there is an endpoint.'
+                      type: boolean
+                    secretName:
+                      description: A Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                    caSecretName:
+                      description: A Secret whose ca.crt has the private CA of the endpoint.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                  required:
+                    - bucket
+                    - secretName
+                job:
+                  description: The pod that takes a snapshot.
+                  type: object
+                  properties:
+                    resources:
+                      description: 'Default: requests of 50m CPU and 64Mi, limits of 500m and 256Mi.'
+                      type: object
+                      properties:
+                        limits:
+                          description: The most that the container may use.
+                          type: object
+                          additionalProperties:
+                            anyOf:
+                              - type: integer
+                              - type: string
+                            pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                        requests:
+                          description: What is reserved for the container.
+                          type: object
+                          additionalProperties:
+                            anyOf:
+                              - type: integer
+                              - type: string
+                            pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                    nodeSelector:
+                      description: The labels of the nodes on which it may run.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    tolerations:
+                      description: 'Default: the tolerations of the servers.'
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          effect:
+                            type: string
+                          key:
+                            type: string
+                          operator:
+                            type: string
+                          tolerationSeconds:
+                            type: integer
+                            format: int64
+                          value:
+                            type: string
               required:
                 - cluster
               description: The spec of a ConsulBackup.
@@ -108,6 +201,9 @@ spec:
                   type: string
                 message:
                   description: Why it failed, or what it waits for.
+                  type: string
+                job:
+                  description: The Job of the last attempt.
                   type: string
                 lastAttempt:
                   description: When the last snapshot was begun, whatever became of it.
@@ -125,13 +221,13 @@ spec:
                   description: The volume's claim.
                   type: string
                 snapshots:
-                  description: The snapshots on the volume, newest first.
+                  description: Up to 12 of the kept snapshots, newest first.
                   type: array
                   items:
                     type: object
                     properties:
                       file:
-                        description: The file on the volume.
+                        description: The name of the file.
                         type: string
                       time:
                         description: When it was taken.

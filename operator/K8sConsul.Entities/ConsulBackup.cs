@@ -5,7 +5,7 @@ using K8sConsul.Controllers.Api;
 
 namespace K8sConsul.Entities;
 
-/// <summary>Snapshots of a cluster's data, taken once or on a schedule, and kept on a volume.</summary>
+/// <summary>Snapshots of a cluster's data, taken once or on a schedule, and kept on a volume or in S3.</summary>
 [CustomResource("consulbackups", "consulbackup", ShortNames = ["cbk"])]
 [PrinterColumn("Cluster", "string", ".spec.cluster", "The cluster that is backed up")]
 [PrinterColumn("Schedule", "string", ".spec.schedule", "When it is; empty: once")]
@@ -57,6 +57,14 @@ public sealed class ConsulBackupSpec
     /// <summary>The volume that the operator makes.</summary>
     [JsonPropertyName("storage")]
     public BackupStorageSpec Storage { get; set; } = new();
+
+    /// <summary>A bucket for the snapshots, instead of a volume.</summary>
+    [JsonPropertyName("s3")]
+    public S3Spec? S3 { get; set; }
+
+    /// <summary>The pod that takes a snapshot.</summary>
+    [JsonPropertyName("job")]
+    public SnapshotJobSpec? Job { get; set; }
 }
 
 public sealed class BackupStorageSpec
@@ -85,6 +93,10 @@ public sealed class ConsulBackupStatus
     [JsonPropertyName("message")]
     public string? Message { get; set; }
 
+    /// <summary>The Job of the last attempt.</summary>
+    [JsonPropertyName("job")]
+    public string? Job { get; set; }
+
     /// <summary>When the last snapshot was begun, whatever became of it.</summary>
     [JsonPropertyName("lastAttempt")]
     public DateTime? LastAttempt { get; set; }
@@ -101,7 +113,7 @@ public sealed class ConsulBackupStatus
     [JsonPropertyName("claimName")]
     public string? ClaimName { get; set; }
 
-    /// <summary>The snapshots on the volume, newest first.</summary>
+    /// <summary>Up to 12 of the kept snapshots, newest first.</summary>
     [JsonPropertyName("snapshots")]
     public IList<SnapshotStatus>? Snapshots { get; set; }
 
@@ -113,7 +125,7 @@ public sealed class ConsulBackupStatus
 
 public sealed class SnapshotStatus
 {
-    /// <summary>The file on the volume.</summary>
+    /// <summary>The name of the file.</summary>
     [JsonPropertyName("file")]
     public string File { get; set; } = "";
 

@@ -35,13 +35,13 @@ public sealed class ConsulRestore : IKubernetesObject<V1ObjectMeta>
 
 public sealed class ConsulRestoreSpec
 {
-    /// <summary>The ConsulCluster whose data is replaced, in the same namespace. It has to run.</summary>
+    /// <summary>The ConsulCluster whose data is replaced, in the same namespace. It must get a leader within an hour.</summary>
     [JsonPropertyName("cluster")]
     [Length(1, 253)]
     [Required]
     public string Cluster { get; set; } = "";
 
-    /// <summary>The ConsulBackup whose volume has the snapshot. Give this or claimName.</summary>
+    /// <summary>The ConsulBackup that took the snapshot. With claimName or s3 it need not exist any more.</summary>
     [JsonPropertyName("backup")]
     public string? Backup { get; set; }
 
@@ -49,11 +49,29 @@ public sealed class ConsulRestoreSpec
     [JsonPropertyName("claimName")]
     public string? ClaimName { get; set; }
 
-    /// <summary>The snapshot's file on that volume. Left out: the newest.</summary>
+    /// <summary>The snapshot's file. Default: the newest of the backup.</summary>
     [JsonPropertyName("file")]
     [Pattern("^[A-Za-z0-9._-]*$")]
     [Length(0, 255)]
     public string? File { get; set; }
+
+    /// <summary>A bucket that has the snapshot.</summary>
+    [JsonPropertyName("s3")]
+    public S3Spec? S3 { get; set; }
+
+    /// <summary>With s3: the namespace in which the snapshot was taken. Default: that of the restore.</summary>
+    [JsonPropertyName("backupNamespace")]
+    [Pattern("^[a-z0-9-]+$")]
+    [Length(1, 63)]
+    public string? BackupNamespace { get; set; }
+
+    /// <summary>Do not save the present data first: for storage that is read-only or full.</summary>
+    [JsonPropertyName("skipSafetySnapshot")]
+    public bool? SkipSafetySnapshot { get; set; }
+
+    /// <summary>The pod that restores the snapshot. Default: as in the backup.</summary>
+    [JsonPropertyName("job")]
+    public SnapshotJobSpec? Job { get; set; }
 }
 
 /// <summary>How the restore went.</summary>
@@ -71,11 +89,15 @@ public sealed class ConsulRestoreStatus
     [JsonPropertyName("message")]
     public string? Message { get; set; }
 
+    /// <summary>The Job that restores the snapshot.</summary>
+    [JsonPropertyName("job")]
+    public string? Job { get; set; }
+
     /// <summary>The snapshot that was restored.</summary>
     [JsonPropertyName("file")]
     public string? File { get; set; }
 
-    /// <summary>A snapshot of the data before, on the same volume.</summary>
+    /// <summary>A snapshot of the data before, beside the restored one.</summary>
     [JsonPropertyName("safetySnapshot")]
     public string? SafetySnapshot { get; set; }
 

@@ -4,69 +4,59 @@ using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
-using K8sConsul.Operator.Objects;
+using K8sConsul.Operator.Snapshots.Storage;
+using static K8sConsul.Operator.Snapshots.SnapshotPhase;
 
 namespace K8sConsul.Operator.Snapshots;
 
-/// <summary>Takes snapshots when they are due.</summary>
+/// <summary>Takes snapshots when they are due. No failure and no lost object ends the schedule.</summary>
 public sealed class BackupController(KubeApi api, EventRecorder events, string ownImage, TimeProvider time) : IController<ConsulBackup>
 {
-    private const string Pending = "Pending";
-    private const string Running = "Running";
+    private const string InvalidSpec = "InvalidSpec";
 
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(2);
+    private readonly SnapshotJobs _jobs = new(api, ownImage);
+    private readonly BackupVolume _volume = new(api, events);
 
     public async Task<TimeSpan?> ReconcileAsync(ConsulBackup entity, CancellationToken cancellation)
     {
-        ConsulBackupStatus status = entity.Status ?? new ConsulBackupStatus();
-        string claim = string.IsNullOrEmpty(entity.Spec.ClaimName) ? entity.Metadata.Name + "-snapshots" : entity.Spec.ClaimName;
-        if (status.Phase == Running)
-        {
-            return await FollowAsync(entity, status, cancellation).ConfigureAwait(false);
-        }
-
-        CronExpression? schedule = null;
-        if (!string.IsNullOrEmpty(entity.Spec.Schedule) && !CronExpression.TryParse(entity.Spec.Schedule, out schedule))
-        {
-            return await WriteAsync(entity, status, "Failed", $"spec.schedule: \"{entity.Spec.Schedule}\" is no schedule as cron writes it", cancellation).ConfigureAwait(false);
-        }
-
-        DateTime now = time.GetUtcNow().UtcDateTime;
-        DateTime? due = Due(schedule, status.LastAttempt, entity.Metadata.CreationTimestamp ?? now);
-        status.Next = due;
-        status.ClaimName = claim;
-        if (due is null)
+        // The cached copy may lack the status of the previous reconcile.
+        var key = ObjectKey.Of(entity);
+        ConsulBackup? backup = await api.GetAsync(ConsulBackup.Resource, key.Namespace, key.Name, cancellation).ConfigureAwait(false);
+        if (backup is null || backup.Metadata.Uid != entity.Metadata.Uid)
         {
             return null;
         }
 
-        if (due > now)
+        ConsulBackupStatus status = backup.Status ??= new ConsulBackupStatus();
+        if (status is { Phase: Running, LastAttempt: { } started })
         {
-            await WriteAsync(entity, status, status.Phase.Length == 0 ? Pending : status.Phase, status.Message, cancellation).ConfigureAwait(false);
-            return due - now;
+            // Earlier releases did not record the name.
+            long seconds = new DateTimeOffset(started.Ticks, TimeSpan.Zero).ToUnixTimeSeconds();
+            status.Job ??= string.Create(CultureInfo.InvariantCulture, $"{key.Name}-{seconds}");
+            await FollowAsync(backup, status, status.Job, cancellation).ConfigureAwait(false);
+            return SnapshotJobs.PollInterval;
         }
 
-        ConsulCluster? cluster = await api.GetAsync(ConsulCluster.Resource, entity.Metadata.NamespaceProperty, entity.Spec.Cluster, cancellation).ConfigureAwait(false);
-        string? address = cluster is null ? null : await SnapshotJob.LeaderAddressAsync(api, cluster, cancellation).ConfigureAwait(false);
-        if (address is null)
+        DateTime now = time.GetUtcNow().UtcDateTime;
+        if (Validate(backup.Spec, now, out CronExpression? schedule) is { } error)
         {
-            await WriteAsync(entity, status, Pending, cluster is null ? $"there is no ConsulCluster {entity.Spec.Cluster}" : $"{entity.Spec.Cluster} has no leader", cancellation).ConfigureAwait(false);
-            return Soon;
+            status.Next = null;
+            await WriteAsync(backup, Failed, error, cancellation, InvalidSpec).ConfigureAwait(false);
+            await events.RecordAsync(backup, InvalidSpec, error, isWarning: true, cancellation).ConfigureAwait(false);
+            return null;
         }
 
-        if (string.IsNullOrEmpty(entity.Spec.ClaimName))
+        status.Next = Due(schedule, status.LastAttempt, backup.Metadata.CreationTimestamp ?? now);
+        status.ClaimName = (LocationOf(backup) as VolumeLocation)?.ClaimName;
+        if (status.Next <= now)
         {
-            await EnsureClaimAsync(entity, claim, cancellation).ConfigureAwait(false);
+            await StartAsync(backup, status, now, cancellation).ConfigureAwait(false);
+            return SnapshotJobs.PollInterval;
         }
 
-        var job = new SnapshotJob(
-            JobName(entity, now), entity.Metadata, ConsulBackup.Resource.Kind, claim,
-            ClusterLayout.ImageOf(cluster!, ownImage), cluster!, address,
-            ["save", "--prefix", entity.Metadata.Name, "--keep", entity.Spec.Keep.ToString(CultureInfo.InvariantCulture)]);
-        await api.ApplyAsync(KubeResources.Jobs, job.Build(), cancellation).ConfigureAwait(false);
-        status.LastAttempt = now;
-        await WriteAsync(entity, status, Running, null, cancellation).ConfigureAwait(false);
-        return Soon;
+        bool hasResult = status.Phase is Succeeded or Failed && status.Conditions?.Any(ready => ready.Reason == InvalidSpec) != true;
+        await WriteAsync(backup, hasResult ? status.Phase : Pending, hasResult ? status.Message : null, cancellation).ConfigureAwait(false);
+        return status.Next - now;
     }
 
     /// <summary>When the next snapshot is due; null: never again.</summary>
@@ -80,66 +70,131 @@ public sealed class BackupController(KubeApi api, EventRecorder events, string o
         return schedule.GetNextOccurrence(DateTime.SpecifyKind(lastAttempt ?? created, DateTimeKind.Utc));
     }
 
-    private static string JobName(ConsulBackup backup, DateTime begun) =>
-        string.Create(CultureInfo.InvariantCulture, $"{backup.Metadata.Name}-{new DateTimeOffset(begun, TimeSpan.Zero).ToUnixTimeSeconds()}");
-
-    private async Task<TimeSpan?> FollowAsync(ConsulBackup backup, ConsulBackupStatus status, CancellationToken cancellation)
+    internal static SnapshotLocation LocationOf(ConsulBackup backup) => backup.Spec switch
     {
-        string name = JobName(backup, DateTime.SpecifyKind(status.LastAttempt!.Value, DateTimeKind.Utc));
-        if (await SnapshotJob.ResultAsync(api, backup.Metadata.NamespaceProperty, name, cancellation).ConfigureAwait(false) is not { } result)
+        { S3: { } s3 } => new BucketLocation(s3, backup.Metadata.NamespaceProperty),
+        { ClaimName: { Length: > 0 } claim } => new VolumeLocation(claim),
+        _ => new VolumeLocation(BackupVolume.NameOf(backup)),
+    };
+
+    /// <returns>Null, or what is wrong.</returns>
+    internal static string? Validate(ConsulBackupSpec spec, DateTime now, out CronExpression? schedule)
+    {
+        schedule = null;
+        if (!string.IsNullOrEmpty(spec.Schedule)
+            && (!CronExpression.TryParse(spec.Schedule, out schedule) || schedule.GetNextOccurrence(now) is null))
         {
-            return Soon;
+            return $"spec.schedule: \"{spec.Schedule}\" is not a cron expression, or never occurs";
         }
 
-        if (result.Succeeded)
-        {
-            status.Snapshots = SnapshotFolder.ReadReport(result.Message);
-            status.LastSuccess = status.LastAttempt;
-        }
-
-        await WriteAsync(backup, status, result.Succeeded ? "Succeeded" : "Failed", result.Succeeded ? null : result.Message, cancellation).ConfigureAwait(false);
-        await events.RecordAsync(
-            backup, result.Succeeded ? "SnapshotTaken" : "SnapshotFailed", result.Succeeded ? status.Snapshots![0].File : result.Message, !result.Succeeded, cancellation).ConfigureAwait(false);
-        await api.DeleteAsync(KubeResources.Jobs, backup.Metadata.NamespaceProperty, name, cancellation).ConfigureAwait(false);
-        return Soon;
+        return spec is { S3: not null, ClaimName.Length: > 0 } ? "set either spec.s3 or spec.claimName" : null;
     }
 
-    /// <summary>It has no owner: the snapshots outlive the ConsulBackup.</summary>
-    private Task EnsureClaimAsync(ConsulBackup backup, string name, CancellationToken cancellation) => api.ApplyAsync(
-        KubeResources.PersistentVolumeClaims,
-        new V1PersistentVolumeClaim
-        {
-            Metadata = new V1ObjectMeta { Name = name, NamespaceProperty = backup.Metadata.NamespaceProperty },
-            Spec = new V1PersistentVolumeClaimSpec
-            {
-                AccessModes = ["ReadWriteOnce"],
-                StorageClassName = string.IsNullOrEmpty(backup.Spec.Storage.StorageClassName) ? null : backup.Spec.Storage.StorageClassName,
-                Resources = new V1VolumeResourceRequirements
-                {
-                    Requests = new Dictionary<string, ResourceQuantity>(StringComparer.Ordinal) { ["storage"] = backup.Spec.Storage.Size },
-                },
-            },
-        },
-        cancellation);
-
-    private async Task<TimeSpan?> WriteAsync(ConsulBackup backup, ConsulBackupStatus status, string phase, string? message, CancellationToken cancellation)
+    private async Task StartAsync(ConsulBackup backup, ConsulBackupStatus status, DateTime now, CancellationToken cancellation)
     {
-        status.ObservedGeneration = backup.Metadata.Generation;
-        status.Phase = phase;
-        status.Message = message;
+        // The same name until the status is written, so that a repeated reconcile starts no second Job.
+        string name = SnapshotJob.UniqueName(backup.Metadata.Name, $"{backup.Metadata.Uid} {status.LastAttempt:s}");
+        string? obstacle;
+        try
+        {
+            obstacle = await _jobs.ProgressAsync(backup.Metadata, name, cancellation).ConfigureAwait(false) is not null
+                ? null
+                : await UnfinishedRestoreAsync(backup, cancellation).ConfigureAwait(false)
+                    ?? await TryCreateJobAsync(backup, name, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is KubeApiException or InvalidDataException)
+        {
+            await WriteAsync(backup, Pending, failure.Message, cancellation).ConfigureAwait(false);
+            throw;
+        }
+
+        if (obstacle is null)
+        {
+            (status.Job, status.LastAttempt) = (name, now);
+        }
+
+        await WriteAsync(backup, obstacle is null ? Running : Pending, obstacle, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>A snapshot of a new, empty cluster would become the newest one, and could prune the one that is to be restored.</summary>
+    private async Task<string?> UnfinishedRestoreAsync(ConsulBackup backup, CancellationToken cancellation)
+    {
+        string inNamespace = backup.Metadata.NamespaceProperty;
+        if (LocationOf(backup) is VolumeLocation { ClaimName: var claim }
+            && await api.GetAsync(KubeResources.PersistentVolumeClaims, inNamespace, claim, cancellation).ConfigureAwait(false) is null)
+        {
+            // There is nothing to restore yet.
+            return null;
+        }
+
+        ResourceList<ConsulRestore> restores = await api
+            .ListWithUnreadableAsync(ConsulRestore.Resource, inNamespace, Selection.All, cancellation)
+            .ConfigureAwait(false);
+        string name = backup.Metadata.Name;
+        return restores.Items
+            .Where(restore => restore.Status?.Phase is not (Succeeded or Failed) && restore.Spec.Cluster == backup.Spec.Cluster)
+            .Where(restore => restore.Spec.Backup == name || SnapshotName.TimeOf(restore.Spec.File ?? "", name) is not null)
+            .Select(restore => $"waiting for the ConsulRestore {restore.Metadata.Name}")
+            .FirstOrDefault();
+    }
+
+    /// <returns>Null, or what is missing.</returns>
+    private async Task<string?> TryCreateJobAsync(ConsulBackup backup, string name, CancellationToken cancellation)
+    {
+        ConsulBackupSpec spec = backup.Spec;
+        if (spec is { S3: null, ClaimName: null or "" }
+            && await _volume.EnsureAsync(backup, cancellation).ConfigureAwait(false) is { } error)
+        {
+            return error;
+        }
+
+        string[] arguments = ["save", "--prefix=" + backup.Metadata.Name, "--keep=" + spec.Keep.ToString(CultureInfo.InvariantCulture)];
+        var wanted = new SnapshotJob(name, backup, LocationOf(backup), spec.Job, arguments);
+        (V1Job? job, string? missing) = await _jobs.PrepareAsync(wanted, spec.Cluster, cancellation).ConfigureAwait(false);
+        if (job is not null)
+        {
+            await api.CreateAsync(KubeResources.Jobs, job, cancellation).ConfigureAwait(false);
+        }
+
+        return missing;
+    }
+
+    private async Task FollowAsync(ConsulBackup backup, ConsulBackupStatus status, string job, CancellationToken cancellation)
+    {
+        JobProgress? found = await _jobs.ProgressAsync(backup.Metadata, job, cancellation).ConfigureAwait(false);
+        JobProgress progress = found ?? new JobProgress(Failed, $"the Job {job} was deleted before its result was read", []);
+        status.LastSuccess = progress.Phase == Succeeded ? status.LastAttempt : status.LastSuccess;
+        if (progress.Snapshots.Count > 0)
+        {
+            // A Job reports index and checksum only for its own snapshot.
+            status.Snapshots =
+                [.. progress.Snapshots.Select(kept => status.Snapshots?.FirstOrDefault(old => old.File == kept.File) ?? kept)];
+        }
+
+        await WriteAsync(backup, progress.Phase, progress.Message, cancellation).ConfigureAwait(false);
+        if (progress.Phase == Running)
+        {
+            return;
+        }
+
+        bool failed = progress.Phase == Failed;
+        string message = progress.Message ?? progress.Snapshots[0].File;
+        await events.RecordAsync(backup, failed ? "SnapshotFailed" : "SnapshotTaken", message, failed, cancellation).ConfigureAwait(false);
+        if (found is not null)
+        {
+            await api.DeleteAsync(KubeResources.Jobs, backup.Metadata.NamespaceProperty, job, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private Task WriteAsync(ConsulBackup backup, string phase, string? message, CancellationToken cancellation, string? reason = null)
+    {
+        ConsulBackupStatus status = backup.Status!;
         var conditions = new Conditions(status.Conditions, backup.Metadata.Generation, time.GetUtcNow().UtcDateTime);
-        conditions.Set("Ready", status.LastSuccess is not null && phase != "Failed", phase, message ?? phase);
-        status.Conditions = conditions.All;
-        await api.ApplyAsync(
-            ConsulBackup.Resource,
-            new ConsulBackup
-            {
-                Metadata = new V1ObjectMeta { Name = backup.Metadata.Name, NamespaceProperty = backup.Metadata.NamespaceProperty },
-                Spec = backup.Spec,
-                Status = status,
-            },
-            cancellation,
-            subresource: "status").ConfigureAwait(false);
-        return null;
+        bool isBlocked = phase == Failed || (phase == Pending && message is not null);
+        conditions.Set("Ready", status.LastSuccess is not null && !isBlocked, reason ?? phase, message ?? phase);
+        (status.Phase, status.Message, status.Conditions) = (phase, message, conditions.All);
+        status.ObservedGeneration = backup.Metadata.Generation;
+        var update = new ConsulBackup { Metadata = SnapshotJobs.StatusPrecondition(backup.Metadata), Spec = backup.Spec, Status = status };
+        return api.ApplyAsync(ConsulBackup.Resource, update, cancellation, subresource: "status");
     }
 }

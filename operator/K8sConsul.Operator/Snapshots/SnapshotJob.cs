@@ -1,125 +1,187 @@
+using System.Diagnostics;
+using System.Security.Cryptography;
+using System.Text;
+using k8s;
 using k8s.Models;
-using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
-using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Snapshots;
 
-/// <summary>A Job that takes or restores a snapshot: only a pod can use a volume.</summary>
-/// <param name="Owner">The ConsulBackup or ConsulRestore, with which it goes.</param>
-/// <param name="Claim">The volume with the snapshots.</param>
-/// <param name="Address">A server's API.</param>
-/// <param name="Arguments">Of `consul-operator snapshot`, but for the address.</param>
+/// <summary>A Job that takes or restores a snapshot.</summary>
+/// <param name="Owner">The ConsulBackup or ConsulRestore.</param>
+/// <param name="Arguments">Of <c>consul-operator snapshot</c>, without the server and the location.</param>
 public sealed record SnapshotJob(
-    string Name, V1ObjectMeta Owner, string OwnerKind, string Claim, string Image, ConsulCluster Of, string Address, IReadOnlyList<string> Arguments)
+    string Name, IKubernetesObject<V1ObjectMeta> Owner, SnapshotLocation Location, SnapshotJobSpec? Pod, IReadOnlyList<string> Arguments)
 {
     public const string Folder = "/snapshots";
+    public const string OwnerLabel = "k8sconsul.io/snapshots-of";
+    public const string AccessKeyId = "AWS_ACCESS_KEY_ID";
+    public const string SecretAccessKey = "AWS_SECRET_ACCESS_KEY";
+    public const string SessionToken = "AWS_SESSION_TOKEN";
+    public const string CaEntry = "ca.crt";
 
-    private const string OwnerLabel = "k8sconsul.io/snapshots-of";
+    private const int LabelLengthMax = 63;
+    private const int HashLength = 10;
 
-    private const string AuthoritiesFolder = "/authorities";
-
-    private ConsulClusterSpec Cluster => Of.Spec;
-
-    private ClusterLayout Layout => new(Of, Of.Metadata.Name);
-
-    private bool UsesTls => Address.StartsWith("https:", StringComparison.Ordinal);
-
-    public V1Job Build() => new()
+    /// <summary>A ResourceQuota refuses pods that lack one of the four.</summary>
+    private static V1ResourceRequirements DefaultResources => new()
     {
-        Metadata = new V1ObjectMeta
-        {
-            Name = Name,
-            NamespaceProperty = Owner.NamespaceProperty,
-            Labels = new Dictionary<string, string>(StringComparer.Ordinal) { [OwnerLabel] = Owner.Name },
-            OwnerReferences =
-            [
-                new V1OwnerReference { ApiVersion = ConsulCluster.Resource.ApiVersion, Kind = OwnerKind, Name = Owner.Name, Uid = Owner.Uid, Controller = true, BlockOwnerDeletion = true },
-            ],
-        },
-        Spec = new V1JobSpec
-        {
-            // The operator itself decides what follows a failure.
-            BackoffLimit = 0,
-            ActiveDeadlineSeconds = 3600,
-            Template = new V1PodTemplateSpec
-            {
-                Metadata = new V1ObjectMeta { Labels = new Dictionary<string, string>(StringComparer.Ordinal) { [OwnerLabel] = Owner.Name } },
-                Spec = new V1PodSpec
-                {
-                    RestartPolicy = "Never",
-                    AutomountServiceAccountToken = false,
-                    EnableServiceLinks = false,
-                    SecurityContext = PodParts.PodSecurity,
-                    ImagePullSecrets = Cluster.ImagePullSecrets,
-                    Containers =
-                    [
-                        new V1Container
-                        {
-                            Name = "snapshot",
-                            Image = Image,
-                            ImagePullPolicy = Cluster.ImagePullPolicy,
-                            SecurityContext = PodParts.ContainerSecurity,
-                            Command = ["consul-operator", "snapshot", .. Arguments, "--address", Address],
-
-                            // A snapshot holds every secret: only who may do everything takes or restores one.
-                            Env =
-                            [
-                                .. Of.Status?.AccessControl ?? Cluster.Acl.Enabled ? [ClusterTokens.Management(Layout)] : Array.Empty<V1EnvVar>(),
-                                .. UsesTls
-                                    ?
-                                    [
-                                        new V1EnvVar { Name = "CONSUL_CACERT", Value = $"{AuthoritiesFolder}/{ClusterCertificates.CertificateEntry}" },
-                                        new V1EnvVar { Name = "CONSUL_TLS_SERVER_NAME", Value = ClusterCertificates.RoleName(Cluster, isServer: true) },
-                                    ]
-                                    : Array.Empty<V1EnvVar>(),
-                            ],
-                            TerminationMessagePolicy = "FallbackToLogsOnError",
-                            VolumeMounts =
-                            [
-                                PodParts.Mount("snapshots", Folder), PodParts.Mount("temporary", "/tmp"),
-                                .. UsesTls ? [PodParts.Mount("authorities", AuthoritiesFolder)] : Array.Empty<V1VolumeMount>(),
-                            ],
-                        },
-                    ],
-                    Volumes =
-                    [
-                        new V1Volume { Name = "snapshots", PersistentVolumeClaim = new V1PersistentVolumeClaimVolumeSource { ClaimName = Claim } },
-                        new V1Volume { Name = "temporary", EmptyDir = new V1EmptyDirVolumeSource() },
-                        .. UsesTls
-                            ? [new V1Volume { Name = "authorities", Secret = new V1SecretVolumeSource { SecretName = Layout.AuthoritySecretName } }]
-                            : Array.Empty<V1Volume>(),
-                    ],
-                },
-            },
-        },
+        Requests = new Dictionary<string, ResourceQuantity>(StringComparer.Ordinal) { ["cpu"] = new("50m"), ["memory"] = new("64Mi") },
+        Limits = new Dictionary<string, ResourceQuantity>(StringComparer.Ordinal) { ["cpu"] = new("500m"), ["memory"] = new("256Mi") },
     };
 
-    /// <returns>Null: it runs, or is not there. Otherwise whether it went well, and what it left to read.</returns>
-    public static async Task<(bool Succeeded, string Message)?> ResultAsync(KubeApi api, string inNamespace, string name, CancellationToken cancellation)
+    /// <summary>A name that begins like the owner's, is unique for the identity, and fits into a label.</summary>
+    public static string UniqueName(string owner, string identity)
     {
-        V1Job? job = await api.GetAsync(KubeResources.Jobs, inNamespace, name, cancellation).ConfigureAwait(false);
-        string? end = job?.Status?.Conditions?.FirstOrDefault(condition => condition is { Type: "Complete" or "Failed", Status: "True" })?.Type;
-        if (end is null)
-        {
-            return null;
-        }
-
-        ResourceList<V1Pod> pods = await api.ListAsync(KubeResources.Pods, inNamespace, new Selection("job-name=" + name), cancellation).ConfigureAwait(false);
-        string? message = pods.Items.Count == 0 ? null : pods.Items[0].Status?.ContainerStatuses?.FirstOrDefault()?.State?.Terminated?.Message;
-        return (end == "Complete", message?.Trim() ?? "the job's pod left no message");
+        string hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{owner}\n{identity}")));
+        return $"{Truncate(owner, LabelLengthMax - HashLength - 1)}-{hash[..HashLength]}";
     }
 
-    /// <summary>Where the cluster's leader answers, or null.</summary>
-    public static async Task<string?> LeaderAddressAsync(KubeApi api, ConsulCluster cluster, CancellationToken cancellation)
+    public static Dictionary<string, string> LabelsOf(V1ObjectMeta owner) =>
+        new(StringComparer.Ordinal) { [OwnerLabel] = Truncate(owner.Name, LabelLengthMax) };
+
+    /// <param name="image">The operator's, not the cluster's: an older program lacks flags, and prunes the files of other backups.</param>
+    public V1Job Build(ConsulCluster cluster, string leaderAddress, string image)
     {
-        if (cluster.Status?.Leader is not { } leader)
+        string[] arguments = [.. Arguments, .. LocationArguments(), "--address=" + leaderAddress];
+        var container = new V1Container
         {
-            return null;
+            Name = "snapshot",
+            Image = image,
+            ImagePullPolicy = cluster.Spec.ImagePullPolicy,
+            SecurityContext = PodParts.ContainerSecurity,
+            Resources = Pod?.Resources ?? DefaultResources,
+            Command = ["consul-operator", "snapshot", .. arguments.Select(Literal)],
+            TerminationMessagePolicy = "FallbackToLogsOnError",
+            Env = [],
+            VolumeMounts = [],
+        };
+        var pod = new V1PodSpec
+        {
+            RestartPolicy = "Never",
+            AutomountServiceAccountToken = false,
+            EnableServiceLinks = false,
+            SecurityContext = PodParts.PodSecurityOf(cluster.Spec),
+            ImagePullSecrets = cluster.Spec.ImagePullSecrets,
+            NodeSelector = Pod?.NodeSelector,
+            Tolerations = Pod?.Tolerations ?? cluster.Spec.Servers.Tolerations,
+            Containers = [container],
+            Volumes = [],
+        };
+        Mount(pod, "/tmp", new V1Volume { Name = "temporary", EmptyDir = new V1EmptyDirVolumeSource() });
+        AddClusterAccess(pod, cluster, usesTls: leaderAddress.StartsWith("https:", StringComparison.Ordinal));
+        AddLocation(pod);
+        return new V1Job
+        {
+            Metadata = Metadata(),
+            Spec = new V1JobSpec
+            {
+                // A restore must not run twice, and a backup has its schedule.
+                BackoffLimit = 0,
+                ActiveDeadlineSeconds = 3600,
+                Template = new V1PodTemplateSpec { Metadata = new V1ObjectMeta { Labels = LabelsOf(Owner.Metadata) }, Spec = pod },
+            },
+        };
+    }
+
+    private V1ObjectMeta Metadata() => new()
+    {
+        Name = Name,
+        NamespaceProperty = Owner.Metadata.NamespaceProperty,
+        Labels = LabelsOf(Owner.Metadata),
+        OwnerReferences =
+        [
+            new V1OwnerReference
+            {
+                ApiVersion = Owner.ApiVersion,
+                Kind = Owner.Kind,
+                Name = Owner.Metadata.Name,
+                Uid = Owner.Metadata.Uid,
+                Controller = true,
+                BlockOwnerDeletion = true,
+            },
+        ],
+    };
+
+    private IEnumerable<string> LocationArguments()
+    {
+        if (Location is not BucketLocation { S3: var s3 } bucket)
+        {
+            yield break;
         }
 
-        V1Pod? pod = await api.GetAsync(KubeResources.Pods, cluster.Metadata.NamespaceProperty, leader, cancellation).ConfigureAwait(false);
-        return pod?.Status?.PodIP is { Length: > 0 } address ? ClusterCertificates.ApiAddress(address, ClusterReader.HasCertificate(pod)) : null;
+        yield return "--s3-bucket=" + s3.Bucket;
+        yield return "--s3-folder=" + bucket.Folder;
+        yield return "--s3-region=" + s3.Region;
+        if (s3.Endpoint is not null)
+        {
+            yield return "--s3-endpoint=" + s3.Endpoint;
+        }
+
+        if (s3.ForcePathStyle ?? s3.Endpoint is not null)
+        {
+            yield return "--s3-path-style";
+        }
     }
+
+    private void AddLocation(V1PodSpec pod)
+    {
+        IList<V1EnvVar> environment = pod.Containers[0].Env;
+        switch (Location)
+        {
+            case VolumeLocation volume:
+                Mount(pod, Folder, new V1Volume { Name = "snapshots", PersistentVolumeClaim = new() { ClaimName = volume.ClaimName } });
+                break;
+            case BucketLocation { S3: var s3 }:
+                environment.Add(PodParts.FromSecret(AccessKeyId, s3.SecretName, AccessKeyId));
+                environment.Add(PodParts.FromSecret(SecretAccessKey, s3.SecretName, SecretAccessKey));
+                environment.Add(PodParts.FromSecret(SessionToken, s3.SecretName, SessionToken, isOptional: true));
+                if (s3.CaSecretName is not null)
+                {
+                    MountCa(pod, "s3-ca", s3.CaSecretName, CaEntry, variable: "AWS_CA_BUNDLE");
+                }
+
+                break;
+            default:
+                throw new UnreachableException();
+        }
+    }
+
+    private static void AddClusterAccess(V1PodSpec pod, ConsulCluster cluster, bool usesTls)
+    {
+        var layout = new ClusterLayout(cluster, cluster.Metadata.Name);
+        IList<V1EnvVar> environment = pod.Containers[0].Env;
+        if (cluster.Status?.AccessControl ?? cluster.Spec.Acl.Enabled)
+        {
+            // A snapshot holds every secret, so Consul requires a management token.
+            environment.Add(ClusterTokens.Management(layout));
+        }
+
+        if (usesTls)
+        {
+            string serverName = ClusterCertificates.RoleName(cluster.Spec, isServer: true);
+            environment.Add(new V1EnvVar { Name = "CONSUL_TLS_SERVER_NAME", Value = serverName });
+            MountCa(pod, "consul-ca", layout.AuthoritySecretName, ClusterCertificates.CertificateEntry, variable: "CONSUL_CACERT");
+        }
+    }
+
+    /// <summary>Mounts only the one entry: the Secret may also hold a private key.</summary>
+    private static void MountCa(V1PodSpec pod, string volume, string secret, string entry, string variable)
+    {
+        var source = new V1SecretVolumeSource { SecretName = secret, Items = [new V1KeyToPath { Key = entry, Path = entry }] };
+        Mount(pod, "/" + volume, new V1Volume { Name = volume, Secret = source });
+        pod.Containers[0].Env.Add(new V1EnvVar { Name = variable, Value = $"/{volume}/{entry}" });
+    }
+
+    private static void Mount(V1PodSpec pod, string path, V1Volume volume)
+    {
+        pod.Volumes.Add(volume);
+        pod.Containers[0].VolumeMounts.Add(PodParts.Mount(volume.Name, path));
+    }
+
+    /// <summary>The kubelet would expand <c>$(CONSUL_HTTP_TOKEN)</c> in a user's text.</summary>
+    private static string Literal(string argument) => argument.Replace("$", "$$", StringComparison.Ordinal);
+
+    private static string Truncate(string name, int length) => name[..Math.Min(name.Length, length)].TrimEnd('-', '.');
 }

@@ -57,22 +57,124 @@ spec:
               type: object
               properties:
                 cluster:
-                  description: The ConsulCluster whose data is replaced, in the same namespace. It has to run.
+                  description: The ConsulCluster whose data is replaced, in the same namespace. It must get a leader within an hour.
                   type: string
                   minLength: 1
                   maxLength: 253
                 backup:
-                  description: The ConsulBackup whose volume has the snapshot. Give this or claimName.
+                  description: The ConsulBackup that took the snapshot. With claimName or s3 it need not exist any more.
                   type: string
                 claimName:
                   description: A PersistentVolumeClaim that has the snapshot.
                   type: string
                 file:
-                  description: "The snapshot's file on that volume. Left out: the newest."
+                  description: "The snapshot's file. Default: the newest of the backup."
                   type: string
                   minLength: 0
                   maxLength: 255
                   pattern: ^[A-Za-z0-9._-]*$
+                s3:
+                  description: A bucket that has the snapshot.
+                  type: object
+                  properties:
+                    bucket:
+                      description: The bucket. It must exist.
+                      type: string
+                      minLength: 3
+                      maxLength: 255
+                      pattern: ^[A-Za-z0-9][A-Za-z0-9._-]*$
+                    prefix:
+                      description: Snapshots are stored as PREFIX/NAMESPACE/FILE. Each Kubernetes cluster needs its own prefix or bucket.
+                      type: string
+                      minLength: 0
+                      maxLength: 512
+                      pattern: ^([A-Za-z0-9_-][A-Za-z0-9._=-]*(/|$))*$
+                    endpoint:
+                      description: 'The URL of the service, such as https://s3.example.com. Default: Amazon S3.'
+                      type: string
+                      minLength: 0
+                      maxLength: 512
+                      pattern: ^https?://[^@?# ]+$
+                    region:
+                      description: The region of the bucket.
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                      pattern: ^[A-Za-z0-9-]+$
+                      default: us-east-1
+                    forcePathStyle:
+                      description: 'Whether the bucket is part of the path and not of the host name. Default: true if there is an endpoint.'
+                      type: boolean
+                    secretName:
+                      description: A Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                    caSecretName:
+                      description: A Secret whose ca.crt has the private CA of the endpoint.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                  required:
+                    - bucket
+                    - secretName
+                backupNamespace:
+                  description: 'With s3: the namespace in which the snapshot was taken. Default: that of the restore.'
+                  type: string
+                  minLength: 1
+                  maxLength: 63
+                  pattern: ^[a-z0-9-]+$
+                skipSafetySnapshot:
+                  description: 'Do not save the present data first: for storage that is read-only or full.'
+                  type: boolean
+                job:
+                  description: 'The pod that restores the snapshot. Default: as in the backup.'
+                  type: object
+                  properties:
+                    resources:
+                      description: 'Default: requests of 50m CPU and 64Mi, limits of 500m and 256Mi.'
+                      type: object
+                      properties:
+                        limits:
+                          description: The most that the container may use.
+                          type: object
+                          additionalProperties:
+                            anyOf:
+                              - type: integer
+                              - type: string
+                            pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                        requests:
+                          description: What is reserved for the container.
+                          type: object
+                          additionalProperties:
+                            anyOf:
+                              - type: integer
+                              - type: string
+                            pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                    nodeSelector:
+                      description: The labels of the nodes on which it may run.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    tolerations:
+                      description: 'Default: the tolerations of the servers.'
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          effect:
+                            type: string
+                          key:
+                            type: string
+                          operator:
+                            type: string
+                          tolerationSeconds:
+                            type: integer
+                            format: int64
+                          value:
+                            type: string
               required:
                 - cluster
               description: The spec of a ConsulRestore.
@@ -89,11 +191,14 @@ spec:
                 message:
                   description: Why it failed, or what it waits for.
                   type: string
+                job:
+                  description: The Job that restores the snapshot.
+                  type: string
                 file:
                   description: The snapshot that was restored.
                   type: string
                 safetySnapshot:
-                  description: A snapshot of the data before, on the same volume.
+                  description: A snapshot of the data before, beside the restored one.
                   type: string
                 completionTime:
                   description: When it was done.

@@ -1,0 +1,105 @@
+using System.Diagnostics;
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Entities;
+using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Objects;
+
+namespace K8sConsul.Operator.Snapshots;
+
+/// <summary>The phases of backups and restores.</summary>
+internal static class SnapshotPhase
+{
+    public const string Pending = "Pending";
+    public const string Running = "Running";
+    public const string Succeeded = "Succeeded";
+    public const string Failed = "Failed";
+}
+
+/// <param name="Message">Why it failed, or what it waits for.</param>
+internal sealed record JobProgress(string Phase, string? Message, IReadOnlyList<SnapshotStatus> Snapshots);
+
+/// <summary>Checks what a <see cref="SnapshotJob"/> needs, and follows its progress.</summary>
+internal sealed class SnapshotJobs(KubeApi api, string image)
+{
+    public static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
+
+    /// <summary>For a status update that must not reach a changed or recreated object.</summary>
+    public static V1ObjectMeta StatusPrecondition(V1ObjectMeta read) =>
+        new() { Name = read.Name, NamespaceProperty = read.NamespaceProperty, ResourceVersion = read.ResourceVersion };
+
+    /// <returns>Either the Job, or what is missing for it to run.</returns>
+    public async Task<(V1Job? Job, string? Missing)> PrepareAsync(SnapshotJob job, string clusterName, CancellationToken cancellation)
+    {
+        string inNamespace = job.Owner.Metadata.NamespaceProperty;
+        if (await api.GetAsync(ConsulCluster.Resource, inNamespace, clusterName, cancellation).ConfigureAwait(false) is not { } cluster)
+        {
+            return (null, $"there is no ConsulCluster {clusterName}");
+        }
+
+        V1Pod? leader = cluster.Status?.Leader is { Length: > 0 } name
+            ? await api.GetAsync(KubeResources.Pods, inNamespace, name, cancellation).ConfigureAwait(false)
+            : null;
+        if (leader is not { Status.PodIP: { Length: > 0 } ip, Metadata.DeletionTimestamp: null })
+        {
+            return (null, $"{clusterName} has no leader");
+        }
+
+        return await MissingAsync(job.Location, inNamespace, cancellation).ConfigureAwait(false) is { } missing
+            ? (null, missing)
+            : (job.Build(cluster, ClusterCertificates.ApiAddress(ip, ClusterReader.HasCertificate(leader)), image), null);
+    }
+
+    /// <returns>Null: the owner has no such Job.</returns>
+    public async Task<JobProgress?> ProgressAsync(V1ObjectMeta owner, string name, CancellationToken cancellation)
+    {
+        V1Job? job = await api.GetAsync(KubeResources.Jobs, owner.NamespaceProperty, name, cancellation).ConfigureAwait(false);
+        if (job is null || !IsOwnedBy(job.Metadata, owner))
+        {
+            return null;
+        }
+
+        ResourceList<V1Pod> pods = await api
+            .ListAsync(KubeResources.Pods, owner.NamespaceProperty, new Selection("job-name=" + name), cancellation)
+            .ConfigureAwait(false);
+        V1Pod? pod = pods.Items.FirstOrDefault(candidate => IsOwnedBy(candidate.Metadata, job.Metadata));
+        V1ContainerState? state = pod?.Status?.ContainerStatuses?.FirstOrDefault(container => container.Name == "snapshot")?.State;
+        string? output = state?.Terminated?.Message?.Trim();
+        string? unscheduled = pod?.Status?.Conditions?.FirstOrDefault(condition => condition.Type == "PodScheduled")?.Message;
+        return job.Status?.Conditions?.FirstOrDefault(condition => condition is { Type: "Complete" or "Failed", Status: "True" }) switch
+        {
+            null when pod is null => new(SnapshotPhase.Running, $"the Job {name} has no pod yet: see its Events", []),
+            null => new(SnapshotPhase.Running, state?.Waiting?.Message ?? unscheduled, []),
+            { Type: "Complete" } when SnapshotReport.Read(output) is { Count: > 0 } report => new(SnapshotPhase.Succeeded, null, report),
+            { Type: "Complete" } => new(SnapshotPhase.Succeeded, "the Job succeeded, but the report of its pod is lost", []),
+            var failed => new(SnapshotPhase.Failed, output ?? $"the Job failed: {state?.Terminated?.Reason ?? failed.Message}", []),
+        };
+    }
+
+    private static bool IsOwnedBy(V1ObjectMeta part, V1ObjectMeta owner) =>
+        part.OwnerReferences?.Any(reference => reference.Uid == owner.Uid) == true;
+
+    private async Task<string?> MissingAsync(SnapshotLocation location, string inNamespace, CancellationToken cancellation)
+    {
+        switch (location)
+        {
+            case VolumeLocation { ClaimName: var name }:
+                V1PersistentVolumeClaim? claim =
+                    await api.GetAsync(KubeResources.PersistentVolumeClaims, inNamespace, name, cancellation).ConfigureAwait(false);
+                return claim is { Metadata.DeletionTimestamp: null } ? null : $"the PersistentVolumeClaim {name} is absent or terminating";
+            case BucketLocation { S3: var s3 }:
+                return await CheckAsync(s3.SecretName, SnapshotJob.AccessKeyId, SnapshotJob.SecretAccessKey).ConfigureAwait(false)
+                    ?? (s3.CaSecretName is null ? null : await CheckAsync(s3.CaSecretName, SnapshotJob.CaEntry).ConfigureAwait(false));
+            default:
+                throw new UnreachableException();
+        }
+
+        async Task<string?> CheckAsync(string name, params string[] entries)
+        {
+            V1Secret? secret = await api.GetAsync(KubeResources.Secrets, inNamespace, name, cancellation).ConfigureAwait(false);
+            return secret?.Data is { } data && entries.All(data.ContainsKey)
+                ? null
+                : $"there is no Secret {name} with {string.Join(" and ", entries)}";
+        }
+    }
+}
