@@ -28,19 +28,19 @@ public sealed class ProjectArrowsTests
         ["K8sConsul.Grpc"] = [],
         ["K8sConsul.Acl"] = ["K8sConsul.Go", "K8sConsul.Hcl"],
         ["K8sConsul.Gossip"] = ["K8sConsul.Go", "K8sConsul.MessagePack"],
-        ["K8sConsul.State"] = ["K8sConsul.Go", "K8sConsul.MessagePack"],
+        ["K8sConsul.Fields.Generator"] = [],
+        ["K8sConsul.State"] = ["K8sConsul.Fields.Generator", "K8sConsul.Go", "K8sConsul.MessagePack"],
         ["K8sConsul.Storage"] = ["K8sConsul.Raft"],
         ["K8sConsul.Server"] =
         [
             "K8sConsul.Acl", "K8sConsul.Raft", "K8sConsul.Gossip", "K8sConsul.State", "K8sConsul.Storage", "K8sConsul.Contracts", "K8sConsul.Filter",
-            "K8sConsul.Grpc", "K8sConsul.MessagePack",
+            "K8sConsul.Grpc", "K8sConsul.MessagePack", "K8sConsul.Fields.Generator",
         ],
         ["K8sConsul.Kubernetes"] = [],
         ["K8sConsul.Controllers"] = [],
         ["K8sConsul.Entities"] = ["K8sConsul.Controllers"],
         ["K8sConsul.Crds"] = ["K8sConsul.Entities"],
         ["K8sConsul.Operator"] = ["K8sConsul.Controllers", "K8sConsul.Entities", "K8sConsul.Contracts", "K8sConsul.Tracing"],
-        ["K8sConsul.Registrator"] = ["K8sConsul.Controllers", "K8sConsul.Contracts"],
         ["K8sConsul.Ui"] = [],
         ["K8sConsul.Agent"] =
         [
