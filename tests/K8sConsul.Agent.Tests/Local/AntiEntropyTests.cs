@@ -279,14 +279,14 @@ public sealed class AntiEntropyTests : IAsyncDisposable
         {
             CheckRecord passing = Check(id, id).Record with { Status = CheckStatus.Passing, Output = "ok" };
             _catalog.Apply(
-                new CatalogRegistration { Node = Node, SkipNodeUpdate = false, Token = "", Service = Record(id), Checks = [passing] });
+                new CatalogRegistration { Node = Node, SkipNodeUpdate = false, Token = "", Service = Record(id, id), Checks = [passing] });
         }
 
         _sync.Hold();
         await StartAndSettle();
-        _state.PutService(Service(Record("same")), [Check("same", "same")]);
-        _state.PutService(Service(Record("probed")), [Check("probed", "probed")]);
-        _state.PutService(Service(Record("moved") with { Port = 81 }), [Check("moved", "moved")]);
+        _state.PutService(Service(Record("same", "same")), [Check("same", "same")]);
+        _state.PutService(Service(Record("probed", "probed")), [Check("probed", "probed")]);
+        _state.PutService(Service(Record("moved", "moved") with { Port = 81 }), [Check("moved", "moved")]);
         _state.UpdateCheck("probed", CheckStatus.Critical, "connection refused");
         await Settled();
         Assert.Empty(_catalog.Requests);
