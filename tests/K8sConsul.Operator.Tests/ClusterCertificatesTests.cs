@@ -70,7 +70,8 @@ public sealed class ClusterCertificatesTests
         ClusterLayout layout = Layout();
         DesiredObject[] all =
         [
-            .. ServerObjects.Around(layout, 3), ServerObjects.StatefulSet(layout, "image", 3, null), .. AgentObjects.All(layout, "image", null), SharedObjects.Http(layout),
+            ServerObjects.Configuration(layout, 3), ServerObjects.Service(layout), ServerObjects.StatefulSet(layout, "image", 3, null),
+            AgentObjects.Configuration(layout), AgentObjects.DaemonSet(layout, "image", null), SharedObjects.Http(layout),
         ];
         Assert.All(all, made => Assert.DoesNotMatch("tls|https|8501|-cert|verify", made.Json()));
     }

@@ -24,6 +24,8 @@ internal sealed class SimulatedServers(int seed)
 
     public int Revision { get; set; }
 
+    public long WantedVolumeSize { get; set; }
+
     /// <summary>Pods that the operator stopped and that are not back, without the one that a step is about.</summary>
     public int StoppedByOperator(string except = "") =>
         _pods.Count(pod => pod.Value.WasStopped && !pod.Value.IsReady && Name(pod.Key) != except) + _stoppedAndMissing.Count(number => Name(number) != except);
@@ -44,6 +46,7 @@ internal sealed class SimulatedServers(int seed)
     {
         IsBootstrapped = _isBootstrapped,
         Replicas = _replicas,
+        KnownReplicas = _peers.Count == 0 ? 0 : _peers.Keys.Max() + 1,
         VolumeTemplateSize = _volumeTemplate,
         Pods = [.. _pods.Select(pair => new ServerPod { Number = pair.Key, Name = Name(pair.Key), Uid = pair.Value.Uid, IsReady = pair.Value.IsReady, IsOutdated = pair.Value.Revision != Revision, NotReadyFor = TimeSpan.FromSeconds(pair.Value.IsReady ? 0 : pair.Value.Age) })],
         Volumes = [.. _volumes.Select(pair => new Volume { Number = pair.Key, Claim = "data-" + Name(pair.Key), Size = pair.Value })],
@@ -75,7 +78,12 @@ internal sealed class SimulatedServers(int seed)
         {
             case CreateServers create:
                 _replicas = create.Replicas;
-                _volumeTemplate = Math.Max(_volumeTemplate, 1);
+                _volumeTemplate = WantedVolumeSize;
+                break;
+            case RestartBootstrap:
+                _replicas = null;
+                _pods.Clear();
+                _stoppedAndMissing.Clear();
                 break;
             case AddServer add:
                 _replicas = add.Replicas;
@@ -106,7 +114,6 @@ internal sealed class SimulatedServers(int seed)
                 break;
             case ReplaceStatefulSet:
                 _replicas = null;
-                _volumeTemplate = _volumes.Values.Max();
                 break;
             case DeleteVolume delete:
                 _volumes.Remove(NumberOf(delete.Claim));

@@ -1,12 +1,11 @@
 using K8sConsul.Operator.Planning;
+using TlsMember = K8sConsul.Operator.Planning.StageMember<K8sConsul.Operator.Planning.TlsStage>;
 
 namespace K8sConsul.Operator.Tests;
 
 /// <summary>TLS is turned on and off while the members of a cluster restart one after the other.</summary>
 public sealed class TlsPlanTests
 {
-    private static readonly TlsMember s_restarting = new(TlsStage.Certificates, IsReady: false, IsAway: false);
-
     private static readonly TlsMember s_away = new(TlsStage.Off, IsReady: false, IsAway: true);
 
     [Theory]
@@ -20,10 +19,9 @@ public sealed class TlsPlanTests
     public void The_next_stage_follows_when_all_have_the_present_one(TlsStage wanted, TlsStage present, TlsStage expected)
     {
         var member = new TlsMember(present, IsReady: true, IsAway: false);
-        Assert.Equal(expected, TlsPlan.Next(wanted, present, isNew: false, [member, member, s_away]));
-        Assert.Equal(present, TlsPlan.Next(wanted, present, isNew: false, members: null));
-        Assert.Equal(present, TlsPlan.Next(wanted, present, isNew: false, [member, s_restarting]));
-        Assert.Equal(wanted, TlsPlan.Next(wanted, present, isNew: true, members: null));
+        Assert.Equal(expected, StagePlan.Next(wanted, present, isAtRest: true, [member, member, s_away]));
+        Assert.Equal(present, StagePlan.Next(wanted, present, isAtRest: false, [member]));
+        Assert.Equal(present, StagePlan.Next(wanted, present, isAtRest: true, [member, member with { IsReady = false }]));
     }
 
     /// <summary>The user changes the mind in the middle, and any member may restart at any time.</summary>
@@ -38,7 +36,7 @@ public sealed class TlsPlanTests
             for (int turn = 0; turn < 300; turn++)
             {
                 TlsStage wanted = turn < 150 ? (TlsStage)random.Next(4) : TlsStage.VerifyIncoming;
-                present = TlsPlan.Next(wanted, present, isNew: false, [.. members.Select(stage => new TlsMember(stage, random.Next(4) > 0, IsAway: false))]);
+                present = StagePlan.Next(wanted, present, isAtRest: true, [.. members.Select(stage => new TlsMember(stage, random.Next(4) > 0, IsAway: false))]);
                 members[random.Next(members.Length)] = present;
                 Assert.True(members.All(from => members.All(to => CanConnect(from, to))), $"seed {seed}, turn {turn}: {string.Join(' ', members)}");
             }

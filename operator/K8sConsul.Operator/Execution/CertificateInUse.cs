@@ -12,8 +12,7 @@ namespace K8sConsul.Operator.Execution;
 /// <summary>The certificate of servers or agents, as it is in their Secret.</summary>
 /// <param name="Id">By which the pods that use it are known.</param>
 /// <param name="Authorities">Whom they trust, in PEM.</param>
-/// <param name="Issuer">Who signed it, in PEM. Empty: none of those.</param>
-internal sealed record CertificateInUse(string Id, string Authorities, string Issuer, Certificate Certificate)
+internal sealed record CertificateInUse(string Id, string Authorities, Certificate Certificate, IssuedCertificate Pair)
 {
     /// <returns>Null where the Secret is missing or holds something else: it is made again.</returns>
     public static CertificateInUse? Of(V1Secret? secret, CertificateWish wish)
@@ -36,8 +35,8 @@ internal sealed record CertificateInUse(string Id, string Authorities, string Is
             return new CertificateInUse(
                 IdOf(certificate),
                 trustedPem,
-                issuer is null ? "" : issuer.ExportCertificatePem() + "\n",
-                new Certificate(issuer is null ? "" : IdOf(issuer), [.. trusted.Select(IdOf)], ValidityOf(certificate), Names(certificate).SetEquals(Names(wish))));
+                new Certificate(issuer is null ? "" : IdOf(issuer), [.. trusted.Select(IdOf)], ValidityOf(certificate), Names(certificate).SetEquals(Names(wish))),
+                new IssuedCertificate(Encoding.UTF8.GetString(own), secret.RequiredEntry(ClusterCertificates.KeyEntry)));
         }
         catch (CryptographicException)
         {

@@ -1,4 +1,3 @@
-using System.Globalization;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
@@ -8,52 +7,25 @@ using K8sConsul.Operator.Planning;
 namespace K8sConsul.Operator.Execution;
 
 /// <summary>Looks at a cluster as it is now. It asks and keeps nothing: a decision on an old copy could stop one server too many.</summary>
-public sealed class ClusterReader(KubeApi api, ConsulGateway consul, TimeProvider time)
+public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvider time)
 {
     private readonly Dictionary<string, long> _leaderlessSince = new(StringComparer.Ordinal);
     private readonly Lock _lock = new();
 
-    /// <param name="cluster">Which.</param>
-    /// <param name="token">May ask its servers everything; empty where access control is off.</param>
-    /// <param name="cancellation">The operator stops.</param>
-    public async Task<ClusterState> ReadAsync(ConsulCluster cluster, string token, CancellationToken cancellation)
+    /// <exception cref="ReconcileException">A foreign StatefulSet has the name of the servers.</exception>
+    public async Task<ClusterState> ReadAsync(ConsulCluster cluster, Platform platform, CancellationToken cancellation)
     {
-        string inNamespace = cluster.Metadata.NamespaceProperty;
-        string name = cluster.Metadata.Name;
-        V1StatefulSet? servers = await api.GetAsync(KubeResources.StatefulSets, inNamespace, name + "-server", cancellation).ConfigureAwait(false);
-        V1DaemonSet? agents = await api.GetAsync(KubeResources.DaemonSets, inNamespace, name + "-client", cancellation).ConfigureAwait(false);
-        ClusterLayout layout = ClusterLayout.Of(cluster, servers, agents);
-        ResourceList<V1Pod> found = await api.ListAsync(KubeResources.Pods, inNamespace, new Selection(layout.Selector("server")), cancellation).ConfigureAwait(false);
-        V1Pod[] pods = [.. found.Items.Where(pod => NumberOf(pod.Metadata.Name, layout.ServersName) is not null).OrderBy(pod => NumberOf(pod.Metadata.Name, layout.ServersName))];
-        ResourceList<V1PersistentVolumeClaim> claims =
-            await api.ListAsync(KubeResources.PersistentVolumeClaims, inNamespace, Selection.All, cancellation).ConfigureAwait(false);
-
-        V1Pod[] running = [.. pods.Where(pod => !string.IsNullOrEmpty(pod.Status?.PodIP) && pod.Status.Phase == "Running").OrderByDescending(IsReady)];
-        string? authorities = Array.Exists(running, HasCertificate)
-            ? await CertificateKeeper.AuthoritiesAsync(api, layout, cancellation).ConfigureAwait(false)
+        ClusterState state = await ReadObjectsAsync(cluster, platform, cancellation);
+        ClusterLayout layout = PresentStages.Of(state);
+        V1Secret? certificate = layout.Tls != TlsStage.Off || state.ServerPods.Any(HasCertificate)
+            ? await api.GetSecretAsync(layout, layout.ServerCertificateSecretName, cancellation)
             : null;
-        foreach (V1Pod pod in running)
+        state = state with
         {
-            consul.Use(pod.Status.PodIP, AccessTo(pod, cluster, token, authorities, isServer: true));
-        }
-
-        (string Name, string Address)[] reachable = [.. running.Select(pod => (pod.Metadata.Name, pod.Status.PodIP))];
-
-        ConsensusView? view = await consul.ConsensusAsync(reachable, cancellation).ConfigureAwait(false);
-        TimeSpan leaderless = Leaderless(cluster.Metadata.Uid, view is not null);
-        var observed = new Observed
-        {
-            IsBootstrapped = cluster.Status?.Bootstrapped == true || view is not null,
-            Replicas = servers?.Spec.Replicas,
-            VolumeTemplateSize = servers is null ? 0 : SizeOf(servers.Spec.VolumeClaimTemplates.Single(claim => claim.Metadata.Name == "data")),
-            Pods = [.. pods.Select(pod => Pod(pod, layout, servers, time.GetUtcNow().UtcDateTime))],
-            Volumes = [.. claims.Items.Select(claim => VolumeOf(claim, layout)).OfType<Volume>().OrderBy(volume => volume.Number)],
-            Consensus = view?.Consensus,
-            LeaderlessFor = leaderless,
-            Logs = view is null && leaderless >= ServerPlan.LeaderlessLimit ? await consul.LogsAsync(reachable, cancellation).ConfigureAwait(false) : [],
+            Layout = layout with { TrustRevision = certificate?.Metadata.Annotation(ClusterCertificates.TrustAnnotation) },
+            Observed = ObservedOf(state),
         };
-        var state = new ClusterState(layout, servers, agents, pods, view, observed);
-        return state with { Layout = layout with { Tls = TlsStages.PresentOf(state), Access = AccessStages.PresentOf(servers, agents, pods) } };
+        return await ReadConsulAsync(state, certificate.Entry(ClusterCertificates.AuthoritiesEntry), cancellation);
     }
 
     public static bool IsReady(V1Pod pod) =>
@@ -70,48 +42,151 @@ public sealed class ClusterReader(KubeApi api, ConsulGateway consul, TimeProvide
     /// <summary>Not ready for so long that nobody waits for it.</summary>
     public static bool IsAway(V1Pod pod, DateTime now) => !IsReady(pod) && now - NotReadySince(pod, now) >= ServerPlan.LostAfter;
 
-    /// <summary>Those of the nodes' agents that are not being stopped.</summary>
-    public static async Task<IReadOnlyList<V1Pod>> AgentPodsAsync(KubeApi api, ClusterLayout layout, CancellationToken cancellation)
+    private async Task<ClusterState> ReadObjectsAsync(ConsulCluster cluster, Platform platform, CancellationToken cancellation)
     {
-        ResourceList<V1Pod> agents = await api.ListAsync(KubeResources.Pods, layout.Namespace, new Selection(layout.Selector("client")), cancellation).ConfigureAwait(false);
-        return [.. agents.Items.Where(agent => agent.Metadata.DeletionTimestamp is null)];
+        (string inNamespace, string name) = ObjectKey.Of(cluster);
+        V1StatefulSet? servers = await api.GetAsync(KubeResources.StatefulSets, inNamespace, name + "-server", cancellation);
+        if (servers is not null && !Ownership.IsOwned(servers, name, "server"))
+        {
+            throw Ownership.Conflict(servers, name);
+        }
+
+        V1DaemonSet? agents = await api.GetAsync(KubeResources.DaemonSets, inNamespace, name + "-client", cancellation);
+        agents = agents is not null && Ownership.IsOwned(agents, name, "client") ? agents : null;
+        ClusterLayout layout = ClusterLayout.Of(cluster, servers, agents) with { Platform = platform };
+        IReadOnlyList<V1Pod> pods = await PodsAsync("server");
+
+        // After the pods: a claim is created before its pod, so a listed pod without a listed claim has none.
+        ResourceList<V1PersistentVolumeClaim> claims =
+            await api.ListAsync(KubeResources.PersistentVolumeClaims, inNamespace, Selection.All, cancellation);
+        return new ClusterState
+        {
+            Layout = layout,
+            Now = time.GetUtcNow().UtcDateTime,
+            Servers = servers,
+            Agents = agents,
+            ServerPods = [.. pods.Where(pod => OrdinalOf(pod, layout) is not null).OrderBy(pod => OrdinalOf(pod, layout))],
+            AgentPods = agents is null ? [] : await PodsAsync("client"),
+            Claims = [.. claims.Items.Where(claim => Ownership.OrdinalOf(claim, layout) is not null)],
+        };
+
+        async Task<IReadOnlyList<V1Pod>> PodsAsync(string component) =>
+            (await api.ListAsync(KubeResources.Pods, inNamespace, new Selection(layout.Selector(component)), cancellation)).Items;
     }
 
-    private static ServerPod Pod(V1Pod pod, ClusterLayout layout, V1StatefulSet? servers, DateTime now) => new()
+    private async Task<ClusterState> ReadConsulAsync(ClusterState state, string? authorities, CancellationToken cancellation)
     {
-        Number = NumberOf(pod.Metadata.Name, layout.ServersName)!.Value,
+        V1Pod[] running =
+            [.. state.ServerPods.Where(pod => pod.Status is { Phase: "Running", PodIP.Length: > 0 }).OrderByDescending(IsReady)];
+        (string Name, string Address)[] addresses = [.. running.Select(pod => (pod.Metadata.Name, pod.Status.PodIP))];
+        bool isDenied = false;
+        foreach (string token in await TokensAsync(state.Layout, cancellation))
+        {
+            foreach (V1Pod pod in running)
+            {
+                consul.Use(pod.Status.PodIP, AccessTo(pod, state.Cluster, token, authorities, isServer: true));
+            }
+
+            (ConsensusView? view, isDenied) = await consul.ConsensusAsync(addresses, cancellation);
+            state = state with { Consul = view, Token = token };
+            if (!isDenied)
+            {
+                break;
+            }
+        }
+
+        TimeSpan leaderless = Leaderless(state.Cluster.Metadata.Uid, state.Consul is not null);
+        return state with
+        {
+            Observed = state.Observed with
+            {
+                IsBootstrapped = state.Observed.IsBootstrapped || state.Consul is not null || isDenied,
+                IsDenied = isDenied,
+                Consensus = state.Consul?.Consensus,
+                LeaderlessFor = leaderless,
+                Logs = leaderless >= ServerPlan.LeaderlessLimit ? await consul.LogsAsync(addresses, cancellation) : [],
+            },
+        };
+    }
+
+    /// <summary>The management token of the spec, then the last one that worked.</summary>
+    private async Task<IEnumerable<string>> TokensAsync(ClusterLayout layout, CancellationToken cancellation)
+    {
+        AclSpec acl = layout.Cluster.Spec.Acl;
+        if (!acl.Enabled && layout.Access == AccessStage.Off)
+        {
+            return [""];
+        }
+
+        V1Secret? own = await api.GetSecretAsync(layout, layout.AclSecretName, cancellation);
+        string? bootstrap = own.Entry(ClusterTokens.Bootstrap);
+        string? wanted = string.IsNullOrEmpty(acl.SecretName)
+            ? bootstrap
+            : (await api.GetSecretAsync(layout, acl.SecretName, cancellation)).Entry(acl.SecretKey);
+        return new[] { wanted, own.Entry(ClusterTokens.LastManagement) ?? bootstrap }
+            .OfType<string>().Select(token => token.Trim()).Distinct(StringComparer.Ordinal).DefaultIfEmpty("");
+    }
+
+    private static Observed ObservedOf(ClusterState state)
+    {
+        ConsulClusterStatus? status = state.Cluster.Status;
+        V1PersistentVolumeClaim? template = state.Servers?.Spec.VolumeClaimTemplates.Single(claim => claim.Metadata.Name == "data");
+        return new Observed
+        {
+            IsBootstrapped = status?.Bootstrapped == true
+                || state.Servers?.Metadata.Annotation(ServerObjects.BootstrappedAnnotation) == "true",
+            Replicas = state.Servers?.Spec.Replicas,
+            IsTerminating = state.Servers?.Metadata.DeletionTimestamp is not null,
+            KnownReplicas = status?.Members?.Max(member => Ownership.OrdinalOf(member.Name, state.Layout.ServersName) + 1) ?? 0,
+            VolumeTemplateSize = template is null ? 0 : SizeOf(template),
+            VolumeTemplateClass = template?.Spec.StorageClassName,
+            Pods = [.. state.ServerPods.Select(pod => PodOf(pod, state))],
+            Volumes = [.. state.Claims.Select(claim => VolumeOf(claim, state.Layout)).OrderBy(volume => volume.Number)],
+        };
+    }
+
+    private static ServerPod PodOf(V1Pod pod, ClusterState state) => new()
+    {
+        Number = OrdinalOf(pod, state.Layout)!.Value,
         Name = pod.Metadata.Name,
         Uid = pod.Metadata.Uid,
         IsReady = IsReady(pod),
-        NotReadyFor = IsReady(pod) ? TimeSpan.Zero : now - NotReadySince(pod, now),
-        IsOutdated = IsOutdated(pod, servers),
+        NotReadyFor = IsReady(pod) || pod.Metadata.DeletionTimestamp is not null
+            ? TimeSpan.Zero
+            : state.Now - NotReadySince(pod, state.Now),
+        IsOutdated = IsOutdated(pod, state.Servers),
         IsDeleting = pod.Metadata.DeletionTimestamp is not null,
+        IsPending = pod.Status?.ContainerStatuses?.Any(it => it is { Name: PodParts.AgentContainer, State.Running: not null }) != true,
+        IsUnscheduled = string.IsNullOrEmpty(pod.Spec.NodeName),
     };
 
     private static DateTime NotReadySince(V1Pod pod, DateTime now) =>
-        pod.Metadata.DeletionTimestamp is not null
-            ? now
-            : pod.Status?.Conditions?.FirstOrDefault(condition => condition.Type == "Ready")?.LastTransitionTime ?? pod.Metadata.CreationTimestamp ?? now;
+        pod.Metadata.DeletionTimestamp
+        ?? pod.Status?.Conditions?.FirstOrDefault(condition => condition.Type == "Ready")?.LastTransitionTime
+        ?? pod.Metadata.CreationTimestamp
+        ?? now;
 
     /// <summary>While the StatefulSet's controller has not seen the newest template, nobody can tell which pods have it.</summary>
     private static bool IsOutdated(V1Pod pod, V1StatefulSet? servers) =>
         servers?.Status?.UpdateRevision is { } revision && servers.Status.ObservedGeneration == servers.Metadata.Generation
-        && pod.Metadata.Labels?.TryGetValue("controller-revision-hash", out string? own) == true && own != revision;
+        && pod.Metadata.Label("controller-revision-hash") is { } own && own != revision
+        && !Recovery.IsOnlyDifference(pod, servers);
 
-    private static Volume? VolumeOf(V1PersistentVolumeClaim claim, ClusterLayout layout) =>
-        NumberOf(claim.Metadata.Name, "data-" + layout.ServersName) is { } number
-            ? new Volume { Number = number, Claim = claim.Metadata.Name, Size = SizeOf(claim) }
-            : null;
+    private static Volume VolumeOf(V1PersistentVolumeClaim claim, ClusterLayout layout) => new()
+    {
+        Number = Ownership.OrdinalOf(claim, layout)!.Value,
+        Claim = claim.Metadata.Name,
+        Size = SizeOf(claim),
+        Class = claim.Spec.StorageClassName,
+        IsUnbound = claim.Spec is { VolumeName: null or "", DataSource: null, DataSourceRef: null, Selector: null },
+        IsForeign = !Ownership.IsOwnedClaim(claim, layout),
+        IsDeleting = claim.Metadata.DeletionTimestamp is not null,
+    };
 
     private static long SizeOf(V1PersistentVolumeClaim claim) =>
         claim.Spec.Resources?.Requests?.TryGetValue("storage", out ResourceQuantity? size) == true ? size!.ToInt64() : 0;
 
-    /// <summary>The number of a StatefulSet's pod or claim; null for a name that is none of its.</summary>
-    private static int? NumberOf(string name, string prefix) =>
-        name.StartsWith(prefix + "-", StringComparison.Ordinal)
-        && int.TryParse(name.AsSpan(prefix.Length + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int number)
-            ? number
-            : null;
+    private static int? OrdinalOf(V1Pod pod, ClusterLayout layout) => Ownership.OrdinalOf(pod.Metadata.Name, layout.ServersName);
 
     private TimeSpan Leaderless(string uid, bool hasLeader)
     {

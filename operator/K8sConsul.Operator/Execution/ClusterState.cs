@@ -5,14 +5,41 @@ using K8sConsul.Operator.Planning;
 
 namespace K8sConsul.Operator.Execution;
 
-/// <summary>Everything that one look at a cluster found: the objects themselves, and the plan's view of them.</summary>
-public sealed record ClusterState(
-    ClusterLayout Layout,
-    V1StatefulSet? Servers,
-    V1DaemonSet? Agents,
-    IReadOnlyList<V1Pod> ServerPods,
-    ConsensusView? Consul,
-    Observed Observed)
+/// <summary>What one reconcile observed: the cluster's objects, and the plans' view of them.</summary>
+public sealed record ClusterState
 {
+    /// <summary>With the stages that the pod templates have.</summary>
+    public required ClusterLayout Layout { get; init; }
+
+    public required DateTime Now { get; init; }
+
+    public V1StatefulSet? Servers { get; init; }
+
+    public V1DaemonSet? Agents { get; init; }
+
+    public IReadOnlyList<V1Pod> ServerPods { get; init; } = [];
+
+    /// <summary>Includes terminating pods, which are still members.</summary>
+    public IReadOnlyList<V1Pod> AgentPods { get; init; } = [];
+
+    public IReadOnlyList<V1PersistentVolumeClaim> Claims { get; init; } = [];
+
+    /// <summary>Null: no leader was found.</summary>
+    public ConsensusView? Consul { get; init; }
+
+    /// <summary>The ACL token with which <see cref="Consul"/> was read. Empty without ACLs.</summary>
+    public string Token { get; init; } = "";
+
+    public Observed Observed { get; init; } = new();
+
     public ConsulCluster Cluster => Layout.Cluster;
+
+    public V1PersistentVolumeClaim? ClaimOf(string server) => Claims.FirstOrDefault(claim => claim.Metadata.Name == "data-" + server);
+
+    public StageMember<TStage>[] Members<TStage>(Func<V1Pod, TStage> stageOf, bool withAgents) =>
+    [
+        .. ServerPods.Select(pod => new StageMember<TStage>(stageOf(pod), ClusterReader.IsReady(pod), IsAway: false)),
+        .. AgentPods.Where(_ => withAgents)
+            .Select(pod => new StageMember<TStage>(stageOf(pod), ClusterReader.IsReady(pod), ClusterReader.IsAway(pod, Now))),
+    ];
 }

@@ -13,7 +13,7 @@ using K8sConsul.Operator.Planning;
 namespace K8sConsul.Operator.Execution;
 
 /// <summary>Speaks to the servers of a cluster, each at its pod's address.</summary>
-public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : IDisposable
+public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : IConsulGateway, IDisposable
 {
     /// <summary>A server that does not answer in this time is as good as one that is not there.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
@@ -38,25 +38,35 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : IDisp
 
     /// <summary>Makes sure that the tokens which the cluster itself uses exist. Policies are found by name.</summary>
     /// <param name="primary">The datacenter that manages them, whose copies may be older. Null: that of the server.</param>
-    public async Task EnsureTokenAsync(string address, string? primary, string secret, string policy, string rules, string description, CancellationToken cancellation)
+    public async Task EnsureTokenAsync(
+        string address, string? primary, string secret, TokenPolicy policy, string description, CancellationToken cancellation)
     {
         ConsulClient client = ClientOf(address);
         var there = new QueryOptions { Datacenter = primary };
-        if (await KnowsAsync(client, secret, there, cancellation).ConfigureAwait(false))
+        bool exists = await KnowsAsync(client, secret, there, cancellation).ConfigureAwait(false);
+        if (exists && !policy.IsUpdated)
         {
             return;
         }
 
         List<AclPolicy> policies = await AskAsync(client, AclApi.Policies(there), cancellation).ConfigureAwait(false);
-        if (!policies.Exists(known => known.Name == policy))
+        var wanted = new AclPolicy { Name = policy.Name, Description = description, Rules = policy.Rules };
+        if (policies.Find(known => known.Name == policy.Name) is not { } listed)
         {
-            await AskAsync(client, AclApi.CreatePolicy(new AclPolicy { Name = policy, Description = description, Rules = rules }), cancellation).ConfigureAwait(false);
+            await AskAsync(client, AclApi.CreatePolicy(wanted), cancellation).ConfigureAwait(false);
+        }
+        else if (policy.IsUpdated
+            && (await AskAsync(client, AclApi.Policy(listed.ID, there), cancellation).ConfigureAwait(false)).Rules != policy.Rules)
+        {
+            wanted.ID = listed.ID;
+            await AskAsync(client, AclApi.UpdatePolicy(wanted), cancellation).ConfigureAwait(false);
         }
 
-        await AskAsync(
-            client,
-            AclApi.CreateToken(new AclToken { SecretID = secret, Description = description, Policies = [new AclLink { Name = policy }] }),
-            cancellation).ConfigureAwait(false);
+        if (!exists)
+        {
+            var token = new AclToken { SecretID = secret, Description = description, Policies = [new AclLink { Name = policy.Name }] };
+            await AskAsync(client, AclApi.CreateToken(token), cancellation).ConfigureAwait(false);
+        }
     }
 
     private static async Task<bool> KnowsAsync(ConsulClient client, string secret, QueryOptions there, CancellationToken cancellation)
@@ -73,9 +83,10 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : IDisp
     }
 
     /// <param name="servers">Names and addresses of the pods that run.</param>
-    /// <returns>Null when no server knows a leader, or none answers.</returns>
-    public async Task<ConsensusView?> ConsensusAsync(IReadOnlyList<(string Name, string Address)> servers, CancellationToken cancellation)
+    public async Task<(ConsensusView? View, bool IsDenied)> ConsensusAsync(
+        IReadOnlyList<(string Name, string Address)> servers, CancellationToken cancellation)
     {
+        bool isDenied = false;
         foreach ((string _, string address) in servers)
         {
             try
@@ -97,15 +108,24 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : IDisp
 
                 AutopilotConfiguration autopilot = await AskAsync(client, OperatorApi.Autopilot(), cancellation).ConfigureAwait(false);
                 List<AgentMember>? members = await AskAsync(client, AgentApi.Members(string.Empty, wan: false), cancellation).ConfigureAwait(false);
-                return new ConsensusView(address, View(raft, health, autopilot, members ?? []), health.Servers.Find(server => server.Leader)?.Version ?? "");
+                string version = health.Servers.Find(server => server.Leader)?.Version ?? "";
+                return (new ConsensusView(address, View(raft, health, autopilot, members ?? []), version), false);
             }
-            catch (ConsulException)
+            catch (ConsulException failure)
             {
-                // This one cannot tell: the next one may. That none can is an answer too.
+                // The next server may be able to answer.
+                isDenied |= failure.StatusCode == StatusCodes.Status403Forbidden;
             }
         }
 
-        return null;
+        return (null, isDenied);
+    }
+
+    public async Task<IReadOnlyList<string>> NodesAsync(string address, string metaKey, string metaValue, CancellationToken cancellation)
+    {
+        var options = new QueryOptions { NodeMeta = [new(metaKey, metaValue)] };
+        List<CatalogNode> nodes = await AskAsync(ClientOf(address), CatalogApi.Nodes(options), cancellation).ConfigureAwait(false);
+        return [.. nodes.Select(node => node.Node)];
     }
 
     /// <summary>How far the logs of servers reach that have no leader. Those that do not answer are left out.</summary>
@@ -220,7 +240,7 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : IDisp
 
     /// <summary>The SHA-256 of the certificate that an agent shows. Nothing is sent to it.</summary>
     /// <returns>Null when it shows none.</returns>
-    public static async Task<string?> ShownCertificateAsync(string address, int port, CancellationToken cancellation)
+    public async Task<string?> ShownCertificateAsync(string address, int port, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(Patience);
@@ -256,6 +276,11 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : IDisp
             .. members
                 .Where(member => member.Status is (int)MemberStatus.Failed or (int)MemberStatus.Left && member.Tags.GetValueOrDefault("role") == "consul")
                 .Select(member => member.Name).Order(StringComparer.Ordinal),
+        ],
+        FailedAgents =
+        [
+            .. members.Where(member => member.Status == (int)MemberStatus.Failed && member.Tags.GetValueOrDefault("role") == "node")
+                .Select(member => member.Name),
         ],
         Peers =
         [

@@ -11,10 +11,10 @@ public static class AgentObjects
 {
     private static V1EnvVar RegistratorWait => PodParts.Variable("K8SCONSUL_REGISTRATOR_WAIT", "30s");
 
-    public static IEnumerable<DesiredObject> All(ClusterLayout layout, string image, V1DaemonSet? existing)
+    public static DesiredObject Configuration(ClusterLayout layout)
     {
         AgentsSpec agents = layout.Cluster.Spec.Agents;
-        yield return new DesiredObject<V1ConfigMap>(KubeResources.ConfigMaps, new V1ConfigMap
+        return new DesiredObject<V1ConfigMap>(KubeResources.ConfigMaps, new V1ConfigMap
         {
             Metadata = layout.Metadata(layout.AgentsName + "-config", "client"),
             Data = new Dictionary<string, string>(StringComparer.Ordinal)
@@ -23,7 +23,11 @@ public static class AgentObjects
                 ["client.local.json"] = AgentConfiguration.Text(agents.Config ?? []),
             },
         });
-        yield return new DesiredObject<V1DaemonSet>(KubeResources.DaemonSets, new V1DaemonSet
+    }
+
+    public static DesiredObject DaemonSet(ClusterLayout layout, string image, V1DaemonSet? existing)
+    {
+        return new DesiredObject<V1DaemonSet>(KubeResources.DaemonSets, new V1DaemonSet
         {
             Metadata = layout.Metadata(layout.AgentsName, "client"),
             Spec = new V1DaemonSetSpec

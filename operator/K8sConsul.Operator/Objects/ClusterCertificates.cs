@@ -124,9 +124,14 @@ public static class ClusterCertificates
             names = names.Concat(NamesOf(layout.ServersName, layout)).Concat(NamesOf("*." + layout.ServersName, layout));
         }
 
+        // An extra name must not make an agent's certificate valid for a server, in any datacenter.
+        string suffix = "." + spec.Domain.Trim('.');
+        names = names.Concat((spec.Tls.ExtraDnsNames ?? []).Where(name => isServer
+            || !name.EndsWith(suffix, StringComparison.OrdinalIgnoreCase)
+            || name[..^suffix.Length].ToLowerInvariant().Split('.') is not ["server" or "*", _]));
         return new CertificateWish(
             role,
-            [role, "localhost", .. names, .. spec.Tls.ExtraDnsNames ?? []],
+            [role, "localhost", .. names],
             [IPAddress.Loopback, .. (spec.Tls.ExtraIpAddresses ?? []).Select(IPAddress.Parse)],
             [s_serverAuthentication, s_clientAuthentication],
             days);

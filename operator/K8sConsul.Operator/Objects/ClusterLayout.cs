@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using k8s.Models;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Planning;
@@ -89,13 +88,18 @@ public sealed record ClusterLayout(ConsulCluster Cluster, string Instance)
     /// <param name="ownImage">The operator's, for a spec that names none.</param>
     public static string ImageOf(ConsulCluster cluster, string ownImage) => string.IsNullOrEmpty(cluster.Spec.Image) ? ownImage : cluster.Spec.Image;
 
-    /// <summary>The patch that takes an annotation off the ConsulCluster: what it asked for has begun.</summary>
-    public static JsonObject Without(string annotation) => new() { ["metadata"] = new JsonObject { ["annotations"] = new JsonObject { [annotation] = null } } };
-
     public static ClusterLayout Of(ConsulCluster cluster, V1StatefulSet? servers, V1DaemonSet? agents)
     {
         V1LabelSelector? selector = servers?.Spec.Selector ?? agents?.Spec.Selector;
-        return new ClusterLayout(cluster, selector?.MatchLabels?.TryGetValue(InstanceLabel, out string? instance) == true ? instance : cluster.Metadata.Name);
+        if (selector?.MatchLabels?.TryGetValue(InstanceLabel, out string? instance) == true)
+        {
+            return new ClusterLayout(cluster, instance);
+        }
+
+        // While the StatefulSet is being replaced, only the status has the selector of its pods.
+        string? recorded = cluster.Status?.Selector.Split(',')
+            .Select(term => term.Split('=') is [InstanceLabel, var value] ? value : null).FirstOrDefault(value => value is not null);
+        return new ClusterLayout(cluster, recorded ?? cluster.Metadata.Name);
     }
 
     public string ServerName(int ordinal) => $"{ServersName}-{ordinal}";

@@ -4,18 +4,27 @@ using K8sConsul.Operator.Planning;
 
 namespace K8sConsul.Operator.Objects;
 
+/// <param name="IsUpdated">Whether an existing policy is updated to these rules. Otherwise users may edit it.</param>
+public sealed record TokenPolicy(string Name, string Rules, bool IsUpdated = false)
+{
+    /// <summary>Built into Consul.</summary>
+    public static TokenPolicy GlobalManagement { get; } = new("global-management", "");
+}
+
 /// <summary>The tokens of a cluster with access control: which there are, what they grant, and how pods get them.</summary>
-/// <param name="ManagementToken">May do everything.</param>
-/// <param name="Secrets">Those that the cluster itself uses, by the entry of the Secret.</param>
-public sealed record ClusterTokens(string ManagementToken, IReadOnlyDictionary<string, string> Secrets)
+public static class ClusterTokens
 {
     public const string Bootstrap = "bootstrap";
     public const string Agent = "agent";
     public const string Registrator = "registrator";
     public const string Dns = "dns";
+    public const string Sync = "sync";
+
+    /// <summary>The last management token that worked, unless it is the bootstrap token. It authorizes the change to the next.</summary>
+    public const string LastManagement = "last-management";
 
     /// <summary>No more than each needs.</summary>
-    public static readonly IReadOnlyDictionary<string, string> Rules = new Dictionary<string, string>(StringComparer.Ordinal)
+    private static readonly Dictionary<string, string> Rules = new(StringComparer.Ordinal)
     {
         // Its node's entry in the catalog, and a comparison of its services with the catalog's.
         [Agent] = """node_prefix "" { policy = "write" } service_prefix "" { policy = "read" } agent_prefix "" { policy = "read" }""",
@@ -26,9 +35,25 @@ public sealed record ClusterTokens(string ManagementToken, IReadOnlyDictionary<s
     /// <summary>The <see cref="AccessMode"/> of a pod; without it the pod has no access control.</summary>
     public const string ModeAnnotation = "k8sconsul.io/acl";
 
+    /// <summary>The policy of each token that the cluster needs, by the token's entry in the Secret.</summary>
+    public static Dictionary<string, TokenPolicy> Policies(ConsulClusterSpec spec)
+    {
+        var policies = Rules.ToDictionary(rule => rule.Key, rule => new TokenPolicy("k8s-" + rule.Key, rule.Value), StringComparer.Ordinal);
+        if (spec.Acl.ServiceSync is { } sync)
+        {
+            // Federated datacenters share their policies, and each has its own node name.
+            string rules = sync.NodeName is { } node ? $$"""node "{{node}}" { policy = "write" } {{Rules[Registrator]}}""" : Rules[Dns];
+            policies[Sync] = new TokenPolicy($"k8s-sync-{spec.Datacenter}", rules, IsUpdated: true);
+        }
+
+        return policies;
+    }
+
     /// <summary>What a pod, or a template of pods, was told.</summary>
     public static AccessMode ModeOf(V1ObjectMeta? metadata) =>
-        metadata?.Annotations?.TryGetValue(ModeAnnotation, out string? mode) == true ? Enum.Parse<AccessMode>(mode) : AccessMode.Off;
+        metadata?.Annotations?.TryGetValue(ModeAnnotation, out string? mode) != true ? AccessMode.Off
+        : Enum.TryParse(mode, out AccessMode parsed) ? parsed
+        : AccessMode.On;
 
     /// <summary>The environment of an agent. The program's commands in its container take CONSUL_HTTP_TOKEN.</summary>
     public static IEnumerable<V1EnvVar> Of(ClusterLayout layout, AccessMode access, bool isServer) =>
@@ -49,6 +74,10 @@ public sealed record ClusterTokens(string ManagementToken, IReadOnlyDictionary<s
         string tokens = access == AccessMode.Allow ? first : isServer ? $"{Own}, {first}" : Own;
         return $"\"acl\": {{\"tokens\": {{{tokens}}}}}";
     }
+
+    /// <summary>Whether these servers replicate the ACLs of a primary datacenter.</summary>
+    public static bool Replicates(V1PodSpec server) =>
+        PodParts.LocalConfigurationOf(server).Contains("\"replication\"", StringComparison.Ordinal);
 
     public static V1EnvVar Management(ClusterLayout layout, bool isOptional = false)
     {

@@ -13,9 +13,11 @@ public abstract record DesiredObject
 
     public abstract string Json();
 
-    /// <summary>Makes it so, by server-side apply.</summary>
-    public abstract Task ApplyAsync(KubeApi api, CancellationToken cancellation);
+    /// <summary>Writes the object by server-side apply.</summary>
+    /// <exception cref="ReconcileException">An object of this name exists and does not belong to the cluster.</exception>
+    public abstract Task ApplyAsync(KubeApi api, CancellationToken cancellation, bool dryRun = false);
 
+    /// <summary>Deletes the object of this name if it belongs to the cluster.</summary>
     public abstract Task DeleteAsync(KubeApi api, CancellationToken cancellation);
 }
 
@@ -32,10 +34,30 @@ public sealed record DesiredObject<T>(KubeResource<T> Resource, T Typed) : Desir
         }
     }
 
-    public override string Json() => KubernetesJson.Serialize(Typed);
+    private string Cluster => Typed.Metadata.Labels[ClusterLayout.ClusterLabel];
 
-    public override Task ApplyAsync(KubeApi api, CancellationToken cancellation) => api.ApplyAsync(Resource, Typed, cancellation);
+    public override string Json() => KubernetesJson.Serialize((T)Content);
 
-    public override Task DeleteAsync(KubeApi api, CancellationToken cancellation) =>
-        api.DeleteAsync(Resource, Typed.Metadata.NamespaceProperty, Typed.Metadata.Name, cancellation);
+    public override async Task ApplyAsync(KubeApi api, CancellationToken cancellation, bool dryRun = false)
+    {
+        if (await GetAsync(api, cancellation) is { } live && !IsOwned(live))
+        {
+            throw Ownership.Conflict(live, Cluster);
+        }
+
+        await api.ApplyAsync(Resource, Typed, cancellation, dryRun: dryRun);
+    }
+
+    public override async Task DeleteAsync(KubeApi api, CancellationToken cancellation)
+    {
+        if (await GetAsync(api, cancellation) is { } live && IsOwned(live))
+        {
+            await api.DeleteAsync(Resource, live.Metadata.NamespaceProperty, live.Metadata.Name, cancellation, live.Metadata.Uid);
+        }
+    }
+
+    private Task<T?> GetAsync(KubeApi api, CancellationToken cancellation) =>
+        api.GetAsync(Resource, Typed.Metadata.NamespaceProperty, Typed.Metadata.Name, cancellation);
+
+    private bool IsOwned(T live) => Ownership.IsOwned(live, Cluster, Typed.Metadata.Labels[ClusterLayout.ComponentLabel]);
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
 using K8sConsul.Entities;
@@ -14,6 +15,18 @@ public static class Ownership
         ["argocd.argoproj.io/sync-options"] = "Prune=false,Delete=false",
         ["argocd.argoproj.io/compare-options"] = "IgnoreExtraneous",
     };
+
+    /// <returns>A merge patch that adds the missing <see cref="RetainedAnnotations"/>, or null if none is missing.</returns>
+    public static JsonObject? RetentionPatch(V1ObjectMeta live)
+    {
+        var missing = new JsonObject();
+        foreach ((string name, string value) in RetainedAnnotations.Where(annotation => live.Annotation(annotation.Key) is null))
+        {
+            missing[name] = value;
+        }
+
+        return missing.Count == 0 ? null : new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = missing } };
+    }
 
     /// <summary>An object belongs to its controller. Without one, it belongs to the cluster that its labels name.</summary>
     /// <param name="component">The component that the cluster has under this object's name.</param>

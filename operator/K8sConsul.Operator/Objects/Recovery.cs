@@ -16,7 +16,7 @@ public sealed record Recovery(string Id, string Survivor)
     /// </summary>
     public const string BaseTemplateAnnotation = "k8sconsul.io/base-template";
 
-    private const string TemplateAnnotation = "k8sconsul.io/recovery";
+    public const string TemplateAnnotation = "k8sconsul.io/recovery";
 
     /// <summary>Consul's own way: a server that finds raft/peers.json takes it as the configuration. What others held is kept beside.</summary>
     private const string Script = """
@@ -36,6 +36,11 @@ public sealed record Recovery(string Id, string Survivor)
 
     public static Recovery? Of(V1ObjectMeta? podOrTemplate) =>
         podOrTemplate?.Annotation(TemplateAnnotation)?.Split(' ') is [var id, var survivor] ? new Recovery(id, survivor) : null;
+
+    /// <summary>Whether a pod differs from the template only by a finished recovery.</summary>
+    public static bool IsOnlyDifference(V1Pod pod, V1StatefulSet servers) =>
+        Of(servers.Spec.Template.Metadata) is null
+        && pod.Metadata.Annotation(BaseTemplateAnnotation) is { } hash && hash == servers.Metadata.Annotation(BaseTemplateAnnotation);
 
     public void AddTo(V1PodTemplateSpec template, string baseHash)
     {

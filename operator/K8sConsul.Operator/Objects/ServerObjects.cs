@@ -18,10 +18,10 @@ public static class ServerObjects
     /// </summary>
     private const string HandOver = "if consul info | grep -q 'leader = true'; then consul operator raft transfer-leader; fi || true";
 
-    public static IEnumerable<DesiredObject> Around(ClusterLayout layout, int? expected)
+    public static DesiredObject Configuration(ClusterLayout layout, int? expected)
     {
         ServersSpec servers = layout.Cluster.Spec.Servers;
-        yield return new DesiredObject<V1ConfigMap>(KubeResources.ConfigMaps, new V1ConfigMap
+        return new DesiredObject<V1ConfigMap>(KubeResources.ConfigMaps, new V1ConfigMap
         {
             Metadata = layout.Metadata(layout.ServersName + "-config", "server"),
             Data = new Dictionary<string, string>(StringComparer.Ordinal)
@@ -30,9 +30,12 @@ public static class ServerObjects
                 ["server.local.json"] = AgentConfiguration.Text(servers.Config ?? []),
             },
         });
+    }
 
+    public static DesiredObject Service(ClusterLayout layout)
+    {
         // Servers that have no leader yet are in it: they are looked for to get one.
-        yield return new DesiredObject<V1Service>(KubeResources.Services, new V1Service
+        return new DesiredObject<V1Service>(KubeResources.Services, new V1Service
         {
             Metadata = layout.Metadata(layout.ServersName, "server"),
             Spec = new V1ServiceSpec

@@ -11,6 +11,9 @@ public sealed record Wanted
     /// <summary>Bytes.</summary>
     public long VolumeSize { get; init; }
 
+    /// <summary>Null: the default class.</summary>
+    public string? StorageClass { get; init; }
+
     /// <summary>Whether volumes of servers that are gone for good are deleted.</summary>
     public bool DeletesVolumes { get; init; }
 
@@ -29,6 +32,17 @@ public sealed record Observed
 
     /// <summary>Bytes that the StatefulSet asks for each new volume.</summary>
     public long VolumeTemplateSize { get; init; }
+
+    public string? VolumeTemplateClass { get; init; }
+
+    /// <summary>The StatefulSet is being deleted, and cannot be created again yet.</summary>
+    public bool IsTerminating { get; init; }
+
+    /// <summary>How many pods it takes to run all Raft peers of the last status.</summary>
+    public int KnownReplicas { get; init; }
+
+    /// <summary>The servers have a leader, but reject the operator's ACL token.</summary>
+    public bool IsDenied { get; init; }
 
     /// <summary>What the next server needs and is not there yet, as words for people. Null: nothing.</summary>
     public string? NextServerLacks { get; init; }
@@ -65,6 +79,11 @@ public sealed record ServerPod
     public bool IsOutdated { get; init; }
 
     public bool IsDeleting { get; init; }
+
+    /// <summary>Its agent container is not running.</summary>
+    public bool IsPending { get; init; }
+
+    public bool IsUnscheduled { get; init; }
 }
 
 public sealed record Volume
@@ -75,6 +94,16 @@ public sealed record Volume
 
     /// <summary>Bytes asked for.</summary>
     public long Size { get; init; }
+
+    public string? Class { get; init; }
+
+    /// <summary>It has no volume and no data source, so deleting it loses nothing.</summary>
+    public bool IsUnbound { get; init; }
+
+    /// <summary>The user created it, and the operator neither changes nor deletes it.</summary>
+    public bool IsForeign { get; init; }
+
+    public bool IsDeleting { get; init; }
 }
 
 /// <summary>The Raft configuration and autopilot's word on it.</summary>
@@ -90,6 +119,9 @@ public sealed record Consensus
 
     /// <summary>Servers that gossip still lists as failed or left.</summary>
     public IReadOnlyList<string> GoneMembers { get; init; } = [];
+
+    /// <summary>Client agents that gossip lists as failed.</summary>
+    public IReadOnlyList<string> FailedAgents { get; init; } = [];
 }
 
 public sealed record Peer

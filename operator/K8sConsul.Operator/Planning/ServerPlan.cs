@@ -16,11 +16,18 @@ public static class ServerPlan
     /// <summary>An election takes seconds. After this people are told that the quorum is lost.</summary>
     public static readonly TimeSpan LeaderlessLimit = TimeSpan.FromSeconds(60);
 
+    private const string PodMissing = "a server's pod is missing (see the Events of the StatefulSet)";
+
     public static Step Next(Wanted wanted, Observed observed)
     {
+        if (observed.IsTerminating)
+        {
+            return new Wait(Operations.Restart, "the StatefulSet is being deleted, and will be created again");
+        }
+
         if (observed.Replicas is not { } replicas)
         {
-            return Create(wanted, observed);
+            return VolumePlan.BeforeCreation(wanted, observed) ?? Create(wanted, observed);
         }
 
         // A pod that does not work and would be made anew by a better template has nothing to lose, whatever the others do. Without this a
@@ -30,6 +37,12 @@ public static class ServerPlan
             return new RestartServer(broken.Name, broken.Uid, $"{broken.Name} does not work and is not up to date");
         }
 
+        // Older Kubernetes versions create a claim only together with its pod.
+        if (observed.Pods.FirstOrDefault(pod => LacksClaim(pod, observed)) is { } waiting)
+        {
+            return new RestartServer(waiting.Name, waiting.Uid, $"{waiting.Name} has no PersistentVolumeClaim");
+        }
+
         if (observed.Consensus is not { } consensus)
         {
             return WithoutLeader(wanted, observed);
@@ -37,7 +50,6 @@ public static class ServerPlan
 
         return Scale(wanted, observed, consensus, replicas)
             ?? Tidy(wanted, consensus, observed, replicas)
-            ?? Expand(wanted, observed)
             ?? Restart(wanted, observed, consensus)
             ?? Missing(observed, consensus, replicas)
             ?? new Rest();
@@ -50,9 +62,9 @@ public static class ServerPlan
     {
         // Pods without a StatefulSet: it was replaced or deleted, and gets back what is there, before anything is scaled.
         int present = observed.Pods.Count == 0 ? 0 : observed.Pods.Max(pod => pod.Number) + 1;
-        if (present > 0)
+        if (present > 0 || observed.KnownReplicas > 0)
         {
-            return new CreateServers(present, "", "the servers' StatefulSet is made again");
+            return new CreateServers(Math.Max(present, observed.KnownReplicas), "", "the servers' StatefulSet is made again");
         }
 
         return observed.IsBootstrapped
@@ -63,14 +75,31 @@ public static class ServerPlan
     private static ServerPod? BrokenAndOutdated(Observed observed) =>
         observed.Pods.FirstOrDefault(pod => pod is { IsReady: false, IsOutdated: true, IsDeleting: false } && !IsHealthyPeer(observed.Consensus, pod.Name));
 
+    private static bool LacksClaim(ServerPod pod, Observed observed) =>
+        pod is { IsUnscheduled: true, IsDeleting: false } && !observed.Volumes.Any(volume => volume.Number == pod.Number);
+
     private static bool IsHealthyPeer(Consensus? consensus, string name) =>
         consensus?.Peers.Any(peer => peer.Name == name && peer.IsHealthy) == true;
 
     private static Step WithoutLeader(Wanted wanted, Observed observed)
     {
+        // A ready server has a leader. These are no lost quorums, and must never lead to a recovery.
+        int readyPods = observed.Pods.Count(pod => pod.IsReady);
+        if (observed.LeaderlessFor >= LeaderlessLimit && (observed.IsDenied || readyPods == observed.Replicas))
+        {
+            return new Stuck(Operations.Connect, observed.IsDenied
+                ? "the servers reject the operator's ACL token: restore its Secret, or name a management token in acl.secretName"
+                : "the servers are ready, but the operator cannot query them: check NetworkPolicies, certificates and servers.config");
+        }
+
         if (!observed.IsBootstrapped)
         {
-            int ready = observed.Pods.Count(pod => !pod.IsDeleting);
+            if (observed.Replicas != wanted.Replicas && readyPods == 0)
+            {
+                return new RestartBootstrap(wanted.Replicas);
+            }
+
+            int ready = observed.Pods.Count(pod => !pod.IsDeleting && !pod.IsPending);
             return new Wait(Operations.Bootstrap, $"{ready} of {observed.Replicas} servers have started; they elect a leader when all see each other");
         }
 
@@ -128,6 +157,13 @@ public static class ServerPlan
     {
         int number = replicas - 1;
         string name = observed.Pods.FirstOrDefault(pod => pod.Number == number)?.Name ?? "";
+        if (name.Length == 0 && observed.Pods.Count == number && observed.Pods.All(pod => pod.IsReady)
+            && !consensus.Peers.Any(peer => NumberOf(peer.Name) >= number))
+        {
+            // Undoes a scale-up whose pod was never admitted, by a quota for example.
+            return new RemoveServer(name, null, number, $"server {replicas} never started");
+        }
+
         if (Returning(observed, except: name) is { } returning)
         {
             return new Wait(Operations.ScaleDown, returning);
@@ -155,7 +191,7 @@ public static class ServerPlan
     {
         if (observed.Pods.Count < observed.Replicas)
         {
-            return "a server's pod is missing";
+            return PodMissing;
         }
 
         return observed.Pods.FirstOrDefault(pod => !pod.IsReady && pod.Name != except && pod.NotReadyFor < LostAfter) is { } pod
@@ -177,22 +213,10 @@ public static class ServerPlan
         }
 
         Volume? unused = wanted.DeletesVolumes
-            ? observed.Volumes.FirstOrDefault(volume => volume.Number >= replicas && !observed.Pods.Any(pod => pod.Number == volume.Number))
+            ? observed.Volumes.FirstOrDefault(volume => volume is { IsForeign: false, IsDeleting: false }
+                && volume.Number >= replicas && !observed.Pods.Any(pod => pod.Number == volume.Number))
             : null;
         return unused is null ? null : new DeleteVolume(unused.Claim);
-    }
-
-    private static Step? Expand(Wanted wanted, Observed observed)
-    {
-        if (wanted.VolumeSize <= observed.VolumeTemplateSize)
-        {
-            return null;
-        }
-
-        Volume? small = observed.Volumes.FirstOrDefault(volume => volume.Size < wanted.VolumeSize);
-        return small is not null
-            ? new GrowVolume(small.Claim, wanted.VolumeSize)
-            : new ReplaceStatefulSet("its template for volumes cannot be changed");
     }
 
     private static Step? Restart(Wanted wanted, Observed observed, Consensus consensus)
@@ -230,7 +254,7 @@ public static class ServerPlan
 
         if (observed.Pods.Count < observed.Replicas)
         {
-            return "a server's pod is missing";
+            return PodMissing;
         }
 
         if (consensus.Peers.FirstOrDefault(peer => !peer.IsHealthy || !peer.IsVoter || peer.StableFor < Stabilisation) is { } peer)
@@ -247,7 +271,7 @@ public static class ServerPlan
     {
         if (observed.Pods.Count < replicas)
         {
-            return new Wait("", $"{observed.Pods.Count} of {replicas} servers have a pod");
+            return new Wait("", $"{observed.Pods.Count} of {replicas} servers have a pod; see the Events of the StatefulSet");
         }
 
         if (observed.Pods.FirstOrDefault(pod => !pod.IsReady) is not { } pod)
@@ -265,7 +289,7 @@ public static class ServerPlan
         return new Wait(isNew ? Operations.ScaleUp : "", $"{pod.Name} is not ready");
     }
 
-    private static Step Transfer(Consensus consensus, string operation, string reason)
+    public static Step Transfer(Consensus consensus, string operation, string reason)
     {
         Peer? next = consensus.Peers.Where(peer => peer is { IsLeader: false, IsVoter: true, IsHealthy: true }).MinBy(peer => NumberOf(peer.Name));
         return next is null ? new Wait(operation, "no other server is healthy enough to lead") : new TransferLeadership(next.Id, next.Name, operation, reason);

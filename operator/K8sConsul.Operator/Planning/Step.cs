@@ -51,6 +51,12 @@ public sealed record GrowVolume(string Claim, long Size) : Step(Operations.Expan
 
 public sealed record DeleteVolume(string Claim) : Step(Operations.ScaleDown, $"{Claim} belonged to a server that is no longer wanted");
 
+/// <summary>Deletes a claim that never got a volume, so that it is created again from the corrected template.</summary>
+public sealed record DiscardClaim(string Claim) : Step("", $"{Claim} has no volume and is replaced");
+
+/// <summary>Deletes the StatefulSet and its pods before the first election: all servers must expect the same number.</summary>
+public sealed record RestartBootstrap(int Replicas) : Step(Operations.Bootstrap, $"the bootstrap starts again with {Replicas} servers");
+
 /// <summary>Deletes the StatefulSet and leaves its pods: some of its fields change only so. It is made again at the next look.</summary>
 public sealed record ReplaceStatefulSet(string Reason) : Step(Operations.ExpandVolumes, Reason);
 
@@ -64,6 +70,7 @@ public sealed record RecoverQuorum(string Survivor) : Step(Operations.RecoverQuo
 public static class Operations
 {
     public const string Bootstrap = "Bootstrap";
+    public const string Connect = "Connect";
     public const string ScaleUp = "ScaleUp";
     public const string ScaleDown = "ScaleDown";
     public const string Restart = "Restart";
@@ -71,4 +78,7 @@ public static class Operations
     public const string RecoverQuorum = "RecoverQuorum";
     public const string ChangeTls = "ChangeTls";
     public const string ChangeAcl = "ChangeAcl";
+    public const string ChangeGossip = "ChangeGossip";
+    public const string ReplaceServer = "ReplaceServer";
+    public const string UpdateAgents = "UpdateAgents";
 }

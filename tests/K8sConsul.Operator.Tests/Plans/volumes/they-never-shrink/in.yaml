@@ -3,7 +3,7 @@ wanted: {replicas: 3, volumeSize: 536870912}
 observed:
   isBootstrapped: true
   replicas: 3
-  volumeTemplateSize: 1073741824
+  volumeTemplateSize: 536870912
   pods:
     - {number: 0, name: consul-server-0, uid: uid-0, isReady: true, isOutdated: false, isDeleting: false}
     - {number: 1, name: consul-server-1, uid: uid-1, isReady: true, isOutdated: false, isDeleting: false}

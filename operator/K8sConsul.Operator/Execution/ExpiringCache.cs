@@ -1,0 +1,26 @@
+using System.Collections.Concurrent;
+
+namespace K8sConsul.Operator.Execution;
+
+/// <summary>Remembers recent work by key, so that a reconcile can skip it. Losing an entry only repeats the work.</summary>
+internal sealed class ExpiringCache(TimeSpan lifetime, TimeProvider time)
+{
+    private const int EntriesMax = 10_000;
+
+    private readonly ConcurrentDictionary<string, (string Value, long At)> _entries = new(StringComparer.Ordinal);
+
+    public bool Has(string key, string value = "") =>
+        _entries.TryGetValue(key, out (string Value, long At) entry) && entry.Value == value && time.GetElapsedTime(entry.At) < lifetime;
+
+    public void Set(string key, string value = "")
+    {
+        if (_entries.Count >= EntriesMax)
+        {
+            _entries.Clear();
+        }
+
+        _entries[key] = (value, time.GetTimestamp());
+    }
+
+    public void Remove(string key) => _entries.TryRemove(key, out _);
+}

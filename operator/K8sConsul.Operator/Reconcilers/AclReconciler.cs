@@ -1,0 +1,83 @@
+using k8s.Models;
+using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Objects;
+using K8sConsul.Operator.Planning;
+using K8sConsul.Operator.Snapshots;
+
+namespace K8sConsul.Operator.Reconcilers;
+
+/// <summary>Creates the cluster's own tokens in Consul, and advances the stage of ACLs.</summary>
+internal sealed class AclReconciler(IConsulGateway consul, TimeProvider time) : ISubReconciler
+{
+    /// <summary>Its lifetime is how long a deleted token stays missing.</summary>
+    private readonly ExpiringCache _ensured = new(TimeSpan.FromSeconds(30), time);
+
+    public string Name => "Acl";
+
+    public Workloads BlockedByFailure(ReconcileContext context) => context.AllIfNew;
+
+    public async Task ReconcileAsync(ReconcileContext context, CancellationToken cancellation)
+    {
+        ClusterState state = context.State;
+        bool isWanted = context.Cluster.Spec.Acl.Enabled;
+        AccessStage present = state.Layout.Access;
+        if (!isWanted && present != AccessStage.Off && !context.IsNew)
+        {
+            context.Refusals.Add(
+                new Problem("AccessControlUnchanged", "acl.enabled cannot be turned off again: this cluster goes on with access control"));
+        }
+
+        if (context.AclSecret is { } secret && ServerOf(state) is { } address)
+        {
+            await EnsureTokensAsync(state.Layout, address, secret, cancellation);
+        }
+
+        bool isReached = IsRolledOut(state) && context is { AclSecret: not null, Step: Rest } && IsPrimaryJoined(state);
+        AccessStage next = AccessPlan.Next(isWanted, present, context.IsNew, isReached);
+        context.Layout = context.Layout with { Access = next };
+        if (!context.IsNew && present != AccessStage.On && (isWanted || present != AccessStage.Off))
+        {
+            context.Rollout ??= new Wait(Operations.ChangeAcl, $"servers and agents change to the stage {next} of ACLs");
+        }
+    }
+
+    /// <summary>The address of a server that can write tokens, or null. A server without ACLs might be the leader.</summary>
+    public static string? ServerOf(ClusterState state) =>
+        state.ServerPods.All(pod => ClusterTokens.ModeOf(pod.Metadata) != AccessMode.Off) && IsPrimaryJoined(state)
+            ? state.Consul?.Address
+            : null;
+
+    public static string Description(string token, ClusterLayout layout) =>
+        $"{token} of {layout.Namespace}/{layout.Name}, made by consul-operator";
+
+    private static bool IsPrimaryJoined(ClusterState state) =>
+        state.Layout.Primary is not { } primary
+        || state.Cluster.Status?.Federation?.Datacenters?.Any(other => other.Name == primary && other.Servers > 0) == true;
+
+    private static bool IsRolledOut(ClusterState state)
+    {
+        static bool Has(V1Pod pod, AccessMode mode) => ClusterReader.IsReady(pod) && ClusterTokens.ModeOf(pod.Metadata) == mode;
+        return state.ServerPods.All(pod => Has(pod, AccessPlan.OfServers(state.Layout.Access)))
+            && state.AgentPods.All(pod => ClusterReader.IsAway(pod, state.Now) || Has(pod, AccessPlan.OfAgents(state.Layout.Access)));
+    }
+
+    private async Task EnsureTokensAsync(ClusterLayout layout, string address, V1Secret secret, CancellationToken cancellation)
+    {
+        // A restored snapshot may lack the tokens.
+        V1ObjectMeta cluster = layout.Cluster.Metadata;
+        string? restore = cluster.Annotation(RestoreController.RestoredAnnotation);
+        string version = $"{cluster.Generation} {secret.Metadata.ResourceVersion} {restore}";
+        if (_ensured.Has(cluster.Uid, version))
+        {
+            return;
+        }
+
+        foreach ((string entry, TokenPolicy policy) in ClusterTokens.Policies(layout.Cluster.Spec))
+        {
+            string token = secret.RequiredEntry(entry).Trim();
+            await consul.EnsureTokenAsync(address, layout.Primary, token, policy, Description(entry, layout), cancellation);
+        }
+
+        _ensured.Set(cluster.Uid, version);
+    }
+}

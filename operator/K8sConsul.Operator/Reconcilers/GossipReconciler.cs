@@ -1,0 +1,78 @@
+using System.Buffers.Text;
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Objects;
+using K8sConsul.Operator.Planning;
+
+namespace K8sConsul.Operator.Reconcilers;
+
+/// <summary>Keeps the gossip key, and advances the stage of gossip encryption.</summary>
+internal sealed class GossipReconciler(KubeApi api, IConsulGateway consul) : ISubReconciler
+{
+    private readonly GossipRotation _rotation = new(api, consul);
+
+    public string Name => "Gossip";
+
+    public Workloads BlockedByFailure(ReconcileContext context) => context.AllIfNew;
+
+    public async Task ReconcileAsync(ReconcileContext context, CancellationToken cancellation)
+    {
+        PodGossip present = context.State.Layout.Gossip;
+        PodGossip wanted = PodGossip.Wanted(context.Cluster);
+        if (wanted.Stage != present.Stage && present.Stage is GossipStage.Off or GossipStage.On && GossipRotation.IsShared(context.Cluster))
+        {
+            context.Refusals.Add(new Problem(
+                "GossipUnchanged", "gossip.encryption cannot change while other datacenters are joined: set it back"));
+            return;
+        }
+
+        bool hasKeyInUse = present.Stage != GossipStage.Off && !context.IsNew;
+        if (!hasKeyInUse && wanted.Stage == GossipStage.Off)
+        {
+            context.Layout = context.Layout with { Gossip = wanted };
+            context.GossipKeyId = null;
+            return;
+        }
+
+        // The key changes only while gossip is fully encrypted, because gossip distributes it.
+        PodGossip source = !hasKeyInUse || (present.Stage == GossipStage.On && wanted.Stage == GossipStage.On) ? wanted : present;
+        V1Secret secret = source.SecretName == context.Layout.GossipSecretName && IsGenerated(context)
+            ? await _rotation.EnsureSecretAsync(context.Layout, cancellation)
+            : await api.RequireSecretAsync(context.Layout, source.SecretName, cancellation);
+        string key = ValidKey(secret, source.SecretKey);
+        if (present.Stage == GossipStage.Off || (context.GossipKeyId is null && (context.IsNew || source == present)))
+        {
+            context.GossipKeyId = GossipRotation.IdOf(key);
+        }
+
+        // Turning encryption off deletes the stored keyrings, so the key in use must be that of the Secret.
+        bool checksKeyring = context.GossipKeyId != GossipRotation.IdOf(key) || wanted.Stage == GossipStage.Off;
+        if (hasKeyInUse && present.Stage == GossipStage.On
+            && (await _rotation.ContinueRequestAsync(context, IsGenerated(context) && source == wanted ? secret : null, cancellation)
+                || (checksKeyring && !await _rotation.ChangeToAsync(context, key, cancellation))))
+        {
+            return;
+        }
+
+        StageMember<GossipStage>[] members = context.State.Members(pod => PodGossip.Of(pod.Spec).Stage, withAgents: true);
+        GossipStage next = context.IsNew ? wanted.Stage : StagePlan.Next(wanted.Stage, present.Stage, context.Step is Rest, members);
+        context.Layout = context.Layout with { Gossip = (next == GossipStage.Off ? wanted : source) with { Stage = next } };
+        if (present.Stage != wanted.Stage)
+        {
+            context.Rollout ??= new Wait(Operations.ChangeGossip, $"servers and agents change to the stage {next} of gossip encryption");
+        }
+    }
+
+    private static bool IsGenerated(ReconcileContext context) => string.IsNullOrEmpty(context.Cluster.Spec.Gossip.SecretName);
+
+    private static string ValidKey(V1Secret secret, string entry)
+    {
+        string key = secret.RequiredEntry(entry);
+        return !key.Any(char.IsWhiteSpace) && Base64.IsValid(key, out int bytes) && bytes is 16 or 24 or 32
+            ? key
+            : throw new ReconcileException(
+                "InvalidGossipKey",
+                $"the entry {entry} of the Secret {secret.Metadata.Name} must be the output of consul keygen, without a line break");
+    }
+}

@@ -1,0 +1,143 @@
+using System.Security.Cryptography;
+using System.Text;
+using k8s.Models;
+using K8sConsul.Contracts.Model;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Entities;
+using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Objects;
+using K8sConsul.Operator.Planning;
+
+namespace K8sConsul.Operator.Reconcilers;
+
+/// <summary>Changes the gossip key of running members through their keyrings, one step of <see cref="GossipPlan"/> at a time.</summary>
+internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
+{
+    /// <summary>On the ConsulCluster, with any value: requests another key. It is removed when the rotation begins.</summary>
+    private const string RequestAnnotation = "k8sconsul.io/rotate-gossip-key";
+
+    private const string KeyEntry = "key";
+    private const string NextEntry = "next";
+    private const string FormerEntry = "former";
+
+    public static string IdOf(string key) => Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(key)))[..16];
+
+    /// <summary>Whether other datacenters use the key. They keep it in Secrets that this operator does not know.</summary>
+    public static bool IsShared(ConsulCluster cluster) => cluster.Status?.Federation?.Datacenters is { Count: > 0 };
+
+    public Task<V1Secret> EnsureSecretAsync(ClusterLayout layout, CancellationToken cancellation) =>
+        api.EnsureRetainedSecretAsync(layout, layout.GossipSecretName, "gossip", [(KeyEntry, NewKey())], cancellation);
+
+    /// <summary>Continues a rotation that the annotation requested.</summary>
+    /// <param name="generated">The operator's Secret. Null: the key is the user's.</param>
+    /// <returns>Whether a rotation is in progress.</returns>
+    public async Task<bool> ContinueRequestAsync(ReconcileContext context, V1Secret? generated, CancellationToken cancellation)
+    {
+        bool isWanted = context.Cluster.Metadata.Annotation(RequestAnnotation) is not null;
+        if (isWanted && (generated is null || context.Cluster.Spec.Federation is not null))
+        {
+            context.Warnings.Add(new Problem("GossipKeyUnchanged", generated is null
+                ? "the gossip key stays: to rotate a key of your own, change it in its Secret"
+                : "the gossip key stays: other datacenters have it too, and would not know another"));
+            isWanted = false;
+        }
+
+        string? next = generated.Entry(NextEntry);
+        if (generated is null || !AreServersUp(context.State) || (!isWanted && next is null))
+        {
+            return false;
+        }
+
+        GossipKeys keys = await KeysAsync(context.State, generated.RequiredEntry(KeyEntry), next, cancellation);
+        keys = keys with { Former = generated.Entry(FormerEntry) };
+        GossipStep step = GossipPlan.Next(isWanted, keys);
+        await ExecuteAsync(context, step, keys, cancellation);
+        switch (step)
+        {
+            case GossipStep.Begin:
+                await api.UpdateSecretAsync(generated, [(NextEntry, NewKey())], cancellation);
+                await api.RemoveAnnotationAsync(context.Cluster, RequestAnnotation, cancellation);
+                break;
+            case GossipStep.Store:
+                await api.UpdateSecretAsync(generated, [(FormerEntry, keys.Key), (KeyEntry, next)], cancellation);
+                break;
+            case GossipStep.Finish:
+                await api.UpdateSecretAsync(generated, [(NextEntry, null), (FormerEntry, null)], cancellation);
+                break;
+        }
+
+        return true;
+    }
+
+    /// <summary>Continues the change to a key that a Secret already has.</summary>
+    /// <returns>Whether all members use it.</returns>
+    public async Task<bool> ChangeToAsync(ReconcileContext context, string key, CancellationToken cancellation)
+    {
+        // A server that is down would keep only the old key on its volume, and could not rejoin.
+        if (!AreServersUp(context.State))
+        {
+            return false;
+        }
+
+        GossipKeys keys = await KeysAsync(context.State, key, key, cancellation);
+        bool isShared = IsShared(context.Cluster);
+        string? former = isShared ? null : keys.Installed.Keys.FirstOrDefault(other => other != key && IdOf(other) == context.GossipKeyId);
+        keys = keys with { Former = former };
+        GossipStep step = GossipPlan.Next(isWanted: false, keys);
+        if (step != GossipStep.Finish && isShared)
+        {
+            context.Refusals.Add(new Problem(
+                "GossipKeyUnchanged", "other datacenters share the gossip key: install and use the new one with consul keyring first"));
+            return false;
+        }
+
+        if (step != GossipStep.Finish || context.GossipKeyId != IdOf(key))
+        {
+            await ExecuteAsync(context, step, keys, cancellation);
+            context.Rollout ??= new Wait(Operations.ChangeGossip, "the gossip key changes");
+        }
+
+        return step == GossipStep.Finish;
+    }
+
+    private static bool AreServersUp(ClusterState state) =>
+        state.Consul is not null && state.Observed.Pods.Count(pod => pod.IsReady) == state.Observed.Replicas;
+
+    private async Task<GossipKeys> KeysAsync(ClusterState state, string key, string? next, CancellationToken cancellation)
+    {
+        KeyringResponse ring = await consul.KeyringAsync(state.Consul!.Address, state.Cluster.Spec.Datacenter, cancellation);
+        return new GossipKeys(key, next, Former: null, ring.NumNodes, ring.Keys ?? [], ring.PrimaryKeys ?? []);
+    }
+
+    private async Task ExecuteAsync(ReconcileContext context, GossipStep step, GossipKeys keys, CancellationToken cancellation)
+    {
+        string address = context.State.Consul!.Address;
+        context.IsPolling = true;
+        switch (step)
+        {
+            case GossipStep.Install:
+                await consul.InstallKeyAsync(address, keys.Next!, cancellation);
+                break;
+            case GossipStep.Use:
+                await consul.UseKeyAsync(address, keys.Next!, cancellation);
+                break;
+            case GossipStep.Remove:
+                await consul.RemoveKeyAsync(address, keys.Former!, cancellation);
+                break;
+            case GossipStep.Finish:
+                // An agent that started during the rotation with only one of the keys has not joined.
+                foreach (V1Pod agent in context.State.AgentPods.Where(agent => !ClusterReader.IsReady(agent)))
+                {
+                    V1ObjectMeta pod = agent.Metadata;
+                    await api.DeleteAsync(KubeResources.Pods, pod.NamespaceProperty, pod.Name, cancellation, pod.Uid);
+                }
+
+                context.GossipKeyId = IdOf(keys.Key);
+                break;
+        }
+
+        context.Events.Add(("RotateGossipKey", $"the gossip key changes: {step}"));
+    }
+
+    private static string NewKey() => Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
+}

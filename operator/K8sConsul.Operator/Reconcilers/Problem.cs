@@ -1,0 +1,17 @@
+using K8sConsul.Contracts.Client;
+using K8sConsul.Controllers.Api;
+
+namespace K8sConsul.Operator.Reconcilers;
+
+/// <summary>Something that the user should know, for a condition and a Warning Event.</summary>
+/// <param name="Cause">An unexpected exception, whose stack trace is logged.</param>
+internal sealed record Problem(string Reason, string Message, Exception? Cause = null)
+{
+    /// <summary>The API server repeats whole objects in some errors.</summary>
+    private const int MessageCharactersMax = 1024;
+
+    public static Problem Of(string step, Exception failure) => new(
+        (failure as ReconcileException)?.Reason ?? step + "Failed",
+        failure.Message[..Math.Min(failure.Message.Length, MessageCharactersMax)],
+        failure is ReconcileException or KubeApiException or ConsulException ? null : failure);
+}

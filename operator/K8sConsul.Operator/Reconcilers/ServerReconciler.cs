@@ -1,0 +1,74 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Objects;
+using K8sConsul.Operator.Planning;
+
+namespace K8sConsul.Operator.Reconcilers;
+
+/// <summary>Carries out one step of <see cref="ServerPlan"/>. A step may be repeated or interrupted.</summary>
+internal sealed class ServerReconciler(KubeApi api, IConsulGateway consul) : ISubReconciler
+{
+    public string Name => "Servers";
+
+    public async Task ReconcileAsync(ReconcileContext context, CancellationToken cancellation)
+    {
+        Step step = context.Step;
+
+        // Creation and recovery are changes of the StatefulSet. A server stops only if a valid template will bring it back.
+        if (step is Rest or Wait or Stuck or CreateServers or RecoverQuorum
+            || (context.IsBlocked(Workloads.Servers) && step is RestartBootstrap or { Operation: Operations.Restart }))
+        {
+            return;
+        }
+
+        await ExecuteAsync(step, context.State, cancellation);
+        context.Record(step);
+    }
+
+    private Task ExecuteAsync(Step step, ClusterState state, CancellationToken cancellation)
+    {
+        ClusterLayout layout = state.Layout;
+        return step switch
+        {
+            AddServer add => ScaleAsync(layout, add.Replicas, cancellation),
+            RemoveServer remove => RemoveAsync(state, remove, cancellation),
+            TransferLeadership transfer => consul.TransferLeadershipAsync(AddressOf(state), transfer.ToId, cancellation),
+            RestartServer restart => api.DeleteAsync(KubeResources.Pods, layout.Namespace, restart.Name, cancellation, restart.Uid),
+            ForgetMember forget => consul.ForgetAsync(AddressOf(state), forget.Name, cancellation),
+            SetMinQuorum set => consul.SetMinQuorumAsync(AddressOf(state), set.Servers, cancellation),
+            DeleteVolume delete => DeleteClaimAsync(state, delete.Claim, cancellation),
+            DiscardClaim discard => DeleteClaimAsync(state, discard.Claim, cancellation),
+            RestartBootstrap => api.DeleteAsync(
+                KubeResources.StatefulSets, layout.Namespace, layout.ServersName, cancellation, state.Servers!.Metadata.Uid, "Foreground"),
+            _ => throw new UnreachableException(step.ToString()),
+        };
+    }
+
+    private async Task RemoveAsync(ClusterState state, RemoveServer remove, CancellationToken cancellation)
+    {
+        if (remove.PeerId is not null)
+        {
+            await consul.RemovePeerAsync(AddressOf(state), remove.PeerId, cancellation);
+        }
+
+        // At once: the leader would add a live server again.
+        await ScaleAsync(state.Layout, remove.Replicas, cancellation);
+    }
+
+    private async Task ScaleAsync(ClusterLayout layout, int replicas, CancellationToken cancellation)
+    {
+        var patch = new JsonObject { ["spec"] = new JsonObject { ["replicas"] = replicas } };
+        await api.MergeAsync(KubeResources.StatefulSets, layout.Namespace, layout.ServersName, patch, cancellation);
+    }
+
+    private Task<bool> DeleteClaimAsync(ClusterState state, string name, CancellationToken cancellation)
+    {
+        string uid = state.Claims.Single(claim => claim.Metadata.Name == name).Metadata.Uid;
+        return api.DeleteAsync(KubeResources.PersistentVolumeClaims, state.Layout.Namespace, name, cancellation, uid);
+    }
+
+    private static string AddressOf(ClusterState state) =>
+        state.Consul?.Address ?? throw new InvalidOperationException("a step that needs the leader was planned without one");
+}

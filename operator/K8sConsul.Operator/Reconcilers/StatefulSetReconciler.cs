@@ -1,0 +1,58 @@
+using k8s.Models;
+using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Objects;
+using K8sConsul.Operator.Planning;
+
+namespace K8sConsul.Operator.Reconcilers;
+
+/// <summary>Writes the servers' StatefulSet and configuration. That restarts no server.</summary>
+internal sealed class StatefulSetReconciler(ObjectApplier objects) : ISubReconciler
+{
+    public string Name => "StatefulSet";
+
+    public Workloads BlockedByFailure(ReconcileContext context) => Workloads.Servers | context.AllIfNew;
+
+    public async Task ReconcileAsync(ReconcileContext context, CancellationToken cancellation)
+    {
+        // New stages count for agents, Services and the status only once the servers' template has them.
+        ClusterState state = context.State;
+        ClusterLayout layout = context.Layout;
+        context.Layout = state.Layout;
+        int? replicas = state.Observed.Replicas ?? (context.Step as CreateServers)?.Replicas;
+        if (context.IsBlocked(Workloads.Servers) || state.Observed.IsTerminating || replicas is null)
+        {
+            context.Block(context.AllIfNew);
+            return;
+        }
+
+        DesiredObject<V1StatefulSet> servers =
+            ServerObjects.StatefulSet(layout, context.Image, replicas.Value, state.Servers, context.Recovery, !context.IsNew);
+        DesiredObject configuration = ServerObjects.Configuration(layout, expected: context.IsNew ? replicas : null);
+        await objects.ApplyWorkloadAsync(layout, configuration, servers, exists: state.Servers is not null, cancellation);
+        context.Layout = layout;
+
+        if (context.Step is CreateServers or RecoverQuorum)
+        {
+            context.Record(context.Step);
+        }
+
+        RecordStage(context, Operations.ChangeAcl, "access control", state.Layout.Access, layout.Access);
+        RecordStage(context, Operations.ChangeTls, "TLS", state.Layout.Tls, layout.Tls);
+        RecordStage(context, Operations.ChangeGossip, "gossip encryption", state.Layout.Gossip.Stage, layout.Gossip.Stage);
+        if (state.Servers is { } before
+            && (before.Status?.ObservedGeneration != before.Metadata.Generation || HashOf(before) != HashOf(servers.Typed)))
+        {
+            context.Rollout ??= new Wait(Operations.Restart, "the servers' StatefulSet has changed");
+        }
+    }
+
+    private static string? HashOf(V1StatefulSet servers) => servers.Metadata.Annotation(Recovery.BaseTemplateAnnotation);
+
+    private static void RecordStage(ReconcileContext context, string operation, string subject, Enum before, Enum after)
+    {
+        if (!context.IsNew && !before.Equals(after))
+        {
+            context.Events.Add((operation, $"{subject} goes from {before} to {after}"));
+        }
+    }
+}

@@ -1,0 +1,174 @@
+using k8s;
+using K8sConsul.Controllers.Reconciliation;
+using K8sConsul.Entities;
+using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Planning;
+
+namespace K8sConsul.Operator.Reconcilers;
+
+/// <summary>Turns the result of a reconcile into the status. Pure.</summary>
+internal static class StatusWriter
+{
+    public static ConsulClusterStatus Of(ReconcileContext context)
+    {
+        ClusterState state = context.State;
+        ConsulCluster cluster = state.Cluster;
+        ConsulClusterStatus? former = cluster.Status;
+        Consensus? consensus = state.Observed.Consensus;
+        int ready = state.Observed.Pods.Count(pod => pod.IsReady);
+        var agents = AgentHealth.Of(state);
+        Summary summary = Summarize(context, agents, ready);
+        return new ConsulClusterStatus
+        {
+            ObservedGeneration = cluster.Metadata.Generation,
+            Phase = cluster.Spec.Paused ? "Paused" : summary.Phase,
+            Message = summary.IsReady ? context.Refusals.FirstOrDefault()?.Message : summary.Message,
+            Ready = $"{ready}/{context.Wanted.Replicas}",
+            Replicas = state.Observed.Pods.Count,
+            ReadyReplicas = ready,
+            Selector = state.Layout.Selector("server"),
+            Leader = consensus?.Peers.FirstOrDefault(peer => peer.IsLeader)?.Name,
+            Version = state.Consul?.Version is { Length: > 0 } version ? version : former?.Version,
+            Bootstrapped = !context.IsNew,
+            Datacenter = context.IsNew ? null : cluster.Spec.Datacenter,
+            Domain = context.IsNew ? null : cluster.Spec.Domain,
+            AccessControl = context.Layout.Access != AccessStage.Off,
+            AclStage = context.Layout.Access.ToString(),
+            GossipStage = context.Layout.Gossip.Stage.ToString(),
+            GossipKeyId = context.GossipKeyId,
+            Tls = TlsOf(context),
+            Federation = cluster.Spec is { Federation: null, Paused: false } ? null : context.Federation?.Status ?? former?.Federation,
+            Members = consensus?.Peers.OrderBy(peer => peer.Name, StringComparer.Ordinal).Select(MemberOf).ToList() ?? former?.Members,
+            Operation = summary.Operation.Length == 0 ? null : new OperationStatus
+            {
+                Name = summary.Operation,
+                Step = summary.Message,
+                StartedAt = former?.Operation?.Name == summary.Operation ? former.Operation.StartedAt : state.Now,
+            },
+            DnsInstructions = context.Forwarding?.Instructions,
+            Conditions = ConditionsOf(context, summary, agents).All,
+        };
+    }
+
+    /// <summary>For a cluster that could not be observed. It keeps everything that the last status recorded.</summary>
+    public static ConsulClusterStatus Unobserved(ConsulCluster cluster, Problem problem, DateTime now)
+    {
+        ConsulClusterStatus status = KubernetesJson.Deserialize<ConsulClusterStatus>(KubernetesJson.Serialize(cluster.Status ?? new()));
+        var conditions = new Conditions(status.Conditions, cluster.Metadata.Generation, now);
+        conditions.Set("Ready", false, problem.Reason, problem.Message);
+        conditions.Set("SpecApplied", false, problem.Reason, problem.Message);
+        conditions.Set("Degraded", true, problem.Reason, problem.Message);
+        status.ObservedGeneration = cluster.Metadata.Generation;
+        status.Phase = "Degraded";
+        status.Message = problem.Message;
+        status.Conditions = conditions.All;
+        return status;
+    }
+
+    /// <summary>Reports the most urgent thing: a lost quorum, then a failure, then the servers, then the agents.</summary>
+    private static Summary Summarize(ReconcileContext context, AgentHealth agents, int ready)
+    {
+        const string NotReady = "ServersNotReady";
+        Step step = context.ReportedStep;
+        int wanted = context.Wanted.Replicas;
+        string count = $"{ready} of {wanted} servers are ready";
+        string? diagnosis = PodDiagnosis.OfServers(context.State);
+        string message = (step is Rest ? count : step.Reason) + (diagnosis is null ? "" : $". {diagnosis}");
+        if (step is Stuck)
+        {
+            return new Summary(step.Operation == Operations.Connect ? "Degraded" : "QuorumLost", NotReady, message, DegradedBy: "Stuck");
+        }
+
+        if (context.Failures is [var failure, ..])
+        {
+            return new Summary("Degraded", failure.Reason, failure.Message, DegradedBy: failure.Reason);
+        }
+
+        if (step.Operation.Length > 0)
+        {
+            // A staged change also waits for the agents.
+            message += context.Step is Rest && !agents.IsReady ? $". {agents.Message}" : "";
+            return new Summary(step.Operation, NotReady, message, step.Operation, diagnosis is null ? null : "ServersMissing");
+        }
+
+        if (context.State.Consul is null || ready < wanted || step is not (Rest or ForgetMember or SetMinQuorum))
+        {
+            return new Summary("Degraded", NotReady, message, DegradedBy: "ServersMissing");
+        }
+
+        return agents.IsReady ? new Summary("Ready", "ServersReady", count)
+            : agents.IsUpdating ? new Summary(Operations.UpdateAgents, agents.Reason, agents.Message, Operations.UpdateAgents)
+            : new Summary("Degraded", agents.Reason, agents.Message, DegradedBy: agents.Reason);
+    }
+
+    private static Conditions ConditionsOf(ReconcileContext context, Summary summary, AgentHealth agents)
+    {
+        ConsulCluster cluster = context.Cluster;
+        Consensus? consensus = context.State.Observed.Consensus;
+        bool hasLeader = consensus?.Peers.Any(peer => peer.IsLeader) == true;
+        bool isPaused = cluster.Spec.Paused;
+        var conditions = new Conditions(cluster.Status?.Conditions, cluster.Metadata.Generation, context.State.Now);
+        conditions.Set("Ready", summary.IsReady, summary.Reason, summary.Message);
+        string quorum = hasLeader ? $"{consensus!.FailureTolerance} servers may fail" : summary.Message;
+        conditions.Set("QuorumHealthy", hasLeader, hasLeader ? "HasLeader" : "NoLeader", quorum);
+        conditions.Set("AgentsReady", agents.IsReady, agents.Reason, agents.Message);
+        bool isProgressing = summary.Operation.Length > 0;
+        conditions.Set("Progressing", isProgressing, isProgressing ? summary.Operation : "Idle", summary.Message);
+        conditions.Set("Degraded", summary.DegradedBy is not null, summary.DegradedBy ?? "Healthy", summary.Message);
+        conditions.Set("ReconcilePaused", isPaused, isPaused ? "Paused" : "Active", $"spec.paused is {(isPaused ? "true" : "false")}");
+        if (isPaused)
+        {
+            return conditions;
+        }
+
+        Problem[] problems = [.. context.Failures, .. context.Refusals];
+        string messages = string.Join('\n', problems.Select(problem => problem.Message).DefaultIfEmpty("nothing failed or was refused"));
+        conditions.Set("SpecApplied", problems.Length == 0, problems.FirstOrDefault()?.Reason ?? "Applied", messages);
+        if (context.Forwarding is { } forwarding)
+        {
+            conditions.Set("DnsForwarding", forwarding.IsTrue, forwarding.Reason, forwarding.Message);
+        }
+        else if (cluster.Spec.Dns is { Enabled: false } or { Forwarding: "off" } && conditions.All.Any(it => it.Type == "DnsForwarding"))
+        {
+            conditions.Set("DnsForwarding", false, "Off", "DNS forwarding is turned off");
+        }
+
+        if (context.Federation?.Report is { } federation)
+        {
+            conditions.Set("Federated", federation.IsTrue, federation.Reason, federation.Message);
+        }
+        else if (cluster.Spec.Federation is null && cluster.Status?.Federation is not null)
+        {
+            conditions.Set("Federated", false, "Off", "spec.federation is left out");
+        }
+
+        return conditions;
+    }
+
+    /// <summary>Nothing for a cluster that never had TLS. Expiry dates that were not read this time are kept.</summary>
+    private static TlsStatus? TlsOf(ReconcileContext context)
+    {
+        TlsStatus? former = context.Cluster.Status?.Tls;
+        return context.Layout.Tls == TlsStage.Off && former is null ? null : new TlsStatus
+        {
+            Stage = context.Layout.Tls.ToString(),
+            CertificatesExpire = context.Expiry?.Certificates ?? former?.CertificatesExpire,
+            AuthorityExpires = context.Expiry?.Ca ?? former?.AuthorityExpires,
+        };
+    }
+
+    private static MemberStatus MemberOf(Peer peer) => new()
+    {
+        Name = peer.Name,
+        Id = peer.Id,
+        Role = peer.IsLeader ? "leader" : peer.IsVoter ? "voter" : "non-voter",
+        Healthy = peer.IsHealthy,
+    };
+
+    /// <param name="Reason">The reason of the condition Ready.</param>
+    /// <param name="DegradedBy">The reason of the condition Degraded. Null: it is false.</param>
+    private sealed record Summary(string Phase, string Reason, string Message, string Operation = "", string? DegradedBy = null)
+    {
+        public bool IsReady => Phase == "Ready";
+    }
+}

@@ -1,0 +1,98 @@
+using System.Net;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Entities;
+using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Objects;
+using K8sConsul.Operator.Planning;
+
+namespace K8sConsul.Operator.Reconcilers;
+
+/// <summary>Keeps the certificates, and advances the stage of TLS.</summary>
+internal sealed class TlsReconciler(KubeApi api, IConsulGateway consul, ObjectApplier objects, TimeProvider time) : ISubReconciler
+{
+    private readonly CertificateStore _store = new(api, consul, time);
+
+    public string Name => "Tls";
+
+    public Workloads BlockedByFailure(ReconcileContext context) => context.AllIfNew;
+
+    public async Task ReconcileAsync(ReconcileContext context, CancellationToken cancellation)
+    {
+        TlsStage present = context.State.Layout.Tls;
+        TlsStage wanted = ClusterCertificates.Wanted(context.Cluster.Spec.Tls);
+        ReportUnusedFields(context);
+        if (wanted != TlsStage.Off)
+        {
+            await EnsureCertificatesAsync(context, cancellation);
+        }
+
+        StageMember<TlsStage>[] members = context.State.Members(
+            pod => ClusterCertificates.StageOf(pod.Metadata), withAgents: context.Cluster.Spec.Agents.Join is null or []);
+        TlsStage next = context.IsNew ? wanted : StagePlan.Next(wanted, present, context.Step is Rest, members);
+        context.Layout = context.Layout with { Tls = next };
+        if (present != wanted || context.State.ServerPods.Any(pod => ClusterCertificates.StageOf(pod.Metadata) != wanted))
+        {
+            context.Rollout ??= new Wait(Operations.ChangeTls, $"servers and agents change to the stage {next} of TLS");
+        }
+    }
+
+    private async Task EnsureCertificatesAsync(ReconcileContext context, CancellationToken cancellation)
+    {
+        ClusterLayout layout = context.Layout;
+        TlsSpec tls = context.Cluster.Spec.Tls;
+        ValidateNames(tls);
+        bool isSettled = tls.Mode == "auto"
+            ? await new GeneratedCertificates(api, _store).ReconcileAsync(context, cancellation)
+            : await new ProvidedCertificates(api, _store).ReconcileAsync(context, cancellation);
+        context.IsPolling |= !isSettled;
+
+        MountedCertificates mounted = await _store.ReadAsync(layout, cancellation);
+        CertificateInUse servers = mounted.Servers ?? throw new InvalidOperationException("the servers' certificate was just deleted");
+        context.Layout = layout with { TrustRevision = mounted.TrustRevision };
+        context.Expiry = (
+            new[] { servers, mounted.Agents ?? servers }.Min(used => used.Certificate.Validity.To).UtcDateTime,
+            CertificateCheck.ExpiryOf(servers.Authorities));
+
+        // The user's CA may already be where clients expect it.
+        bool isPublished = tls is { Mode: "secret", CaCert.SecretKey: null or ClusterCertificates.CertificateEntry }
+            && tls.CaCert.SecretName == layout.AuthoritySecretName;
+        if (!isPublished)
+        {
+            await objects.SetAsync(layout, ClusterCertificates.Authorities(layout, servers.Authorities), isWanted: true, cancellation);
+        }
+    }
+
+    private static void ValidateNames(TlsSpec tls)
+    {
+        if (tls.ExtraIpAddresses?.FirstOrDefault(text => !IPAddress.TryParse(text, out _) || text.Contains('%')) is { } address)
+        {
+            throw ReconcileException.InvalidSpec($"tls.extraIpAddresses: \"{address}\" is not an IP address");
+        }
+
+        if (tls.ExtraDnsNames?.FirstOrDefault(text => !IsDnsName(text is ['*', '.', .. var rest] ? rest : text)) is { } name)
+        {
+            throw ReconcileException.InvalidSpec($"tls.extraDnsNames: \"{name}\" is not a DNS name");
+        }
+
+        static bool IsDnsName(string text) => text.All(char.IsAscii) && Uri.CheckHostName(text) == UriHostNameType.Dns;
+    }
+
+    private static void ReportUnusedFields(ReconcileContext context)
+    {
+        TlsSpec tls = context.Cluster.Spec.Tls;
+        if (tls is { Mode: not "secret" } and not { ServerSecretName: null or "", AgentSecretName: null or "", CaCert: null, CaKey: null })
+        {
+            context.Refusals.Add(new Problem("UnusedField", "the Secrets named in tls are used only with tls.mode: secret"));
+        }
+
+        if (tls is { Mode: "secret", CaKey: null } and not { ExtraDnsNames: null or [], ExtraIpAddresses: null or [] })
+        {
+            context.Refusals.Add(new Problem("UnusedField", "tls.extraDnsNames and extraIpAddresses do not change your own certificates"));
+        }
+
+        if (tls.Mode == "secret" && context.Cluster.Metadata.Annotation(GeneratedCertificates.RequestAnnotation) is not null)
+        {
+            context.Warnings.Add(new Problem("CaUnchanged", "the CA stays: to rotate a CA of your own, change it in its Secret"));
+        }
+    }
+}

@@ -1,0 +1,81 @@
+using System.Globalization;
+using System.Net;
+using System.Text.Json.Nodes;
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Objects;
+using K8sConsul.Operator.Planning;
+
+namespace K8sConsul.Operator.Reconcilers;
+
+/// <summary>Carries out <see cref="VolumePlan"/>, and reports volumes that cannot follow the spec.</summary>
+internal sealed class VolumeReconciler(KubeApi api) : ISubReconciler
+{
+    public string Name => "Volumes";
+
+    public async Task ReconcileAsync(ReconcileContext context, CancellationToken cancellation)
+    {
+        // The observation is out of date after a step of the servers.
+        if (context.Step is not (Rest or Wait or Stuck) || context.Step.Operation == Operations.ReplaceServer)
+        {
+            return;
+        }
+
+        ClusterState state = context.State;
+        ClusterLayout layout = state.Layout;
+        foreach (V1PersistentVolumeClaim claim in state.Claims.Where(claim => Ownership.IsOwnedClaim(claim, layout)))
+        {
+            if (Ownership.RetentionPatch(claim.Metadata) is { } patch)
+            {
+                await api.MergeAsync(KubeResources.PersistentVolumeClaims, layout.Namespace, claim.Metadata.Name, patch, cancellation);
+            }
+        }
+
+        switch (VolumePlan.Next(context.Wanted, state.Observed))
+        {
+            // A recovery is recorded only in the StatefulSet.
+            case ReplaceStatefulSet replace when !context.IsBlocked(Workloads.Servers) && context.Recovery is null:
+                await api.DeleteAsync(
+                    KubeResources.StatefulSets, layout.Namespace, layout.ServersName, cancellation, state.Servers!.Metadata.Uid, "Orphan");
+                Record(context, replace);
+                break;
+            case GrowVolume grow:
+                await GrowAsync(context, grow, cancellation);
+                break;
+        }
+
+        if (VolumePlan.Mismatched(context.Wanted, state.Observed) is { } volume)
+        {
+            Refuse(context, volume.Claim, "cannot shrink or change its StorageClass");
+        }
+    }
+
+    private async Task GrowAsync(ReconcileContext context, GrowVolume grow, CancellationToken cancellation)
+    {
+        var size = new JsonObject { ["storage"] = grow.Size.ToString(CultureInfo.InvariantCulture) };
+        var patch = new JsonObject { ["spec"] = new JsonObject { ["resources"] = new JsonObject { ["requests"] = size } } };
+        try
+        {
+            await api.MergeAsync(KubeResources.PersistentVolumeClaims, context.Layout.Namespace, grow.Claim, patch, cancellation);
+            Record(context, grow);
+        }
+        catch (KubeApiException refused) when (refused.Code is HttpStatusCode.Forbidden or HttpStatusCode.UnprocessableEntity)
+        {
+            Refuse(context, grow.Claim, $"cannot grow ({Problem.Of(Name, refused).Message})");
+        }
+    }
+
+    private static void Record(ReconcileContext context, Step step)
+    {
+        context.Record(step);
+        context.Rollout ??= new Wait(step.Operation, step.Reason);
+    }
+
+    private static void Refuse(ReconcileContext context, string claim, string cause)
+    {
+        string request = ServerReplacementReconciler.RequestFor(context.State.Claims.Single(other => other.Metadata.Name == claim));
+        context.Refusals.Add(new Problem(
+            "VolumeUnchanged", $"{claim} {cause}: set servers.storage back, or replace the volume with the annotation {request}"));
+    }
+}

@@ -1,0 +1,19 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using k8s;
+using K8sConsul.Entities;
+using YamlDotNet.Serialization;
+
+namespace K8sConsul.Operator.Tests.Reconciliation;
+
+internal static class Yaml
+{
+    public static JsonObject ToJson(string yaml) => JsonSerializer
+        .SerializeToNode(new DeserializerBuilder().WithAttemptingUnquotedStringTypeDeserialization().Build().Deserialize(yaml))!.AsObject();
+
+    public static T To<T>(string yaml)
+    {
+        EntityJson.Register();
+        return KubernetesJson.Deserialize<T>(ToJson(yaml).ToJsonString());
+    }
+}
