@@ -91,12 +91,6 @@ public sealed class OperatorEndpoints(RaftHost raft, IServerDirectory directory,
             throw ApiRefusedException.Failed($"id {GoText.Quote(id)} was not found in the Raft configuration");
         }
 
-        ConsensusView view = raft.View;
-        if (target.IsNone ? view.Configuration.Servers.Count(static server => server.IsVoter) < 2 : target == view.Leader)
-        {
-            throw ApiRefusedException.Failed(target.IsNone ? "cannot find peer" : "cannot transfer leadership to itself");
-        }
-
         string? failure = await raft.TransferLeadershipAsync(target, cancellationToken).ConfigureAwait(false);
         return failure is null
             ? ApiResponse.Json(request, json =>
