@@ -16,6 +16,10 @@ public static class LaterOutput
         (Pattern(@",\s*""consul-version"": ?""1\.22\.0""|, consul-version=1\.22\.0|^""consul-version=1\.22\.0""\n|" + VersionRecord), ""),
         (Pattern(@"^X-Consul-(Default-Acl-Policy|Query-Backend): .*\n"), ""),
 
+        // Fields of checks, and the last field of an agent's services.
+        (Pattern(@"\s*""Interval"": ?""[^""]*"",\s*""Timeout"": ?""[^""]*"",\s*""ExposedPort"": ?0,"), ""),
+        (Pattern(@"(?<=""(EnableTagOverride|ContentHash)"": ?[\w""]+),\s*""Datacenter"": ?""\w+""(?=\s*})"), ""),
+
         // The version is one character wider in the table of members.
         (Pattern("Build   Protocol"), "Build  Protocol"),
         (Pattern(@"\b(v?)1\.22\.0\b"), "${1}1.8.7"),

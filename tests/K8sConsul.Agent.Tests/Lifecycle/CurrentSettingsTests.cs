@@ -9,12 +9,13 @@ namespace K8sConsul.Agent.Tests.Lifecycle;
 /// <summary>Settings and responses of releases after 1.8.7, on a running agent.</summary>
 public sealed class CurrentSettingsTests
 {
-    private const string Prometheus = """ telemetry { prometheus_retention_time = "1h" disable_hostname = true }""";
+    private const string Prometheus =
+        """telemetry { prometheus_retention_time = "1h" disable_hostname = true enable_host_metrics = true }""";
 
     [Fact]
     public async Task An_agent_describes_itself_as_Consul_1_22_does()
     {
-        await using OurAgent agent = await OurAgent.StartAsync("telemetry { enable_host_metrics = true }" + Prometheus);
+        await using OurAgent agent = await OurAgent.StartAsync(Prometheus);
         JsonNode config = JsonNode.Parse(await agent.Http.GetStringAsync("/v1/agent/self"))!["Config"]!;
         Assert.Equal("1.22.0 dc1 0001-01-01T00:00:00Z", $"{config["Version"]} {config["PrimaryDatacenter"]} {config["BuildDate"]}");
 

@@ -42,7 +42,7 @@ public sealed partial class HttpBadInputTests(AgentPair pair, ITestOutputHelper 
             return;
         }
 
-        Assert.Equal(Comparable(theirs), Comparable(ours));
+        Assert.Equal(Comparable(WithNotFound(theirs)), Comparable(ours));
     }
 
     /// <summary>The real one forgets the check that is there when its replacement is refused; ours goes on with it.</summary>
@@ -117,7 +117,17 @@ public sealed partial class HttpBadInputTests(AgentPair pair, ITestOutputHelper 
         return names.ToString();
     }
 
-    private static string Comparable(RawAnswer answer) => Unstable().Replace(answer.ToString(), "#");
+    private static string Comparable(RawAnswer answer) =>
+        Unstable().Replace((answer with { Body = LaterOutput.Remove(answer.Body) }).ToString(), "#");
+
+    /// <summary>Releases after 1.8.7 respond with 404 to a request about a check or service that does not exist.</summary>
+    private static RawAnswer WithNotFound(RawAnswer real) => real.Body.Split('"') switch
+    {
+        ["CheckID ", var id, " does not have associated TTL"] =>
+            real with { Status = 404, Body = $"Unknown check ID \"{id}\". Ensure that the check ID is passed, not the check name." },
+        ["ServiceID ", _, " does not exist"] => real with { Status = 404 },
+        _ => real,
+    };
 
     /// <summary>What no two agents have in common: identities, indexes and addresses of clients.</summary>
     [GeneratedRegex("""[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}|"(Create|Modify|Raft)?Index": ?[0-9]+|127\.0\.0\.1:[0-9]+""")]
