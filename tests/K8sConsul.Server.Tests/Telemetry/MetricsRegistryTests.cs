@@ -62,7 +62,7 @@ public sealed class MetricsRegistryTests
     [Fact]
     public async Task Who_follows_gets_each_interval_when_it_ends()
     {
-        var time = new K8sConsul.Tests.ManualTime();
+        var time = new ManualTime();
         using var registry = new MetricsRegistry(new MetricsOptions(), time);
         registry.Start();
         Counter counter = registry.Counter("x");
