@@ -36,7 +36,8 @@ public sealed class TlsPlanTests
             for (int turn = 0; turn < 300; turn++)
             {
                 TlsStage wanted = turn < 150 ? (TlsStage)random.Next(4) : TlsStage.VerifyIncoming;
-                present = StagePlan.Next(wanted, present, isAtRest: true, [.. members.Select(stage => new TlsMember(stage, random.Next(4) > 0, IsAway: false))]);
+                present = StagePlan.Next(
+                    wanted, present, isAtRest: true, [.. members.Select(stage => new TlsMember(stage, random.Next(4) > 0, IsAway: false))]);
                 members[random.Next(members.Length)] = present;
                 Assert.True(members.All(from => members.All(to => CanConnect(from, to))), $"seed {seed}, turn {turn}: {string.Join(' ', members)}");
             }

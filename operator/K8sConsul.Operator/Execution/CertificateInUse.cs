@@ -35,7 +35,11 @@ internal sealed record CertificateInUse(string Id, string Authorities, Certifica
             return new CertificateInUse(
                 IdOf(certificate),
                 trustedPem,
-                new Certificate(issuer is null ? "" : IdOf(issuer), [.. trusted.Select(IdOf)], ValidityOf(certificate), Names(certificate).SetEquals(Names(wish))),
+                new Certificate(
+                    issuer is null ? "" : IdOf(issuer),
+                    [.. trusted.Select(IdOf)],
+                    ValidityOf(certificate),
+                    Names(certificate).SetEquals(Names(wish))),
                 new IssuedCertificate(Encoding.UTF8.GetString(own), secret.RequiredEntry(ClusterCertificates.KeyEntry)));
         }
         catch (CryptographicException)

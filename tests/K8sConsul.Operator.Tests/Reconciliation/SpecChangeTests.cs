@@ -53,6 +53,7 @@ public sealed class SpecChangeTests
         FieldsOf(typeof(ConsulClusterSpec)).Except(StagedFields).Except(RollingChanges.Concat(Removals).Select(change => change.Field)));
 
     [Fact]
+    [Tier(Tier.Full)]
     public async Task Each_change_takes_effect_and_all_can_be_undone()
     {
         using TestCluster cluster = await TestCluster.RunningAsync("acl: {enabled: true}, tls: {mode: auto}");
@@ -69,6 +70,7 @@ public sealed class SpecChangeTests
     }
 
     [Fact]
+    [Tier(Tier.Full)]
     public async Task A_mistake_is_reported_changes_no_object_and_can_be_undone()
     {
         using TestCluster cluster = await TestCluster.RunningAsync("acl: {enabled: true}, tls: {mode: auto}");
@@ -123,6 +125,7 @@ public sealed class SpecChangeTests
     }
 
     [Fact]
+    [Tier(Tier.Full)]
     public async Task A_rollout_stops_at_a_pause_a_partition_and_the_first_broken_server()
     {
         using TestCluster cluster = await TestCluster.RunningAsync();
@@ -141,6 +144,7 @@ public sealed class SpecChangeTests
     }
 
     [Fact]
+    [Tier(Tier.Full)]
     public async Task HTTP_stays_closed_while_verification_is_turned_on()
     {
         using TestCluster cluster = await TestCluster.RunningAsync("tls: {mode: auto, verify: false, httpsOnly: true}");
