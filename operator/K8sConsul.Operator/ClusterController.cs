@@ -68,7 +68,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
             // Nothing above depends on these.
             new ObjectsReconciler("Services", objects, ClusterObjects.Services),
             new DisruptionBudgetReconciler(objects),
-            new DnsReconciler(api, forwarder),
+            new DnsReconciler(forwarder),
             new FederationReconciler(consul, time),
             new DeletedNodeReconciler(consul, time),
         ];

@@ -17,7 +17,8 @@ public sealed class IsolationTests
         V1Service foreign = await cluster.CreateAsync(KubeResources.Services, "{metadata: {name: consul-dns}, spec: {ports: [{port: 1}]}}");
         await cluster.RunAsync(2);
         await cluster.AssertReportsAsync("NameConflict", "Service consul-dns");
-        Assert.Equal(("3/3", "NameConflict"), (cluster.Status.Ready, cluster.Condition("DnsForwarding").Reason));
+        Assert.Equal("3/3", cluster.Status.Ready);
+        Assert.Null(cluster.Status.DnsInstructions);
 
         await cluster.ChangeAndSettleAsync("dns: {enabled: false}");
         V1Service after = await cluster.GetAsync(KubeResources.Services, "consul-dns");
