@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
 
@@ -23,12 +22,20 @@ internal static class ObjectDecoder
         catch (Exception invalid) when (invalid is not OutOfMemoryException)
         {
             // The converters of quantities and times throw exceptions of many types.
+            JsonElement metadata = json.GetProperty("metadata");
+            if (metadata.TryGetProperty("managedFields", out JsonElement fields) && fields.ValueKind == JsonValueKind.Array
+                && fields.GetArrayLength() > 0)
+            {
+                // They are nested more deeply than the object, and would hide the field that is at fault.
+                string text = json.GetRawText().Replace(fields.GetRawText(), "[]", StringComparison.Ordinal);
+                using JsonDocument reduced = JsonDocument.Parse(text, DocumentOptions);
+                return Decode(resource, reduced.RootElement, out error);
+            }
+
             error = invalid is JsonException { Path.Length: > 2 } at
                 ? $"{at.Path[2..]}: {invalid.InnerException?.Message ?? "invalid value"}"
                 : invalid.Message;
-            JsonObject metadata = JsonObject.Create(json.GetProperty("metadata"))!;
-            metadata.Remove("managedFields"); // They are nested as deeply as the object.
-            return WithKind(resource, KubernetesJson.Deserialize<T>(new JsonObject { ["metadata"] = metadata }.ToJsonString()));
+            return WithKind(resource, KubernetesJson.Deserialize<T>($"{{\"metadata\": {metadata.GetRawText()}}}"));
         }
     }
 
