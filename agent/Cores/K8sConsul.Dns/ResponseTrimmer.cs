@@ -41,7 +41,7 @@ public static class ResponseTrimmer
     {
         DnsTransport.Tcp => TcpAnswersMax,
         _ when query.UdpLengthMax == DnsLimits.PlainUdpLengthMax => Math.Min(UdpAnswersMax, udpAnswerLimit),
-        _ => query.UdpLengthMax / AnswerLengthMin,
+        _ => (query.UdpLengthMax - DnsLimits.HeaderLength - query.Name.Length) / AnswerLengthMin,
     };
 
     /// <summary>Cuts the reply.</summary>

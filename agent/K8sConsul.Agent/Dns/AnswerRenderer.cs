@@ -37,7 +37,9 @@ internal static class AnswerRenderer
         }
 
         AddAll(response.Answers, answer.Answers);
-        int fitting = answer.IsTrimmed ? ResponseTrimmer.AnswersMax(in query, transport, configuration.Options.UdpAnswerLimit) : int.MaxValue;
+        int fitting = answer.IsTrimmed
+            ? ResponseTrimmer.AnswersMax(in query, transport, configuration.Options.UdpAnswerLimit)
+            : int.MaxValue;
         AddGroups(answer, fitting, response, scratch);
         AddAll(response.Additional, answer.Additional);
         if (answer.IsTrimmed)

@@ -24,6 +24,7 @@ internal static class DnsRecords
             TaggedAddresses = service.TaggedAddresses.Count == 0
                 ? DnsEmpty.Addresses
                 : service.TaggedAddresses.ToDictionary(t => t.Name, t => new DnsServiceAddress(t.Address, t.Port), StringComparer.Ordinal),
+            Ports = service.Ports,
             WeightPassing = service.Weights.Passing,
             WeightWarning = service.Weights.Warning,
         };

@@ -22,7 +22,15 @@ internal sealed partial class DnsResolver
             return Without(found.Status);
         }
 
-        DnsInstance[] healthy = [.. Healthy(found.Value, scope.Options.OnlyPassing)];
+        // Left of the service, NAME.port is a tag as long as an instance has that tag.
+        if (found.Value.Count == 0 && target.Port.Length == 0 && target.Tag.Split('.') is [.. var tag, var port, "port"])
+        {
+            QuestionTarget byPort = target with { Tag = string.Join('.', tag), Port = port };
+            ResolvedAnswer ofPort = await ResolveServiceAsync(scope, datacenter, byPort, kind, cancellation).ConfigureAwait(false);
+            return ofPort with { Version = ofPort.Version is null ? null : found.Version };
+        }
+
+        DnsInstance[] healthy = [.. AtPort(Healthy(found.Value, scope.Options.OnlyPassing), target.Port)];
         if (healthy.Length == 0)
         {
             return ResolvedAnswer.NoSuchName;
@@ -32,6 +40,21 @@ internal sealed partial class DnsResolver
         ResolvedAnswer answer = await OfInstancesAsync(scope, healthy, datacenter, ttl, found.Version, cancellation).ConfigureAwait(false);
         return answer with { IsShuffled = true };
     }
+
+    /// <summary>The instances that have a named port, with that one in place of their default port.</summary>
+    private static IEnumerable<DnsInstance> AtPort(IEnumerable<DnsInstance> instances, string name) => name.Length == 0
+        ? instances
+        : instances.SelectMany(instance => instance.Ports
+            .Where(port => string.Equals(port.Name, name, StringComparison.OrdinalIgnoreCase))
+            .Select(port => instance with
+            {
+                Port = port.Port,
+
+                // The port of a tagged address translates only the default port.
+                TaggedAddresses = port.Port == instance.Port
+                    ? instance.TaggedAddresses
+                    : instance.TaggedAddresses.ToDictionary(t => t.Key, t => t.Value with { Port = port.Port }, StringComparer.Ordinal),
+            }));
 
     private async ValueTask<ResolvedAnswer> ResolvePreparedQueryAsync(
         Scope scope,

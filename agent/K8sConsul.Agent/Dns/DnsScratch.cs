@@ -6,6 +6,7 @@ namespace K8sConsul.Agent.Dns;
 internal sealed class DnsScratch(ulong seed)
 {
     private int[] _order = new int[32];
+    private int[] _ascending = [.. Enumerable.Range(0, 32)];
     private SmallRandom _random = new(seed);
 
     public DnsResponse Response { get; } = new();
@@ -19,14 +20,11 @@ internal sealed class DnsScratch(ulong seed)
         if (count > _order.Length)
         {
             _order = new int[Math.Max(count, _order.Length * 2)];
+            _ascending = [.. Enumerable.Range(0, _order.Length)];
         }
 
         Span<int> order = _order.AsSpan(0, count);
-        for (int i = 0; i < count; i++)
-        {
-            order[i] = i;
-        }
-
+        _ascending.AsSpan(0, count).CopyTo(order);
         return order;
     }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Dns;
 
@@ -138,6 +139,8 @@ internal enum DnsHealth
 internal sealed record DnsInstance(DnsNode Node, string Service, string Address, int Port, DnsHealth Health)
 {
     public IReadOnlyDictionary<string, DnsServiceAddress> TaggedAddresses { get; init; } = DnsEmpty.Addresses;
+
+    public IReadOnlyList<NamedPort> Ports { get; init; } = [];
 
     public int WeightPassing { get; init; } = 1;
 

@@ -39,6 +39,9 @@ internal readonly record struct QuestionTarget(
     /// <summary>The peered cluster whose service is meant; empty: this one's.</summary>
     public string Peer { get; init; } = "";
 
+    /// <summary>The name of one of the service's ports; empty: the default port.</summary>
+    public string Port { get; init; } = "";
+
     /// <summary>Understands a name.</summary>
     /// <param name="labels">Its labels left of the domain, in lower case.</param>
     /// <param name="type">The type asked for; SRV names may lack the label <c>service</c>.</param>
@@ -50,11 +53,17 @@ internal readonly record struct QuestionTarget(
             return service with { Peer = peer };
         }
 
-        if (labels is [.. var local, var datacenter, "dc"]
-            && !IsKeyword(datacenter, type)
-            && Parse(local, type) is { Kind: not QuestionKind.Unknown, Datacenter: "", Peer: "" } target)
+        if (labels is [.. var rest, var value, "dc" or "port"] && !IsKeyword(value, type))
         {
-            return target with { Datacenter = datacenter };
+            switch (labels[^1], Parse(rest, type))
+            {
+                case ("dc", { Kind: not QuestionKind.Unknown, Datacenter: "", Peer: "" } target):
+                    return target with { Datacenter = value };
+                case ("port", { Kind: QuestionKind.Service, Port: "" } target):
+                    return target with { Port = value };
+                default:
+                    break;
+            }
         }
 
         // The right-most keyword decides. What is left of it is the name, what is right of it the datacenter.

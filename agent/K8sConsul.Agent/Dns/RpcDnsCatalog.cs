@@ -54,7 +54,6 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
         return DnsLookup<IReadOnlyList<DnsInstance>>.Found(entries.ConvertAll(Instance), version: null, AgeOf(answer));
     }
 
-    /// <summary>The nodes of another cluster have no names here, so that each instance is shown with an address.</summary>
     private async ValueTask<DnsLookup<IReadOnlyList<DnsInstance>>> FindAtPeerAsync(
         DnsServiceQuery query, DnsConsistency consistency, CancellationToken cancellation)
     {
@@ -66,14 +65,7 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
         }
 
         List<ServiceEntry> entries = JsonSerializer.Deserialize(answer.Body.Span, ConsulJsonContext.Default.ListServiceEntry) ?? [];
-        return DnsLookup<IReadOnlyList<DnsInstance>>.Found(
-            entries.ConvertAll(static entry => Instance(entry) switch
-            {
-                { Address: "" } onNode => onNode with { Address = onNode.Node.Address },
-                var elsewhere => elsewhere,
-            }),
-            version: null,
-            AgeOf(answer));
+        return DnsLookup<IReadOnlyList<DnsInstance>>.Found(entries.ConvertAll(PeerInstance), version: null, AgeOf(answer));
     }
 
     public async ValueTask<DnsLookup<DnsReverseMatch>> FindByAddressAsync(IPAddress address, DnsConsistency consistency, CancellationToken cancellation)
@@ -111,8 +103,10 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
         TimeSpan? ttl = found.DNS.TTL.Length > 0 && GoDuration.TryParse(found.DNS.TTL, out GoDuration given, out _)
             ? TimeSpan.FromTicks(given.Nanoseconds / TimeSpan.NanosecondsPerTick)
             : null;
-        return DnsLookup<DnsQueryResult>.Found(
-            new DnsQueryResult(found.Datacenter, found.Service, ttl, found.Nodes.ConvertAll(Instance)), version: null, AgeOf(answer));
+        DnsQueryResult result = string.IsNullOrEmpty(found.PeerName)
+            ? new(found.Datacenter, found.Service, ttl, found.Nodes.ConvertAll(Instance))
+            : new(datacenter, found.Service, ttl, found.Nodes.ConvertAll(PeerInstance));
+        return DnsLookup<DnsQueryResult>.Found(result, version: null, AgeOf(answer));
     }
 
     /// <summary>For servers of the first release, which cannot search for an address: a call for the nodes, and one for each service.</summary>
@@ -227,6 +221,10 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
         Meta = node.Meta ?? DnsEmpty.Texts,
     };
 
+    /// <summary>The nodes of another cluster have no names here, so that each instance is shown with an address.</summary>
+    private static DnsInstance PeerInstance(ServiceEntry entry) =>
+        Instance(entry) with { Address = entry.Service.Address.Length > 0 ? entry.Service.Address : entry.Node.Address };
+
     private static DnsInstance Instance(ServiceEntry entry)
     {
         DnsHealth worst = DnsHealth.Passing;
@@ -245,6 +243,7 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
         {
             TaggedAddresses = entry.Service.TaggedAddresses?
                 .ToDictionary(t => t.Key, t => new DnsServiceAddress(t.Value.Address, t.Value.Port), StringComparer.Ordinal) ?? DnsEmpty.Addresses,
+            Ports = entry.Service.Ports?.ConvertAll(port => new State.Records.NamedPort(port.Name, port.Port, port.Default)) ?? [],
             WeightPassing = entry.Service.Weights?.Passing ?? 1,
             WeightWarning = entry.Service.Weights?.Warning ?? 1,
         };

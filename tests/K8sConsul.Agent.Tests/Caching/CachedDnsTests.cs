@@ -26,6 +26,16 @@ public sealed class CachedDnsTests
     }
 
     [Fact]
+    public async Task A_prepared_query_that_failed_over_to_a_peer_leads_to_addresses()
+    {
+        ValueTask<DnsLookup<DnsQueryResult>> found = Catalog.ExecuteQueryAsync(new("dc1", "web", null), _cached, CancellationToken.None);
+        (await _cluster.NextAsync()).Reply(
+            1, """{"Datacenter":"","PeerName":"east","Nodes":[{"Node":{"Address":"10.0.0.1"},"Service":{"Address":""},"Checks":[]}]}""");
+        DnsQueryResult result = (await found).Value!;
+        Assert.Equal(("dc1", "10.0.0.1"), (result.Datacenter, result.Instances[0].Address));
+    }
+
+    [Fact]
     public async Task A_look_up_says_how_old_an_answer_may_be_and_tells_how_old_it_is()
     {
         ValueTask<DnsLookup<IReadOnlyList<DnsInstance>>> found = Catalog.FindInstancesAsync(

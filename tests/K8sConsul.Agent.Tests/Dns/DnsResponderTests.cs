@@ -69,6 +69,24 @@ public sealed class DnsResponderTests
         Assert.Equal(lookUps * 2, _catalog.LookUps);
     }
 
+    [Theory]
+    [InlineData("api.service.consul", 8080)]
+    [InlineData("api.service.grpc.port.consul", 9090)]
+    [InlineData("v1.api.service.grpc.port.dc1.dc.consul", 9090)]
+    [InlineData("_api._tcp.service.dc1.dc.grpc.port.consul", 9090)]
+    [InlineData("grpc.port.api.service.consul", 9090)]
+    [InlineData("a.port.api.service.consul", 8080)]
+    [InlineData("api.service.other.port.consul", null)]
+    [InlineData("db.service.grpc.port.consul", null)]
+    public async Task A_port_label_selects_a_named_port(string name, int? port)
+    {
+        var instance = new DnsInstance(new DnsNode("multi", "dc1", "10.7.7.7"), "api", "", 8080, DnsHealth.Passing);
+        _catalog.Add(instance with { Ports = [new("gRPC", 9090, Default: false)] }, "v1", "a.port");
+        byte[] reply = await AskAsync(Responder(), name, RRType.Srv);
+        Assert.Equal(port is null ? RCode.NameError : RCode.NoError, CodeOf(reply));
+        Assert.Equal(port is not null, DnsText.Full(reply).Contains($" {port} multi.node", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Nothing_is_kept_while_the_index_is_unknown()
     {
