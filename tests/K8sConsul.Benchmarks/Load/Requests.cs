@@ -22,6 +22,16 @@ internal static class Requests
     /// <summary>The same datagram again and again; its first two bytes, the query's number, are the sender's.</summary>
     public static IRequests Datagram(byte[] bytes) => new Same(bytes);
 
+    /// <summary>The datagrams in turn.</summary>
+    public static IRequests Datagrams(IEnumerable<byte[]> datagrams) => new RoundRobin([.. datagrams]);
+
+    private sealed class RoundRobin(byte[][] requests) : IRequests
+    {
+        private long _count;
+
+        public ReadOnlySpan<byte> Next() => requests[_count++ % requests.Length];
+    }
+
     private sealed class Same(byte[] bytes) : IRequests
     {
         public ReadOnlySpan<byte> Next() => bytes;

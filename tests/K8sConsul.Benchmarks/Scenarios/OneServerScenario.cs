@@ -46,7 +46,7 @@ internal sealed class OneServerScenario(BenchmarkOptions options) : Scenario
 
         if (sink.Wants(Health, CachedHealth, Catalog))
         {
-            Register(server, "many", ManyInstances);
+            Fleet.Register(server, "many", ManyInstances);
             Http(server, sink, Health, Requests.Get("/v1/health/service/many?passing"), Connections);
             Http(server, sink, CachedHealth, Requests.Get("/v1/health/service/many?cached&passing"), Connections);
             Http(server, sink, Catalog, Requests.Get("/v1/catalog/service/many"), Connections);
@@ -54,7 +54,7 @@ internal sealed class OneServerScenario(BenchmarkOptions options) : Scenario
 
         if (sink.Wants(DnsA, DnsSrv))
         {
-            Register(server, "few", DnsInstances);
+            Fleet.Register(server, "few", DnsInstances);
             Dns(server, sink, DnsA, DnsQuery.TypeA);
             Dns(server, sink, DnsSrv, DnsQuery.TypeSrv);
         }
@@ -80,21 +80,6 @@ internal sealed class OneServerScenario(BenchmarkOptions options) : Scenario
         {
             using ClosedLoop load = ClosedLoop.Dns(server.DnsPort, Connections);
             sink.Add(row, load.RunFor(Requests.Datagram(DnsQuery.Encode("few.service.consul", type)), options.WarmUpTime, options.LoadTime));
-        }
-    }
-
-    /// <summary>On nodes of their own, each with a passing check, as a fleet has them.</summary>
-    internal static void Register(AgentProcess server, string service, int instances)
-    {
-        for (int i = 1; i <= instances; i++)
-        {
-            server.Put("/v1/catalog/register", string.Create(CultureInfo.InvariantCulture, $$$"""
-                {
-                  "Node": "{{{service}}}-node-{{{i}}}", "Address": "10.1.0.{{{i}}}",
-                  "Service": {"ID": "{{{service}}}-{{{i}}}", "Service": "{{{service}}}", "Tags": ["v1", "primary"], "Port": {{{8000 + i}}}, "Meta": {"zone": "a"}},
-                  "Check": {"CheckID": "service:{{{service}}}-{{{i}}}", "Name": "alive", "Status": "passing", "ServiceID": "{{{service}}}-{{{i}}}", "Output": "200 OK"}
-                }
-                """));
         }
     }
 

@@ -6,11 +6,17 @@ internal static class ScenarioTable
     public static IReadOnlyList<Scenario> Create(BenchmarkOptions options, string ours) =>
     [
         new OneServerScenario(options),
+        new ClientDnsScenario(options, useCache: false),
+        new ClientDnsScenario(options, useCache: true),
+        new ClientWatchScenario(options),
+        new RolloutScenario(options, subscribers: 100),
+        new RolloutScenario(options, subscribers: 1000),
         new SecurityScenario(options),
         new ThreeServersScenario(options),
         new FailoverScenario(options),
         new StartScenario(),
         new IdleScenario(options),
+        new IdleServerScenario(options),
         new KeysScenario(options),
         new CommandsScenario(options),
         new TemplateScenario(options, ours),

@@ -73,7 +73,7 @@ internal sealed class SecurityScenario(BenchmarkOptions options) : Scenario
     private static void Fill(AgentProcess server)
     {
         server.Put(KeyPath, new string('v', 100));
-        OneServerScenario.Register(server, "many", Instances);
+        Fleet.Register(server, "many", Instances);
     }
 
     /// <summary>One that may read what is read here, and a few things more, as a program's token does.</summary>
