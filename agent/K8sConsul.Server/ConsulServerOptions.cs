@@ -52,6 +52,9 @@ public sealed record ConsulServerOptions
     /// <summary>Other clusters may become peers of this one (<c>peering.enabled</c>).</summary>
     public bool HasPeering { get; init; } = true;
 
+    /// <summary>Client agents may subscribe (<c>rpc.enable_streaming</c>).</summary>
+    public bool EnableStreaming { get; init; } = true;
+
     /// <summary>What a cluster that exports nothing exports to its peers (<c>config_entries.bootstrap</c>).</summary>
     public ExportedServicesRecord? Exports { get; init; }
 

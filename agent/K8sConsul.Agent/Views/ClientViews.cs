@@ -16,9 +16,8 @@ internal sealed class ClientViews
     {
         _agent = agent;
         AclConfig acl = agent.Config.Acl;
-        Store = new ViewStore(
-            new ViewOptions { AclTimeout = acl.DownPolicy == "deny" ? acl.TokenTtl : TimeSpan.MaxValue, MaySubscribe = client.TryStartCall },
-            agent.Time);
+        TimeSpan aclTimeout = acl.DownPolicy == "deny" ? acl.TokenTtl : TimeSpan.MaxValue;
+        Store = new ViewStore(new ViewOptions { AclTimeout = aclTimeout, MaySubscribe = client.TryStartCall }, agent.Time);
         agent.Telemetry.Registry.Gauge("client.views", () => Store.Count);
         var stream = new ViewStream(
             Store,
@@ -34,9 +33,9 @@ internal sealed class ClientViews
 
     public IAgentPart Part { get; }
 
-    /// <returns>Null on servers.</returns>
+    /// <returns>Null on servers, and with <c>use_streaming_backend = false</c>.</returns>
     public static ClientViews? Create(AgentContext agent, RpcClusterApi? client) =>
-        client is null ? null : new ClientViews(agent, client);
+        client is null || !agent.Config.UseStreamingBackend ? null : new ClientViews(agent, client);
 
     /// <summary>The cluster API with health reads served from the views.</summary>
     public IClusterApi InFrontOf(IClusterApi cluster) => new HealthViewApi(

@@ -49,7 +49,8 @@ internal sealed class HealthViewApi(
             }
 
             var filter = new InstanceFilter(request, isConnect ? [] : [.. request.Query.All("tag")]);
-            return new HealthRead(isConnect ? Topics.ConnectHealth : Topics.ServiceHealth, request.Path[prefix.Length..], filter, options, isCached);
+            return new HealthRead(
+                isConnect ? Topics.ConnectHealth : Topics.ServiceHealth, request.Path[prefix.Length..], filter, options, isCached);
         }
         catch (ApiRefusedException)
         {
@@ -114,7 +115,8 @@ internal sealed class HealthViewApi(
         return current.Index > read.Options.MinIndex && !staysEmpty;
     }
 
-    private ApiResponse Respond(ApiRequest request, HealthRead read, ViewSnapshot<HealthRecord> snapshot, ViewFreshness freshness, bool isHit)
+    private ApiResponse Respond(
+        ApiRequest request, HealthRead read, ViewSnapshot<HealthRecord> snapshot, ViewFreshness freshness, bool isHit)
     {
         byte[] body = _bodies.GetOrRender(request, snapshot, () => InstanceFilter.Render(request, read.Filter.Apply(snapshot.Records)));
         string consistency = read.Options.Consistency == Consistency.Stale ? "stale" : "leader";

@@ -17,7 +17,8 @@ internal sealed record ViewOptions
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromHours(1);
 
     /// <summary>How long a read waits for the first snapshot of a view before it is forwarded to a server instead.</summary>
-    public TimeSpan SnapshotTimeout { get; init; } = TimeSpan.FromSeconds(1);
+    /// <remarks>Generous: if the server is overloaded, forwarding all waiting reads costs it far more than the one snapshot.</remarks>
+    public TimeSpan SnapshotTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>How long ACL decisions hold without a server: <c>acl.token_ttl</c> if <c>acl.down_policy</c> is <c>deny</c>.</summary>
     public TimeSpan AclTimeout { get; init; } = TimeSpan.MaxValue;

@@ -109,7 +109,9 @@ internal sealed class ViewStore(ViewOptions options, TimeProvider time)
         return isDenied ? null : view.Current;
     }
 
-    /// <summary>Begins a stream. All views are subscribed again, and keep their content and age until their new snapshot is complete.</summary>
+    /// <summary>
+    /// Begins a stream. All views are subscribed again, and keep their content and age until their new snapshot is complete.
+    /// </summary>
     /// <returns>The stream's first request.</returns>
     public SubscribeRequest Connect()
     {

@@ -17,10 +17,15 @@ internal sealed partial class ViewStream(
     ILogger logger)
 {
     /// <summary>A stream without a message for this long is given up.</summary>
-    public static readonly TimeSpan SilenceTimeout = 4 * SubscriptionLimits.HeartbeatInterval;
+    private static readonly TimeSpan SilenceTimeout = 4 * SubscriptionLimits.HeartbeatInterval;
 
-    /// <summary>A server that has had no leader for this long may be partitioned. Longer than an election, since moving costs snapshots.</summary>
-    public static readonly TimeSpan LagMax = TimeSpan.FromSeconds(15);
+    /// <summary>
+    /// A server that has had no leader for this long may be partitioned. Longer than an election, since moving costs snapshots.
+    /// </summary>
+    private static readonly TimeSpan LagMax = TimeSpan.FromSeconds(15);
+
+    /// <summary>For the first message, before which the server may have to catch up with its leader.</summary>
+    private static readonly TimeSpan OpenTimeout = TimeSpan.FromSeconds(8);
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan UnsupportedRetryInterval = TimeSpan.FromSeconds(10);
@@ -81,7 +86,7 @@ internal sealed partial class ViewStream(
 
     private async Task<Outcome> FollowAsync(string server, CancellationToken stop)
     {
-        using var silence = new CancellationTokenSource(SilenceTimeout, time);
+        using var silence = new CancellationTokenSource(OpenTimeout, time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop, silence.Token);
         long started = time.GetTimestamp();
         Task sending = Task.CompletedTask;
@@ -89,7 +94,8 @@ internal sealed partial class ViewStream(
         string reason = "the server closed the stream";
         try
         {
-            using AsyncDuplexStreamingCall<SubscribeRequest, SubscribeResponse> call = connect(server).Subscribe(cancellationToken: ended.Token);
+            using AsyncDuplexStreamingCall<SubscribeRequest, SubscribeResponse> call =
+                connect(server).Subscribe(cancellationToken: ended.Token);
             sending = SendAsync(call.RequestStream, views.Connect(), ended.Token);
             while (await call.ResponseStream.MoveNext(ended.Token).ConfigureAwait(false))
             {

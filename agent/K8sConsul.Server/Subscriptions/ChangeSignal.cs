@@ -1,6 +1,8 @@
 namespace K8sConsul.Server.Subscriptions;
 
-/// <summary>Wakes any number of waiters. Take <see cref="Next"/> before reading the state that it is about, then no change is missed.</summary>
+/// <summary>
+/// Wakes any number of waiters. Take <see cref="Next"/> before reading the state that it is about, then no change is missed.
+/// </summary>
 public sealed class ChangeSignal
 {
     private TaskCompletionSource? _next;

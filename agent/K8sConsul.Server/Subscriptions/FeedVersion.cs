@@ -11,7 +11,9 @@ namespace K8sConsul.Server.Subscriptions;
 /// <param name="History">The most recent of those changes, oldest first.</param>
 internal sealed record FeedVersion(ulong Index, IReadOnlyList<FeedEntry> Entries, long Position, ImmutableList<FeedChange> History)
 {
-    /// <summary>The history holds as many changes as there are entries, since a snapshot is cheaper than more; but at least this many.</summary>
+    /// <summary>
+    /// The history holds as many changes as there are entries, since a snapshot is cheaper than more; but at least this many.
+    /// </summary>
     private const int HistoryLengthMin = 16;
 
     public static FeedVersion Empty { get; } = new(0, [], 0, []);

@@ -20,7 +20,9 @@ public sealed class SubscriptionService(SubscriptionHub hub, Func<CancellationTo
     private int _streams;
 
     public override async Task Subscribe(
-        IAsyncStreamReader<SubscribeRequest> requestStream, IServerStreamWriter<SubscribeResponse> responseStream, ServerCallContext context)
+        IAsyncStreamReader<SubscribeRequest> requestStream,
+        IServerStreamWriter<SubscribeResponse> responseStream,
+        ServerCallContext context)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
         Task<bool> received = requestStream.MoveNext(ended.Token);

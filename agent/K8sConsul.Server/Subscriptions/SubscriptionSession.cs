@@ -94,9 +94,9 @@ public sealed class SubscriptionSession : IDisposable
             }
 
             var commit = new Commit { Index = version.Index, FilteredByAcls = cursor.HasHidden };
-            if (_store.Current.AclTokenBySecret(token.Secret)?.ExpirationTime is { } expiry)
+            if (_authorities.ExpiresIn(token.Secret) is { } left)
             {
-                commit.TokenExpiresInMs = (long)(expiry - _time.GetUtcNow()).TotalMilliseconds;
+                commit.TokenExpiresInMs = (long)left.TotalMilliseconds;
             }
 
             _response.Updates[^1].Commit = commit;

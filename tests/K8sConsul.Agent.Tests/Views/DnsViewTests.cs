@@ -25,7 +25,8 @@ public sealed class DnsViewTests : IDisposable
         _server.Apply(TestReplica.Register(1));
     }
 
-    public static MatrixTheoryData<bool, string, string> Revocations => new([true, false], [Web, Node], ["policy", "delete", "expire", "swap"]);
+    public static MatrixTheoryData<bool, string, string> Revocations =>
+        new([true, false], [Web, Node], ["policy", "delete", "expire", "swap"]);
 
     public void Dispose() => _link?.Dispose();
 
@@ -102,8 +103,8 @@ public sealed class DnsViewTests : IDisposable
         return Responder(new ViewDnsCatalog(views, () => _token, "dc1", _forwarded), dns ?? new DnsOptions());
     }
 
-    private DnsResponder Responder(IDnsCatalog catalog, DnsOptions options) =>
-        new(catalog, new Recursor(_time, NullLogger.Instance), new CountingMetrics(), OurDns.Configure(options), _time, 1, NullLogger.Instance);
+    private DnsResponder Responder(IDnsCatalog catalog, DnsOptions options) => new(
+        catalog, new Recursor(_time, NullLogger.Instance), new CountingMetrics(), OurDns.Configure(options), _time, 1, NullLogger.Instance);
 
     private async Task<RCode> AskAsync(DnsResponder dns, string name)
     {

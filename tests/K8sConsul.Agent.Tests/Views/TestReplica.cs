@@ -9,7 +9,9 @@ using K8sConsul.State.Snapshots;
 
 namespace K8sConsul.Agent.Tests.Views;
 
-/// <summary>A server's state, ACLs and subscriptions, without Raft or a network. <see cref="Token"/> may read everything at first.</summary>
+/// <summary>
+/// A server's state, ACLs and subscriptions, without Raft or a network. <see cref="Token"/> may read everything at first.
+/// </summary>
 internal sealed class TestReplica
 {
     public const string Token = "reader";

@@ -135,8 +135,8 @@ public sealed class ViewStoreTests
         request.Add.Add(new Subscription { Id = 1, Topic = "of-a-later-release" });
         request.Add.Add(new Subscription { Id = 2, Topic = "node", Subject = new string('n', SubscriptionLimits.TextLengthMax + 1) });
         request.Add.Add(new Subscription { Id = 3, Topic = "node", Token = "unknown" });
-        request.Add.AddRange(
-            Enumerable.Range(4, SubscriptionLimits.SubscriptionsPerStreamMax).Select(id => new Subscription { Id = (ulong)id, Topic = "node" }));
+        request.Add.AddRange(Enumerable.Range(4, SubscriptionLimits.SubscriptionsPerStreamMax)
+            .Select(id => new Subscription { Id = (ulong)id, Topic = "node" }));
         using var link = new TestLink(_views, _server, request);
         Assert.Equal([1, 2, 3, request.Add[^1].Id], link.Poll().SelectMany(response => response.Closed).Order().ToArray());
     }

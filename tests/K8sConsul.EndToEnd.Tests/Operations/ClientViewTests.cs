@@ -1,6 +1,8 @@
 namespace K8sConsul.EndToEnd.Tests.Operations;
 
-/// <summary>The subscription stream between real processes: failover, outage, a rebuilt cluster and servers of the previous release.</summary>
+/// <summary>
+/// The subscription stream between real processes: failover, outage, a rebuilt cluster and servers of the previous release.
+/// </summary>
 public sealed class ClientViewTests
 {
     private const string Watch = "/v1/health/service/web?stale&index=1";

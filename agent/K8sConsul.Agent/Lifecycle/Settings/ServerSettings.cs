@@ -45,6 +45,7 @@ internal static class ServerSettings
             RpcTls = agent.Tls,
             SignsForClients = config.Tls.AutoEncrypt.AllowTls,
             HasPeering = config.Server.Peering,
+            EnableStreaming = config.EnableStreaming,
             Exports = config.Server.Exports,
             PublicApi = () => PublicApiOf(agent.Config),
             DefaultQueryTime = config.Queries.DefaultQueryTime,
