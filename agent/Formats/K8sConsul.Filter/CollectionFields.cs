@@ -36,6 +36,9 @@ internal sealed class TextListField<T>(Func<T, IReadOnlyList<string>?> read) : F
 
 internal sealed class MapField<T, TValue>(Func<T, IReadOnlyDictionary<string, TValue>?> read, Field<TValue> value) : Field<T>
 {
+    /// <summary>Stands for the value of a missing key; with null, the operator alone decides.</summary>
+    public Func<TValue>? Missing { get; init; }
+
     protected override Binding<T> BindHere(MatchRequest request)
     {
         bool negated = request.Operator.IsNegated();
@@ -56,7 +59,9 @@ internal sealed class MapField<T, TValue>(Func<T, IReadOnlyDictionary<string, TV
         string key = request.Name(depth);
         bool whenMissing = request.Operator.HoldsForMissingKey();
         return value.Bind(request, depth + 1).Through<T>(
-            test => row => read(row) is { } map && map.TryGetValue(key, out TValue? found) ? test(found) : whenMissing);
+            test => row => read(row) is { } map && map.TryGetValue(key, out TValue? found) ? test(found)
+                : Missing is null ? whenMissing
+                : test(Missing()));
     }
 }
 

@@ -28,6 +28,10 @@ public sealed class FilterSchema<T>
     public FilterSchema<T> TextMap(string path, Func<T, IReadOnlyDictionary<string, string>?> read)
         => Add(path, new MapField<T, string>(read, new TextField<string>(value => value)));
 
+    /// <summary>A map like <see cref="TextMap"/> in which the value of a missing key reads as "".</summary>
+    public FilterSchema<T> TextMapOrEmpty(string path, Func<T, IReadOnlyDictionary<string, string>?> read)
+        => Add(path, new MapField<T, string>(read, new TextField<string>(value => value)) { Missing = static () => string.Empty });
+
     /// <summary>A map like <see cref="TextMap"/> whose values are lists of texts.</summary>
     public FilterSchema<T> TextListMap(string path, Func<T, IReadOnlyDictionary<string, IReadOnlyList<string>>?> read)
         => Add(path, new MapField<T, IReadOnlyList<string>>(read, new TextListField<IReadOnlyList<string>>(value => value)));

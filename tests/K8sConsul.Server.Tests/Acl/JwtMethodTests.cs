@@ -63,6 +63,7 @@ public sealed class JwtMethodTests
 
     [Theory]
     [InlineData("user in value and groups in list", true)]
+    [InlineData("value.team matches `^admins$` or value.team != ``", false)]
     [InlineData("team in value", false)]
     [InlineData("team not in value and other not in list", true)]
     [InlineData("value.unmapped == x or a in list.unmapped", false)]

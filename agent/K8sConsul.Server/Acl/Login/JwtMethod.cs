@@ -13,8 +13,9 @@ namespace K8sConsul.Server.Acl.Login;
 /// <summary>An identity provider has signed what the token says; its keys are configured, or asked for.</summary>
 internal sealed class JwtMethod(JwtSettings settings, TimeProvider time) : AuthMethod
 {
+    /// <summary>In an ordinary map <c>matches</c> holds for a missing key, which would grant a rule to JWTs without the claim.</summary>
     private static readonly FilterSchema<VerifiedIdentity> Maps = new FilterSchema<VerifiedIdentity>()
-        .TextMap("value", static identity => identity.Values)
+        .TextMapOrEmpty("value", static identity => identity.Values)
         .TextListMap("list", static identity => identity.Lists);
 
     public override IReadOnlyList<string> Variables { get; } = [.. settings.ClaimMappings.Values.Select(static name => "value." + name)];
