@@ -29,7 +29,8 @@ public static class RevocationGuard
             response = await operation.RunAsync(request, cancellationToken).ConfigureAwait(false);
         }
 
-        return response is { EndsWithAgent: true, Stream: { } write }
+        // An agent streams logs and metrics without an end. A server streams only snapshots, which hold no later data.
+        return operation.Scope == ApiScope.Agent && response.Stream is { } write
             ? WithGuardedStream(response, write, operation.Permission, request, tokens)
             : response;
     }
@@ -69,7 +70,10 @@ public static class RevocationGuard
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             Task writing = write(output, stop.Token);
             await RaceAsync(writing, WaitForDenialAsync(permission, request, tokens, stop.Token), stop).ConfigureAwait(false);
-            await writing.ConfigureAwait(false);
+            if (!writing.IsCanceled || cancellationToken.IsCancellationRequested)
+            {
+                await writing.ConfigureAwait(false);
+            }
         };
         return response;
     }

@@ -47,11 +47,11 @@ public sealed class RevocationTests
     public async Task A_stream_ends_when_its_token_loses_the_permission(string cause)
     {
         using ApiResponse response = await RunAsync(
-            ReadsKey, "", (_, _) => new(new ApiResponse { EndsWithAgent = true, Stream = (_, stop) => _dataChanged.Task.WaitAsync(stop) }));
+            ReadsKey, "", (_, _) => new(new ApiResponse { Stream = (_, stop) => _dataChanged.Task.WaitAsync(stop) }));
         Task streaming = response.Stream!(Stream.Null, default);
         Assert.False(streaming.IsCompleted);
         Revoke(cause);
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(streaming.InTimeAsync);
+        await streaming.InTimeAsync();
     }
 
     [Fact]
@@ -99,7 +99,7 @@ public sealed class RevocationTests
             Token = "s",
             Authority = _tokens.Find("s")!,
         };
-        return RevocationGuard.RunAsync(new("GET", ApiScope.Read, permission, handler), request, _tokens, default).InTimeAsync();
+        return RevocationGuard.RunAsync(new("GET", ApiScope.Agent, permission, handler), request, _tokens, default).InTimeAsync();
     }
 
     private void Revoke(string cause)
