@@ -10,6 +10,20 @@ public sealed record ApiOperation(string Method, ApiScope Scope, Permission Perm
     public ValueTask<ApiResponse> RunAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         Permission.Demand(request);
-        return Handler(request, cancellationToken);
+        return Permission.IsCheckedByHandler ? RunCheckedAsync(request, cancellationToken) : Handler(request, cancellationToken);
+    }
+
+    /// <summary>Also applies with ACLs disabled, so that any test of a handler finds a forgotten check.</summary>
+    private async ValueTask<ApiResponse> RunCheckedAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        request.IsPermissionCheckDue = true;
+        ApiResponse response = await Handler(request, cancellationToken).ConfigureAwait(false);
+        if (!request.IsPermissionCheckDue || response.Status >= 400)
+        {
+            return response;
+        }
+
+        response.Dispose();
+        throw new InvalidOperationException($"the handler of {Method} {request.Path} did not check {Permission.Text}");
     }
 }

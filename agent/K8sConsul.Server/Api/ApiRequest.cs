@@ -40,9 +40,17 @@ public sealed class ApiRequest
     /// <summary>What <see cref="Token"/> grants. Known from the moment when an agent has looked the token up, which it does before any handler runs.</summary>
     public Authority Authority
     {
-        get => _authority ?? throw new InvalidOperationException($"nobody has looked up the token of {Method} {Path}");
+        get
+        {
+            IsPermissionCheckDue = false;
+            return _authority ?? throw new InvalidOperationException($"nobody has looked up the token of {Method} {Path}");
+        }
+
         set => _authority = value;
     }
+
+    /// <summary>The route leaves the permission to the handler, which has not consulted <see cref="Authority"/> yet.</summary>
+    internal bool IsPermissionCheckDue { get; set; }
 
     /// <summary>Of another cluster, which may see what is exported to it: a part of the state, with an index of its own. Null for all others.</summary>
     internal Func<StateSnapshot, WatchSet?, (ulong Index, Authority Authority)>? Grants { get; init; }

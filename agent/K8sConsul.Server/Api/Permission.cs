@@ -26,6 +26,9 @@ public sealed class Permission
     /// <summary>As the documentation shows it, such as <c>key:read</c>.</summary>
     public string Text { get; }
 
+    /// <summary>The handler must consult <see cref="ApiRequest.Authority"/> on every path that succeeds.</summary>
+    internal bool IsCheckedByHandler { get; private init; }
+
     /// <summary>Of a resource that there is one of.</summary>
     public static Permission To(AclAccess access, AclResource resource) => To(access, resource, static _ => string.Empty);
 
@@ -44,7 +47,7 @@ public sealed class Permission
             parts.Add(AclDenial.Describe(AclAccess.Read, resource));
         }
 
-        return new Permission(string.Join(" + ", parts) + " (filter)");
+        return new Permission(string.Join(" + ", parts) + " (filter)") { IsCheckedByHandler = true };
     }
 
     /// <summary>It depends on the body, or on what the call is about: the handler asks for it.</summary>
@@ -56,7 +59,7 @@ public sealed class Permission
             parts.Add(AclDenial.Describe(access, resource));
         }
 
-        return new Permission(string.Join(" or ", parts));
+        return new Permission(string.Join(" or ", parts)) { IsCheckedByHandler = true };
     }
 
     /// <exception cref="ApiRefusedException">403: the token does not grant it.</exception>
