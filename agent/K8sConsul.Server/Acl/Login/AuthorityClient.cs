@@ -1,5 +1,4 @@
 using System.Net.Http.Headers;
-using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -37,7 +36,7 @@ internal static class AuthorityClient
         {
             if (authorities.Length > 0)
             {
-                handler.SslOptions = new SslClientAuthenticationOptions { CertificateChainPolicy = TrustOnly(authorities) };
+                handler.SslOptions = new TrustedAuthorities(Read(authorities)).ClientOptions();
             }
 
             using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, address);
@@ -76,8 +75,6 @@ internal static class AuthorityClient
             return false;
         }
     }
-
-    private static X509ChainPolicy TrustOnly(string authorities) => new TrustedAuthorities(Read(authorities)).Policy();
 
     private static X509Certificate2Collection Read(string authorities)
     {
