@@ -80,6 +80,8 @@ internal static partial class AclAnswerDifferences
     /// <summary>Without Raft's indexes, the time of day, hashes, IDs without a name, and the permission that a refusal names.</summary>
     private static string Comparable(string text)
     {
+        text = LaterBuiltinRules().Replace(text, string.Empty);
+        text = text.Replace("404 (Requested policy does not exist: ", "403 (", StringComparison.Ordinal);
         text = Index().Replace(text, "${head}0");
         text = Time().Replace(text, "{time}");
         text = Hash().Replace(text, "{hash}");
@@ -114,6 +116,13 @@ internal static partial class AclAnswerDifferences
 
     [GeneratedRegex("(?<head>(Create|Modify) ?Index\"?: +|reset index: )\\d+", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Index();
+
+    /// <summary>What releases after 1.8.7 add: the read-only policy in lists, and two rules of global-management.</summary>
+    [GeneratedRegex(
+        """builtin/global-read-only:\n( .*\n)+|,\s*\{[^{}]*"builtin/global-read-only"[^{}]*\}|mesh = "write"\npeering = "write"\n""",
+        RegexOptions.ExplicitCapture,
+        1000)]
+    private static partial Regex LaterBuiltinRules();
 
     /// <summary>Not the year 1, which stands for no time.</summary>
     [GeneratedRegex(@"[1-9]\d{3}-\d\d-\d\d[ T]\d\d:\d\d:\d\d(\.\d+)?(Z| \+0000 UTC)", RegexOptions.ExplicitCapture, 1000)]

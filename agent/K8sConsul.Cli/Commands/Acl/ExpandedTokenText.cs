@@ -33,7 +33,9 @@ internal static class ExpandedTokenText
             .SelectMany(static policy => Section(
                 "Policy Name: " + policy.Name, ["ID: " + policy.ID, "Description: " + policy.Description, .. Rules(policy.Rules)]))),
         .. Section("Service Identities:", grantee.ServiceIdentities?.SelectMany(static identity => Templated(
-            $"{identity.ServiceName} (Datacenters: {AclText.Places(identity.Datacenters)})", PolicyTemplate.Service, identity.ServiceName))),
+            $"{identity.ServiceName} (Datacenters: {AclText.Places(identity.Datacenters)})",
+            PolicyTemplate.Service,
+            identity.ServiceName))),
         .. Section("Node Identities:", grantee.NodeIdentities?.SelectMany(static identity => Templated(
             $"{identity.NodeName} (Datacenter: {identity.Datacenter})", PolicyTemplate.Node, identity.NodeName))),
         .. Section("Templated Policies:", grantee.TemplatedPolicies?.SelectMany(static link => Templated(

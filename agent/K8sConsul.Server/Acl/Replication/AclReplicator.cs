@@ -98,7 +98,8 @@ public sealed partial class AclReplicator(
     private async Task<ulong> CopyAsync(ReplicatedKind kind, CancellationToken cancellationToken)
     {
         var records = new List<AclRecord>();
-        (ulong index, List<AclRecord> page) = await ReadPageAsync(kind, string.Empty, waitAbove: 0, cancellationToken).ConfigureAwait(false);
+        (ulong index, List<AclRecord> page) =
+            await ReadPageAsync(kind, string.Empty, waitAbove: 0, cancellationToken).ConfigureAwait(false);
         while (page.Count > 0)
         {
             records.AddRange(page);
