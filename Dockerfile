@@ -5,7 +5,9 @@ RUN apt-get update && apt-get install -y --no-install-recommends gcc libc6-dev z
 WORKDIR /src
 COPY .editorconfig Directory.* global.json ./
 COPY agent agent
-RUN dotnet publish agent/K8sConsul.Cli -c Release -o /out
+# The commit that `consul version` reports.
+ARG REVISION=
+RUN dotnet publish agent/K8sConsul.Cli -c Release -o /out -p:SourceRevisionId=$REVISION
 COPY operator operator
 RUN dotnet publish operator/K8sConsul.Operator -c Release -o /out
 COPY registrator registrator
