@@ -89,7 +89,8 @@ public sealed partial class KubernetesTests
             await _cluster.RunAsync("kubectl delete node " + node);
             await _cluster.PrintsAsync($"curl -sf -m 5 {agent}:8500/v1/catalog/node/{node}", "^null$");
             await _cluster.PrintsAsync("kubectl get consulcluster/consul -o jsonpath={.status.conditions}", "k8sconsul.io/replace-server");
-            await _cluster.RunAsync($"kubectl annotate consulcluster/consul k8sconsul.io/replace-server={server}");
+            string claim = await _cluster.RunAsync($"kubectl get pvc data-{server} -o jsonpath={{.metadata.uid}}");
+            await _cluster.RunAsync($"kubectl annotate consulcluster/consul k8sconsul.io/replace-server={server}:{claim}");
             await TimeAsync("the server is replaced", HealthyAsync);
         }
         finally
