@@ -13,7 +13,14 @@ internal sealed class ClusterFinalizer(KubeApi api, DnsForwarder forwarder)
         await forwarder.RemoveAsync(layout, cancellation);
         foreach (DesiredObject rbac in SharedObjects.RegistratorAccess(layout))
         {
-            await rbac.DeleteAsync(api, cancellation);
+            try
+            {
+                await rbac.DeleteAsync(api, cancellation);
+            }
+            catch (KubeApiException refused) when (refused.IsForbidden && layout.Platform.Namespaces is not null)
+            {
+                // A watched namespace was deleted, and with it both this object and the operator's permissions there.
+            }
         }
 
         if (layout.Cluster.Spec.Servers.Storage.Retention == "Delete")
