@@ -11,6 +11,9 @@ public sealed partial class RaftHost
     /// <summary>Inputs that are delivered before the core is asked for work: a stream without end must not keep it from working.</summary>
     private const int InputsPerRound = 4096;
 
+    /// <summary>Timers follow a coarse clock, and may fire this much too early.</summary>
+    private static readonly TimeSpan TimerResolution = TimeSpan.FromMilliseconds(4);
+
     /// <summary>
     /// Answers to what the core itself asked for. They are as many as its questions, and unlike other inputs none may be lost,
     /// or the core would wait for ever.
@@ -24,6 +27,9 @@ public sealed partial class RaftHost
 
     private long _started;
     private long _ticks;
+
+    /// <summary>The tick for which the timer is set.</summary>
+    private long _wakeTick;
 
     /// <summary>The commit index, published before any message that tells it to others has left.</summary>
     private ulong _committed;
@@ -43,9 +49,12 @@ public sealed partial class RaftHost
     {
         try
         {
+            await using ITimer timer = _time.CreateTimer(_ => Wake(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             ElectAtOnceWhenAlone();
             do
             {
+                // The ticks that were slept through come first: a follower's promise not to vote counts from a message's arrival.
+                DeliverTicks(upTo: Math.Max(_ticks, _wakeTick - 1));
                 for (int i = 0; i < InputsPerRound && _inputs.Reader.TryRead(out RaftInput input); i++)
                 {
                     Deliver(input);
@@ -55,7 +64,7 @@ public sealed partial class RaftHost
 
                 // After the inputs: whatever read was delivered came before this look at the clock, and so is answered under
                 // a lease only if that still ran when the read was asked for.
-                DeliverTicks();
+                DeliverTicks(upTo: long.MaxValue);
                 WatchSpace();
                 if (_bootstrap is not null)
                 {
@@ -68,6 +77,7 @@ public sealed partial class RaftHost
                 }
 
                 PublishLease();
+                ScheduleWakeUp(timer);
             }
             while (await _inputs.Reader.WaitToReadAsync(_stopping.Token).ConfigureAwait(false));
         }
@@ -146,9 +156,9 @@ public sealed partial class RaftHost
     /// Logical time follows the clock and not the number of wake-ups. A leader that was stopped for a while counts all of it,
     /// for its lease depends on that. A follower counts less: first it should hear what waited for it meanwhile.
     /// </summary>
-    private void DeliverTicks()
+    private void DeliverTicks(long upTo)
     {
-        long due = (long)(_time.GetElapsedTime(_started) / _options.Tick) - _ticks;
+        long due = Math.Min((long)(_time.GetElapsedTime(_started) / _options.Tick), upTo) - _ticks;
         long first = _ticks;
         _ticks += due;
         for (long i = 0; i < due && (_node.Role == RaftRole.Leader || i < _options.Raft.HeartbeatTimeoutTicks / 2); i++)
@@ -374,20 +384,16 @@ public sealed partial class RaftHost
         _inputs.Writer.TryComplete(failure);
     }
 
-    /// <summary>Wakes the loop, which looks at the clock itself.</summary>
-    private async Task TickLoopAsync()
+    /// <summary>Sets the timer to the next tick at which the core has work. Wake-ups are most of what an idle server costs.</summary>
+    private void ScheduleWakeUp(ITimer timer)
     {
-        using var timer = new PeriodicTimer(_options.Tick, _time);
-        try
+        long longest = _isOutOfSpace ? 1 : Math.Max(1, _options.Raft.HeartbeatTimeoutTicks / 4);
+        long wakeTick = _ticks + Math.Min(_node.TicksUntilDue, longest);
+        if (wakeTick != _wakeTick)
         {
-            while (await timer.WaitForNextTickAsync(_stopping.Token).ConfigureAwait(false))
-            {
-                Wake();
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // Stopping was asked for.
+            _wakeTick = wakeTick;
+            TimeSpan left = (wakeTick * _options.Tick) - _time.GetElapsedTime(_started);
+            timer.Change(left > TimeSpan.Zero ? left + TimerResolution : TimeSpan.Zero, period: _options.Tick);
         }
     }
 }

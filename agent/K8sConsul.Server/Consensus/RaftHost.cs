@@ -34,7 +34,6 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
     private RaftNode _node = null!;
     private Task _loop = Task.CompletedTask;
     private Task _applier = Task.CompletedTask;
-    private Task _ticker = Task.CompletedTask;
     private Task _snapshots = Task.CompletedTask;
     private volatile ConsensusView _view;
     private volatile bool _leaderSeen;
@@ -136,7 +135,6 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
         _metrics.Began();
         _applier = Task.Run(ApplyLoopAsync);
         _loop = Task.Run(RunLoopAsync);
-        _ticker = Task.Run(TickLoopAsync);
         _snapshots = Task.Run(SnapshotLoopAsync);
     }
 
@@ -182,7 +180,6 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
         _inputs.Writer.TryComplete();
         await Task.WhenAll(
             _loop.ContinueWith(static _ => { }, TaskScheduler.Default),
-            _ticker,
             _snapshots,
             _applier.ContinueWith(static _ => { }, TaskScheduler.Default)).ConfigureAwait(false);
 
