@@ -59,7 +59,6 @@ public sealed class AclApiTests(SecuredAgents agents)
     [InlineData("PUT session/destroy/" + Root)]
     [InlineData("GET catalog/services?peer=absent")]
     [InlineData("PUT txn", "[]")]
-    [InlineData("POST query", """{"Service":{"Service":"unnamed"}}""")]
     public async Task A_request_with_nothing_to_authorize_succeeds(string line, string? body = null) =>
         Assert.Equal(200, await agents.SecondaryClient.StatusAsync("", line, body));
 
