@@ -12,7 +12,7 @@ internal static class Helm
     /// <exception cref="HelmException">It refused, with its reason.</exception>
     public static string Run(params IEnumerable<string> arguments)
     {
-        var start = new ProcessStartInfo(Testbed.Program("helm"), arguments);
+        var start = new ProcessStartInfo(Testbed.Program("helm"), arguments) { UseShellExecute = false };
         start.RedirectStandardOutput = start.RedirectStandardError = true;
         start.Environment["KUBECONFIG"] = "/dev/null"; // Never the developer's cluster.
         using Process helm = Process.Start(start)!;

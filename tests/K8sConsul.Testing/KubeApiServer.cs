@@ -90,7 +90,7 @@ public sealed class KubeApiServer : IAsyncDisposable
     public async Task<ShellResult> TryKubectlAsync(IEnumerable<string> arguments, string input = "")
     {
         string[] common = ["--kubeconfig", Kubeconfig, "--cache-dir", Path.Combine(_folder, "cache")];
-        var start = new ProcessStartInfo(_kubectl, [.. common, .. arguments]);
+        var start = new ProcessStartInfo(_kubectl, [.. common, .. arguments]) { UseShellExecute = false };
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
         using Process process = Process.Start(start) ?? throw new InvalidOperationException("cannot start kubectl");
         try

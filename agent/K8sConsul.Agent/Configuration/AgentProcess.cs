@@ -30,9 +30,11 @@ public interface IAgentProcess
     /// <exception cref="AgentFailedException">The cluster may take this agent for failed.</exception>
     Task LeaveAsync();
 
-    /// <summary>Starts the graceful shutdown that the environment asks for on SIGTERM, including the leave if one is configured.</summary>
-    /// <returns>Null if none is asked for. Fails like <see cref="LeaveAsync"/>.</returns>
-    Task? BeginDrain() => null;
+    /// <summary>Whether the environment asks for a graceful shutdown on SIGTERM.</summary>
+    bool DrainsOnTerminate { get; }
+
+    /// <summary>That shutdown, including the leave if one is configured. Fails like <see cref="LeaveAsync"/>.</summary>
+    Task DrainAsync();
 
     /// <summary>Stops everything, started or not, and ends when nothing runs any more.</summary>
     Task ShutdownAsync();

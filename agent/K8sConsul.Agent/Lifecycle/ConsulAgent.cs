@@ -60,7 +60,9 @@ public sealed class ConsulAgent : IAgentProcess, IAsyncDisposable
 
     public Task LeaveAsync() => Parts.Departure.LeaveAsync();
 
-    public Task? BeginDrain() => _agent.Restart.Drains ? Parts.Departure.DrainAsync() : null;
+    public bool DrainsOnTerminate => _agent.Restart.Drains;
+
+    public Task DrainAsync() => Parts.Departure.DrainAsync();
 
     public Task ShutdownAsync() => _parts?.StopAsync() ?? Task.CompletedTask;
 

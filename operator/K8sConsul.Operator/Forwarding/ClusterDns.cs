@@ -54,7 +54,7 @@ public sealed record ClusterDns(IReadOnlyList<string> ConfigMaps, IReadOnlyDicti
         Files = Files
             .Select(file => KeyValuePair.Create(file.Key, IsWritable(file.Key) ? block.RemoveFrom(file.Value) : file.Value))
             .Where(file => file.Value.Length > 0 || Files[file.Key].Length == 0)
-            .ToDictionary(),
+            .ToDictionary(file => file.Key, file => file.Value),
     };
 
     /// <summary>The files that differ in <paramref name="desired"/>, with their new text; null deletes one.</summary>

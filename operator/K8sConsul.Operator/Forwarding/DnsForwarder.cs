@@ -152,8 +152,8 @@ public sealed class DnsForwarder(KubeApi api, TimeProvider time)
     private static ClusterDns DnsOf(List<V1ConfigMap> maps) => new(
         [.. maps.Select(map => map.Metadata.Name)],
         maps.Where(map => map.Data is not null)
-            .SelectMany(map => map.Data, (map, entry) => (new DnsFile(map.Metadata.Name, entry.Key), entry.Value))
-            .ToDictionary());
+            .SelectMany(map => map.Data, (map, entry) => (File: new DnsFile(map.Metadata.Name, entry.Key), entry.Value))
+            .ToDictionary(entry => entry.File, entry => entry.Value));
 
     private static CorefileBlock BlockOf(ClusterLayout layout, string address) =>
         new(layout.Cluster.Metadata.Uid, layout.Cluster.Spec.Domain, address);

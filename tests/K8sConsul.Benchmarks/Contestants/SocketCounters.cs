@@ -14,7 +14,8 @@ internal static class SocketCounters
     {
         try
         {
-            using Process ss = Process.Start(new ProcessStartInfo("ss", ["-tinH", "src", address]) { RedirectStandardOutput = true })!;
+            using Process ss = Process.Start(
+                new ProcessStartInfo("ss", ["-tinH", "src", address]) { RedirectStandardOutput = true, UseShellExecute = false })!;
             long bytes = ss.StandardOutput.ReadToEnd().Split()
                 .Where(word => word.StartsWith(Field, StringComparison.Ordinal))
                 .Sum(word => long.Parse(word.AsSpan(Field.Length), CultureInfo.InvariantCulture));

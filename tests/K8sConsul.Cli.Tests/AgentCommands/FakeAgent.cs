@@ -47,6 +47,10 @@ internal sealed class FakeAgent : IAgentProcess, IAgentProcessFactory
         return CallAsync($"reload {plan.Scope}");
     }
 
+    public bool DrainsOnTerminate => false;
+
+    public Task DrainAsync() => LeaveAsync();
+
     public Task LeaveAsync()
     {
         return CallAsync("leave");

@@ -1,7 +1,6 @@
 using System.Threading.Channels;
 using k8s.Models;
 using K8sConsul.Controllers.Reconciliation;
-using K8sConsul.Controllers.Tests.Support;
 
 namespace K8sConsul.Controllers.Tests.Reconciliation;
 

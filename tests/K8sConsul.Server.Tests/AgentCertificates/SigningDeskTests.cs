@@ -3,7 +3,6 @@ using System.Threading.RateLimiting;
 using K8sConsul.Acl;
 using K8sConsul.Server.AgentCertificates;
 using K8sConsul.Server.Rpc.Wire;
-using K8sConsul.Server.Tests.Support;
 using K8sConsul.State;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Text.Json.Nodes;
 using K8sConsul.MessagePack;
-using K8sConsul.State.Codec;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 using K8sConsul.State.Snapshots;

@@ -168,7 +168,7 @@ internal sealed class AgentRun
                     return await EndAsync(gracefully: !_config.Leave.SkipOnInterrupt);
                 case AgentSignal.Terminated:
                     _logger.Caught(NameOf(arrived));
-                    Task? draining = _process.BeginDrain();
+                    Task? draining = _process.DrainsOnTerminate ? _process.DrainAsync() : null;
                     return await EndAsync(gracefully: draining is not null || _config.Leave.OnTerminate, draining);
                 default:
                     throw new System.Diagnostics.UnreachableException();
