@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace K8sConsul.Contracts.Model;
 
 /// <summary><c>GET /v1/operator/raft/configuration</c>.</summary>
@@ -24,5 +26,6 @@ public sealed class RaftServer
     public bool Voter { get; set; }
 
     /// <summary>The end of the server's log; 0 if it is not known, null from servers that do not report it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ulong? LastIndex { get; set; }
 }
