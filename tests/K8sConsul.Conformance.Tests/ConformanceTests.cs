@@ -19,9 +19,14 @@ public sealed class ConformanceTests
         return names;
     }
 
+    /// <summary>The rows of a class run one after the other, and scripts mostly wait. So two classes take half of them each.</summary>
+    public static IEnumerable<TheoryDataRow<string>> Half(int half) => Names().Where((_, index) => index % 2 == half);
+
     [Theory]
-    [MemberData(nameof(Names))]
-    public async Task Our_answers_are_those_of_the_real_program(string name)
+    [MemberData(nameof(Half), 0)]
+    public Task Our_answers_are_those_of_the_real_program(string name) => CompareAsync(name);
+
+    private static async Task CompareAsync(string name)
     {
         Script script = ScriptReader.Read(name);
         IReadOnlyList<(string Title, string Transcript)> real = RecordedAnswers.Read(name);
@@ -48,5 +53,12 @@ public sealed class ConformanceTests
     {
         var known = ScriptReader.Names().SelectMany(n => ScriptReader.Read(n).Cases.Select(c => (n, c.Title))).ToHashSet();
         Assert.All(AcceptedDifference.All, d => Assert.Contains((d.Script, d.Case), known));
+    }
+
+    public sealed class SecondHalf
+    {
+        [Theory]
+        [MemberData(nameof(Half), 1, MemberType = typeof(ConformanceTests))]
+        public Task Our_answers_are_those_of_the_real_program(string name) => CompareAsync(name);
     }
 }

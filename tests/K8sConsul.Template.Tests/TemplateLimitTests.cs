@@ -3,6 +3,9 @@ using System.Diagnostics;
 namespace K8sConsul.Template.Tests;
 
 /// <summary>Whatever a template asks for, it ends, and with an error of ours.</summary>
+/// <remarks>They run alone: every garbage collection of another test would scan their deep stacks.</remarks>
+[CollectionDefinition(nameof(TemplateLimitTests), DisableParallelization = true)]
+[Collection(nameof(TemplateLimitTests))]
 public sealed class TemplateLimitTests
 {
     private const int Bomb = 100_000;
