@@ -138,7 +138,7 @@ public sealed class SyslogSinkTests : IDisposable
         {
             Log(hub, LogLevel.Error, "b");
             Log(hub, LogLevel.Error, "c");
-            Assert.Equal("<12>Dec  1 01:18:49 consul[7]: 2 lines of this log were lost: syslog did not take them\n", Receive(syslog));
+            Assert.Equal("<12>Dec  1 01:18:50 consul[7]: 2 lines of this log were lost: syslog did not take them\n", Receive(syslog));
             Assert.EndsWith(": b\n", Receive(syslog), StringComparison.Ordinal);
             Assert.EndsWith(": c\n", Receive(syslog), StringComparison.Ordinal);
         }

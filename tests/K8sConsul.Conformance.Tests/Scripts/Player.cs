@@ -27,9 +27,11 @@ internal sealed partial class Player
     private readonly Script _script;
     private readonly TestAgent _agent;
     private readonly Normaliser _normaliser;
+    private readonly Func<string, string> _rewrite;
 
-    private Player(Script script, TestAgent agent)
+    private Player(Script script, TestAgent agent, Func<string, string> rewrite)
     {
+        _rewrite = rewrite;
         _script = script;
         _agent = agent;
         _normaliser = new Normaliser(agent, script);
@@ -40,12 +42,12 @@ internal sealed partial class Player
     public static async Task<IReadOnlyList<(string Title, string Transcript)>> PlayAsync(
         Script script, TestAgent agent, Func<string, string>? rewrite = null)
     {
-        var player = new Player(script, agent);
+        var player = new Player(script, agent, rewrite ?? (static transcript => transcript));
         var transcripts = new List<(string, string)>();
         foreach (ScriptCase one in script.Cases)
         {
             string transcript = await player.PlayAsync(one);
-            transcripts.Add((one.Title, player._normaliser.Normalise(rewrite?.Invoke(transcript) ?? transcript)));
+            transcripts.Add((one.Title, player._normaliser.Normalise(player._rewrite(transcript))));
         }
 
         return transcripts;
@@ -93,7 +95,7 @@ internal sealed partial class Player
         {
             (WireAnswer answer, TimeSpan elapsed) = await SendAsync(step);
             string shown = Show(step, answer, elapsed);
-            if (step.Until is not { } text || Normaliser.Collapse(shown).Contains(Fill(text), StringComparison.Ordinal))
+            if (step.Until is not { } text || Normaliser.Collapse(_rewrite(shown)).Contains(Fill(text), StringComparison.Ordinal))
             {
                 Capture(step, answer);
                 return shown;
