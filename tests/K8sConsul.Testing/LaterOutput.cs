@@ -17,7 +17,7 @@ public static class LaterOutput
         (Pattern(@"^X-Consul-(Default-Acl-Policy|Query-Backend): .*\n"), ""),
 
         // Fields of checks, and the last field of an agent's services.
-        (Pattern(@"\s*""Interval"": ?""[^""]*"",\s*""Timeout"": ?""[^""]*"",\s*""ExposedPort"": ?0,"), ""),
+        (Pattern(@"(\s*""Interval"": ?""[^""]*"",\s*""Timeout"": ?""[^""]*"",)?\s*""ExposedPort"": ?0,"), ""),
         (Pattern(@"(?<=""(EnableTagOverride|ContentHash)"": ?[\w""]+),\s*""Datacenter"": ?""\w+""(?=\s*})"), ""),
 
         // The version is one character wider in the table of members.
@@ -26,7 +26,8 @@ public static class LaterOutput
         (Pattern(@"^(K8sConsul [\d.]+|Revision [0-9a-f]+| +""K8sConsulVersion"": .*)\n"), ""),
         (Pattern(@"(?<=""Revision"": ?""|\trevision = )[0-9a-f]+"), ""),
 
-        // The last columns of `operator raft list-peers`.
+        // The last columns of `operator raft list-peers`, and their field in the API.
+        (Pattern(@"(?<=""Voter"": ?\w+),\s*""LastIndex"": ?\d+"), ""),
         (Pattern(@"(?<=RaftProtocol) +Commit Index +Trails Leader By$|(?<=(true|false) +3) +\d+ +(-|unknown|\d+ commits?)$"), ""),
     ];
 
