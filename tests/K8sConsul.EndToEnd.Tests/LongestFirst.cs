@@ -5,6 +5,9 @@ using Xunit.v3;
 
 [assembly: TestCollectionOrderer(typeof(LongestFirst))]
 
+// These tests mostly wait, so more of them run at once than a small machine has cores.
+[assembly: CollectionBehavior(MaxParallelThreads = 4)]
+
 namespace K8sConsul.EndToEnd.Tests;
 
 /// <summary>The tests on Kubernetes wait for pods most of the time, and take as long as all others together: those run beside them.</summary>

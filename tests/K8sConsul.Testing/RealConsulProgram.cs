@@ -8,7 +8,13 @@ public static class RealConsulProgram
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(30);
 
     /// <summary>Skips the test where the program is absent; with CI=true that is a failure instead.</summary>
-    public static string Locate() => Testbed.Program("consul-real");
+    public static string Locate()
+    {
+        Assert.True(
+            TestContext.Current.Test is not { } test || test.Traits.GetValueOrDefault(nameof(Tier), []).Contains(nameof(Tier.Full)),
+            "Only .ci/full installs HashiCorp's Consul: this test needs [Tier(Tier.Full)].");
+        return Testbed.Program("consul-real");
+    }
 
     /// <summary>For what goes on without it: null where it is absent.</summary>
     public static string? Find() => Testbed.Find("consul-real");
