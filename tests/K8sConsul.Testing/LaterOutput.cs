@@ -26,6 +26,9 @@ public static class LaterOutput
         (Pattern(@"^(K8sConsul [\d.]+|Revision [0-9a-f]+| +""K8sConsulVersion"": .*)\n"), ""),
         (Pattern(@"(?<=""Revision"": ?""|\trevision = )[0-9a-f]+"), ""),
 
+        // Flags in the agent's usage and help. The last one has a new description.
+        (Pattern(@"^  -(auto-reload-config|grpc-tls-port|read-replica|non-voting-server)\b.*\n( {4}.*\n)+\n?"), ""),
+
         // The last columns of `operator raft list-peers`, and their field in the API.
         (Pattern(@"(?<=""Voter"": ?\w+),\s*""LastIndex"": ?\d+"), ""),
         (Pattern(@"(?<=RaftProtocol) +Commit Index +Trails Leader By$|(?<=(true|false) +3) +\d+ +(-|unknown|\d+ commits?)$"), ""),

@@ -369,11 +369,11 @@ public sealed class AgentCommandTests : IDisposable
         {
             (int code, string output, _) = RealConsulProgram.Run(_folder.FullName, name, "-h");
             Assert.Equal(0, code);
-            Assert.Equal(output, command.Help + "\n");
+            Assert.Equal(LaterOutput.Remove(output), LaterOutput.Remove(command.Help + "\n"));
             _error.Clear();
             (code, _, string error) = RealConsulProgram.Run(_folder.FullName, name, "-bogus");
             Assert.Equal(code, command.Run(["-bogus"]));
-            Assert.Equal(error, _error.Content);
+            Assert.Equal(LaterOutput.Remove(error), LaterOutput.Remove(_error.Content));
         }
     }
 

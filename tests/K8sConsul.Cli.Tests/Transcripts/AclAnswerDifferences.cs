@@ -119,7 +119,7 @@ internal static partial class AclAnswerDifferences
 
     /// <summary>What releases after 1.8.7 add: the read-only policy in lists, and two rules of global-management.</summary>
     [GeneratedRegex(
-        """builtin/global-read-only:\n( .*\n)+|,\s*\{[^{}]*"builtin/global-read-only"[^{}]*\}|mesh = "write"\npeering = "write"\n""",
+        """builtin/global-read-only:\n( .*\n)+|,\s*\{[^{}]*"builtin/global-read-only"(\{key\}|[^{}])*\}|mesh = "write"\npeering = "write"\n""",
         RegexOptions.ExplicitCapture,
         1000)]
     private static partial Regex LaterBuiltinRules();

@@ -66,7 +66,7 @@ public sealed partial class StartRefusedTests(AgentPair pair, ITestOutputHelper 
     /// <summary>The error itself: what stands behind the arrow or in the log's error line, whose lines may come in any order.</summary>
     private static string Reason(string log, StartPlace place)
     {
-        string text = log.ReplaceLineEndings("\n");
+        string text = LaterOutput.Remove(log.ReplaceLineEndings("\n"));
         Match reason = ErrorLine().Match(text);
         string found = reason.Success ? reason.Groups["text"].Value : text;
         IEnumerable<string> lines = found
