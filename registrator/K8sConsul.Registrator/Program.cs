@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using K8sConsul.Logging;
 using K8sConsul.Registrator.Commands;
-using K8sConsul.Registrator.Keeping;
+using K8sConsul.Registrator.Reconciliation;
 using K8sConsul.Tracing;
 using Microsoft.Extensions.Logging;
 
@@ -20,5 +20,5 @@ void End(PosixSignalContext signal)
 using PosixSignalRegistration interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, End);
 using PosixSignalRegistration terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, End);
 var surroundings = new Surroundings(Environment.GetEnvironmentVariable, Console.Out, Console.Error, log, TimeProvider.System);
-using IDisposable? traces = TraceExport.Start("consul-registrator", Environment.MachineName, KeeperTrace.SourceName);
+using IDisposable? traces = TraceExport.Start("consul-registrator", Environment.MachineName, ReconcilerTrace.SourceName);
 return await RegistratorProgram.RunAsync(args, surroundings, stop.Token).ConfigureAwait(false);

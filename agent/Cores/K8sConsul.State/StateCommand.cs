@@ -116,7 +116,7 @@ public abstract record ChangeCommand : StateCommand
     /// Whether the command may be refused when it has changed something already. It then begins where there is a way back; all
     /// others share a transaction, and with it the copies of the nodes that lead to what they change.
     /// </summary>
-    internal virtual bool MayTurnBack => false;
+    internal virtual bool CanRollBack => false;
 
     internal abstract CommandResult ApplyTo(StateTransaction transaction);
 }

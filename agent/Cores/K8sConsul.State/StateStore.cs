@@ -38,7 +38,7 @@ public sealed partial class StateStore
             return ApplyRestore(index, (RestoreCommand)command);
         }
 
-        if (change.MayTurnBack)
+        if (change.CanRollBack)
         {
             Close();
         }

@@ -113,7 +113,7 @@ internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs)
         }
 
         MemberList? members = wan ? agent.Wan?.Members : agent.Lan.Members;
-        Authority authority = request.Authority;
+        Authorizer authorizer = request.Authorizer;
         Predicate<Member>? matches = FilterSchemas.Bind(MemberJson.Selectors, request);
         return ApiResponse.Json(request, json =>
         {
@@ -124,7 +124,7 @@ internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs)
             }
 
             json.BeginArray();
-            foreach (Member member in members.All.Where(member => authority.May(AclAccess.Read, AclResource.Node, member.Name)))
+            foreach (Member member in members.All.Where(member => authorizer.May(AclAccess.Read, AclResource.Node, member.Name)))
             {
                 if (matches?.Invoke(member) != false)
                 {

@@ -69,14 +69,14 @@ internal sealed class EventEndpoints(IAgentControl agent, IClusterApi cluster, U
 
     private async ValueTask<ApiResponse> ListAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        Authority authority = request.Authority;
+        Authorizer authorizer = request.Authorizer;
         var options = ReadOptions.Parse(request);
         TimeSpan wait = options.Wait <= TimeSpan.Zero || options.Wait > _longestWait ? _longestWait : options.Wait;
         using var longest = new Deadline(wait, time, cancellationToken);
         while (true)
         {
             EventsSeen seen = events.Seen;
-            UserEvent[] listed = [.. seen.Events.Where(fired => IsWanted(request, authority, fired))];
+            UserEvent[] listed = [.. seen.Events.Where(fired => IsWanted(request, authorizer, fired))];
             ulong index = listed.Length == 0 ? 1 : Contracts.Model.UserEvent.IndexOf(listed[^1].Id);
 
             // The index is no number that grows: whoever has another one has not seen this list.
@@ -107,8 +107,8 @@ internal sealed class EventEndpoints(IAgentControl agent, IClusterApi cluster, U
         }
     }
 
-    private static bool IsWanted(ApiRequest request, Authority authority, UserEvent fired) =>
-        authority.May(AclAccess.Read, AclResource.Event, fired.Name)
+    private static bool IsWanted(ApiRequest request, Authorizer authorizer, UserEvent fired) =>
+        authorizer.May(AclAccess.Read, AclResource.Event, fired.Name)
         && (request.Query["name"] is { Length: 0 } || string.Equals(request.Query["name"], fired.Name, StringComparison.Ordinal));
 
     private static void Write(GoJsonWriter json, UserEvent fired)

@@ -38,7 +38,7 @@ internal sealed class KeyringEndpoints(IAgentControl agent, IClusterApi cluster)
         bool isLocalOnly = Flag(request, "local-only");
         List<(bool IsWan, string Datacenter, KeyringAnswer Answer)> answers = [];
         List<string> errors = [];
-        foreach ((bool isWan, GossipPool pool) in Pools(isLocalOnly || request.IsFromAfar))
+        foreach ((bool isWan, GossipPool pool) in Pools(isLocalOnly || request.IsFromRemoteDatacenter))
         {
             KeyringAnswer answer = await AskAsync(isWan, () => pool.ListKeysAsync(relayFactor, cancellationToken), errors).ConfigureAwait(false);
             answers.Add((isWan, agent.Self.Datacenter, answer));
@@ -74,7 +74,7 @@ internal sealed class KeyringEndpoints(IAgentControl agent, IClusterApi cluster)
 
         string key = KeyOf(request);
         List<string> errors = [];
-        foreach ((bool isWan, GossipPool pool) in Pools(isLocalOnly: request.IsFromAfar))
+        foreach ((bool isWan, GossipPool pool) in Pools(isLocalOnly: request.IsFromRemoteDatacenter))
         {
             await AskAsync(isWan, () => write(pool, key, relayFactor, cancellationToken), errors).ConfigureAwait(false);
         }
@@ -99,7 +99,7 @@ internal sealed class KeyringEndpoints(IAgentControl agent, IClusterApi cluster)
     private async Task<IReadOnlyList<GoJsonValue>> AskOthersAsync(ApiRequest request, List<string> errors, CancellationToken cancellationToken)
     {
         var answers = new List<GoJsonValue>();
-        if (request.IsFromAfar || agent.Wan is null)
+        if (request.IsFromRemoteDatacenter || agent.Wan is null)
         {
             return answers;
         }

@@ -33,14 +33,14 @@ internal sealed class LocalServiceEndpoints(
     private ApiResponse Services(ApiRequest request)
     {
         Predicate<ServiceRecord>? keep = FilterSchemas.Bind(FilterSchemas.Service, request);
-        Authority authority = request.Authority;
+        Authorizer authorizer = request.Authorizer;
         LocalSnapshot snapshot = registry.State.Current;
         return ApiResponse.Json(request, json =>
         {
             json.BeginObject();
             foreach ((string id, LocalService service) in snapshot.Services)
             {
-                if (authority.May(AclAccess.Read, AclResource.Service, service.Record.Service)
+                if (authorizer.May(AclAccess.Read, AclResource.Service, service.Record.Service)
                     && (keep is null || keep(service.Record)))
                 {
                     json.Name(id);
@@ -54,7 +54,7 @@ internal sealed class LocalServiceEndpoints(
 
     private ApiResponse Checks(ApiRequest request)
     {
-        Authority authority = request.Authority;
+        Authorizer authorizer = request.Authorizer;
         LocalSnapshot snapshot = registry.State.Current;
         Predicate<CheckRecord>? keep = BindChecks(request, snapshot);
         return ApiResponse.Json(request, json =>
@@ -63,7 +63,7 @@ internal sealed class LocalServiceEndpoints(
             foreach ((string id, LocalCheck check) in snapshot.Checks)
             {
                 CheckRecord record = check.Record;
-                if (MayRead(authority, record) && (keep is null || keep(record)))
+                if (MayRead(authorizer, record) && (keep is null || keep(record)))
                 {
                     json.Name(id);
                     RecordJson.WriteCheck(json, record);
@@ -127,7 +127,7 @@ internal sealed class LocalServiceEndpoints(
             return ApiResponse.Text(404, $"unknown service ID: {id}");
         }
 
-        request.Authority.Demand(AclAccess.Read, AclResource.Service, service.Record.Service);
+        request.Authorizer.Demand(AclAccess.Read, AclResource.Service, service.Record.Service);
         return ApiResponse.Json(request, json => LocalJson.WriteService(json, service, request.Source.Datacenter, service.ContentHash))
             .WithHeader("X-Consul-Contenthash", service.ContentHash);
     }
@@ -160,7 +160,7 @@ internal sealed class LocalServiceEndpoints(
             });
         }
 
-        request.Authority.Demand(AclAccess.Read, AclResource.Service, health.Service.Record.Service);
+        request.Authorizer.Demand(AclAccess.Read, AclResource.Service, health.Service.Record.Service);
         return WithReason(request, health.Status.HttpStatus(), health.Status.Text(), json => WriteHealth(json, request, health));
     }
 
@@ -189,9 +189,9 @@ internal sealed class LocalServiceEndpoints(
     }
 
     /// <summary>A check of no service is one of the node.</summary>
-    private bool MayRead(Authority authority, CheckRecord check) => check.ServiceName.Length > 0
-        ? authority.May(AclAccess.Read, AclResource.Service, check.ServiceName)
-        : authority.May(AclAccess.Read, AclResource.Node, nodeName);
+    private bool MayRead(Authorizer authorizer, CheckRecord check) => check.ServiceName.Length > 0
+        ? authorizer.May(AclAccess.Read, AclResource.Service, check.ServiceName)
+        : authorizer.May(AclAccess.Read, AclResource.Node, nodeName);
 
     private void WriteHealth(GoJsonWriter json, ApiRequest request, ServiceHealth health)
     {

@@ -57,7 +57,7 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
         bool replace = request.Query.Has("replace-existing-checks") && request.Query["replace-existing-checks"] is "" or "true";
         lock (_lock)
         {
-            if (Authorizer(request) is { } authorizer)
+            if (CatalogAuthorizerOf(request) is { } authorizer)
             {
                 authorizer.SetService(definition.ToRecord(nodeName));
                 for (int i = 0; i < definition.Checks.Length; i++)
@@ -82,7 +82,7 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
 
         lock (_lock)
         {
-            Authorizer(request)?.ChangeService(nodeName, request.Argument);
+            CatalogAuthorizerOf(request)?.ChangeService(nodeName, request.Argument);
             registry.DeregisterService(request.Argument);
         }
 
@@ -105,7 +105,7 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
                 return ApiResponse.Text(404, $"ServiceID {GoText.Quote(check.ServiceId)} does not exist");
             }
 
-            Authorizer(request)?.SetCheck(check);
+            CatalogAuthorizerOf(request)?.SetCheck(check);
             return Answer(registry.RegisterCheck(
                 definition with { Token = definition.Token.Length > 0 ? definition.Token : request.Token },
                 RegistrationSource.Api));
@@ -121,7 +121,7 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
 
         lock (_lock)
         {
-            Authorizer(request)?.ChangeCheck(nodeName, request.Argument);
+            CatalogAuthorizerOf(request)?.ChangeCheck(nodeName, request.Argument);
             registry.DeregisterCheck(request.Argument);
         }
 
@@ -140,7 +140,7 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
             return ApiResponse.Text(404, $"Unknown check ID {GoText.Quote(id)}. Ensure that the check ID is passed, not the check name.");
         }
 
-        new CatalogAuthorizer(request.Authority, new LocalRecords(local, ignoreCase: false)).ChangeCheck(nodeName, id);
+        new CatalogAuthorizer(request.Authorizer, new LocalRecords(local, ignoreCase: false)).ChangeCheck(nodeName, id);
         return Answer(registry.UpdateTtl(id, status, output));
     }
 
@@ -182,8 +182,8 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
 
         lock (_lock)
         {
-            Authorizer(request)?.ChangeService(nodeName, id);
-            Authorizer(request)?.ChangeCheck(nodeName, MaintenanceMode.ServiceCheckId(id));
+            CatalogAuthorizerOf(request)?.ChangeService(nodeName, id);
+            CatalogAuthorizerOf(request)?.ChangeCheck(nodeName, MaintenanceMode.ServiceCheckId(id));
             Refusal? refusal = Enable(request)
                 ? registry.EnableServiceMaintenance(id, request.Query["reason"], request.Token)
                 : registry.DisableServiceMaintenance(id);
@@ -193,7 +193,7 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
 
     private ApiResponse NodeMaintenance(ApiRequest request)
     {
-        Authorizer(request)?.ChangeCheck(nodeName, MaintenanceMode.NodeCheckId);
+        CatalogAuthorizerOf(request)?.ChangeCheck(nodeName, MaintenanceMode.NodeCheckId);
         if (Enable(request))
         {
             registry.EnableNodeMaintenance(request.Query["reason"], request.Token);
@@ -207,8 +207,8 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
     }
 
     /// <summary>Null where ACLs are off.</summary>
-    private CatalogAuthorizer? Authorizer(ApiRequest request) =>
-        request.Authority.IsUnlimited ? null : new(request.Authority, new LocalRecords(registry.State.Current, ignoreCase: true));
+    private CatalogAuthorizer? CatalogAuthorizerOf(ApiRequest request) =>
+        request.Authorizer.IsUnlimited ? null : new(request.Authorizer, new LocalRecords(registry.State.Current, ignoreCase: true));
 
     private static bool Enable(ApiRequest request)
     {

@@ -205,21 +205,21 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
         }
 
         TrackedToken token = known?.Rights.Token ?? new TrackedToken(_tokens, request.Token, _time);
-        Authority? authority = await token.GetAsync(cancellationToken).ConfigureAwait(false);
-        if (known is not null && !ReferenceEquals(known.Rights.Authority, authority) && !IsDownPolicyAllow(authority))
+        Authorizer? authorizer = await token.GetAsync(cancellationToken).ConfigureAwait(false);
+        if (known is not null && !ReferenceEquals(known.Rights.Authorizer, authorizer) && !IsDownPolicyAllow(authorizer))
         {
             Forget(key, known);
         }
 
-        return (Find(key, request, (token, authority), isKept, out bool isNew), isNew);
+        return (Find(key, request, (token, authorizer), isKept, out bool isNew), isNew);
     }
 
     /// <summary><c>acl.down_policy = "allow"</c> grants all reads, in the name of no token.</summary>
-    private static bool IsDownPolicyAllow(Authority? authority) =>
-        authority is { AccessorId: "" } && authority.MayAll(AclAccess.Read, AclResource.Service);
+    private static bool IsDownPolicyAllow(Authorizer? authorizer) =>
+        authorizer is { AccessorId: "" } && authorizer.MayAll(AclAccess.Read, AclResource.Service);
 
     /// <summary>The entry of a question. The first who asks one that is kept fresh begins its fetching.</summary>
-    private CacheEntry Find(string key, ApiRequest request, (TrackedToken, Authority?) rights, bool isKept, out bool isNew)
+    private CacheEntry Find(string key, ApiRequest request, (TrackedToken, Authorizer?) rights, bool isKept, out bool isNew)
     {
         CacheEntry? surplus = null;
         CacheEntry entry;

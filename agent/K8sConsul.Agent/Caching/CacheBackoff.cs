@@ -4,7 +4,7 @@ namespace K8sConsul.Agent.Caching;
 internal static class CacheBackoff
 {
     private const int FreeFailures = 3;
-    private static readonly Doubling _pauses = new(First: TimeSpan.FromSeconds(1), Longest: TimeSpan.FromMinutes(1));
+    private static readonly ExponentialBackoff _pauses = new(First: TimeSpan.FromSeconds(1), Longest: TimeSpan.FromMinutes(1));
 
     /// <param name="failures">So many in a row.</param>
     /// <param name="jitter">Up to as much again, so that entries do not all ask at once.</param>

@@ -35,7 +35,7 @@ internal sealed class CacheEntry
     public ApiRequest Question { get; }
 
     /// <summary>The token, and its rights before the first fetch.</summary>
-    public (TrackedToken Token, Authority? Authority) Rights { get; init; }
+    public (TrackedToken Token, Authorizer? Authorizer) Rights { get; init; }
 
     /// <summary>Nobody wants further answers.</summary>
     public CancellationToken Ended { get; }

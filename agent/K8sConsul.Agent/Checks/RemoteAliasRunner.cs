@@ -33,7 +33,7 @@ public sealed class RemoteAliasRunner(IRemoteNodeHealth health, TimeProvider tim
     /// <summary>The first failures are not shown: a change of leader is not a failure of the service.</summary>
     private const int SilentFailures = 3;
 
-    private static readonly Doubling Pauses = new(First: TimeSpan.FromSeconds(3), Longest: TimeSpan.FromMinutes(1));
+    private static readonly ExponentialBackoff Pauses = new(First: TimeSpan.FromSeconds(3), Longest: TimeSpan.FromMinutes(1));
 
     public async Task WatchAsync(CheckDefinitionRecord alias, string token, Action<CheckResult> report, CancellationToken stop)
     {

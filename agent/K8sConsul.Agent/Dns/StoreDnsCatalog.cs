@@ -8,7 +8,7 @@ namespace K8sConsul.Agent.Dns;
 /// <summary>A server's catalog for DNS: straight from its state, as the agent's token sees it.</summary>
 /// <param name="elsewhere">The catalog of the other datacenters and of peers. It executes all prepared queries, because each may lead there.</param>
 internal sealed class StoreDnsCatalog(
-    StateStore store, DnsAuthority rights, Func<TimeSpan> lastContact, string localDatacenter, IDnsCatalog elsewhere) : IDnsCatalog
+    StateStore store, DnsAuthorizer rights, Func<TimeSpan> lastContact, string localDatacenter, IDnsCatalog elsewhere) : IDnsCatalog
 {
     public ValueTask<DnsLookup<DnsNode>> FindNodeAsync(
         string datacenter, string name, DnsConsistency consistency, CancellationToken cancellation) =>
@@ -49,9 +49,9 @@ internal sealed class StoreDnsCatalog(
         where T : class
     {
         StateSnapshot state = store.Current;
-        Authority authority = await rights.GetAsync(cancellation).ConfigureAwait(false);
-        return read(new StateView(state, authority)) is { } found
-            ? DnsLookup<T>.Found(found, new StoreVersion(this, state.Restores, state.CatalogIndex, authority), lastContact())
+        Authorizer authorizer = await rights.GetAsync(cancellation).ConfigureAwait(false);
+        return read(new StateView(state, authorizer)) is { } found
+            ? DnsLookup<T>.Found(found, new StoreVersion(this, state.Restores, state.CatalogIndex, authorizer), lastContact())
             : DnsLookup<T>.Without(DnsLookupStatus.NotFound, lastContact());
     }
 
@@ -60,12 +60,12 @@ internal sealed class StoreDnsCatalog(
     {
         age = lastContact();
         StateSnapshot state = store.Current;
-        return state.Restores == version.Restores && state.CatalogIndex == version.CatalogIndex && rights.IsCurrent(version.Authority);
+        return state.Restores == version.Restores && state.CatalogIndex == version.CatalogIndex && rights.IsCurrent(version.Authorizer);
     }
 
     private bool IsLocal(string asked) => asked.Length == 0 || string.Equals(asked, localDatacenter, StringComparison.OrdinalIgnoreCase);
 
-    private sealed record StoreVersion(StoreDnsCatalog Catalog, int Restores, ulong CatalogIndex, Authority Authority) : IDnsDataVersion
+    private sealed record StoreVersion(StoreDnsCatalog Catalog, int Restores, ulong CatalogIndex, Authorizer Authorizer) : IDnsDataVersion
     {
         public bool IsCurrent(out TimeSpan age) => Catalog.IsCurrent(this, out age);
     }

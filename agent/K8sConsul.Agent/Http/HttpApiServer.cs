@@ -36,7 +36,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
 
     private readonly ApiRouter _router;
     private readonly IClusterApi _cluster;
-    private readonly AgentAuthorities _authorities;
+    private readonly AgentAuthorizers _authorizers;
     private readonly Func<ApiSource> _source;
     private readonly ILoggerFactory _loggers;
     private readonly ILogger _logger;
@@ -51,7 +51,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         HttpApiOptions options,
         ApiRouter router,
         IClusterApi cluster,
-        AgentAuthorities authorities,
+        AgentAuthorizers authorizers,
         Func<ApiSource> source,
         ILoggerFactory loggers,
         HttpMetrics metrics,
@@ -60,7 +60,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         Options = options;
         _router = router;
         _cluster = cluster;
-        _authorities = authorities;
+        _authorizers = authorizers;
         _source = source;
         _loggers = loggers;
         _metrics = metrics;
@@ -377,7 +377,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
     {
         try
         {
-            return await _authorities.RunAsync(route, operation, call, cancellationToken).ConfigureAwait(false);
+            return await _authorizers.RunAsync(route, operation, call, cancellationToken).ConfigureAwait(false);
         }
         catch (ApiRefusedException refused)
         {

@@ -40,7 +40,7 @@ internal sealed class AgentParts
         _local = new LocalServices(agent, cluster);
         var jobs = new JobRunner(agent, cluster);
         var events = new UserEvents(agent.Source.Node, () => _local.Registry.State.Current, jobs.Receive, agent.Logger);
-        var authorities = new AgentAuthorities(AclSettings.Of(agent), server, cluster, agent.Source, agent.Tokens, agent.Time);
+        var authorities = new AgentAuthorizers(AclSettings.Of(agent), server, cluster, agent.Source, agent.Tokens, agent.Time);
         _cache = new AgentCache(
             cluster,
             authorities,

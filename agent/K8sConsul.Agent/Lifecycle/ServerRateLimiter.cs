@@ -15,9 +15,9 @@ internal sealed partial class ServerRateLimiter(AgentContext agent, Func<bool> i
     private const int BurstSeconds = 10;
 
     private readonly ILogger _logger = agent.Logs.CreateLogger("agent.server.rpc-rate-limit");
-    private readonly CallPace _local = new(agent.Time);
-    private readonly CallPace _reads = new(agent.Time);
-    private readonly CallPace _writes = new(agent.Time);
+    private readonly RpcRateLimiter _local = new(agent.Time);
+    private readonly RpcRateLimiter _reads = new(agent.Time);
+    private readonly RpcRateLimiter _writes = new(agent.Time);
     private readonly Counter _localExceeded = agent.Telemetry.Registry.Counter("client.rpc.exceeded");
 
     private readonly CounterFamily<(string Limit, string Path, bool Enforced)> _exceeded =
@@ -46,7 +46,7 @@ internal sealed partial class ServerRateLimiter(AgentContext agent, Func<bool> i
 
     private ApiResponse? ThrottleGlobal(RequestLimits limits, ApiRoute route, bool isRead)
     {
-        (CallPace bucket, double rate, string limit) =
+        (RpcRateLimiter bucket, double rate, string limit) =
             isRead ? (_reads, limits.ReadRate, "global/read") : (_writes, limits.WriteRate, "global/write");
         if (bucket.TryTake(rate, double.ConvertToInteger<int>(Math.Ceiling(rate * BurstSeconds))))
         {

@@ -253,7 +253,7 @@ public sealed partial class GossipPool
             {
                 if (received == buffer.Length)
                 {
-                    // Doubling, not the announced length: memory is given for bytes that came, not for bytes that were promised.
+                    // ExponentialBackoff, not the announced length: memory is given for bytes that came, not for bytes that were promised.
                     Array.Resize(ref buffer, buffer.Length * 2);
                 }
 

@@ -7,11 +7,11 @@ public interface ITokenResolver
 {
     /// <returns>Null for a token that is unknown or has expired.</returns>
     /// <exception cref="Api.ApiRefusedException">The token's servers cannot be reached, or one of its policies is unreadable.</exception>
-    ValueTask<Authority?> ResolveAsync(string secret, CancellationToken cancellationToken);
+    ValueTask<Authorizer?> ResolveAsync(string secret, CancellationToken cancellationToken);
 
     /// <summary>Completes when the token no longer resolves to <paramref name="known"/>, or on cancellation. It does not throw.</summary>
     /// <param name="secret">The token's.</param>
     /// <param name="known">Null for a token that did not resolve.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    Task WaitForChangeAsync(string secret, Authority? known, CancellationToken cancellationToken);
+    Task WaitForChangeAsync(string secret, Authorizer? known, CancellationToken cancellationToken);
 }

@@ -7,7 +7,7 @@ internal static class TokenResolverExtensions
 {
     /// <summary>Whether the token still resolves to <paramref name="known"/>. False after cancellation.</summary>
     public static async ValueTask<bool> IsUnchangedAsync(
-        this ITokenResolver tokens, string secret, Authority? known, CancellationToken cancellationToken)
+        this ITokenResolver tokens, string secret, Authorizer? known, CancellationToken cancellationToken)
     {
         if (cancellationToken.IsCancellationRequested)
         {
@@ -16,7 +16,7 @@ internal static class TokenResolverExtensions
 
         try
         {
-            Authority? current = await tokens.ResolveAsync(secret, cancellationToken).ConfigureAwait(false);
+            Authorizer? current = await tokens.ResolveAsync(secret, cancellationToken).ConfigureAwait(false);
             return current?.GrantsSameAs(known) ?? known is null;
         }
         catch (ApiRefusedException)

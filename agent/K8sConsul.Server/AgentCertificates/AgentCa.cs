@@ -53,7 +53,7 @@ internal sealed class AgentCa
     public bool IsYoung(DateTimeOffset now) => Root.NotAfter.ToUniversalTime() - now.UtcDateTime > TimeSpan.FromDays(Days / 2);
 
     /// <returns>PEM; null with an <paramref name="error"/> where nobody would accept the certificate.</returns>
-    public string? TrySign(SigningWish wish, DateTimeOffset now, out string error)
+    public string? TrySign(CertificateSigningRequest wish, DateTimeOffset now, out string error)
     {
         var identity = new Uri($"spiffe://{TrustDomain}/agent/client/dc/{Uri.EscapeDataString(wish.Datacenter)}/id/{Uri.EscapeDataString(wish.Node)}");
         using X509Certificate2? signed = _signer.TryCertify(

@@ -19,19 +19,19 @@ public static class AclDenial
     public static ApiResponse NoSuchRecord() => ApiResponse.Text(403, NotFound);
 
     /// <exception cref="ApiRefusedException">403: the token does not grant it.</exception>
-    public static void Demand(this Authority authority, AclAccess access, AclResource resource, string name = "")
+    public static void Demand(this Authorizer authorizer, AclAccess access, AclResource resource, string name = "")
     {
-        if (!authority.May(access, resource, name))
+        if (!authorizer.May(access, resource, name))
         {
-            throw Refusal(authority, access, resource, name);
+            throw Refusal(authorizer, access, resource, name);
         }
     }
 
     /// <summary>1.8.7 says that permission is denied and no more; who must mend a policy needs to know which one is missing, as later releases tell.</summary>
-    public static ApiRefusedException Refusal(Authority authority, AclAccess access, AclResource resource, string name = "")
+    public static ApiRefusedException Refusal(Authorizer authorizer, AclAccess access, AclResource resource, string name = "")
     {
-        bool isAnonymous = authority.AccessorId == TokenRecord.AnonymousAccessor;
-        string who = isAnonymous ? "anonymous token" : $"token with AccessorID '{authority.AccessorId}'";
+        bool isAnonymous = authorizer.AccessorId == TokenRecord.AnonymousAccessor;
+        string who = isAnonymous ? "anonymous token" : $"token with AccessorID '{authorizer.AccessorId}'";
         string on = name.Length > 0 ? " on " + GoText.Quote(name) : string.Empty;
         string hint = isAnonymous ? ". The anonymous token is used implicitly when a request does not specify a token." : string.Empty;
         return new ApiRefusedException(403, $"{Denied}: {who} lacks permission '{Describe(access, resource)}'{on}{hint}");

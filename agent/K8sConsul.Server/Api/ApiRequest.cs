@@ -18,7 +18,7 @@ public sealed record ApiSource(string Node, string Datacenter, string ClientAddr
 /// </summary>
 public sealed class ApiRequest
 {
-    private Authority? _authority;
+    private Authorizer? _authorizer;
     private ApiQuery _query = ApiQuery.Empty;
 
     public required string Method { get; init; }
@@ -38,22 +38,22 @@ public sealed class ApiRequest
     public string Token { get; init; } = string.Empty;
 
     /// <summary>What <see cref="Token"/> grants. Known from the moment when an agent has looked the token up, which it does before any handler runs.</summary>
-    public Authority Authority
+    public Authorizer Authorizer
     {
         get
         {
             IsPermissionCheckDue = false;
-            return _authority ?? throw new InvalidOperationException($"nobody has looked up the token of {Method} {Path}");
+            return _authorizer ?? throw new InvalidOperationException($"nobody has looked up the token of {Method} {Path}");
         }
 
-        set => _authority = value;
+        set => _authorizer = value;
     }
 
-    /// <summary>The route leaves the permission to the handler, which has not consulted <see cref="Authority"/> yet.</summary>
+    /// <summary>The route leaves the permission to the handler, which has not consulted <see cref="Authorizer"/> yet.</summary>
     internal bool IsPermissionCheckDue { get; set; }
 
     /// <summary>Of another cluster, which may see what is exported to it: a part of the state, with an index of its own. Null for all others.</summary>
-    internal Func<StateSnapshot, WatchSet?, (ulong Index, Authority Authority)>? Grants { get; init; }
+    internal Func<StateSnapshot, WatchSet?, (ulong Index, Authorizer Authorizer)>? Grants { get; init; }
 
     /// <summary>Indent the answer.</summary>
     public bool Pretty { get; init; }
@@ -67,10 +67,10 @@ public sealed class ApiRequest
     public IReadOnlyDictionary<string, string> Headers { get; init; } = NoHeaders;
 
     /// <summary>The asker is in another datacenter.</summary>
-    public bool IsFromAfar { get; set; }
+    public bool IsFromRemoteDatacenter { get; set; }
 
     /// <summary>The asker reaches nodes and services by their WAN addresses.</summary>
-    public bool WantsWanAddresses => IsFromAfar && Source.TranslatesAddresses;
+    public bool WantsWanAddresses => IsFromRemoteDatacenter && Source.TranslatesAddresses;
 
     /// <summary>What follows the route's path.</summary>
     public string Argument { get; set; } = string.Empty;

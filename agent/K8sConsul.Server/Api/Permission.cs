@@ -26,7 +26,7 @@ public sealed class Permission
     /// <summary>As the documentation shows it, such as <c>key:read</c>.</summary>
     public string Text { get; }
 
-    /// <summary>The handler must consult <see cref="ApiRequest.Authority"/> on every path that succeeds.</summary>
+    /// <summary>The handler must consult <see cref="ApiRequest.Authorizer"/> on every path that succeeds.</summary>
     internal bool IsCheckedByHandler { get; private init; }
 
     /// <summary>Of a resource that there is one of.</summary>
@@ -67,7 +67,7 @@ public sealed class Permission
     {
         if (_name is not null)
         {
-            request.Authority.Demand(_access, _resource, _name(request));
+            request.Authorizer.Demand(_access, _resource, _name(request));
         }
     }
 }

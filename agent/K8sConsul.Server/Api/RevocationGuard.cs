@@ -7,11 +7,11 @@ namespace K8sConsul.Server.Api;
 /// <remarks>Handlers need not know about it, so it covers every endpoint that waits.</remarks>
 public static class RevocationGuard
 {
-    /// <summary>Runs an operation for a request whose <see cref="ApiRequest.Authority"/> came from <paramref name="tokens"/>.</summary>
+    /// <summary>Runs an operation for a request whose <see cref="ApiRequest.Authorizer"/> came from <paramref name="tokens"/>.</summary>
     /// <exception cref="ApiRefusedException">403: the token lacks the permission, or lost it while the request waited.</exception>
     public static ValueTask<ApiResponse> RunAsync(
         ApiOperation operation, ApiRequest request, ITokenResolver tokens, CancellationToken cancellationToken) =>
-        request.Method != "GET" || request.Authority.IsUnlimited || operation.Permission == Permission.Open
+        request.Method != "GET" || request.Authorizer.IsUnlimited || operation.Permission == Permission.Open
             ? operation.RunAsync(request, cancellationToken)
             : ReadAsync(operation, request, tokens, cancellationToken);
 
@@ -25,7 +25,7 @@ public static class RevocationGuard
         {
             // What the token may see has changed although the index has not, so the caller gets the new result at once.
             request = request.WithoutBlocking();
-            request.Authority = await ResolveAsync(request, tokens, cancellationToken).ConfigureAwait(false);
+            request.Authorizer = await ResolveAsync(request, tokens, cancellationToken).ConfigureAwait(false);
             response = await operation.RunAsync(request, cancellationToken).ConfigureAwait(false);
         }
 
@@ -39,16 +39,16 @@ public static class RevocationGuard
     private static async ValueTask<ApiResponse?> BlockAsync(
         ApiOperation operation, ApiRequest request, ITokenResolver tokens, CancellationToken cancellationToken)
     {
-        Authority authority = request.Authority;
+        Authorizer authorizer = request.Authorizer;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task<ApiResponse> reading = operation.RunAsync(request, stop.Token).AsTask();
         if (!reading.IsCompleted)
         {
-            await RaceAsync(reading, tokens.WaitForChangeAsync(request.Token, authority, stop.Token), stop).ConfigureAwait(false);
+            await RaceAsync(reading, tokens.WaitForChangeAsync(request.Token, authorizer, stop.Token), stop).ConfigureAwait(false);
         }
 
         // The revocation and a later write can wake both tasks together, so the token is checked again after the read.
-        if (!reading.IsCanceled && await tokens.IsUnchangedAsync(request.Token, authority, cancellationToken).ConfigureAwait(false))
+        if (!reading.IsCanceled && await tokens.IsUnchangedAsync(request.Token, authorizer, cancellationToken).ConfigureAwait(false))
         {
             return await reading.ConfigureAwait(false);
         }
@@ -84,9 +84,9 @@ public static class RevocationGuard
     {
         while (true)
         {
-            await tokens.WaitForChangeAsync(request.Token, request.Authority, cancellationToken).ConfigureAwait(false);
+            await tokens.WaitForChangeAsync(request.Token, request.Authorizer, cancellationToken).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
-            request.Authority = await ResolveAsync(request, tokens, cancellationToken).ConfigureAwait(false);
+            request.Authorizer = await ResolveAsync(request, tokens, cancellationToken).ConfigureAwait(false);
             permission.Demand(request);
         }
     }
@@ -99,6 +99,6 @@ public static class RevocationGuard
         await Task.WhenAll(work, watch).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private static async ValueTask<Authority> ResolveAsync(ApiRequest request, ITokenResolver tokens, CancellationToken stop) =>
+    private static async ValueTask<Authorizer> ResolveAsync(ApiRequest request, ITokenResolver tokens, CancellationToken stop) =>
         await tokens.ResolveAsync(request.Token, stop).ConfigureAwait(false) ?? throw AclDenial.UnknownToken;
 }

@@ -25,7 +25,7 @@ public interface ICatalogRecords
 /// replaces or removes. The owner of an existing record is always looked up, never taken from the request.
 /// </summary>
 /// <remarks>Every method throws <see cref="ApiRefusedException"/> when the write is not allowed.</remarks>
-public sealed class CatalogAuthorizer(Authority authority, ICatalogRecords records)
+public sealed class CatalogAuthorizer(Authorizer authorizer, ICatalogRecords records)
 {
     // Services that earlier parts of this write register. They are authorized already, and checks may refer to them.
     private readonly HashSet<(string Node, string Id)> _registered = [];
@@ -63,7 +63,7 @@ public sealed class CatalogAuthorizer(Authority authority, ICatalogRecords recor
         }
 
         bool exists = serviceId.Length > 0 ? records.Services(node, serviceId).Any() : records.Checks(node, checkId).Any();
-        if (!exists || authority.May(AclAccess.Write, AclResource.Node, StoredName(node)))
+        if (!exists || authorizer.May(AclAccess.Write, AclResource.Node, StoredName(node)))
         {
             Demand(AclResource.Node, StoredName(node));
         }
@@ -203,8 +203,8 @@ public sealed class CatalogAuthorizer(Authority authority, ICatalogRecords recor
 
     private void Demand(AclResource resource, string name)
     {
-        authority.Demand(AclAccess.Write, resource, name);
-        if (name.Contains('\0', StringComparison.Ordinal) && !authority.MayAll(AclAccess.Write, resource))
+        authorizer.Demand(AclAccess.Write, resource, name);
+        if (name.Contains('\0', StringComparison.Ordinal) && !authorizer.MayAll(AclAccess.Write, resource))
         {
             // NUL separates the parts of a key, so "db\0x" would be listed as "db".
             throw ApiRefusedException.BadRequest($"Invalid name {GoText.Quote(name)}: it contains a NUL character");

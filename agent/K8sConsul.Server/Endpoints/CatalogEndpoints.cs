@@ -13,7 +13,7 @@ namespace K8sConsul.Server.Endpoints;
 
 /// <summary><c>/v1/catalog/…</c></summary>
 public sealed class CatalogEndpoints(
-    StateReader reader, RepeatedAnswers repeated, CatalogWriter writer, IDatacenters datacenters, string datacenter, ServerMetrics metrics)
+    StateReader reader, ResponseCache repeated, CatalogWriter writer, IDatacenters datacenters, string datacenter, ServerMetrics metrics)
 {
     /// <summary>Followed by an IP address: who has it. For the reverse look-ups of clients' DNS; the HTTP port does not serve it.</summary>
     public const string AddressOwnerPath = "/v1/internal/address-owner/";
@@ -57,7 +57,7 @@ public sealed class CatalogEndpoints(
     private async ValueTask<ApiResponse> WriteAsync(
         ApiRequest request, StateCommand command, Action<CatalogAuthorizer> authorize, CancellationToken cancellationToken)
     {
-        CommandResult result = await writer.WriteAsync(request.Authority, command, Authorize, cancellationToken).ConfigureAwait(false);
+        CommandResult result = await writer.WriteAsync(request.Authorizer, command, Authorize, cancellationToken).ConfigureAwait(false);
         return result.Refused is { } reason ? ApiResponse.Text(500, reason) : ApiResponse.Json(request, value: true);
 
         IReadOnlyList<TxnError> Authorize(CatalogAuthorizer authorizer)
@@ -314,7 +314,7 @@ public sealed class CatalogEndpoints(
             throw ApiRefusedException.BadRequest("Invalid address");
         }
 
-        (string Name, bool IsService)? owner = new StateView(reader.Current, request.Authority).OwnerOfAddress(address);
+        (string Name, bool IsService)? owner = new StateView(reader.Current, request.Authorizer).OwnerOfAddress(address);
         return ValueTask.FromResult(ApiResponse.Json(request, json =>
         {
             json.BeginObject();

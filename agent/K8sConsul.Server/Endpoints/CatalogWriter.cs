@@ -18,7 +18,7 @@ public sealed class CatalogWriter(StateStore store, ICommandLog log)
 
     /// <param name="authorize">Throws, or returns the errors of a transaction. It may run several times, and not at all without ACLs.</param>
     public async ValueTask<CommandResult> WriteAsync(
-        Authority authority,
+        Authorizer authority,
         StateCommand command,
         Func<CatalogAuthorizer, IReadOnlyList<TxnError>> authorize,
         CancellationToken cancellationToken)

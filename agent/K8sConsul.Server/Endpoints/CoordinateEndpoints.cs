@@ -95,7 +95,7 @@ public sealed class CoordinateEndpoints(StateReader reader, ICoordinateSink sink
             throw ApiRefusedException.Failed("invalid coordinate");
         }
 
-        request.Authority.Demand(AclAccess.Write, AclResource.Node, coordinate.Node);
+        request.Authorizer.Demand(AclAccess.Write, AclResource.Node, coordinate.Node);
         sink.Update(coordinate);
         return ValueTask.FromResult(ApiResponse.Empty());
     }

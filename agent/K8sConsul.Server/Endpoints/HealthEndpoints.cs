@@ -10,7 +10,7 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Server.Endpoints;
 
 /// <summary><c>/v1/health/…</c></summary>
-public sealed class HealthEndpoints(StateReader reader, RepeatedAnswers repeated, ServerMetrics metrics)
+public sealed class HealthEndpoints(StateReader reader, ResponseCache repeated, ServerMetrics metrics)
 {
     internal const string AnyState = "any";
 

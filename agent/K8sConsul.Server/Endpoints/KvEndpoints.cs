@@ -20,7 +20,7 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
         bool isList = request.Query.Has("keys") || request.Query.Has("recurse");
         if (isList && tellsListingFromReading)
         {
-            request.Authority.Demand(AclAccess.List, AclResource.Key, key);
+            request.Authorizer.Demand(AclAccess.List, AclResource.Key, key);
         }
 
         if (request.Query.Has("keys"))
@@ -44,7 +44,7 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
             throw ApiRefusedException.BadRequest("Missing key name");
         }
 
-        request.Authority.Demand(AclAccess.Read, AclResource.Key, key);
+        request.Authorizer.Demand(AclAccess.Read, AclResource.Key, key);
         bool raw = request.Query.Has("raw");
         return reader.ReadAsync(
             request,
@@ -165,11 +165,11 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
         if (!recurse)
         {
             RefuseMissingKey(key);
-            request.Authority.Demand(AclAccess.Write, AclResource.Key, key);
+            request.Authorizer.Demand(AclAccess.Write, AclResource.Key, key);
         }
-        else if (!request.Authority.MayBelow(AclAccess.Write, AclResource.Key, key))
+        else if (!request.Authorizer.MayBelow(AclAccess.Write, AclResource.Key, key))
         {
-            throw AclDenial.Refusal(request.Authority, AclAccess.Write, AclResource.Key, key);
+            throw AclDenial.Refusal(request.Authorizer, AclAccess.Write, AclResource.Key, key);
         }
 
         var entry = new KvRecord { Key = key };

@@ -11,7 +11,7 @@ internal static class NearSorting
     public static string? Source(ApiRequest request) => request.Query["near"] switch
     {
         "" => null,
-        _ when request.IsFromAfar => null,
+        _ when request.IsFromRemoteDatacenter => null,
         "_agent" => request.Source.Node,
         string node => node,
     };

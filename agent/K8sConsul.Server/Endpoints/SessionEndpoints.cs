@@ -28,7 +28,7 @@ public sealed class SessionEndpoints(StateReader reader, ICommandLog log, ISessi
     {
         SessionRecord session = Decode(request);
         Validate(session);
-        request.Authority.Demand(AclAccess.Write, AclResource.Session, session.Node);
+        request.Authorizer.Demand(AclAccess.Write, AclResource.Session, session.Node);
         ApplyOutcome outcome = await log.ApplyAsync(new SessionCommand(Destroy: false, session)).ConfigureAwait(false);
         if (outcome.Result.Refused is { } reason)
         {
@@ -48,7 +48,7 @@ public sealed class SessionEndpoints(StateReader reader, ICommandLog log, ISessi
     internal async ValueTask<ApiResponse> DestroyAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         string id = RequireId(request, isRead: false);
-        DemandWrite(request.Authority, reader.Current.SessionGet(id).Session);
+        DemandWrite(request.Authorizer, reader.Current.SessionGet(id).Session);
         ApplyOutcome outcome = await log
             .ApplyAsync(new SessionCommand(Destroy: true, new SessionRecord { Id = id, Node = string.Empty }))
             .ConfigureAwait(false);
@@ -64,7 +64,7 @@ public sealed class SessionEndpoints(StateReader reader, ICommandLog log, ISessi
             return ValueTask.FromResult(ApiResponse.Text(404, $"Session id '{id}' not found"));
         }
 
-        DemandWrite(request.Authority, session);
+        DemandWrite(request.Authorizer, session);
         timers.Renew(session);
         return ValueTask.FromResult(ApiResponse.Json(request, json => Write(json, [session])));
     }
@@ -107,11 +107,11 @@ public sealed class SessionEndpoints(StateReader reader, ICommandLog log, ISessi
             cancellationToken);
 
     /// <summary>The right is that of the session's node. About a session that does not exist there is nothing to refuse.</summary>
-    private static void DemandWrite(Authority authority, SessionRecord? session)
+    private static void DemandWrite(Authorizer authorizer, SessionRecord? session)
     {
         if (session is not null)
         {
-            authority.Demand(AclAccess.Write, AclResource.Session, session.Node);
+            authorizer.Demand(AclAccess.Write, AclResource.Session, session.Node);
         }
     }
 

@@ -43,7 +43,7 @@ public sealed class TxnEndpoints(
         long started = metrics.Now;
         ReadOptions options = ReadOptions.Parse(request);
         await gate.EnterReadAsync(request, options, cancellationToken).ConfigureAwait(false);
-        List<TxnError> refused = Refuse(request.Authority, operations);
+        List<TxnError> refused = Refuse(request.Authorizer, operations);
         CommandResult result = refused.Count > 0 ? new CommandResult { Errors = refused } : store.Read(operations);
         metrics.TxnRead.Since(started);
         ReadFreshness now = options.Consistency == Consistency.Stale ? freshness() : new ReadFreshness(KnownLeader: true, TimeSpan.Zero);
@@ -54,7 +54,7 @@ public sealed class TxnEndpoints(
 
     private async ValueTask<ApiResponse> WriteAsync(ApiRequest request, List<TxnOperation> operations, CancellationToken cancellationToken)
     {
-        List<TxnError> refused = Refuse(request.Authority, operations);
+        List<TxnError> refused = Refuse(request.Authorizer, operations);
         if (refused.Count > 0)
         {
             return Answer(request, new CommandResult { Errors = refused }, read: null);
@@ -62,18 +62,18 @@ public sealed class TxnEndpoints(
 
         long started = metrics.Now;
         CommandResult result = await writer
-            .WriteAsync(request.Authority, new TxnCommand(operations), catalog => TxnRights.Refuse(catalog, operations), cancellationToken)
+            .WriteAsync(request.Authorizer, new TxnCommand(operations), catalog => TxnRights.Refuse(catalog, operations), cancellationToken)
             .ConfigureAwait(false);
         metrics.TxnApply.Since(started);
         return Answer(request, result, read: null);
     }
 
-    private List<TxnError> Refuse(Authority authority, List<TxnOperation> operations)
+    private List<TxnError> Refuse(Authorizer authorizer, List<TxnOperation> operations)
     {
         var errors = new List<TxnError>();
         for (int i = 0; i < operations.Count; i++)
         {
-            if ((TxnBody.Refuse(operations[i], lockDelays) ?? TxnRights.Refuse(authority, operations[i])) is { } what)
+            if ((TxnBody.Refuse(operations[i], lockDelays) ?? TxnRights.Refuse(authorizer, operations[i])) is { } what)
             {
                 errors.Add(new TxnError(i, what));
             }
@@ -89,7 +89,7 @@ public sealed class TxnEndpoints(
         {
             json.BeginObject();
             json.Name("Results"u8);
-            WriteResults(json, result, request.Authority);
+            WriteResults(json, result, request.Authorizer);
             json.Name("Errors"u8);
             WriteErrors(json, result.Errors);
             if (read is { } age)
@@ -108,7 +108,7 @@ public sealed class TxnEndpoints(
         },
         status: result.Errors.Count > 0 ? 409 : 200);
 
-    private static void WriteResults(GoJsonWriter json, CommandResult result, Authority authority)
+    private static void WriteResults(GoJsonWriter json, CommandResult result, Authorizer authorizer)
     {
         if (result.Errors.Count > 0)
         {
@@ -117,7 +117,7 @@ public sealed class TxnEndpoints(
         }
 
         json.BeginArray();
-        foreach (TxnResult row in result.Results.Where(row => authority.IsUnlimited || TxnRights.Sees(authority, row)))
+        foreach (TxnResult row in result.Results.Where(row => authorizer.IsUnlimited || TxnRights.Sees(authorizer, row)))
         {
             json.BeginObject();
             switch (row)

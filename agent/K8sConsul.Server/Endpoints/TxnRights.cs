@@ -11,7 +11,7 @@ namespace K8sConsul.Server.Endpoints;
 internal static class TxnRights
 {
     /// <returns>Why the token may not do an operation on keys; null if it may, and for all other operations.</returns>
-    public static string? Refuse(Authority authority, TxnOperation operation)
+    public static string? Refuse(Authorizer authorizer, TxnOperation operation)
     {
         if (operation is not TxnKvOperation { Verb: not (KvVerb.Get or KvVerb.GetTree), Entry.Key: var key })
         {
@@ -20,9 +20,9 @@ internal static class TxnRights
 
         AclAccess access = KvVerb.IsWrite(operation.Verb) ? AclAccess.Write : AclAccess.Read;
         bool isAllowed = operation.Verb == KvVerb.DeleteTree
-            ? authority.MayBelow(access, AclResource.Key, key)
-            : authority.May(access, AclResource.Key, key);
-        return isAllowed ? null : AclDenial.Refusal(authority, access, AclResource.Key, key).Message;
+            ? authorizer.MayBelow(access, AclResource.Key, key)
+            : authorizer.May(access, AclResource.Key, key);
+        return isAllowed ? null : AclDenial.Refusal(authorizer, access, AclResource.Key, key).Message;
     }
 
     /// <returns>The catalog writes that the token may not do.</returns>
@@ -47,13 +47,13 @@ internal static class TxnRights
         return errors;
     }
 
-    public static bool Sees(Authority authority, TxnResult row) => row switch
+    public static bool Sees(Authorizer authorizer, TxnResult row) => row switch
     {
-        { Kv: { } entry } => authority.May(AclAccess.Read, AclResource.Key, entry.Key),
-        { Node: { } node } => authority.May(AclAccess.Read, AclResource.Node, node.Node),
-        { Service: { } service } => authority.May(AclAccess.Read, AclResource.Service, service.Service),
-        { Check: { ServiceName.Length: > 0 } check } => authority.May(AclAccess.Read, AclResource.Service, check.ServiceName),
-        { Check: { } check } => authority.May(AclAccess.Read, AclResource.Node, check.Node),
+        { Kv: { } entry } => authorizer.May(AclAccess.Read, AclResource.Key, entry.Key),
+        { Node: { } node } => authorizer.May(AclAccess.Read, AclResource.Node, node.Node),
+        { Service: { } service } => authorizer.May(AclAccess.Read, AclResource.Service, service.Service),
+        { Check: { ServiceName.Length: > 0 } check } => authorizer.May(AclAccess.Read, AclResource.Service, check.ServiceName),
+        { Check: { } check } => authorizer.May(AclAccess.Read, AclResource.Node, check.Node),
         _ => throw new System.Diagnostics.UnreachableException(),
     };
 }

@@ -79,8 +79,8 @@ internal sealed class PeerExchange(StateStore store, ICommandLog log, PeerGrants
                 Pretty = request.Pretty,
                 Source = request.Source,
                 Headers = request.Headers,
-                IsFromAfar = true,
-                Authority = grants.Of(peer, store.Current, watches: null).Authority,
+                IsFromRemoteDatacenter = true,
+                Authorizer = grants.Of(peer, store.Current, watches: null).Authorizer,
                 Grants = (state, watches) => Secrets.Match(request.Token, state.Peering(peer, watches).Peering?.SecretOfPeer ?? string.Empty)
                     ? grants.Of(peer, state, watches)
                     : throw NoSuchPeering,

@@ -14,27 +14,27 @@ internal sealed class PeerGrants
     private readonly ConcurrentDictionary<string, Grant> _known = new(StringComparer.OrdinalIgnoreCase);
 
     /// <returns>The index of the list of exports, and what it grants.</returns>
-    public (ulong Index, Authority Authority) Of(string peer, StateSnapshot state, WatchSet? watches)
+    public (ulong Index, Authorizer Authorizer) Of(string peer, StateSnapshot state, WatchSet? watches)
     {
         (ulong index, ExportedServicesRecord? exports) = state.ExportedServices(watches);
         if (!_known.TryGetValue(peer, out Grant? grant) || !ReferenceEquals(grant.Exports, exports))
         {
-            _known[peer] = grant = new Grant(exports, Authority.Compile(RulesFor(peer, exports), allowsByDefault: false, "peer " + peer));
+            _known[peer] = grant = new Grant(exports, Authorizer.Compile(RulesFor(peer, exports), allowsByDefault: false, "peer " + peer));
         }
 
-        return (index, grant.Authority);
+        return (index, grant.Authorizer);
     }
 
     /// <summary>The registered services that a peer may see, in order.</summary>
     public IReadOnlyList<string> ServicesFor(string peer, StateSnapshot state)
     {
-        Authority authority = Of(peer, state, watches: null).Authority;
+        Authorizer authorizer = Of(peer, state, watches: null).Authorizer;
         return
         [
             .. state.ServiceList().Services
                 .Select(static service => service.Service)
                 .Distinct(StringComparer.Ordinal)
-                .Where(name => authority.May(AclAccess.Read, AclResource.Service, name))
+                .Where(name => authorizer.May(AclAccess.Read, AclResource.Service, name))
                 .Order(StringComparer.Ordinal),
         ];
     }
@@ -62,5 +62,5 @@ internal sealed class PeerGrants
         }
     }
 
-    private sealed record Grant(ExportedServicesRecord? Exports, Authority Authority);
+    private sealed record Grant(ExportedServicesRecord? Exports, Authorizer Authorizer);
 }

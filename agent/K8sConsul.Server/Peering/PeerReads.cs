@@ -42,7 +42,7 @@ internal sealed class PeerReads(StateReader reader, PeerLinks links, ReadLimits 
 
         if (request.Path != AllServices)
         {
-            request.Authority.Demand(AclAccess.Read, AclResource.Service, request.Argument);
+            request.Authorizer.Demand(AclAccess.Read, AclResource.Service, request.Argument);
         }
 
         if (reader.Current.Peering(name).Peering is not { } peer)
@@ -53,7 +53,7 @@ internal sealed class PeerReads(StateReader reader, PeerLinks links, ReadLimits 
         ReadOptions reading = ReadOptions.Parse(request);
         ConsulReply<PeerAnswer> reply = await AskAsync(peer, request, reading.MinIndex == 0 ? TimeSpan.Zero : limits.WaitOf(reading), cancellationToken).ConfigureAwait(false);
         var meta = new ReadMeta(reply.Meta.LastIndex, reply.Meta.KnownLeader, reply.Meta.LastContact, Consistency: null);
-        if (request.Path != AllServices || request.Authority.MayAll(AclAccess.Read, AclResource.Service))
+        if (request.Path != AllServices || request.Authorizer.MayAll(AclAccess.Read, AclResource.Service))
         {
             return ApiResponse.Bytes(reply.Value.Status, ApiResponse.JsonType, reply.Value.Body.Span).WithMeta(meta);
         }
@@ -136,7 +136,7 @@ internal sealed class PeerReads(StateReader reader, PeerLinks links, ReadLimits 
         json.BeginObject();
         foreach ((string name, List<string> tags) in services)
         {
-            if (request.Authority.May(AclAccess.Read, AclResource.Service, name))
+            if (request.Authorizer.May(AclAccess.Read, AclResource.Service, name))
             {
                 json.Name(name);
                 RecordJson.WriteTexts(json, tags);

@@ -72,7 +72,7 @@ internal static class PeeringBody
             return $"{wrong} is not the address of an HTTP API";
         }
 
-        return invitation.CA.Count == 0 || AuthorityClient.HasCertificate(string.Join('\n', invitation.CA)) ? null : "it has authorities that are no certificates";
+        return invitation.CA.Count == 0 || IdentityProviderClient.HasCertificate(string.Join('\n', invitation.CA)) ? null : "it has authorities that are no certificates";
     }
 
     /// <summary>An address that a peer names is called by this server: nothing but HTTP, and no socket of this machine.</summary>

@@ -76,7 +76,7 @@ public sealed class PreparedQueryEndpoints(StateReader reader, ReadableLog log, 
         }
 
         query = query with { Id = Uuid.Create() };
-        DemandWrite(request.Authority, query);
+        DemandWrite(request.Authorizer, query);
         await StoreAsync(PreparedQueryOperation.Create, query).ConfigureAwait(false);
         return ApiResponse.Json(request, json =>
         {
@@ -90,7 +90,7 @@ public sealed class PreparedQueryEndpoints(StateReader reader, ReadableLog log, 
     internal async ValueTask<ApiResponse> UpdateAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         PreparedQueryRecord query = request.Body.IsEmpty ? new PreparedQueryRecord { Id = string.Empty } : PreparedQueryBody.Read(request);
-        DemandWrite(request.Authority, query);
+        DemandWrite(request.Authorizer, query);
         await StoreAsync(PreparedQueryOperation.Update, query with { Id = FindToChange(request).Id }).ConfigureAwait(false);
         return ApiResponse.Empty();
     }
@@ -185,27 +185,27 @@ public sealed class PreparedQueryEndpoints(StateReader reader, ReadableLog log, 
 
         PreparedQueryRecord present = reader.Current.PreparedQuery(request.Argument).Query
             ?? throw ApiRefusedException.Failed($"Cannot modify non-existent prepared query: '{request.Argument}'");
-        DemandWrite(request.Authority, present);
+        DemandWrite(request.Authorizer, present);
         return present;
     }
 
     private static string LookupFailed(string why) => "failed prepared query lookup: index error: " + why;
 
-    private static bool SeesTokens(ApiRequest request) => request.Authority.May(AclAccess.Write, AclResource.Acl);
+    private static bool SeesTokens(ApiRequest request) => request.Authorizer.May(AclAccess.Write, AclResource.Acl);
 
-    private static void DemandWrite(Authority authority, PreparedQueryRecord query)
+    private static void DemandWrite(Authorizer authorizer, PreparedQueryRecord query)
     {
         if (query.HasRules)
         {
-            authority.Demand(AclAccess.Write, AclResource.Query, query.Name);
+            authorizer.Demand(AclAccess.Write, AclResource.Query, query.Name);
         }
     }
 
     private static void DemandRead(ApiRequest request, PreparedQueryRecord query)
     {
-        if (!StateView.Sees(request.Authority, query))
+        if (!StateView.Sees(request.Authorizer, query))
         {
-            string refusal = AclDenial.Refusal(request.Authority, AclAccess.Read, AclResource.Query, query.Name).Message;
+            string refusal = AclDenial.Refusal(request.Authorizer, AclAccess.Read, AclResource.Query, query.Name).Message;
             throw new ApiRefusedException(403, refusal, withReadMeta: true);
         }
     }

@@ -16,7 +16,7 @@ namespace K8sConsul.Server.PreparedQueries;
 
 /// <summary>Executes prepared queries: here, and where nothing is found here, in one datacenter after the other.</summary>
 /// <param name="reader">The own state.</param>
-/// <param name="authorities">What a query's own token grants.</param>
+/// <param name="authorizers">What a query's own token grants.</param>
 /// <param name="cluster">Takes the calls for other datacenters.</param>
 /// <param name="datacenters">The others, from near to far.</param>
 /// <param name="datacenter">The own one.</param>
@@ -24,7 +24,7 @@ namespace K8sConsul.Server.PreparedQueries;
 /// <param name="logger">Told of datacenters that failed to answer.</param>
 public sealed partial class QueryExecutor(
     StateReader reader,
-    Func<string, CancellationToken, ValueTask<Authority?>> authorities,
+    Func<string, CancellationToken, ValueTask<Authorizer?>> authorizers,
     IClusterApi cluster,
     IDatacenters datacenters,
     string datacenter,
@@ -50,14 +50,14 @@ public sealed partial class QueryExecutor(
         (int limit, bool isConnect) = Parse(request);
         StateSnapshot state = reader.Current;
         ReadMeta meta = reader.Meta(state, index: 1, ReadOptions.Parse(request), tellConsistency: true);
-        Authority authority = request.Authority;
+        Authorizer authorizer = request.Authorizer;
         if (query.Token.Length > 0)
         {
-            authority = await authorities(query.Token, cancellationToken).ConfigureAwait(false)
+            authorizer = await authorizers(query.Token, cancellationToken).ConfigureAwait(false)
                 ?? throw new ApiRefusedException(403, AclDenial.NotFound, withReadMeta: true);
         }
 
-        var view = new StateView(state, authority);
+        var view = new StateView(state, authorizer);
         HealthRecord[] found = InstanceSearch.Find(view, query.Service, isConnect);
         shuffle(found);
         found = InstanceSearch.SortFrom(state, SourceOf(request, query, state), found);
@@ -75,7 +75,7 @@ public sealed partial class QueryExecutor(
         PreparedQueryRecord query = PreparedQueryBody.Read(request);
         StateSnapshot state = reader.Current;
         ReadMeta meta = reader.Meta(state, index: 1, ReadOptions.Parse(request), tellConsistency: true);
-        HealthRecord[] found = InstanceSearch.Find(new StateView(state, request.Authority), query.Service, isConnect);
+        HealthRecord[] found = InstanceSearch.Find(new StateView(state, request.Authorizer), query.Service, isConnect);
         shuffle(found);
         return ValueTask.FromResult(found.Length == 0 ? ApiResponse.EmptyWithStatus(NoContent) : Answer(request, query, Limited(found, limit), failovers, meta));
     }

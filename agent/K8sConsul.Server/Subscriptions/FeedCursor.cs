@@ -6,7 +6,7 @@ namespace K8sConsul.Server.Subscriptions;
 /// <summary>What one subscriber has received of a feed. It holds a position and no queue, so a slow subscriber costs no memory.</summary>
 internal sealed class FeedCursor(Feed feed)
 {
-    private Authority? _authority;
+    private Authorizer? _authorizer;
     private long _position;
     private ulong _index;
     private int _hidden;
@@ -15,37 +15,37 @@ internal sealed class FeedCursor(Feed feed)
 
     public bool HasHidden => _hidden > 0;
 
-    public bool IsAt(FeedVersion version, Authority authority) =>
-        version.Position == _position && version.Index == _index && ReferenceEquals(authority, _authority);
+    public bool IsAt(FeedVersion version, Authorizer authorizer) =>
+        version.Position == _position && version.Index == _index && ReferenceEquals(authorizer, _authorizer);
 
-    /// <summary>Moves to <paramref name="version"/> as <paramref name="authority"/> sees it.</summary>
+    /// <summary>Moves to <paramref name="version"/> as <paramref name="authorizer"/> sees it.</summary>
     /// <returns>What to send: a snapshot at first, after a change of visibility, and when the feed's history is too short.</returns>
-    public (bool IsSnapshot, List<Entry> Entries) Advance(FeedVersion version, Authority authority)
+    public (bool IsSnapshot, List<Entry> Entries) Advance(FeedVersion version, Authorizer authorizer)
     {
-        Authority? former = _authority;
-        bool seesTheSame = ReferenceEquals(authority, former)
+        Authorizer? former = _authorizer;
+        bool seesTheSame = ReferenceEquals(authorizer, former)
             || (former is not null
                 && version.Position == _position
-                && version.Entries.All(entry => entry.IsVisibleTo(former) == entry.IsVisibleTo(authority)));
+                && version.Entries.All(entry => entry.IsVisibleTo(former) == entry.IsVisibleTo(authorizer)));
         IEnumerable<FeedChange>? changes = seesTheSame ? version.ChangesSince(_position) : null;
-        (_authority, _position, _index) = (authority, version.Position, version.Index);
-        return changes is null ? (true, Snapshot(version, authority)) : (false, Delta(changes, authority));
+        (_authorizer, _position, _index) = (authorizer, version.Position, version.Index);
+        return changes is null ? (true, Snapshot(version, authorizer)) : (false, Delta(changes, authorizer));
     }
 
-    private List<Entry> Snapshot(FeedVersion version, Authority authority)
+    private List<Entry> Snapshot(FeedVersion version, Authorizer authorizer)
     {
-        List<Entry> visible = [.. version.Entries.Where(entry => entry.IsVisibleTo(authority)).Select(static entry => entry.Encoded)];
+        List<Entry> visible = [.. version.Entries.Where(entry => entry.IsVisibleTo(authorizer)).Select(static entry => entry.Encoded)];
         _hidden = version.Entries.Count - visible.Count;
         return visible;
     }
 
-    private List<Entry> Delta(IEnumerable<FeedChange> changes, Authority authority)
+    private List<Entry> Delta(IEnumerable<FeedChange> changes, Authorizer authorizer)
     {
         var entries = new List<Entry>();
         foreach ((FeedEntry? before, FeedEntry? after) in changes)
         {
-            bool? wasVisible = before?.IsVisibleTo(authority);
-            bool? isVisible = after?.IsVisibleTo(authority);
+            bool? wasVisible = before?.IsVisibleTo(authorizer);
+            bool? isVisible = after?.IsVisibleTo(authorizer);
             _hidden += (isVisible == false ? 1 : 0) - (wasVisible == false ? 1 : 0);
             if (isVisible == true)
             {

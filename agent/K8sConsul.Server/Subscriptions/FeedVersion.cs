@@ -42,7 +42,7 @@ internal abstract class FeedEntry(ByteString key)
 
     public Entry Encoded => field ??= new Entry { Key = key, Value = UnsafeByteOperations.UnsafeWrap(Encode()) };
 
-    public abstract bool IsVisibleTo(Authority authority);
+    public abstract bool IsVisibleTo(Authorizer authorizer);
 
     protected abstract byte[] Encode();
 }

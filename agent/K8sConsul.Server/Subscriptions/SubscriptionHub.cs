@@ -5,7 +5,7 @@ using K8sConsul.State;
 namespace K8sConsul.Server.Subscriptions;
 
 /// <summary>What the sessions of one server share. A feed exists while it has a subscriber. Thread-safe.</summary>
-public sealed class SubscriptionHub(StateStore store, TokenAuthorities authorities, Func<ReadFreshness> freshness, TimeProvider time)
+public sealed class SubscriptionHub(StateStore store, TokenAuthorizers authorizers, Func<ReadFreshness> freshness, TimeProvider time)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<(Topic Topic, string Subject), Feed> _feeds = [];
@@ -26,7 +26,7 @@ public sealed class SubscriptionHub(StateStore store, TokenAuthorities authoriti
     public bool HasReached(ulong appliedIndex) => appliedIndex > 0 && store.Current.AppliedIndex >= appliedIndex;
 
     /// <summary>Opens a session that sends nothing older than the present state.</summary>
-    public SubscriptionSession OpenSession() => new(this, store, authorities, freshness, time);
+    public SubscriptionSession OpenSession() => new(this, store, authorizers, freshness, time);
 
     internal FeedCursor Subscribe(Topic topic, string subject, ChangeSignal signal)
     {

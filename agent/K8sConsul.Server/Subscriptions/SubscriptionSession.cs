@@ -12,7 +12,7 @@ public sealed class SubscriptionSession : IDisposable
 {
     private readonly SubscriptionHub _hub;
     private readonly StateStore _store;
-    private readonly TokenAuthorities _authorities;
+    private readonly TokenAuthorizers _authorizers;
     private readonly Func<ReadFreshness> _freshness;
     private readonly TimeProvider _time;
     private readonly ulong _minAppliedIndex;
@@ -26,9 +26,9 @@ public sealed class SubscriptionSession : IDisposable
     private volatile bool _isHeartbeatDue = true;
 
     internal SubscriptionSession(
-        SubscriptionHub hub, StateStore store, TokenAuthorities authorities, Func<ReadFreshness> freshness, TimeProvider time)
+        SubscriptionHub hub, StateStore store, TokenAuthorizers authorizers, Func<ReadFreshness> freshness, TimeProvider time)
     {
-        (_hub, _store, _authorities, _freshness, _time) = (hub, store, authorities, freshness, time);
+        (_hub, _store, _authorizers, _freshness, _time) = (hub, store, authorizers, freshness, time);
         _minAppliedIndex = store.Current.AppliedIndex;
         _heartbeat = time.CreateTimer(_ => OnHeartbeat(), null, SubscriptionLimits.HeartbeatInterval, SubscriptionLimits.HeartbeatInterval);
     }
@@ -67,19 +67,19 @@ public sealed class SubscriptionSession : IDisposable
             FeedVersion? version = cursor.Feed.TryRead(_minAppliedIndex);
 
             // The token is resolved again after the read: data written after a revocation never meets the rights from before it.
-            if (version is null || (token.Authority is { } known && cursor.IsAt(version, known)) || !Resolve(token))
+            if (version is null || (token.Authorizer is { } known && cursor.IsAt(version, known)) || !Resolve(token))
             {
                 continue;
             }
 
-            if (token.Authority is not { } authority)
+            if (token.Authorizer is not { } authorizer)
             {
                 Remove(id);
                 _response.Closed.Add(id);
                 continue;
             }
 
-            (bool isSnapshot, List<Entry> entries) = cursor.Advance(version, authority);
+            (bool isSnapshot, List<Entry> entries) = cursor.Advance(version, authorizer);
             _response.Updates.Add(new Update { Id = id, Reset = isSnapshot });
             foreach (Entry entry in entries)
             {
@@ -94,7 +94,7 @@ public sealed class SubscriptionSession : IDisposable
             }
 
             var commit = new Commit { Index = version.Index, FilteredByAcls = cursor.HasHidden };
-            if (_authorities.ExpiresIn(token.Secret) is { } left)
+            if (_authorizers.ExpiresIn(token.Secret) is { } left)
             {
                 commit.TokenExpiresInMs = (long)left.TotalMilliseconds;
             }
@@ -129,7 +129,7 @@ public sealed class SubscriptionSession : IDisposable
 
         if (!_tokens.TryGetValue(subscription.Token, out SessionToken? token))
         {
-            token = new SessionToken(new TrackedToken(_authorities, subscription.Token, _time));
+            token = new SessionToken(new TrackedToken(_authorizers, subscription.Token, _time));
             _tokens.Add(token.Secret, token);
         }
 
@@ -155,9 +155,9 @@ public sealed class SubscriptionSession : IDisposable
     /// <returns>False while the primary datacenter is being asked; the session is woken afterwards.</returns>
     private bool Resolve(SessionToken token)
     {
-        if (token.Rights.TryGet(out Authority? authority))
+        if (token.Rights.TryGet(out Authorizer? authorizer))
         {
-            token.Authority = authority;
+            token.Authorizer = authorizer;
             return true;
         }
 
@@ -167,7 +167,7 @@ public sealed class SubscriptionSession : IDisposable
 
     private void WatchAcls()
     {
-        if (!_authorities.IsEnabled || _aclWatches is { Signalled.IsCompleted: false })
+        if (!_authorizers.IsEnabled || _aclWatches is { Signalled.IsCompleted: false })
         {
             return;
         }
@@ -198,7 +198,7 @@ public sealed class SubscriptionSession : IDisposable
         response.AppliedIndex = _store.Current.AppliedIndex;
         response.KnownLeader = freshness.KnownLeader;
         response.LastContactMs = (long)freshness.LastContact.TotalMilliseconds;
-        response.AclsEnabled = _authorities.IsEnabled;
+        response.AclsEnabled = _authorizers.IsEnabled;
         return response;
     }
 
@@ -208,7 +208,7 @@ public sealed class SubscriptionSession : IDisposable
 
         public TrackedToken Rights => rights;
 
-        public Authority? Authority { get; set; }
+        public Authorizer? Authorizer { get; set; }
 
         public int Subscriptions { get; set; }
     }

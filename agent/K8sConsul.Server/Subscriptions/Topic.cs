@@ -69,7 +69,7 @@ public abstract class Topic<T>(string name) : Topic(name)
     /// <summary>Runs for every record at every change, so it compares references: the state shares what a write did not touch.</summary>
     protected abstract bool IsUnchanged(T before, T after);
 
-    protected abstract bool IsVisible(T record, Authority authority);
+    protected abstract bool IsVisible(T record, Authorizer authorizer);
 
     protected abstract byte[] Encode(T record);
 
@@ -77,7 +77,7 @@ public abstract class Topic<T>(string name) : Topic(name)
     {
         public T Record => record;
 
-        public override bool IsVisibleTo(Authority authority) => topic.IsVisible(record, authority);
+        public override bool IsVisibleTo(Authorizer authorizer) => topic.IsVisible(record, authorizer);
 
         protected override byte[] Encode() => topic.Encode(record);
     }

@@ -46,9 +46,9 @@ public static class Topics
             && ReferenceEquals(before.Node, after.Node)
             && before.Checks.SequenceEqual<CheckRecord>(after.Checks, ReferenceEqualityComparer.Instance);
 
-        protected override bool IsVisible(HealthRecord record, Authority authority) =>
-            authority.May(AclAccess.Read, AclResource.Node, record.Node.Node)
-            && authority.May(AclAccess.Read, AclResource.Service, record.Service.Service);
+        protected override bool IsVisible(HealthRecord record, Authorizer authorizer) =>
+            authorizer.May(AclAccess.Read, AclResource.Node, record.Node.Node)
+            && authorizer.May(AclAccess.Read, AclResource.Service, record.Service.Service);
 
         protected override byte[] Encode(HealthRecord record) =>
             new RegisterCommand { Node = record.Node, Service = record.Service, Checks = record.Checks }.Encode();
@@ -66,8 +66,8 @@ public static class Topics
 
         protected override bool IsUnchanged(NodeRecord before, NodeRecord after) => ReferenceEquals(before, after);
 
-        protected override bool IsVisible(NodeRecord record, Authority authority) =>
-            authority.May(AclAccess.Read, AclResource.Node, record.Node);
+        protected override bool IsVisible(NodeRecord record, Authorizer authorizer) =>
+            authorizer.May(AclAccess.Read, AclResource.Node, record.Node);
 
         protected override byte[] Encode(NodeRecord record) => new RegisterCommand { Node = record }.Encode();
     }

@@ -5,7 +5,7 @@ using K8sConsul.Server.Api;
 namespace K8sConsul.Server.Subscriptions;
 
 /// <summary>
-/// The present rights of one token, for code that keeps data read with it: the data is valid while the same <see cref="Authority"/> is
+/// The present rights of one token, for code that keeps data read with it: the data is valid while the same <see cref="Authorizer"/> is
 /// returned. Callers wait only briefly for another server, so that an outage there does not stop local reads. Thread-safe.
 /// </summary>
 public sealed class TrackedToken(ITokenResolver resolver, string secret, TimeProvider time)
@@ -14,18 +14,18 @@ public sealed class TrackedToken(ITokenResolver resolver, string secret, TimePro
     public static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
-    private Task<(Authority? Authority, long At)>? _lookup;
+    private Task<(Authorizer? Authorizer, long At)>? _lookup;
     private Task _settled = Task.CompletedTask;
-    private Authority? _last;
+    private Authorizer? _last;
 
     /// <summary>After <see cref="TryGet"/> has returned false: completes when it is worth calling again.</summary>
     public Task Settled => Volatile.Read(ref _settled);
 
     public string Secret => secret;
 
-    /// <param name="authority">Null when the token is not valid, or has never been resolved.</param>
+    /// <param name="authorizer">Null when the token is not valid, or has never been resolved.</param>
     /// <returns>False during the first <see cref="Grace"/> of a remote lookup.</returns>
-    public bool TryGet(out Authority? authority)
+    public bool TryGet(out Authorizer? authorizer)
     {
         lock (_gate)
         {
@@ -37,34 +37,34 @@ public sealed class TrackedToken(ITokenResolver resolver, string secret, TimePro
             }
             else if (_lookup is not null && !_settled.IsCompleted)
             {
-                authority = null;
+                authorizer = null;
                 return false;
             }
 
             bool isKnown = _lookup is not null || TryResolveAtOnce();
-            authority = isKnown ? _last : null;
+            authorizer = isKnown ? _last : null;
             return isKnown;
         }
     }
 
     /// <returns>Null when the token is not valid, or has never been resolved.</returns>
-    public async ValueTask<Authority?> GetAsync(CancellationToken cancellationToken)
+    public async ValueTask<Authorizer?> GetAsync(CancellationToken cancellationToken)
     {
-        Authority? authority;
-        while (!TryGet(out authority))
+        Authorizer? authorizer;
+        while (!TryGet(out authorizer))
         {
             await Settled.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        return authority;
+        return authorizer;
     }
 
     private bool TryResolveAtOnce()
     {
-        ValueTask<(Authority? Authority, long At)> lookup = ResolveAsync(_last);
+        ValueTask<(Authorizer? Authorizer, long At)> lookup = ResolveAsync(_last);
         if (lookup.IsCompleted)
         {
-            _last = lookup.GetAwaiter().GetResult().Authority;
+            _last = lookup.GetAwaiter().GetResult().Authorizer;
             return true;
         }
 
@@ -73,11 +73,11 @@ public sealed class TrackedToken(ITokenResolver resolver, string secret, TimePro
         return false;
     }
 
-    private async ValueTask<(Authority? Authority, long At)> ResolveAsync(Authority? former)
+    private async ValueTask<(Authorizer? Authorizer, long At)> ResolveAsync(Authorizer? former)
     {
         try
         {
-            Authority? resolved = await resolver.ResolveAsync(secret, CancellationToken.None).ConfigureAwait(false);
+            Authorizer? resolved = await resolver.ResolveAsync(secret, CancellationToken.None).ConfigureAwait(false);
             return (resolved?.GrantsSameAs(former) == true ? former : resolved, time.GetTimestamp());
         }
         catch (ApiRefusedException)

@@ -9,7 +9,7 @@ namespace K8sConsul.Controllers.Election;
 public sealed partial class LeaderElection(KubeApi api, string inNamespace, string name, string identity, TimeProvider time, ILogger logger)
 {
     /// <summary>How long a copy waits for the answers that one try needs. Two tries fit into the deadline.</summary>
-    private static readonly TimeSpan Patience = LeaseRule.RenewDeadline / 2;
+    private static readonly TimeSpan RequestTimeout = LeaseRule.RenewDeadline / 2;
 
     private V1Lease? _seen;
     private long _seenSince;
@@ -25,7 +25,7 @@ public sealed partial class LeaderElection(KubeApi api, string inNamespace, stri
     {
         try
         {
-            while (!await TryClaimAsync(Patience, stop).ConfigureAwait(false))
+            while (!await TryClaimAsync(RequestTimeout, stop).ConfigureAwait(false))
             {
                 await Task.Delay(LeaseRule.Retry, time, stop).ConfigureAwait(false);
             }
@@ -62,7 +62,7 @@ public sealed partial class LeaderElection(KubeApi api, string inNamespace, stri
             }
 
             TimeSpan left = LeaseRule.RenewDeadline - time.GetElapsedTime(_claimed);
-            if (left > TimeSpan.Zero && await TryClaimAsync(left < Patience ? left : Patience, stop).ConfigureAwait(false))
+            if (left > TimeSpan.Zero && await TryClaimAsync(left < RequestTimeout ? left : RequestTimeout, stop).ConfigureAwait(false))
             {
                 continue;
             }

@@ -16,7 +16,7 @@ namespace K8sConsul.Operator.Execution;
 public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : IConsulGateway, IDisposable
 {
     /// <summary>A server that does not answer in this time is as good as one that is not there.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
 
     private readonly ConcurrentDictionary<string, ConsulClient> _clients = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, AgentAccess> _access = new(StringComparer.Ordinal);
@@ -243,7 +243,7 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
     public async Task<string?> ShownCertificateAsync(string address, int port, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(Patience);
+        limit.CancelAfter(RequestTimeout);
         try
         {
             using var socket = new TcpClient();
@@ -306,14 +306,14 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
     private static async Task<T> AskAsync<T>(ConsulClient client, ConsulRequest<T> request, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(Patience);
+        limit.CancelAfter(RequestTimeout);
         try
         {
             return (await client.SendAsync(request, limit.Token).ConfigureAwait(false)).Value;
         }
         catch (OperationCanceledException late) when (!cancellation.IsCancellationRequested)
         {
-            throw new ConsulException($"no answer within {Patience.TotalSeconds:0} s", late);
+            throw new ConsulException($"no answer within {RequestTimeout.TotalSeconds:0} s", late);
         }
     }
 
@@ -327,7 +327,7 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
             Token = access.Token,
             CaPem = access.Authorities ?? string.Empty,
             TlsServerName = access.Name,
-            ConnectTimeout = Patience,
+            ConnectTimeout = RequestTimeout,
         };
         return ConsulClient.TryCreate(options, out string error) ?? throw new ConsulException(error);
     }

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using Docker.DotNet;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Registrator.Containers;
-using K8sConsul.Registrator.Keeping;
+using K8sConsul.Registrator.Reconciliation;
 using K8sConsul.Template;
 using Microsoft.Extensions.Logging;
 
@@ -72,7 +72,7 @@ internal sealed partial class ContainerCommand(Surroundings surroundings)
             string host = Dns.GetHostName();
             var engine = new DockerEngine(docker, tags, surroundings.Time);
             var source = new DockerSource(engine, _options, host, limit => ResolveAsync(host, limit), surroundings.Time, logger);
-            var keeper = new Keeper(source, agent, surroundings.Time, logger);
+            var keeper = new ServiceReconciler(source, agent, surroundings.Time, logger);
             await StatusServer.RunBesideAsync(_listen, keeper.RunAsync, static () => null, () => keeper.Trouble, stop).ConfigureAwait(false);
             return 0;
         }

@@ -6,7 +6,7 @@ using K8sConsul.Contracts.Client;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Go;
-using K8sConsul.Registrator.Keeping;
+using K8sConsul.Registrator.Reconciliation;
 using K8sConsul.Registrator.Pods;
 using Microsoft.Extensions.Logging;
 
@@ -100,7 +100,7 @@ internal sealed partial class PodCommand(Surroundings surroundings)
         var agent = new HttpAgent(client, time);
         var source = new PodSource(kube, settings, new WarningEvents(new EventRecorder(kube, Component, time, logger)), time, logger);
         bool agentWaits = _registratorWait > TimeSpan.Zero;
-        var keeper = new Keeper(source, agent, time, logger)
+        var keeper = new ServiceReconciler(source, agent, time, logger)
         {
             Catalog = new CatalogAgent(agent, _node),
             OnSynced = agentWaits ? token => agent.SendAsync(RegistratorApi.Synced(), token) : null,
@@ -114,12 +114,12 @@ internal sealed partial class PodCommand(Surroundings surroundings)
         Task Follow(string node, CancellationToken token)
         {
             var pods = new PodSource(kube, settings with { Node = node }, events: null, time, logger);
-            return new Keeper(pods, new CatalogAgent(agent, node), time, logger) { IsStandIn = true }.RunAsync(token);
+            return new ServiceReconciler(pods, new CatalogAgent(agent, node), time, logger) { IsStandIn = true }.RunAsync(token);
         }
     }
 
     /// <summary>Continues after the signal to stop for as long as the agent does, so that another node has time to stand in.</summary>
-    private async Task WorkAsync(Keeper keeper, StandIn? standIn, CancellationToken stop)
+    private async Task WorkAsync(ServiceReconciler keeper, StandIn? standIn, CancellationToken stop)
     {
         using var end = new CancellationTokenSource(Timeout.InfiniteTimeSpan, surroundings.Time);
         await using CancellationTokenRegistration delayed = stop.Register(() => end.CancelAfter(_shutdownDelay));

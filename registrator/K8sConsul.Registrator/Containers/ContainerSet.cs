@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using K8sConsul.Registrator.Keeping;
+using K8sConsul.Registrator.Reconciliation;
 
 namespace K8sConsul.Registrator.Containers;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Threading.Channels;
-using K8sConsul.Registrator.Keeping;
+using K8sConsul.Registrator.Reconciliation;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Registrator.Containers;

@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Docker.DotNet.Models;
 using K8sConsul.Go;
-using K8sConsul.Registrator.Keeping;
+using K8sConsul.Registrator.Reconciliation;
 using K8sConsul.Template;
 
 namespace K8sConsul.Registrator.Containers;

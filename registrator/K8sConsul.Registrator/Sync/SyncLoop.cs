@@ -4,7 +4,7 @@ using K8sConsul.Contracts.Client;
 using K8sConsul.Controllers;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Caching;
-using K8sConsul.Registrator.Keeping;
+using K8sConsul.Registrator.Reconciliation;
 using Microsoft.Extensions.Logging;
 using Prometheus;
 

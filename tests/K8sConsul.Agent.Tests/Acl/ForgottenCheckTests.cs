@@ -21,7 +21,7 @@ public sealed class ForgottenCheckTests
                 Method = operation.Method,
                 Path = route.Path,
                 Source = new("n1", "dc1", ""),
-                Authority = new Authority([], allowsByDefault: false, "t"),
+                Authorizer = new Authorizer([], allowsByDefault: false, "t"),
             };
 
             Exception? failure = await Record.ExceptionAsync(async () => await careless.RunAsync(request, default));

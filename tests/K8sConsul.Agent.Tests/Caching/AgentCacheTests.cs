@@ -180,7 +180,7 @@ public sealed class AgentCacheTests : IAsyncDisposable
             Assert.True((await _cluster.NextAsync()).Request.Query.Has("index"));
         }
 
-        _tokens.Result = Task.FromResult(isDeleted ? null : Authority.Compile([], allowsByDefault: false, "reader"));
+        _tokens.Result = Task.FromResult(isDeleted ? null : Authorizer.Compile([], allowsByDefault: false, "reader"));
         Task<string> second = Ask(path, "stale-if-error=60");
         (await _cluster.NextAsync()).Refuse(403, "denied");
         Assert.Equal("403 denied", await second);
@@ -202,7 +202,7 @@ public sealed class AgentCacheTests : IAsyncDisposable
     public async Task A_token_lookup_that_hangs_delays_a_hit_only_once()
     {
         await KeepAsync("a", 7);
-        _tokens.Result = new TaskCompletionSource<Authority?>().Task;
+        _tokens.Result = new TaskCompletionSource<Authorizer?>().Task;
         Task<string> delayed = Ask("/v1/health/service/web?cached");
         Assert.False(delayed.IsCompleted);
         _time.Advance(TimeSpan.FromSeconds(1));

@@ -93,7 +93,7 @@ public sealed class DnsViewTests : IDisposable
     }
 
     private DnsResponder AtServer() => Responder(
-        new StoreDnsCatalog(_server.Store, new DnsAuthority(_server.Authorities, () => _token, _time), () => default, "dc1", _forwarded),
+        new StoreDnsCatalog(_server.Store, new DnsAuthorizer(_server.Authorities, () => _token, _time), () => default, "dc1", _forwarded),
         new DnsOptions());
 
     private DnsResponder AtClient(DnsOptions? dns = null, ViewOptions? options = null)

@@ -21,7 +21,7 @@ internal sealed class TestReplica
 
     public TestReplica(TimeProvider time)
     {
-        Authorities = new TokenAuthorities(new AclOptions { IsEnabled = true, AllowsByDefault = false }, Store, "dc1", time);
+        Authorities = new TokenAuthorizers(new AclOptions { IsEnabled = true, AllowsByDefault = false }, Store, "dc1", time);
         Hub = new SubscriptionHub(Store, Authorities, () => new ReadFreshness(KnownLeader: true, Lag), time);
         Apply(SetRules(ReadAll));
         Apply(SetToken());
@@ -31,7 +31,7 @@ internal sealed class TestReplica
 
     public StateStore Store { get; } = new();
 
-    public TokenAuthorities Authorities { get; }
+    public TokenAuthorizers Authorities { get; }
 
     public SubscriptionHub Hub { get; }
 

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Registrator.Containers;
-using K8sConsul.Registrator.Keeping;
-using K8sConsul.Registrator.Tests.Keeping;
+using K8sConsul.Registrator.Reconciliation;
+using K8sConsul.Registrator.Tests.Reconciliation;
 
 namespace K8sConsul.Registrator.Tests.Containers;
 

@@ -20,11 +20,11 @@ public sealed class RevocationTests
     private readonly ManualTime _time = new();
     private readonly StoreLog _log = new();
     private readonly TaskCompletionSource _dataChanged = new();
-    private readonly TokenAuthorities _tokens;
+    private readonly TokenAuthorizers _tokens;
 
     public RevocationTests()
     {
-        _tokens = new TokenAuthorities(new AclOptions { IsEnabled = true, AllowsByDefault = false }, _log.Store, "dc1", _time);
+        _tokens = new TokenAuthorizers(new AclOptions { IsEnabled = true, AllowsByDefault = false }, _log.Store, "dc1", _time);
         Set(Policy);
         Set(Role);
         Set(Token with { ExpirationTime = _time.GetUtcNow().AddMinutes(1) });
@@ -85,7 +85,7 @@ public sealed class RevocationTests
     private async ValueTask<ApiResponse> BlockAsync(ApiRequest request, CancellationToken stop)
     {
         await (request.MayBlock ? _dataChanged.Task.WaitAsync(stop) : Task.CompletedTask);
-        return ApiResponse.Text(200, $"blocked={request.MayBlock} visible={request.Authority.May(AclAccess.Read, AclResource.Key, "k")}");
+        return ApiResponse.Text(200, $"blocked={request.MayBlock} visible={request.Authorizer.May(AclAccess.Read, AclResource.Key, "k")}");
     }
 
     private Task<ApiResponse> RunAsync(Permission permission, string query, ApiHandler handler)
@@ -97,7 +97,7 @@ public sealed class RevocationTests
             Query = ApiQuery.Parse(query)!,
             Source = new("n", "dc1", ""),
             Token = "s",
-            Authority = _tokens.Find("s")!,
+            Authorizer = _tokens.Find("s")!,
         };
         return RevocationGuard.RunAsync(new("GET", ApiScope.Agent, permission, handler), request, _tokens, default).InTimeAsync();
     }

@@ -18,7 +18,7 @@ public sealed class TokenCacheTests
     [Fact]
     public async Task A_revocation_ends_a_wait_when_the_TTL_is_over()
     {
-        RememberedAuthorities cache = Cache();
+        AclCache cache = Cache();
         Task changed = cache.WaitForChangeAsync("s", await cache.ResolveAsync("s", default), default);
         _respond = static _ => ApiResponse.EmptyWithStatus(403);
         _time.Advance(Ttl / 2);
@@ -34,12 +34,12 @@ public sealed class TokenCacheTests
     [InlineData("async-cache")]
     public async Task An_outage_extends_a_token_only_until_it_expires(string downPolicy)
     {
-        RememberedAuthorities cache = Cache(downPolicy);
+        AclCache cache = Cache(downPolicy);
         _respond = static _ => Response(new("t", [Policy], Ttl * 2));
-        Authority? authority = await cache.ResolveAsync("s", default);
+        Authorizer? authorizer = await cache.ResolveAsync("s", default);
         _respond = static _ => ApiResponse.EmptyWithStatus(500);
         _time.Advance(Ttl);
-        Assert.Same(authority, await cache.ResolveAsync("s", default));
+        Assert.Same(authorizer, await cache.ResolveAsync("s", default));
         _time.Advance(Ttl);
         await Assert.ThrowsAsync<ApiRefusedException>(async () => await cache.ResolveAsync("s", default));
     }
@@ -55,10 +55,10 @@ public sealed class TokenCacheTests
     [Fact]
     public async Task Concurrent_requests_share_one_lookup()
     {
-        RememberedAuthorities cache = Cache();
+        AclCache cache = Cache();
         var responded = new TaskCompletionSource();
         _latency = responded.Task;
-        Task<Authority?[]> all = Task.WhenAll(Enumerable.Range(0, 10).Select(_ => cache.ResolveAsync("s", default).AsTask()));
+        Task<Authorizer?[]> all = Task.WhenAll(Enumerable.Range(0, 10).Select(_ => cache.ResolveAsync("s", default).AsTask()));
         responded.SetResult();
         Assert.NotNull(Assert.Single((await all).Distinct()));
         Assert.Equal(1, _requests);
@@ -67,9 +67,9 @@ public sealed class TokenCacheTests
     [Fact]
     public async Task Tokens_share_policies_and_a_refresh_keeps_the_instance()
     {
-        RememberedAuthorities cache = Cache();
+        AclCache cache = Cache();
         _respond = static secret => Response(new(secret, [Policy, new RuleSet(Identities.Service(secret))], ExpiresIn: null));
-        Authority first = (await cache.ResolveAsync("first", default))!;
+        Authorizer first = (await cache.ResolveAsync("first", default))!;
         for (int i = 0; i < 50; i++)
         {
             Assert.Same(first.RuleSets[0], (await cache.ResolveAsync($"s{i}", default))!.RuleSets[0]);
@@ -82,10 +82,10 @@ public sealed class TokenCacheTests
     [Fact]
     public async Task Unknown_secrets_do_not_evict_tokens()
     {
-        RememberedAuthorities cache = Cache();
+        AclCache cache = Cache();
         await cache.ResolveAsync("s", default);
         _respond = static _ => ApiResponse.EmptyWithStatus(403);
-        for (int i = 0; i <= RememberedAuthorities.EntriesMax; i++)
+        for (int i = 0; i <= AclCache.EntriesMax; i++)
         {
             await cache.ResolveAsync($"unknown{i}", default);
         }
@@ -108,7 +108,7 @@ public sealed class TokenCacheTests
     private static ApiResponse Response(ResolvedToken token) =>
         ApiResponse.Json(new ApiRequest { Method = "GET", Path = "/", Source = new("n", "dc1", "") }, token.Write);
 
-    private RememberedAuthorities Cache(string downPolicy = "extend-cache") => new(
+    private AclCache Cache(string downPolicy = "extend-cache") => new(
         async (secret, _) =>
         {
             _requests++;

@@ -45,7 +45,7 @@ public sealed class SigningTests : IDisposable
     [InlineData("ö.example")]
     public void A_client_cannot_have_the_name_of_a_server_or_what_is_no_host_name(string name)
     {
-        Assert.Null(SigningWish.TryRead(Request(name), "dc1", out string error));
+        Assert.Null(CertificateSigningRequest.TryRead(Request(name), "dc1", out string error));
         Assert.EndsWith("is no host name that a client may have", error, StringComparison.Ordinal);
     }
 
@@ -72,7 +72,7 @@ public sealed class SigningTests : IDisposable
         {
             SignRequest request = Request();
             spoil(request);
-            Assert.Null(SigningWish.TryRead(request, "dc1", out string error));
+            Assert.Null(CertificateSigningRequest.TryRead(request, "dc1", out string error));
             Assert.Equal(expected, error);
         }
     }
@@ -133,7 +133,7 @@ public sealed class SigningTests : IDisposable
         var log = new StoreLog();
         var authorities = new AgentCas(log.Store, _time);
         using var stop = new CancellationTokenSource();
-        Task keeping = new AgentCaKeeper(authorities, log, _time).RunAsync(stop.Token);
+        Task keeping = new AgentCaReconciler(authorities, log, _time).RunAsync(stop.Token);
         await Eventually.TrueAsync(() => _time.Armed > 0, "the leader has looked");
         AgentCaRecord made = Assert.Single(log.Store.Current.AgentCas().Authorities);
         _time.Advance(TimeSpan.FromSeconds(5));
@@ -175,7 +175,7 @@ public sealed class SigningTests : IDisposable
 
     private X509Certificate2 Sign(AgentCa authority, SignRequest request)
     {
-        SigningWish? wish = SigningWish.TryRead(request, "dc1", out string error);
+        CertificateSigningRequest? wish = CertificateSigningRequest.TryRead(request, "dc1", out string error);
         Assert.True(wish is not null, error);
         string? signed = authority.TrySign(wish, _time.GetUtcNow(), out error);
         Assert.True(signed is not null, error);

@@ -97,14 +97,14 @@ public sealed class CatalogCountsTests
         public async Task<string> AskAsync(string datacenter, string parameters)
         {
             ApiRequest request = TestServer.Request("GET", "/v1/operator/usage", parameters);
-            request.Authority = Authority.Unlimited;
+            request.Authorizer = Authorizer.Unlimited;
             using ApiResponse answer = await _usage[datacenter].ReadAsync(request, TestContext.Current.CancellationToken);
             return System.Text.Encoding.UTF8.GetString(answer.Body.Span);
         }
 
         public ValueTask<ApiResponse> InvokeAsync(ApiRequest request, CancellationToken cancellationToken)
         {
-            request.Authority = Authority.Unlimited;
+            request.Authorizer = Authorizer.Unlimited;
             return IsCut ? ValueTask.FromResult(ApiResponse.Text(500, "No path to datacenter")) : _usage[request.Query["dc"]].ReadAsync(request, cancellationToken);
         }
     }

@@ -32,7 +32,7 @@ public sealed class CatalogWriterTests
         {
             var command = new RegisterCommand { Node = node, Service = new() { Node = "n", Id = id, Service = service } };
             await writer.WriteAsync(
-                Authority.Compile([AclRule.One(AclResource.Service, service, AclAccess.Write)], allowsByDefault: false, service),
+                Authorizer.Compile([AclRule.One(AclResource.Service, service, AclAccess.Write)], allowsByDefault: false, service),
                 command,
                 authorizer =>
                 {

@@ -186,7 +186,7 @@ public sealed class StateReaderTests
     };
 
     private static ApiRequest Request(string query) =>
-        new() { Method = "GET", Path = "/v1/kv/a", Query = ApiQuery.Parse(query)!, Source = new ApiSource("n", "dc1", "127.0.0.1"), Authority = Authority.Unlimited };
+        new() { Method = "GET", Path = "/v1/kv/a", Query = ApiQuery.Parse(query)!, Source = new ApiSource("n", "dc1", "127.0.0.1"), Authorizer = Authorizer.Unlimited };
 
     private void Put(string key) => _log.Apply(new KvCommand(KvVerb.Set, new KvRecord { Key = key, Value = Guid.NewGuid().ToByteArray() }));
 

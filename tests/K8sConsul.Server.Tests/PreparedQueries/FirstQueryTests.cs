@@ -38,7 +38,7 @@ public sealed class FirstQueryTests
         async Task CreateAsync(string name)
         {
             ApiRequest request = TestServer.Request("POST", "/v1/query", body: $$$"""{"Name":"{{{name}}}","Service":{"Service":"web"}}""");
-            request.Authority = Authority.Unlimited;
+            request.Authorizer = Authorizer.Unlimited;
             (await endpoints.CreateAsync(request, TestContext.Current.CancellationToken)).Dispose();
         }
     }

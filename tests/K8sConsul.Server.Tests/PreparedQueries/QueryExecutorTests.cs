@@ -83,7 +83,7 @@ public sealed class QueryExecutorTests
     private async Task<string> ExecuteAsync(PreparedQueryRecord query, string parameters = "")
     {
         ApiRequest request = TestServer.Request("GET", "/v1/query/1/execute", parameters);
-        request.Authority = Authority.Unlimited;
+        request.Authorizer = Authorizer.Unlimited;
         using ApiResponse answer = await _world.Executors["dc1"].ExecuteAsync(request, query, TestContext.Current.CancellationToken);
         Assert.Equal(200, answer.Status);
         GoJsonValue found = GoJsonParser.Parse(answer.Body.Span);
@@ -104,7 +104,7 @@ public sealed class QueryExecutorTests
                 _logs.Add(name, log);
                 StateReader reader = log.NewReader();
                 Executors.Add(name, new QueryExecutor(
-                    reader, static (_, _) => new(Authority.Unlimited), this, this, name, static _ => { }, NullLogger<QueryExecutor>.Instance));
+                    reader, static (_, _) => new(Authorizer.Unlimited), this, this, name, static _ => { }, NullLogger<QueryExecutor>.Instance));
             }
         }
 
@@ -127,7 +127,7 @@ public sealed class QueryExecutorTests
         public ValueTask<ApiResponse> InvokeAsync(ApiRequest request, CancellationToken cancellationToken)
         {
             Asked.Add(request);
-            request.Authority = Authority.Unlimited;
+            request.Authorizer = Authorizer.Unlimited;
             return request.Query["dc"] == Failing
                 ? ValueTask.FromResult(ApiResponse.Text(500, "No path to datacenter"))
                 : Executors[request.Query["dc"]].ExecuteForOthersAsync(request, cancellationToken);

@@ -51,7 +51,7 @@ internal sealed class TestServer : IAsyncDisposable
             Raft,
             new ApiForwarder(Pool),
             _datacenters,
-            new TokenAuthorities(acl, Store, datacenter, TimeProvider.System),
+            new TokenAuthorizers(acl, Store, datacenter, TimeProvider.System),
             new ServerApiOptions(datacenter, hold, (peer, _) => AddressOf(peer)),
             TimeProvider.System,
             static () => 0.5,

@@ -52,7 +52,7 @@ public sealed record AclBootstrapCommand(TokenRecord Token, ulong ResetIndex) : 
 {
     public override CommandType Type => CommandType.AclBootstrap;
 
-    internal override bool MayTurnBack => true;
+    internal override bool CanRollBack => true;
 
     internal static AclBootstrapCommand Read(ref MsgPackReader reader)
     {

@@ -19,7 +19,7 @@ public sealed record RegisterCommand : ChangeCommand
 
     public override CommandType Type => CommandType.Register;
 
-    internal override bool MayTurnBack => true;
+    internal override bool CanRollBack => true;
 
     public override bool HasVersion2Fields => RegisterRequest.Of(this).RequiredVersion() >= 2;
 

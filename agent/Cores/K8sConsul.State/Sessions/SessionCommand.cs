@@ -10,7 +10,7 @@ public sealed record SessionCommand(bool Destroy, SessionRecord Session) : Chang
 {
     public override CommandType Type => CommandType.Session;
 
-    internal override bool MayTurnBack => true;
+    internal override bool CanRollBack => true;
 
     internal static SessionCommand Read(ref MsgPackReader reader)
     {

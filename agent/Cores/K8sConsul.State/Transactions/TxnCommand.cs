@@ -24,7 +24,7 @@ public sealed record TxnCommand(IReadOnlyList<TxnOperation> Operations) : Change
 {
     public override CommandType Type => CommandType.Txn;
 
-    internal override bool MayTurnBack => true;
+    internal override bool CanRollBack => true;
 
     public override bool HasVersion2Fields => Operations.Any(static operation => operation.RequiredVersion >= 2);
 

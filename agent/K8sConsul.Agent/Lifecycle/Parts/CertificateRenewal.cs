@@ -21,9 +21,9 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
     private static readonly TimeSpan ServerLookInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>For one server.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
-    private static readonly Doubling _pauses = new(First: TimeSpan.FromSeconds(1), Longest: TimeSpan.FromSeconds(30));
+    private static readonly ExponentialBackoff _pauses = new(First: TimeSpan.FromSeconds(1), Longest: TimeSpan.FromSeconds(30));
 
     private readonly ILogger _logger = agent.Logger;
 
@@ -75,7 +75,7 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
         {
             try
             {
-                using var limit = new Deadline(Patience, agent.Time, cancellationToken);
+                using var limit = new Deadline(RequestTimeout, agent.Time, cancellationToken);
                 SignReply reply = await SigningCall.AskAsync(server, agent.Tls.RpcClient(request.Datacenter), request, limit.Token).ConfigureAwait(false);
                 if (reply.Refusal.Length == 0)
                 {

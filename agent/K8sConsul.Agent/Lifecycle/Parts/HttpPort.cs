@@ -30,7 +30,7 @@ internal sealed partial class HttpPort : IAgentPart
         DnsPort? dns,
         IClusterApi cluster,
         IEnumerable<ApiRoute> clusterRoutes,
-        AgentAuthorities authorities)
+        AgentAuthorizers authorizers)
     {
         _agent = agent;
         _logger = agent.Logger;
@@ -50,7 +50,7 @@ internal sealed partial class HttpPort : IAgentPart
             Options(),
             router,
             cluster,
-            authorities,
+            authorizers,
             () => agent.Source,
             agent.Logs,
             new HttpMetrics(agent.Telemetry.Registry, router, node),

@@ -9,7 +9,7 @@ namespace K8sConsul.Cli.Commands.Agent;
 internal sealed class AgentRun
 {
     /// <summary>A cluster that has not heard the good-bye by then will find out by itself.</summary>
-    private static readonly TimeSpan _leavePatience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan _leaveTimeout = TimeSpan.FromSeconds(15);
 
     private readonly RuntimeConfig _config;
     private readonly IAgentProcess _process;
@@ -187,7 +187,7 @@ internal sealed class AgentRun
         _logger.ShuttingDownGracefully();
         using var waiting = new CancellationTokenSource();
         Task leaving = draining ?? _process.LeaveAsync();
-        Task timeout = Task.Delay(_leavePatience, _terminal.Clock, waiting.Token);
+        Task timeout = Task.Delay(_leaveTimeout, _terminal.Clock, waiting.Token);
         while (true)
         {
             Task<AgentSignal> signal = _signals.Arrived.ReadAsync(waiting.Token).AsTask();

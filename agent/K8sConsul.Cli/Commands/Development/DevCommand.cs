@@ -18,8 +18,8 @@ internal sealed class DevCommand : Command
     private const int ServersMax = 9;
     private const int ClientsMax = 50;
 
-    private static readonly TimeSpan StartPatience = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan AskPause = TimeSpan.FromMilliseconds(100);
 
     private readonly Flag<long> _clients;
@@ -134,7 +134,7 @@ internal sealed class DevCommand : Command
         }
         finally
         {
-            await Task.WhenAll(agents.Select(agent => agent.StopAsync(StopPatience, Terminal.Clock))).ConfigureAwait(false);
+            await Task.WhenAll(agents.Select(agent => agent.StopAsync(StopTimeout, Terminal.Clock))).ConfigureAwait(false);
         }
     }
 
@@ -143,7 +143,7 @@ internal sealed class DevCommand : Command
     {
         using ConsulClient client = ConsulClient.TryCreate(
             new ConsulClientOptions { Address = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{agents[0].Plan.HttpPort}") }, out _)!;
-        using var limit = new CancellationTokenSource(StartPatience, Terminal.Clock);
+        using var limit = new CancellationTokenSource(StartTimeout, Terminal.Clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, stop);
         try
         {

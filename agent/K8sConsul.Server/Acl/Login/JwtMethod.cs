@@ -166,7 +166,7 @@ internal sealed class JwtMethod(JwtSettings settings, TimeProvider time) : AuthM
             : throw ApiRefusedException.Failed($"the provider's issuer {GoText.Quote(issuer)} does not match OIDCDiscoveryURL");
 
         Task<GoJsonValue> GetAsync(string address, string authorities) =>
-            AuthorityClient.AskAsync(address, authorities, bearer: string.Empty, body: null, cancellationToken);
+            IdentityProviderClient.AskAsync(address, authorities, bearer: string.Empty, body: null, cancellationToken);
     }
 
     private static SecurityKey[] SigningKeys(GoJsonValue keySet)

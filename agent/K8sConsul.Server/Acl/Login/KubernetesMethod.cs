@@ -55,7 +55,7 @@ internal sealed class KubernetesMethod(string host, string authorities, string s
         return host.Length == 0 ? throw Missing("Host")
             : authorities.Length == 0 ? throw Missing("CACert")
             : token.Length == 0 ? throw Missing("ServiceAccountJWT")
-            : host.StartsWith("https:", StringComparison.OrdinalIgnoreCase) && !AuthorityClient.HasCertificate(authorities)
+            : host.StartsWith("https:", StringComparison.OrdinalIgnoreCase) && !IdentityProviderClient.HasCertificate(authorities)
                 ? throw ApiRefusedException.Failed("Invalid Auth Method: error parsing kubernetes ca cert: data does not contain any valid RSA or ECDSA certificates")
             : new KubernetesMethod(host.TrimEnd('/'), authorities, token);
     }
@@ -86,7 +86,7 @@ internal sealed class KubernetesMethod(string host, string authorities, string s
     }
 
     private Task<GoJsonValue> AskAsync(string path, string? body, CancellationToken cancellationToken) =>
-        AuthorityClient.AskAsync(host + path, authorities, serviceAccountToken, body, cancellationToken);
+        IdentityProviderClient.AskAsync(host + path, authorities, serviceAccountToken, body, cancellationToken);
 
     private static GoJsonValue Member(GoJsonValue value, string name) =>
         value.Members.FirstOrDefault(member => string.Equals(member.Key, name, StringComparison.Ordinal)).Value ?? GoJsonValue.Null;

@@ -17,7 +17,7 @@ public sealed class AclReplicaEndpoints(StateReader reader)
         if (kind == ReplicatedKind.Tokens)
         {
             // They come with their secrets.
-            AclDenial.Demand(request.Authority, AclAccess.Write, AclResource.Acl);
+            AclDenial.Demand(request.Authorizer, AclAccess.Write, AclResource.Acl);
         }
 
         string after = request.Query["after"];

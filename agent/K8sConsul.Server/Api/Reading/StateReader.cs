@@ -98,10 +98,10 @@ public sealed class StateReader(
         ulong granted = 0;
         if (request.Grants is { } grants)
         {
-            (granted, request.Authority) = grants(state, watches);
+            (granted, request.Authorizer) = grants(state, watches);
         }
 
-        var view = new StateView(state, request.Authority);
+        var view = new StateView(state, request.Authorizer);
         (ulong index, T found) = query(view, watches);
         return (Math.Max(index, granted), found, view);
     }

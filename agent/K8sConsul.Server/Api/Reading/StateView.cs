@@ -11,10 +11,10 @@ namespace K8sConsul.Server.Api.Reading;
 /// One version of the state as the holder of a token sees it: lists leave out what the token may not read. For one answer, which
 /// <see cref="HasHidden"/> lets tell that there is more.
 /// </summary>
-public sealed class StateView(StateSnapshot state, Authority authority)
+public sealed class StateView(StateSnapshot state, Authorizer authorizer)
 {
-    private readonly bool _seesNodes = authority.MayAll(AclAccess.Read, AclResource.Node);
-    private readonly bool _seesServices = authority.MayAll(AclAccess.Read, AclResource.Service);
+    private readonly bool _seesNodes = authorizer.MayAll(AclAccess.Read, AclResource.Node);
+    private readonly bool _seesServices = authorizer.MayAll(AclAccess.Read, AclResource.Service);
 
     /// <summary>Something was left out of what was read so far.</summary>
     public bool HasHidden { get; private set; }
@@ -28,7 +28,7 @@ public sealed class StateView(StateSnapshot state, Authority authority)
     public (ulong Index, RadixRange<KvRecord> Entries) KvList(string prefix, WatchSet? watches)
     {
         (ulong index, RadixRange<KvRecord> entries) = state.KvList(prefix, watches);
-        return (index, Only(entries, authority.MayAll(AclAccess.Read, AclResource.Key), e => authority.May(AclAccess.Read, AclResource.Key, e.Key)));
+        return (index, Only(entries, authorizer.MayAll(AclAccess.Read, AclResource.Key), e => authorizer.May(AclAccess.Read, AclResource.Key, e.Key)));
     }
 
     public (ulong Index, SessionRecord? Session) SessionGet(string id, WatchSet? watches)
@@ -85,27 +85,27 @@ public sealed class StateView(StateSnapshot state, Authority authority)
     public (ulong Index, RadixRange<PreparedQueryRecord> Queries) PreparedQueries(WatchSet? watches)
     {
         (ulong index, RadixRange<PreparedQueryRecord> queries) = state.PreparedQueries(watches);
-        return (index, Only(queries, authority.May(AclAccess.Write, AclResource.Acl), q => Sees(authority, q)));
+        return (index, Only(queries, authorizer.May(AclAccess.Write, AclResource.Acl), q => Sees(authorizer, q)));
     }
 
     /// <summary>Those without a name are known to who has their ID, and shown to nobody else but who manages access control.</summary>
-    public static bool Sees(Authority authority, PreparedQueryRecord query) =>
-        authority.May(AclAccess.Write, AclResource.Acl) || (query.HasRules && authority.May(AclAccess.Read, AclResource.Query, query.Name));
+    public static bool Sees(Authorizer authorizer, PreparedQueryRecord query) =>
+        authorizer.May(AclAccess.Write, AclResource.Acl) || (query.HasRules && authorizer.May(AclAccess.Read, AclResource.Query, query.Name));
 
     public (string Name, bool IsService)? OwnerOfAddress(IPAddress address) =>
         state.OwnerOfAddress(address) is not { } owner ? null
         : owner.IsService ? SeesService(owner.Name) ? owner : null
         : SeesNode(owner.Name) ? owner : null;
 
-    public bool SeesNode(string name) => _seesNodes || authority.May(AclAccess.Read, AclResource.Node, name);
+    public bool SeesNode(string name) => _seesNodes || authorizer.May(AclAccess.Read, AclResource.Node, name);
 
     /// <summary>Checks of nodes have no service, and are seen by who sees the node.</summary>
-    public bool SeesService(string name) => _seesServices || name.Length == 0 || authority.May(AclAccess.Read, AclResource.Service, name);
+    public bool SeesService(string name) => _seesServices || name.Length == 0 || authorizer.May(AclAccess.Read, AclResource.Service, name);
 
-    private bool Sees(SessionRecord session) => authority.May(AclAccess.Read, AclResource.Session, session.Node);
+    private bool Sees(SessionRecord session) => authorizer.May(AclAccess.Read, AclResource.Session, session.Node);
 
     private (ulong Index, RadixRange<SessionRecord> Sessions) Sessions((ulong Index, RadixRange<SessionRecord> Sessions) found) =>
-        (found.Index, Only(found.Sessions, authority.MayAll(AclAccess.Read, AclResource.Session), Sees));
+        (found.Index, Only(found.Sessions, authorizer.MayAll(AclAccess.Read, AclResource.Session), Sees));
 
     private (ulong Index, RadixRange<ServiceRecord> Services) Names((ulong Index, RadixRange<ServiceRecord> Services) found) =>
         (found.Index, Only(found.Services, _seesServices, s => SeesService(s.Service)));

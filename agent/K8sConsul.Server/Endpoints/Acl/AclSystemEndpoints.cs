@@ -15,13 +15,13 @@ namespace K8sConsul.Server.Endpoints.Acl;
 /// <summary>Access control as a whole: its beginning, and questions about what a token may do.</summary>
 /// <param name="reader">The state.</param>
 /// <param name="log">Takes the first token.</param>
-/// <param name="authorities">Who may do what.</param>
+/// <param name="authorizers">Who may do what.</param>
 /// <param name="dataDirectory">Where an operator leaves word that the cluster is to be bootstrapped again; null with <c>-dev</c>.</param>
 /// <param name="time">The clock.</param>
 /// <param name="datacenter">The own one.</param>
 /// <param name="replication">How far the copy of another datacenter's records has come.</param>
 public sealed class AclSystemEndpoints(
-    StateReader reader, ICommandLog log, TokenAuthorities authorities, string? dataDirectory, TimeProvider time, string datacenter, ReplicationStatus replication)
+    StateReader reader, ICommandLog log, TokenAuthorizers authorizers, string? dataDirectory, TimeProvider time, string datacenter, ReplicationStatus replication)
 {
     /// <summary>A client asks what the token of the call grants, to decide about its own services. The HTTP port does not serve it.</summary>
     public const string GrantsPath = "/v1/internal/acl/grants";
@@ -42,7 +42,7 @@ public sealed class AclSystemEndpoints(
             throw NoLonger(bootstrapped);
         }
 
-        TokenRecord token = AclKeeper.Management(
+        TokenRecord token = AclReconciler.Management(
             secret.Length > 0 ? secret : Uuid.Create(), "Bootstrap Token (Global Management)", time.GetUtcNow());
         ApplyOutcome outcome = await log.ApplyAsync(new AclBootstrapCommand(token, bootstrapped > 0 ? resetIndex : 0)).ConfigureAwait(false);
         if (outcome.Result.Refused is not null)
@@ -80,13 +80,13 @@ public sealed class AclSystemEndpoints(
     {
         json.BeginObject();
         json.Name("Enabled"u8);
-        json.Bool(authorities.Options.HasPrimaryElsewhere);
+        json.Bool(authorizers.Options.HasPrimaryElsewhere);
         json.Name("Running"u8);
         json.Bool(progress.IsRunning);
         json.Name("SourceDatacenter"u8);
-        json.String(authorities.Options.PrimaryDatacenter);
+        json.String(authorizers.Options.PrimaryDatacenter);
         json.Name("ReplicationType"u8);
-        json.String(!authorities.Options.HasPrimaryElsewhere ? string.Empty : authorities.Options.ReplicatesTokens ? "tokens" : "policies");
+        json.String(!authorizers.Options.HasPrimaryElsewhere ? string.Empty : authorizers.Options.ReplicatesTokens ? "tokens" : "policies");
         json.Name("ReplicatedIndex"u8);
         json.Number(progress.IndexOf(ReplicatedKind.Policies));
         json.Name("ReplicatedRoleIndex"u8);
@@ -125,7 +125,7 @@ public sealed class AclSystemEndpoints(
                 string.Create(CultureInfo.InvariantCulture, $"Bad request: Refusing to process more than {QuestionsMax} authorizations at once"));
         }
 
-        List<bool> answers = questions.ConvertAll(question => request.Authority.May(AccessOf(question.Access), ResourceOf(question.Resource), question.Segment));
+        List<bool> answers = questions.ConvertAll(question => request.Authorizer.May(AccessOf(question.Access), ResourceOf(question.Resource), question.Segment));
         return new(ApiResponse.Json(request, json =>
         {
             json.BeginArray();
@@ -154,14 +154,14 @@ public sealed class AclSystemEndpoints(
     /// <summary>GET: the request's token as a <see cref="ResolvedToken"/>.</summary>
     internal ValueTask<ApiResponse> GrantsAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        ResolvedToken? token = authorities.ResolveFor(request.Token, request.IsFromAfar ? request.Source.Datacenter : datacenter);
+        ResolvedToken? token = authorizers.ResolveFor(request.Token, request.IsFromRemoteDatacenter ? request.Source.Datacenter : datacenter);
         if (token is null && request.Token.Length == 0)
         {
-            token = new ResolvedToken(TokenRecord.AnonymousAccessor, request.Authority.RuleSets, ExpiresIn: null);
+            token = new ResolvedToken(TokenRecord.AnonymousAccessor, request.Authorizer.RuleSets, ExpiresIn: null);
         }
 
         return token is not null ? new(ApiResponse.Json(request, token.Write))
-            : authorities.Options.HasPrimaryElsewhere ? throw new OtherDatacenterException(authorities.Options.PrimaryDatacenter)
+            : authorizers.Options.HasPrimaryElsewhere ? throw new OtherDatacenterException(authorizers.Options.PrimaryDatacenter)
             : throw AclDenial.UnknownToken;
     }
 

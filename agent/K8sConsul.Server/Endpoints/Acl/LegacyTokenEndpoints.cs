@@ -97,7 +97,7 @@ public sealed class LegacyTokenEndpoints(StateReader reader, ICommandLog log, Ti
             throw ApiRefusedException.Failed("Invalid ACL Type");
         }
 
-        // Consul has built-in authorities of these names.
+        // Consul has built-in authorizers of these names.
         if (token.SecretId is "allow" or "deny" or "manage")
         {
             throw new ApiRefusedException(403, AclDenial.Denied + ": Cannot modify root ACL");
@@ -118,7 +118,7 @@ public sealed class LegacyTokenEndpoints(StateReader reader, ICommandLog log, Ti
         {
             AccessorId = present?.AccessorId ?? Uuid.Create(),
             SecretId = token.SecretId.Length > 0 ? token.SecretId : Uuid.Create(),
-            Policies = token.LegacyType == TokenRecord.ManagementType ? [AclKeeper.ToEverything] : [],
+            Policies = token.LegacyType == TokenRecord.ManagementType ? [AclReconciler.ToEverything] : [],
         });
         await AclCall.StoreAsync(log, stored).ConfigureAwait(false);
         return ApiResponse.Json(request, json =>

@@ -14,7 +14,7 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Server.Endpoints.Acl;
 
 /// <summary><c>/v1/acl/login</c> and <c>logout</c>: a token for whom an auth method vouches, with what its binding rules give.</summary>
-public sealed class LoginEndpoints(StateReader reader, ICommandLog log, TokenAuthorities authorities, string datacenter, TimeProvider time)
+public sealed class LoginEndpoints(StateReader reader, ICommandLog log, TokenAuthorizers authorizers, string datacenter, TimeProvider time)
 {
     internal async ValueTask<ApiResponse> LoginAsync(ApiRequest request, CancellationToken cancellationToken)
     {
@@ -54,7 +54,7 @@ public sealed class LoginEndpoints(StateReader reader, ICommandLog log, TokenAut
     /// <summary>Only tokens that came by a login end this way.</summary>
     internal ValueTask<ApiResponse> LogoutAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        TokenRecord token = (request.Token.Length == 0 ? null : authorities.FindToken(reader.Current, request.Token)) ?? throw AclDenial.UnknownToken;
+        TokenRecord token = (request.Token.Length == 0 ? null : authorizers.FindToken(reader.Current, request.Token)) ?? throw AclDenial.UnknownToken;
         return token.AuthMethod.Length == 0
             ? throw new ApiRefusedException(403, AclDenial.Denied)
             : AclCall.DeleteAsync(log, request, CommandType.AclTokenDelete, token.AccessorId);

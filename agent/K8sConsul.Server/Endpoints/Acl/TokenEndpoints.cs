@@ -12,7 +12,7 @@ using K8sConsul.State.Radix;
 namespace K8sConsul.Server.Endpoints.Acl;
 
 /// <summary><c>/v1/acl/token…</c></summary>
-public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAuthorities authorities, TimeProvider time)
+public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAuthorizers authorizers, TimeProvider time)
 {
     private const string CloneSuffix = "/clone";
 
@@ -63,7 +63,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
             },
             static found => found.Token is null,
             found => found.Token is not { } token ? AclDenial.NoSuchRecord() : ApiResponse.Json(request, expands
-                ? json => ExpandedTokenJson.Write(json, found.State, token, VisibleSecret(request, token), authorities.Options)
+                ? json => ExpandedTokenJson.Write(json, found.State, token, VisibleSecret(request, token), authorizers.Options)
                 : json => AclJson.WriteToken(json, token, VisibleSecret(request, token))),
             tellConsistency: false,
             cancellationToken);
@@ -73,7 +73,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
         request,
         (state, watches) =>
         {
-            TokenRecord? token = request.Token.Length == 0 ? null : Good(state.Whole, authorities.FindToken(state.Whole, request.Token));
+            TokenRecord? token = request.Token.Length == 0 ? null : Good(state.Whole, authorizers.FindToken(state.Whole, request.Token));
             return (state.Whole.AclTokens(watches).Index, token);
         },
         token => token is null ? AclDenial.NoSuchRecord() : ApiResponse.Json(request, json => AclJson.WriteToken(json, token, token.SecretId)),
@@ -149,7 +149,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
         }
 
         RequireHere(reader.Current.AclToken(id).Token);
-        return string.Equals(id, request.Authority.AccessorId, StringComparison.OrdinalIgnoreCase)
+        return string.Equals(id, request.Authorizer.AccessorId, StringComparison.OrdinalIgnoreCase)
             ? throw ApiRefusedException.Failed("Deletion of the request's authorization token is not permitted")
             : await AclCall.DeleteAsync(log, request, CommandType.AclTokenDelete, id).ConfigureAwait(false);
     }
@@ -182,7 +182,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
     /// <exception cref="OtherDatacenterException">That is another one.</exception>
     private void RequireHere(TokenRecord? token)
     {
-        AclOptions options = authorities.Options;
+        AclOptions options = authorizers.Options;
         if (options.HasPrimaryElsewhere && token is not { Local: true })
         {
             throw new OtherDatacenterException(options.PrimaryDatacenter);
@@ -209,7 +209,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
 
     /// <summary>Only callers that could create any token see secrets.</summary>
     private static string VisibleSecret(ApiRequest request, TokenRecord token) =>
-        request.Authority.May(AclAccess.Write, AclResource.Acl) ? token.SecretId : AclJson.HiddenSecret;
+        request.Authorizer.May(AclAccess.Write, AclResource.Acl) ? token.SecretId : AclJson.HiddenSecret;
 
     private static bool IsForService(TokenRecord token, string service) => token.ServiceIdentities
         .Select(static identity => identity.ServiceName)

@@ -1,7 +1,7 @@
 using System.Globalization;
 using k8s.Models;
 using K8sConsul.Contracts.Model;
-using K8sConsul.Registrator.Keeping;
+using K8sConsul.Registrator.Reconciliation;
 using K8sConsul.Registrator.Pods;
 using static K8sConsul.Registrator.Pods.Annotations;
 

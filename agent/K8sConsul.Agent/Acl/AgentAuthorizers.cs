@@ -1,0 +1,64 @@
+using K8sConsul.Acl;
+using K8sConsul.Server;
+using K8sConsul.Server.Acl;
+using K8sConsul.Server.Api;
+using K8sConsul.Server.Endpoints.Acl;
+
+namespace K8sConsul.Agent.Acl;
+
+/// <summary>What tokens grant, for the calls that an agent answers itself. A server knows from its state; a client asks one and remembers the answer.</summary>
+internal sealed class AgentAuthorizers(
+    AclOptions options, ConsulServer? server, IClusterApi cluster, ApiSource source, AgentTokens tokens, TimeProvider time) : ITokenResolver
+{
+    private readonly AclCache _remembered = new(
+        (secret, stop) => cluster.InvokeAsync(new ApiRequest { Method = "GET", Path = AclSystemEndpoints.GrantsPath, Token = secret, Source = source }, stop),
+        options,
+        time);
+
+    private readonly Authorizer _recovery = Authorizer.Compile(
+        [AclRule.One(AclResource.Agent, source.Node, AclAccess.Write), AclRule.All(AclResource.Node, AclAccess.Read)],
+        allowsByDefault: false,
+        accessorId: "agent-recovery");
+
+    /// <summary>Authorizes and runs a request that this agent answers itself.</summary>
+    /// <exception cref="ApiRefusedException">403: the token is unknown or lacks the permission.</exception>
+    public async ValueTask<ApiResponse> RunAsync(
+        ApiRoute route, ApiOperation operation, ApiRequest request, CancellationToken cancellationToken)
+    {
+        if (route.NeedsAcls && !options.IsEnabled)
+        {
+            return ApiResponse.Text(401, "ACL support disabled");
+        }
+
+        request.Authorizer = await OfAsync(request.Token, cancellationToken).ConfigureAwait(false);
+        return await RevocationGuard.RunAsync(operation, request, this, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <exception cref="ApiRefusedException">403: no token has the secret.</exception>
+    public async ValueTask<Authorizer> OfAsync(string secret, CancellationToken cancellationToken) =>
+        await ResolveAsync(secret, cancellationToken).ConfigureAwait(false) ?? throw AclDenial.UnknownToken;
+
+    public ValueTask<Authorizer?> ResolveAsync(string secret, CancellationToken cancellationToken) =>
+        !options.IsEnabled ? new(Authorizer.Unlimited)
+        : Secrets.Match(secret, tokens.Recovery) ? new(_recovery)
+        : server is null ? _remembered.ResolveAsync(secret, cancellationToken)
+        : server.Api.FindAuthorizerAsync(secret, cancellationToken);
+
+    public async Task WaitForChangeAsync(string secret, Authorizer? known, CancellationToken cancellationToken)
+    {
+        if (options.IsEnabled && known != _recovery)
+        {
+            ITokenResolver resolver = server is null ? _remembered : server.Authorities;
+            await resolver.WaitForChangeAsync(secret, known, cancellationToken).ConfigureAwait(false);
+            return;
+        }
+
+        // The recovery token is rarely used, so its replacement is found by polling.
+        TimeSpan interval = options.IsEnabled ? TimeSpan.FromSeconds(0.5) : Timeout.InfiniteTimeSpan;
+        do
+        {
+            await Task.Delay(interval, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        while (!cancellationToken.IsCancellationRequested && Secrets.Match(secret, tokens.Recovery));
+    }
+}

@@ -1,0 +1,119 @@
+using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Endpoints;
+using K8sConsul.State;
+using K8sConsul.State.Acl;
+using K8sConsul.State.Commands;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Server.Acl;
+
+/// <summary>The leader's duty for access control: what must exist from the beginning, and the end of tokens that have expired.</summary>
+public sealed partial class AclReconciler(AclOptions options, StateStore store, ICommandLog log, TimeProvider time, ILogger<AclReconciler> logger)
+{
+    private const int DeletedAtOnceMax = 4096;
+
+    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        if (!options.IsEnabled)
+        {
+            return;
+        }
+
+        if (!options.HasPrimaryElsewhere)
+        {
+            await BeginAsync().ConfigureAwait(false);
+        }
+
+        var warnings = new PolicyWarnings(logger);
+        while (true)
+        {
+            warnings.Check(store.Current);
+            await Task.Delay(LookInterval, time, cancellationToken).ConfigureAwait(false);
+            if (!options.HasPrimaryElsewhere)
+            {
+                await StoreBuiltinPoliciesAsync().ConfigureAwait(false);
+            }
+
+            DateTimeOffset now = time.GetUtcNow();
+            string[] expired = [.. store.Current.AclTokens().Tokens.Where(token => token.IsExpiredAt(now) && (token.Local || !options.HasPrimaryElsewhere)).Take(DeletedAtOnceMax).Select(token => token.AccessorId)];
+            if (expired.Length > 0)
+            {
+                await log.ApplyAsync(new AclDeleteCommand(CommandType.AclTokenDelete, expired)).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task BeginAsync()
+    {
+        StateSnapshot state = store.Current;
+        await StoreBuiltinPoliciesAsync().ConfigureAwait(false);
+        if (options.InitialManagement.Length > 0 && state.AclTokenBySecret(options.InitialManagement) is null)
+        {
+            await MakeInitialAsync(state).ConfigureAwait(false);
+        }
+
+        if (state.AclTokenBySecret(TokenRecord.AnonymousSecret) is null)
+        {
+            await StoreAsync(AclContents.Hashed(new TokenRecord
+            {
+                AccessorId = TokenRecord.AnonymousAccessor,
+                SecretId = TokenRecord.AnonymousSecret,
+                Description = "Anonymous Token",
+                CreateTime = time.GetUtcNow(),
+            })).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Also updates those of another release, after an upgrade or a restore.</summary>
+    private async Task StoreBuiltinPoliciesAsync()
+    {
+        foreach (PolicyRecord builtin in BuiltinPolicies.All)
+        {
+            PolicyRecord? stored = store.Current.AclPolicy(builtin.Id).Policy;
+            if (stored?.Rules != builtin.Rules)
+            {
+                await StoreAsync(AclContents.Hashed((stored ?? builtin) with { Rules = builtin.Rules })).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Who has written a management token into the configuration needs no bootstrap: it counts as done.</summary>
+    private async Task MakeInitialAsync(StateSnapshot state)
+    {
+        TokenRecord token = Management(options.InitialManagement, "Initial Management Token", time.GetUtcNow());
+        ApplyOutcome outcome = await log
+            .ApplyAsync(state.AclBootstrapIndex == 0 ? new AclBootstrapCommand(token, ResetIndex: 0) : new AclSetCommand(token))
+            .ConfigureAwait(false);
+        if (outcome.Result.Refused is { } refused)
+        {
+            LogRefused(refused);
+        }
+    }
+
+    private async Task StoreAsync(AclRecord record)
+    {
+        ApplyOutcome outcome = await log.ApplyAsync(new AclSetCommand(record)).ConfigureAwait(false);
+        if (outcome.Result.Refused is { } refused)
+        {
+            LogRefused(refused);
+        }
+    }
+
+    /// <summary>To the policy that grants all there is.</summary>
+    internal static AclLink ToEverything => new(PolicyRecord.GlobalManagementId, PolicyRecord.GlobalManagementName);
+
+    internal static TokenRecord Management(string secret, string description, DateTimeOffset now) => AclContents.Hashed(new TokenRecord
+    {
+        AccessorId = Uuid.Create(),
+        SecretId = secret,
+        Description = description,
+        Policies = [ToEverything],
+        LegacyType = TokenRecord.ManagementType,
+        CreateTime = now,
+    });
+
+    [LoggerMessage(1241, LogLevel.Error, "cannot store what access control begins with: error={Error}")]
+    private partial void LogRefused(string error);
+}

@@ -1,6 +1,0 @@
-using K8sConsul.Contracts.Model;
-
-namespace K8sConsul.Registrator.Keeping;
-
-/// <summary>What an agent has: its services and checks by their IDs.</summary>
-internal sealed record AgentState(IReadOnlyDictionary<string, AgentService> Services, IReadOnlyDictionary<string, HealthCheck> Checks);

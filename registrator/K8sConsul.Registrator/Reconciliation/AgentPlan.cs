@@ -1,0 +1,170 @@
+using System.Globalization;
+using K8sConsul.Contracts.Model;
+
+namespace K8sConsul.Registrator.Reconciliation;
+
+/// <summary>Compares what is wanted with what the agent has, and says which writes make them equal.</summary>
+internal static class AgentPlan
+{
+    /// <returns>
+    /// Deregistrations first: an address that went from one container to another must never belong to both. Nothing for what is already so,
+    /// because each write wakes everybody who watches the service.
+    /// </returns>
+    /// <param name="catalog">Says who had an <see cref="Undecided"/> ID before the agent lost its data. Without it the first wins.</param>
+    public static IReadOnlyList<AgentWrite> Make(DesiredState desired, AgentState agent, AgentState? catalog = null)
+    {
+        IOwnership ownership = desired.Ownership;
+        ILookup<string, AgentService> present = ById(agent);
+        ILookup<string, AgentService> former = catalog is null ? present : ById(catalog);
+        Dictionary<string, DesiredService> wanted = new(StringComparer.Ordinal);
+        List<AgentWrite> refused = [];
+        foreach (IGrouping<string, DesiredService> claims in Claims(desired))
+        {
+            if (present[claims.Key].Any(service => ownership.OwnerOf(service) is null && !ownership.MayTakeOver(service)))
+            {
+                refused.AddRange(claims.Select(claim => Refuse(claim, "somebody else has registered a service with this ID")));
+                continue;
+            }
+
+            string? holder = present[claims.Key].Concat(former[claims.Key]).Select(ownership.RegistrantOf).FirstOrDefault();
+            DesiredService winner = claims.FirstOrDefault(claim => claim.Owner == holder) ?? claims.First();
+            wanted.Add(winner.Registration.ID!, winner);
+            refused.AddRange(claims
+                .Where(claim => !ReferenceEquals(claim, winner))
+                .Select(claim => Refuse(claim, $"{winner.OwnerName ?? winner.Owner} has a service with this ID")));
+        }
+
+        return [.. Removals(desired, agent, wanted), .. wanted.Values.SelectMany(service => Changes(service, agent)), .. refused];
+    }
+
+    /// <summary>The services whose ID several owners want, and that the agent does not have.</summary>
+    public static IReadOnlyList<DesiredService> Undecided(DesiredState desired, AgentState agent)
+    {
+        ILookup<string, AgentService> present = ById(agent);
+        return
+        [
+            .. Claims(desired)
+                .Where(claims => !present.Contains(claims.Key) && claims.Any(claim => claim.Owner != claims.First().Owner))
+                .SelectMany(claims => claims),
+        ];
+    }
+
+    /// <summary>The agent tells IDs apart by case, but in the catalog one would replace the other.</summary>
+    private static IEnumerable<IGrouping<string, DesiredService>> Claims(DesiredState desired) =>
+        desired.Services.GroupBy(service => service.Registration.ID!, StringComparer.OrdinalIgnoreCase);
+
+    private static ILookup<string, AgentService> ById(AgentState agent) =>
+        agent.Services.ToLookup(pair => pair.Key, pair => pair.Value, StringComparer.OrdinalIgnoreCase);
+
+    private static Refused Refuse(DesiredService service, string reason) => new(service.Registration.ID!, reason, service.Owner);
+
+    private static IEnumerable<AgentWrite> Removals(DesiredState desired, AgentState agent, Dictionary<string, DesiredService> wanted)
+    {
+        foreach ((string id, AgentService service) in agent.Services.OrderBy(pair => pair.Key, StringComparer.Ordinal))
+        {
+            if (desired.Ownership.OwnerOf(service) is { } owner && !wanted.ContainsKey(id) && !desired.KeptOwners.Contains(owner))
+            {
+                yield return new Deregister(id, $"{owner} no longer has this service");
+            }
+        }
+    }
+
+    private static IEnumerable<AgentWrite> Changes(DesiredService wanted, AgentState agent)
+    {
+        ServiceRegistration registration = wanted.Registration;
+        string id = registration.ID!;
+        List<string> checks = [.. CheckIds(registration)];
+        AgentService? present = agent.Services.GetValueOrDefault(id);
+        if (present is null && wanted is { StartsPassing: true, Reported.Status: not HealthCheck.Passing })
+        {
+            yield break;
+        }
+
+        string? difference = present is null ? "new" : Difference(registration, present) ?? MissingCheck(checks, agent);
+        if (difference is not null)
+        {
+            yield return new Register(id, difference, registration);
+        }
+
+        string? reportedName = registration.Checks?.Find(check => check.CheckID == wanted.Reported?.CheckId)?.Name;
+
+        // The agent keeps the checks that a new registration does not name.
+        foreach (HealthCheck check in agent.Checks.Values)
+        {
+            // The reported check of the ID's former owner has the same name, but may have another ID.
+            if (check.ServiceID == id
+                && (IsGenerated(check.CheckID, id) || check.Name == reportedName)
+                && !checks.Contains(check.CheckID))
+            {
+                yield return new DropCheck(id, "no longer wanted", check.CheckID);
+            }
+        }
+
+        // A registration carries the first status; after that the agent keeps the one it has.
+        if (wanted.Reported is { } report
+            && agent.Checks.TryGetValue(report.CheckId, out HealthCheck? known)
+            && (known.Status != report.Status || known.Output != report.Output))
+        {
+            yield return new Report(id, known.Status == report.Status ? "other output" : $"{known.Status} before", report);
+        }
+    }
+
+    /// <summary>What of a service differs; null when nothing does.</summary>
+    private static string? Difference(ServiceRegistration wanted, AgentService present)
+    {
+        if (present.Service != wanted.Name)
+        {
+            return $"name was {present.Service}";
+        }
+
+        if (present.Address != (wanted.Address ?? string.Empty) || present.Port != wanted.Port)
+        {
+            return string.Create(CultureInfo.InvariantCulture, $"address was {present.Address}:{present.Port}");
+        }
+
+        // With tag override the catalog's tags are everybody's, and come back to the agent.
+        if (present.EnableTagOverride != wanted.EnableTagOverride
+            || (!wanted.EnableTagOverride && !(present.Tags ?? []).SequenceEqual(wanted.Tags ?? [], StringComparer.Ordinal)))
+        {
+            return "other tags";
+        }
+
+        if (!IsSame(wanted.Meta ?? [], present.Meta ?? []))
+        {
+            return "other metadata";
+        }
+
+        ServiceWeights weights = wanted.Weights ?? new ServiceWeights();
+        if (weights.Passing != present.Weights.Passing || weights.Warning != present.Weights.Warning)
+        {
+            return "other weights";
+        }
+
+        // The agent adds tagged addresses of its own.
+        return (wanted.TaggedAddresses ?? []).All(pair =>
+            present.TaggedAddresses?.GetValueOrDefault(pair.Key) is { } address && address.Address == pair.Value.Address && address.Port == pair.Value.Port)
+            ? null
+            : "other tagged addresses";
+    }
+
+    private static string? MissingCheck(List<string> wanted, AgentState agent) =>
+        wanted.Find(check => !agent.Checks.ContainsKey(check)) is { } missing ? $"no check {missing}" : null;
+
+    private static bool IsSame(Dictionary<string, string> one, Dictionary<string, string> other) =>
+        one.Count == other.Count && one.All(pair => other.TryGetValue(pair.Key, out string? value) && value == pair.Value);
+
+    /// <summary>The IDs that the agent gives to checks without one.</summary>
+    private static IEnumerable<string> CheckIds(ServiceRegistration registration)
+    {
+        List<CheckRegistration> checks = registration.Check is { } single ? [single, .. registration.Checks ?? []] : registration.Checks ?? [];
+        for (int index = 0; index < checks.Count; index++)
+        {
+            string id = "service:" + registration.ID;
+            yield return checks[index].CheckID ?? (checks.Count == 1 ? id : string.Create(CultureInfo.InvariantCulture, $"{id}:{index + 1}"));
+        }
+    }
+
+    /// <summary>Whether a check's ID has the form that registrations of ours give; others, such as maintenance, are left alone.</summary>
+    private static bool IsGenerated(string checkId, string serviceId) =>
+        checkId == "service:" + serviceId || checkId.StartsWith($"service:{serviceId}:", StringComparison.Ordinal);
+}

@@ -1,0 +1,129 @@
+using K8sConsul.Contracts.Client;
+using K8sConsul.Contracts.Model;
+using K8sConsul.Registrator.Reconciliation;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace K8sConsul.Registrator.Tests.Reconciliation;
+
+/// <summary>The loop that carries plans out.</summary>
+public sealed class ServiceReconcilerTests
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    [Fact]
+    public async Task Nothing_is_removed_before_the_source_has_listed_everything()
+    {
+        var agent = new FakeAgent();
+        agent.Register(Registration("old"));
+        var source = new FakeSource();
+        await using Running _ = Run(source, agent);
+        await source.Asked.WaitAsync(Patience);
+        Assert.Empty(agent.Written);
+        source.Want("new");
+        await agent.UntilAsync(() => agent.Written.Count == 2, Patience);
+        Assert.Equal(["Deregister old", "Register new"], agent.Written.Select(write => $"{write.GetType().Name} {write.ServiceId}"));
+    }
+
+    [Fact]
+    public async Task A_write_that_fails_is_tried_again_and_holds_up_no_other()
+    {
+        int refusals = 0;
+        var agent = new FakeAgent();
+        agent.Fails = write => write.ServiceId == "a" && refusals++ < 2 ? "not now" : null;
+        var source = new FakeSource();
+        source.Want("a", "b");
+        await PassUntilSyncedAsync(source, agent);
+        Assert.Equal(["b", "a"], agent.Written.Select(write => write.ServiceId));
+    }
+
+    [Fact]
+    public async Task A_service_that_is_always_refused_does_not_keep_the_agent_waiting()
+    {
+        var agent = new FakeAgent { Fails = write => write.ServiceId == "a" ? "invalid" : null };
+        var source = new FakeSource();
+        source.Want("a", "b");
+        await PassUntilSyncedAsync(source, agent);
+        Assert.Equal(["b"], agent.State.Services.Keys);
+    }
+
+    [Fact]
+    public async Task While_the_catalog_cannot_be_read_only_services_with_a_duplicate_id_wait()
+    {
+        var agent = new FakeAgent();
+        var source = new FakeSource();
+        source.Want("a", "A", "b");
+        var keeper = new ServiceReconciler(source, agent, new FakeTimeProvider(), NullLogger.Instance) { Catalog = new Unreachable() };
+        await keeper.TryPassAsync(TestContext.Current.CancellationToken);
+        Assert.Equal(["b"], agent.State.Services.Keys);
+        Assert.NotNull(keeper.Trouble);
+    }
+
+    private static async Task PassUntilSyncedAsync(FakeSource source, FakeAgent agent)
+    {
+        var time = new FakeTimeProvider();
+        bool isSynced = false;
+        var keeper = new ServiceReconciler(source, agent, time, NullLogger.Instance) { OnSynced = _ => Task.FromResult(isSynced = true) };
+        for (int pass = 0; !isSynced; pass++)
+        {
+            Assert.InRange(pass, 0, 10);
+            time.Advance(await keeper.TryPassAsync(TestContext.Current.CancellationToken));
+        }
+    }
+
+    private static Running Run(FakeSource source, FakeAgent agent)
+    {
+        var stop = new CancellationTokenSource();
+        return new Running(stop, new ServiceReconciler(source, agent, new FakeTimeProvider(), NullLogger.Instance).RunAsync(stop.Token));
+    }
+
+    private static ServiceRegistration Registration(string id) =>
+        new() { ID = id, Name = id, Meta = new Dictionary<string, string>(StringComparer.Ordinal) { ["owner"] = id } };
+
+    private sealed class Running(CancellationTokenSource stop, Task work) : IAsyncDisposable
+    {
+        public async ValueTask DisposeAsync()
+        {
+            await stop.CancelAsync();
+            await work;
+            stop.Dispose();
+        }
+    }
+
+    private sealed class Unreachable : IAgent
+    {
+        public Task<AgentState> ReadAsync(CancellationToken stop) => throw new ConsulException("No known Consul servers");
+
+        public Task WriteAsync(AgentWrite write, CancellationToken stop) => ReadAsync(stop);
+    }
+
+    private sealed class FakeSource : IServiceSource, IOwnership
+    {
+        private readonly TaskCompletionSource _asked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private volatile DesiredState? _desired;
+        private volatile Action _changed = () => { };
+
+        public Task Asked => _asked.Task;
+
+        public void Want(params string[] ids)
+        {
+            _desired = new DesiredState { Ownership = this, Services = [.. ids.Select(id => new DesiredService(id, Registration(id)))] };
+            _changed();
+        }
+
+        public DesiredState? Read(DateTimeOffset now)
+        {
+            _asked.TrySetResult();
+            return _desired;
+        }
+
+        public async Task RunAsync(Action changed, CancellationToken stop)
+        {
+            _changed = changed;
+            await Task.Delay(Timeout.Infinite, stop).ContinueWith(_ => { }, TaskScheduler.Default);
+        }
+
+        public string? OwnerOf(AgentService service) => service.Meta?.GetValueOrDefault("owner");
+
+        public bool MayTakeOver(AgentService service) => false;
+    }
+}
