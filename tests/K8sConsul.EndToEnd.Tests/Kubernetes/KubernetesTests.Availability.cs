@@ -58,6 +58,18 @@ public sealed partial class KubernetesTests
 
     [Fact]
     [Tier(Tier.Full)]
+    public async Task A_cluster_that_pins_the_previous_image_runs_under_this_operator()
+    {
+        _cluster = await kubernetes.EmptyAsync();
+        await _cluster.ControlAsync($"load k8s-consul:{Release}");
+        await InstallAsync(servers: 1, $"image: k8s-consul:{Release}\n  acl: {{enabled: true}}");
+        await DeployWebAsync();
+        await _cluster.PrintsAsync(
+            WebAddresses + " @$(kubectl get service consul-dns -o jsonpath={.spec.clusterIP})", @"^(10\.245\..*\n){2}$");
+    }
+
+    [Fact]
+    [Tier(Tier.Full)]
     public async Task Gossip_encryption_is_turned_on_without_a_failed_request()
     {
         await StartAsync(servers: 1, "dns: {forwarding: manage}\n  gossip: {encryption: false}");
