@@ -95,7 +95,11 @@ internal sealed partial class Player
         {
             (WireAnswer answer, TimeSpan elapsed) = await SendAsync(step);
             string shown = Show(step, answer, elapsed);
-            if (step.Until is not { } text || Normaliser.Collapse(_rewrite(shown)).Contains(Fill(text), StringComparison.Ordinal))
+
+            // Rewrite rules select by the request line, which is no part of the awaited text.
+            string request = $"--- {step.Method} {step.Target}\n";
+            if (step.Until is not { } text
+                || Normaliser.Collapse(_rewrite(request + shown)[request.Length..]).Contains(Fill(text), StringComparison.Ordinal))
             {
                 Capture(step, answer);
                 return shown;
