@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 
 namespace K8sConsul.Benchmarks.Contestants;
 
@@ -6,23 +7,29 @@ namespace K8sConsul.Benchmarks.Contestants;
 /// <param name="CpuMs">Since its start.</param>
 /// <param name="ResidentMegabytes">All its pages in memory, those of program files too, which all processes of a machine share.</param>
 /// <param name="PrivateMegabytes">Those without a file behind them: what one more process costs.</param>
-internal readonly record struct ProcessUsage(double CpuMs, double ResidentMegabytes, double PrivateMegabytes)
+internal readonly partial record struct ProcessUsage(double CpuMs, double ResidentMegabytes, double PrivateMegabytes)
 {
-    /// <summary>USER_HZ, which the kernel fixes at 100 for what it shows in /proc.</summary>
-    private const double TicksPerSecond = 100;
-
     public static ProcessUsage Of(int processId)
     {
-        string folder = string.Create(CultureInfo.InvariantCulture, $"/proc/{processId}/");
-        string stat = File.ReadAllText(folder + "stat");
-
-        // The name stands in parentheses and may hold blanks; utime and stime are the 14th and 15th field, counted from 1.
-        string[] fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
-        double ticks = long.Parse(fields[11], CultureInfo.InvariantCulture) + long.Parse(fields[12], CultureInfo.InvariantCulture);
-        string[] status = File.ReadAllLines(folder + "status");
+        string[] status = File.ReadAllLines(string.Create(CultureInfo.InvariantCulture, $"/proc/{processId}/status"));
         return new ProcessUsage(
-            ticks * 1000 / TicksPerSecond, Megabytes(status, "VmRSS:"), Megabytes(status, "RssAnon:") + Megabytes(status, "RssShmem:"));
+            CpuMsOf(processId), Megabytes(status, "VmRSS:"), Megabytes(status, "RssAnon:") + Megabytes(status, "RssShmem:"));
     }
+
+    /// <summary>From the process's CPU clock. /proc counts in steps of 10 ms, which is what an idle server uses in five seconds.</summary>
+    private static double CpuMsOf(int processId)
+    {
+        Span<long> timespec = stackalloc long[2];
+        return GetCpuClock(processId, out int clock) == 0 && GetTime(clock, timespec) == 0
+            ? (timespec[0] * 1e3) + (timespec[1] / 1e6)
+            : throw new BenchmarkException(string.Create(CultureInfo.InvariantCulture, $"process {processId} has exited"));
+    }
+
+    [LibraryImport("libc", EntryPoint = "clock_getcpuclockid")]
+    private static partial int GetCpuClock(int processId, out int clock);
+
+    [LibraryImport("libc", EntryPoint = "clock_gettime")]
+    private static partial int GetTime(int clock, Span<long> timespec);
 
     private static double Megabytes(string[] status, string name)
     {

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using K8sConsul.Benchmarks.Contestants;
 
 namespace K8sConsul.Benchmarks.Scenarios;
@@ -7,9 +6,6 @@ namespace K8sConsul.Benchmarks.Scenarios;
 internal sealed class ClientWatchScenario(BenchmarkOptions options) : Scenario
 {
     private const int WatchersPerAgent = 5;
-
-    /// <summary>A program that needs longer for all changes is averaged over those that it has completed.</summary>
-    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(20);
 
     /// <summary>For the watchers' requests to arrive before the write.</summary>
     private static readonly TimeSpan SettleTime = TimeSpan.FromMilliseconds(20);
@@ -29,9 +25,8 @@ internal sealed class ClientWatchScenario(BenchmarkOptions options) : Scenario
         string index = WatchAllAsync(cluster, "1").GetAwaiter().GetResult();
         long bytesBefore = SocketCounters.BytesSentFrom(server.ServerAddress);
         double cpuBefore = server.Usage.CpuMs;
-        long started = Stopwatch.GetTimestamp();
         int changes = 0;
-        while (changes < (options.IsQuick ? 5 : 100) && Stopwatch.GetElapsedTime(started) < TimeLimit)
+        while (changes < (options.IsQuick ? 5 : 100))
         {
             Task<string> watching = WatchAllAsync(cluster, index);
             Thread.Sleep(SettleTime);
