@@ -29,7 +29,9 @@ public sealed class ProjectArrowsTests
         ["K8sConsul.Acl"] = ["K8sConsul.Go", "K8sConsul.Hcl"],
         ["K8sConsul.Gossip"] = ["K8sConsul.Go", "K8sConsul.MessagePack"],
         ["K8sConsul.Fields.Generator"] = [],
-        ["K8sConsul.State"] = ["K8sConsul.Fields.Generator", "K8sConsul.Go", "K8sConsul.MessagePack"],
+        ["K8sConsul.Mesh"] = ["K8sConsul.Filter", "K8sConsul.Go", "K8sConsul.MessagePack"],
+        ["K8sConsul.Proxy"] = ["K8sConsul.Contracts", "K8sConsul.Logging", "K8sConsul.Mesh", "K8sConsul.Tracing"],
+        ["K8sConsul.State"] = ["K8sConsul.Fields.Generator", "K8sConsul.Go", "K8sConsul.Mesh", "K8sConsul.MessagePack"],
         ["K8sConsul.Storage"] = ["K8sConsul.Raft"],
         ["K8sConsul.Server"] =
         [
@@ -47,7 +49,7 @@ public sealed class ProjectArrowsTests
             "K8sConsul.Server", "K8sConsul.Dns", "K8sConsul.Hcl", "K8sConsul.Posix", "K8sConsul.Addresses", "K8sConsul.Logging", "K8sConsul.Kubernetes",
             "K8sConsul.Tracing", "K8sConsul.Ui",
         ],
-        ["K8sConsul.Cli"] = ["K8sConsul.Agent", "K8sConsul.Contracts", "K8sConsul.Hcl", "K8sConsul.TemplateRunner", "K8sConsul.Logging"],
+        ["K8sConsul.Cli"] = ["K8sConsul.Agent", "K8sConsul.Contracts", "K8sConsul.Hcl", "K8sConsul.TemplateRunner", "K8sConsul.Logging", "K8sConsul.Proxy"],
         ["K8sConsul.Registrator"] =
         [
             "K8sConsul.Controllers", "K8sConsul.Contracts", "K8sConsul.Go", "K8sConsul.Logging", "K8sConsul.Template", "K8sConsul.Tracing",
@@ -57,7 +59,7 @@ public sealed class ProjectArrowsTests
     private static readonly string[] Cores =
     [
         "K8sConsul.Go", "K8sConsul.MessagePack", "K8sConsul.Raft", "K8sConsul.Gossip", "K8sConsul.Dns", "K8sConsul.Hcl", "K8sConsul.Filter",
-        "K8sConsul.Template", "K8sConsul.TemplateFunctions", "K8sConsul.State", "K8sConsul.Acl",
+        "K8sConsul.Template", "K8sConsul.TemplateFunctions", "K8sConsul.State", "K8sConsul.Acl", "K8sConsul.Mesh",
     ];
 
     public static TheoryData<string> Projects => [.. Repository.Files("*.csproj", "agent", "operator", "registrator")];
