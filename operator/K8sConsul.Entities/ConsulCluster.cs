@@ -132,6 +132,10 @@ public sealed class ConsulClusterSpec
     [JsonPropertyName("federation")]
     public FederationSpec? Federation { get; set; }
 
+    /// <summary>The service mesh: sidecar proxies with mutual TLS and intentions. Default: off.</summary>
+    [JsonPropertyName("mesh")]
+    public MeshSpec? Mesh { get; set; }
+
     /// <summary>The web page about the cluster.</summary>
     [JsonPropertyName("ui")]
     public UiSpec Ui { get; set; } = new();

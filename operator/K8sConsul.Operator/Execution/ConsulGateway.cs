@@ -36,6 +36,9 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
         }
     }
 
+    public Task<T> SendAsync<T>(string address, ConsulRequest<T> request, CancellationToken cancellation) =>
+        AskAsync(ClientOf(address), request, cancellation);
+
     /// <summary>Makes sure that the tokens which the cluster itself uses exist. Policies are found by name.</summary>
     /// <param name="primary">The datacenter that manages them, whose copies may be older. Null: that of the server.</param>
     public async Task EnsureTokenAsync(

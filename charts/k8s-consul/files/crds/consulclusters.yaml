@@ -989,6 +989,82 @@ spec:
                       type: object
                       additionalProperties:
                         type: string
+                mesh:
+                  description: 'The service mesh: sidecar proxies with mutual TLS and intentions. Default: off.'
+                  type: object
+                  properties:
+                    enabled:
+                      description: Whether pods with the annotation consul.hashicorp.com/connect-inject get a sidecar proxy.
+                      type: boolean
+                      default: false
+                    namespaces:
+                      description: 'The namespaces whose pods can join. Default: all except kube-system and kube-public.'
+                      type: array
+                      items:
+                        type: string
+                    defaultNamespace:
+                      description: 'Here a service is named after its service account. In other namespaces it is ACCOUNT--NAMESPACE. Empty: none.'
+                      type: string
+                      minLength: 0
+                      maxLength: 63
+                      pattern: ^[a-z0-9-]*$
+                      default: default
+                    identities:
+                      description: Reserves service names for service accounts of any namespace.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          namespace:
+                            description: The namespace of the service accounts.
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                            pattern: ^[a-z0-9-]+$
+                          serviceAccount:
+                            description: 'The account that gets all of these services. Default: each goes to the account of its name.'
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            pattern: ^[a-z0-9.-]+$
+                          services:
+                            description: The service names.
+                            type: array
+                            items:
+                              type: string
+                        required:
+                          - namespace
+                          - services
+                    transparentProxy:
+                      description: Redirects all TCP traffic of a pod through its proxy, unless the pod or its namespace opts out. Needs NET_ADMIN.
+                      type: boolean
+                      default: false
+                    resources:
+                      description: CPU and memory of a sidecar.
+                      type: object
+                      properties:
+                        limits:
+                          description: The most that the container may use.
+                          type: object
+                          additionalProperties:
+                            anyOf:
+                              - type: integer
+                              - type: string
+                            pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                        requests:
+                          description: What is reserved for the container.
+                          type: object
+                          additionalProperties:
+                            anyOf:
+                              - type: integer
+                              - type: string
+                            pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                      default:
+                        requests:
+                          cpu: 20m
+                          memory: 48Mi
                 ui:
                   description: The web page about the cluster.
                   type: object
@@ -1149,7 +1225,7 @@ spec:
                   description: How the cluster's DNS is told of the domain, where that is left to you.
                   type: string
                 conditions:
-                  description: Ready, QuorumHealthy, AgentsReady, SpecApplied, Progressing, Degraded, ReconcilePaused, DnsForwarding, Federated.
+                  description: Ready, QuorumHealthy, AgentsReady, SpecApplied, Progressing, Degraded, ReconcilePaused, DnsForwarding, Federated, MeshReady.
                   type: array
                   items:
                     type: object
