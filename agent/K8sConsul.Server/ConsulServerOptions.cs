@@ -73,6 +73,8 @@ public sealed record ConsulServerOptions
 
     public AclOptions Acl { get; init; } = new();
 
+    public MeshOptions Mesh { get; init; } = new();
+
     /// <summary>How long gathered coordinates wait to be stored.</summary>
     public TimeSpan CoordinatePeriod { get; init; } = TimeSpan.FromSeconds(5);
 

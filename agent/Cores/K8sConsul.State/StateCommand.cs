@@ -1,7 +1,6 @@
 using System.Buffers;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Acl;
-using K8sConsul.State.Codec;
 using K8sConsul.State.Transactions;
 
 namespace K8sConsul.State.Commands;
@@ -19,7 +18,15 @@ public enum CommandType : byte
     Txn = 8,
     Autopilot = 9,
     AclBootstrap = 11,
+
+    /// <summary>Snapshots only: an intention of Consul before 1.9.</summary>
+    LegacyIntention = 12,
+
+    /// <summary>In snapshots, a root of the mesh CA.</summary>
+    ConnectCa = 13,
+
     AgentCa = 14,
+    ConnectCaConfig = 15,
 
     /// <summary>Snapshots only.</summary>
     Index = 16,
@@ -28,12 +35,19 @@ public enum CommandType : byte
     AclTokenDelete = 18,
     AclPolicySet = 19,
     AclPolicyDelete = 20,
+    ConfigEntry = 22,
     AclRoleSet = 23,
     AclRoleDelete = 24,
     AclBindingRuleSet = 25,
     AclBindingRuleDelete = 26,
     AclAuthMethodSet = 27,
     AclAuthMethodDelete = 28,
+
+    /// <summary>Snapshots only.</summary>
+    ServiceVirtualIp = 32,
+
+    /// <summary>Snapshots only.</summary>
+    FreeVirtualIp = 33,
 
     /// <summary>The log only, and ours: Consul restores beside its log.</summary>
     Restore = 200,
@@ -49,6 +63,9 @@ public enum CommandType : byte
 
     /// <summary>No command: the fields and verbs that version 2.0 added, such as the named ports of a service.</summary>
     Version2Fields = 204,
+
+    /// <summary>No command: all records of the service mesh.</summary>
+    MeshRecords = 205,
 }
 
 /// <summary>
@@ -61,6 +78,9 @@ public abstract record StateCommand
 
     /// <summary>Whether a server before version 2.0 would lose a part of the command, or apply it differently.</summary>
     public virtual bool HasVersion2Fields => false;
+
+    /// <summary>Whether only servers that implement the service mesh can read the command.</summary>
+    public virtual bool HasMeshRecords => false;
 
     /// <summary>The log entry: the type byte and a MessagePack map.</summary>
     public byte[] Encode()
@@ -93,7 +113,8 @@ public abstract record StateCommand
             CommandType.Txn => TxnCommand.Read(ref reader),
             CommandType.Autopilot => AutopilotCommand.Read(ref reader),
             CommandType.AclBootstrap => AclBootstrapCommand.Read(ref reader),
-            CommandType.AgentCa => new AgentCaCommand(AgentCaCodec.Read(ref reader)),
+            CommandType.AgentCa or CommandType.ConnectCa or CommandType.ConnectCaConfig =>
+                CaTables.ReadCommand((CommandType)entry[0], ref reader),
             CommandType.Restore => RestoreCommand.Read(ref reader),
             CommandType.Peering => PeeringCommand.Read(ref reader),
             CommandType.ExportedServices => ExportedServicesCommand.Read(ref reader),

@@ -56,6 +56,11 @@ public sealed partial class StateStore
             transaction.MarkVersion2Fields();
         }
 
+        if (change.HasMeshRecords)
+        {
+            transaction.ActivateMesh();
+        }
+
         _open = transaction;
         IReadOnlyList<LockDelay> delays = transaction.TakeLockDelays();
         return delays.Count == 0 ? result : result with { LockDelays = delays };

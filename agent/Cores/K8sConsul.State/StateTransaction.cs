@@ -33,6 +33,21 @@ internal sealed partial class StateTransaction(Tables tables) : TableEdits(table
         }
     }
 
+    public void ActivateMesh()
+    {
+        if (!KnowsMesh)
+        {
+            Touch(IndexNames.MeshRecords);
+            OnMeshActivated();
+        }
+    }
+
+    /// <summary>Until then older servers may apply the same log, so nothing may be derived that they would lack.</summary>
+    private bool KnowsMesh => Get(Schema.Indexes, new(IndexNames.MeshRecords)) is not null;
+
+    /// <summary>Derives the mesh's records from what was stored before the mesh was activated.</summary>
+    partial void OnMeshActivated();
+
     private void Touch<T>(Table<T> table)
         where T : class => Touch(table.Name);
 

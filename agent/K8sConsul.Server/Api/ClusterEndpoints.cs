@@ -1,6 +1,8 @@
 using K8sConsul.Server.AgentCertificates;
+using K8sConsul.Server.ConfigEntries;
 using K8sConsul.Server.Endpoints;
 using K8sConsul.Server.Endpoints.Acl;
+using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Server.Overview;
 using K8sConsul.Server.Peering;
 using K8sConsul.Server.PreparedQueries;
@@ -25,11 +27,12 @@ internal sealed record ClusterEndpoints(
     OperatorNotes OperatorNotes,
     SnapshotEndpoints Snapshots,
     AclEndpoints Acl,
-    AgentCaEndpoints AgentCas,
+    CaModule Ca,
     PreparedQueryEndpoints Queries,
     PeeringEndpoints Peerings,
     PeerExchange Peers,
-    ExportEndpoints Exports);
+    ConfigEntryModule ConfigEntries,
+    MeshCatalogModule MeshCatalog);
 
 /// <summary>Limits of bodies, which the configuration sets.</summary>
 /// <param name="KvValueBytesMax"><c>limits.kv_max_value_size</c>.</param>

@@ -1,8 +1,11 @@
 using K8sConsul.Acl;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Server.Acl.Replication;
+using K8sConsul.Server.AgentCertificates;
+using K8sConsul.Server.ConfigEntries;
 using K8sConsul.Server.Endpoints;
 using K8sConsul.Server.Endpoints.Acl;
+using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Server.Overview;
 using K8sConsul.Server.Peering;
 using K8sConsul.Server.PreparedQueries;
@@ -26,6 +29,7 @@ public static class ClusterRoutes
     internal static IEnumerable<ApiRoute> Of(ClusterLimits limits, ClusterEndpoints? endpoints)
     {
         long txnBytesMax = Math.Max(limits.TxnBytesMax, limits.KvValueBytesMax);
+        var bind = new RouteBinder<ClusterEndpoints>(endpoints);
         return
         [
             new ApiRoute(
@@ -144,13 +148,8 @@ public static class ClusterRoutes
             new ApiRoute(PeeringApi.BetweenPeers + "end", Post(ApiScope.Leader, Permission.Open, static e => e.Peers.EndAsync)) { NeedsPeering = true, BodyBytesMax = 0, IgnoresDatacenter = true },
             new ApiRoute(PeeringApi.BetweenPeers + "read/", Get(ApiScope.Read, Permission.Open, static e => e.Peers.ReadAsync)) { NeedsPeering = true, IgnoresDatacenter = true },
 
-            new ApiRoute("/v1/config", Put(ApiScope.Leader, Permission.To(AclAccess.Write, AclResource.Mesh), static e => e.Exports.WriteAsync)) { BodyBytesMax = ExportEndpoints.BytesMax },
-            new ApiRoute(
-                "/v1/config/",
-                Get(ApiScope.Read, Permission.To(AclAccess.Read, AclResource.Mesh), static e => e.Exports.ReadAsync),
-                Delete(ApiScope.Leader, Permission.To(AclAccess.Write, AclResource.Mesh), static e => e.Exports.DeleteAsync)),
-            new ApiRoute("/v1/exported-services", Get(ApiScope.Read, Permission.To(AclAccess.Read, AclResource.Mesh), static e => e.Exports.ResolveAsync)),
-            new ApiRoute("/v1/internal/ui/exported-services", Get(ApiScope.Read, Permission.ToSee(AclResource.Service), static e => e.Exports.ForPeerAsync)) { NeedsPeering = true },
+            .. ConfigEntryModule.Routes(new(endpoints?.ConfigEntries)),
+            .. MeshCatalogModule.Routes(new(endpoints?.MeshCatalog)),
 
             // The whole state holds every secret: who takes it or replaces it manages the cluster.
             new ApiRoute(
@@ -162,8 +161,7 @@ public static class ClusterRoutes
                 StreamsBody = true,
             },
 
-            new ApiRoute("/v1/connect/ca/roots", Get(ApiScope.Read, Permission.Open, static e => e.AgentCas.RootsAsync)),
-            new ApiRoute("/v1/agent/connect/ca/roots", Get(ApiScope.Read, Permission.Open, static e => e.AgentCas.RootsAsync)),
+            .. CaModule.Routes(new(endpoints?.Ca)),
 
             AclOfPrimary("bootstrap", Put(ApiScope.Leader, Permission.Open, static e => e.Acl.System.BootstrapAsync)),
             Acl("replication", Get(ApiScope.Server, Permission.Open, static e => e.Acl.System.ReplicationAsync)),
@@ -232,12 +230,14 @@ public static class ClusterRoutes
             Acl("logout", Post(ApiScope.Leader, Permission.Open, static e => e.Acl.Logins.LogoutAsync)),
         ];
 
-        ApiOperation Get(ApiScope scope, Permission permission, Func<ClusterEndpoints, ApiHandler> handler) => Operation("GET", scope, permission, handler);
-        ApiOperation Put(ApiScope scope, Permission permission, Func<ClusterEndpoints, ApiHandler> handler) => Operation("PUT", scope, permission, handler);
-        ApiOperation Post(ApiScope scope, Permission permission, Func<ClusterEndpoints, ApiHandler> handler) => Operation("POST", scope, permission, handler);
-        ApiOperation Delete(ApiScope scope, Permission permission, Func<ClusterEndpoints, ApiHandler> handler) => Operation("DELETE", scope, permission, handler);
-        ApiOperation Operation(string method, ApiScope scope, Permission permission, Func<ClusterEndpoints, ApiHandler> handler) =>
-            new(method, scope, permission, endpoints is null ? OnlyAtServers : handler(endpoints));
+        ApiOperation Get(ApiScope scope, Permission permission, Func<ClusterEndpoints, ApiHandler> handler) =>
+            bind.Get(scope, permission, handler);
+        ApiOperation Put(ApiScope scope, Permission permission, Func<ClusterEndpoints, ApiHandler> handler) =>
+            bind.Put(scope, permission, handler);
+        ApiOperation Post(ApiScope scope, Permission permission, Func<ClusterEndpoints, ApiHandler> handler) =>
+            bind.Post(scope, permission, handler);
+        ApiOperation Delete(ApiScope scope, Permission permission, Func<ClusterEndpoints, ApiHandler> handler) =>
+            bind.Delete(scope, permission, handler);
     }
 
     private static ApiRoute Acl(string path, params ApiOperation[] operations) =>
@@ -248,7 +248,4 @@ public static class ClusterRoutes
 
     private static ApiRoute AclToken(string path, params ApiOperation[] operations) =>
         new("/v1/acl/" + path, operations) { NeedsAcls = true, BodyBytesMax = AclBytesMax, Primary = PrimaryShare.TokenReads };
-
-    private static ValueTask<ApiResponse> OnlyAtServers(ApiRequest request, CancellationToken cancellationToken) =>
-        throw new InvalidOperationException("a client has no handler for a cluster call");
 }

@@ -21,6 +21,7 @@ public sealed class ReadableLog(ICommandLog log, StateStore store, Func<CommandT
     {
         CommandType? kind = command switch
         {
+            { HasMeshRecords: true } => CommandType.MeshRecords,
             { HasVersion2Fields: true } => CommandType.Version2Fields,
             PreparedQueryCommand or PeeringCommand or ExportedServicesCommand => command.Type,
             AclSetCommand { Record: GrantRecord { TemplatedPolicies.Count: > 0 } or BindingRuleRecord { BindType: BindingRuleRecord.TemplatedPolicyType } } => CommandType.TemplatedPolicies,
@@ -46,6 +47,7 @@ public sealed class ReadableLog(ICommandLog log, StateStore store, Func<CommandT
             CommandType.ExportedServices => (state.KnowsPeerings, "exported services"),
             CommandType.TemplatedPolicies => (state.KnowsTemplatedPolicies, "templated policies"),
             CommandType.Version2Fields => (state.KnowsVersion2Fields, Version2Fields),
+            CommandType.MeshRecords => (state.KnowsMesh, "service mesh records"),
             _ => throw new UnreachableException(),
         };
 

@@ -19,6 +19,9 @@ public sealed class SnapshotEndpoints(RaftHost raft, IConsistencyGate gate, Time
     /// <summary>Largest archive that is taken, and largest state that it may unpack to.</summary>
     internal const long StateBytesMax = 16L * 1024 * 1024 * 1024;
 
+    /// <summary>Checks that all servers can read what a snapshot contains. Null skips the check.</summary>
+    public ReadableLog? Readers { get; init; }
+
     /// <summary>GET: an archive of a state that holds everything acknowledged before; of whatever is here with <c>?stale</c>.</summary>
     internal async ValueTask<ApiResponse> SaveAsync(ApiRequest request, CancellationToken cancellationToken)
     {

@@ -9,6 +9,9 @@ internal static class IndexNames
     /// <summary>When the first command with fields of version 2.0 was applied. Consul has no such index.</summary>
     public const string Version2Fields = "version-2-fields";
 
+    /// <summary>When the first record of the service mesh was stored. Consul has no such index.</summary>
+    public const string MeshRecords = "mesh-records";
+
     /// <summary>When a service name last lost its last instance; watchers of absent services wait on it.</summary>
     public const string ServiceLastExtinction = "service_last_extinction";
 

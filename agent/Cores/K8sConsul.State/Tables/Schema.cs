@@ -108,6 +108,10 @@ internal static class Schema
     public static readonly Table<AgentCaRecord> AgentCas = Declare<AgentCaRecord>(
         "connect-ca-builtin", static authority => new(authority.Id), CommandType.AgentCa, AgentCaCodec.Write, AgentCaCodec.Read);
 
+    public static readonly CaTables Ca = new();
+
+    public static readonly MeshCatalogTables MeshCatalog = new();
+
     /// <summary>Snapshots name it by a type of our own, which Consul does not know.</summary>
     public static readonly Table<PeeringRecord> Peerings = Declare<PeeringRecord>(
         "peering", static peering => new(peering.Name), CommandType.Peering, PeeringCodec.Write, PeeringCodec.ReadPeering);
@@ -128,7 +132,7 @@ internal static class Schema
     /// <summary>New ones for each state: their roots carry watches.</summary>
     public static object[] CreateEmptyTrees() => [.. _trees.Select(static create => create())];
 
-    private static Table<T> Declare<T>(
+    internal static Table<T> Declare<T>(
         string name, Func<T, TableKey> keyOf, CommandType type, RecordWriter<T> write, RecordReader<T> read, bool inList = false)
         where T : class
     {
@@ -137,7 +141,7 @@ internal static class Schema
         return table;
     }
 
-    private static Table<T> Declare<T>(string name, Func<T, TableKey> keyOf, SnapshotForm? form = null)
+    internal static Table<T> Declare<T>(string name, Func<T, TableKey> keyOf, SnapshotForm? form = null)
         where T : class
     {
         if (form is not null)
@@ -148,10 +152,10 @@ internal static class Schema
         return new Table<T>(name, AddTree<T>(), keyOf);
     }
 
-    private static Lookup<T> Declare<T>(Table<T> table, Func<T, TableKey> keyOf)
+    internal static Lookup<T> Declare<T>(Table<T> table, Func<T, TableKey> keyOf)
         where T : class => Add(table, new Lookup<T>(AddTree<T>(), keyOf));
 
-    private static Lookup<T> DeclareMany<T>(Table<T> table, Func<T, IEnumerable<TableKey>> keysOf)
+    internal static Lookup<T> DeclareMany<T>(Table<T> table, Func<T, IEnumerable<TableKey>> keysOf)
         where T : class => Add(table, new Lookup<T>(AddTree<T>(), static _ => default) { KeysOf = keysOf });
 
     private static Lookup<T> Add<T>(Table<T> table, Lookup<T> lookup)

@@ -1,0 +1,24 @@
+using K8sConsul.Server.Api;
+using K8sConsul.Server.Api.Reading;
+using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Telemetry;
+using K8sConsul.State;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Server;
+
+/// <summary>The parts of a server from which a module builds its endpoints and leader duties.</summary>
+/// <param name="SendToPrimary">Sends a request to the primary datacenter. A transport failure becomes a response with status 500.</param>
+internal sealed record ServerContext(
+    ConsulServerOptions Options,
+    StateStore Store,
+    StateReader Reader,
+    ReadableLog Log,
+    ApiHandler SendToPrimary,
+    TimeProvider Time,
+    ILoggerFactory Loggers,
+    MetricsRegistry Metrics)
+{
+    /// <summary>The source of this server's own requests.</summary>
+    public ApiSource Source => new(Options.NodeName, Options.Datacenter, string.Empty);
+}
