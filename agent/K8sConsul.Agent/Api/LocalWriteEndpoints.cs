@@ -49,7 +49,7 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
         ServiceDefinition definition = Decode(request, ServiceDefinitionBody.GoType, static body => ServiceDefinitionBody.Decode(body));
 
         // What is wrong in itself is refused before rights are asked for.
-        if (definition.Validate() is { } wrong)
+        if ((definition.Validate() ?? Sidecars.Validate(definition)) is { } wrong)
         {
             throw ApiRefusedException.BadRequest(wrong);
         }
@@ -59,10 +59,10 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
         {
             if (CatalogAuthorizerOf(request) is { } authorizer)
             {
-                authorizer.SetService(definition.ToRecord(nodeName));
-                for (int i = 0; i < definition.Checks.Length; i++)
+                Authorize(authorizer, definition);
+                if (Sidecars.Preview(definition) is { } sidecar)
                 {
-                    authorizer.SetCheck(new CheckRecord { Node = nodeName, CheckId = definition.CheckId(i), ServiceId = definition.Id });
+                    Authorize(authorizer, sidecar);
                 }
             }
 
@@ -70,6 +70,15 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
                 definition with { Token = definition.Token.Length > 0 ? definition.Token : request.Token },
                 RegistrationSource.Api,
                 replace));
+        }
+    }
+
+    private void Authorize(CatalogAuthorizer authorizer, ServiceDefinition definition)
+    {
+        authorizer.SetService(definition.ToRecord(nodeName));
+        for (int i = 0; i < definition.Checks.Length; i++)
+        {
+            authorizer.SetCheck(new CheckRecord { Node = nodeName, CheckId = definition.CheckId(i), ServiceId = definition.Id });
         }
     }
 
@@ -83,6 +92,11 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
         lock (_lock)
         {
             CatalogAuthorizerOf(request)?.ChangeService(nodeName, request.Argument);
+            if (registry.State.Current.SidecarOf(request.Argument) is { } sidecar)
+            {
+                CatalogAuthorizerOf(request)?.ChangeService(nodeName, sidecar.Id);
+            }
+
             registry.DeregisterService(request.Argument);
         }
 

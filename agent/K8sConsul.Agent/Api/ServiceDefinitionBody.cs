@@ -19,7 +19,8 @@ internal static class ServiceDefinitionBody
     /// <param name="strict">Refuses members that it does not know.</param>
     public static ServiceDefinition Decode(GoJsonValue body, bool strict = true)
     {
-        (string serviceName, string token, bool hasSidecar) = (string.Empty, string.Empty, false);
+        (string serviceName, string token) = (string.Empty, string.Empty);
+        ServiceDefinition? sidecar = null;
         List<KeyValuePair<string, GoJsonValue>> ofRecord = [];
         CheckDefinition? single = null;
         List<CheckDefinition> checks = [];
@@ -43,7 +44,7 @@ internal static class ServiceDefinitionBody
                     ofRecord.Add(new(name.Replace("_", string.Empty, StringComparison.Ordinal), value));
                     break;
                 case "connect":
-                    hasSidecar = HasSidecar(value, strict);
+                    sidecar = Sidecar(value, strict);
                     ofRecord.Add(new(name, value));
                     break;
                 case "service" or "peername" or "createindex" or "modifyindex":
@@ -63,7 +64,7 @@ internal static class ServiceDefinitionBody
         return new ServiceDefinition(record with { Service = serviceName, Proxy = WithTypes(record.Proxy) })
         {
             Token = token,
-            HasSidecarService = hasSidecar,
+            Sidecar = sidecar,
             Checks = single is null or { IsEmpty: true } ? [.. checks] : [single, .. checks],
         };
     }
@@ -73,17 +74,14 @@ internal static class ServiceDefinitionBody
         ? proxy
         : proxy with { Upstreams = [.. proxy.Upstreams.Select(static u => u.DestinationType.Length > 0 ? u : u with { DestinationType = "service" })] };
 
-    /// <summary>A sidecar is refused later, but what is no service is refused as that.</summary>
-    private static bool HasSidecar(GoJsonValue connect, bool strict)
+    private static ServiceDefinition? Sidecar(GoJsonValue connect, bool strict)
     {
-        bool found = false;
+        ServiceDefinition? found = null;
         foreach ((string name, GoJsonValue sidecar) in connect.Members)
         {
             if (name.ToLowerInvariant() is "sidecarservice" or "sidecar_service")
             {
-                found = !sidecar.IsNull;
-                IEnumerable<KeyValuePair<string, GoJsonValue>> members = JsonDecode.Members(sidecar, ".Connect", GoType);
-                _ = Decode(GoJsonValue.Of(members.Where(static m => m.Key.ToLowerInvariant() is not ("check" or "checks")).ToList()), strict);
+                found = sidecar.IsNull ? null : Decode(GoJsonValue.Of(JsonDecode.Members(sidecar, ".Connect", GoType).ToList()), strict);
             }
         }
 

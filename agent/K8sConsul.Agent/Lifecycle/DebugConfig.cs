@@ -88,6 +88,13 @@ internal static class DebugConfig
         values["SerfAllowedCIDRsWAN"] = (addresses.SerfWanAllowed ?? []).Select(network => network.ToString());
         values["TaggedAddresses"] = Sorted.Of(addresses.Tagged);
         values["TranslateWANAddrs"] = addresses.TranslateWan;
+        if (config.Mesh.DefaultIntentionPolicy.Length > 0)
+        {
+            values["DefaultIntentionPolicy"] = config.Mesh.DefaultIntentionPolicy;
+        }
+
+        values["ConnectEnabled"] = config.Mesh.Enabled;
+        values["EnableCentralServiceConfig"] = config.Mesh.MergesCentralConfig;
         values["ConnectSidecarMaxPort"] = config.Ports.SidecarMax;
         values["ConnectSidecarMinPort"] = config.Ports.SidecarMin;
         values["DNSPort"] = config.Ports.Dns;
@@ -303,7 +310,11 @@ internal static class DebugConfig
             ["Check"] = ServiceCheck(CheckDefinition.Empty),
             ["Checks"] = definition.Checks.Select(ServiceCheck),
             ["Connect"] = definition.HasConnect
-                ? new Values(StringComparer.Ordinal) { ["Native"] = service.ConnectNative, ["SidecarService"] = null }
+                ? new Values(StringComparer.Ordinal)
+                {
+                    ["Native"] = service.ConnectNative,
+                    ["SidecarService"] = definition.Sidecar is { } sidecar ? Service(sidecar) : null,
+                }
                 : null,
             ["EnableTagOverride"] = service.EnableTagOverride,
             ["EnterpriseMeta"] = new Values(StringComparer.Ordinal),
@@ -381,8 +392,8 @@ internal static class DebugConfig
         AddAll(
             values,
             value: false,
-            "AutopilotDisableUpgradeMigration ConnectEnabled ConnectMeshGatewayWANFederationEnabled "
-            + "EnableCentralServiceConfig EnableDebug TLSPreferServerCipherSuites");
+            "AutopilotDisableUpgradeMigration ConnectMeshGatewayWANFederationEnabled "
+            + "EnableDebug TLSPreferServerCipherSuites");
         AddAll(
             values,
             string.Empty,

@@ -24,6 +24,7 @@ public sealed partial class LocalRegistry
             Record = definition.ToRecord(_state.Options.NodeName),
             Token = definition.Token,
             Source = source,
+            IsSidecar = definition.IsSidecar,
         };
         List<LocalCheck> checks = [.. definitions.Select(d => ToCheck(d, service, source, before))];
         SaveService(service, checks, restored);
@@ -45,8 +46,10 @@ public sealed partial class LocalRegistry
             _state.PutService(service, checks);
             foreach (LocalCheck check in checks)
             {
-                _runner.Start(check.Id, check.Definition!, check.Token);
+                StartCheck(check);
             }
+
+            ReviewExposedChecks(service.Id);
         }
         finally
         {
@@ -80,7 +83,8 @@ public sealed partial class LocalRegistry
             return gone;
         }
 
-        _runner.Start(check.Id, check.Definition!, check.Token);
+        StartCheck(check);
+        ReviewExposedChecks(check.ServiceId);
         return null;
     }
 
@@ -116,10 +120,7 @@ public sealed partial class LocalRegistry
             return Refusal.BadRequest(invalid);
         }
 
-        // The definitions of files are registered without their sidecars, with a warning, for which an answer to a call has no place.
-        return definition.HasSidecarService && source != RegistrationSource.Config
-            ? Refusal.BadRequest("connect.sidecar_service is not supported by this build")
-            : definition.Checks.Select(check => Refuse(check, source, options)).FirstOrDefault(static refusal => refusal is not null);
+        return definition.Checks.Select(check => Refuse(check, source, options)).FirstOrDefault(static refusal => refusal is not null);
     }
 
     /// <summary>Why a check that is registered by itself cannot be; its service is not looked for.</summary>
@@ -208,6 +209,7 @@ public sealed partial class LocalRegistry
                 Type = definition.Run.KindToRun().TypeName(),
                 Interval = definition.Run.Interval > TimeSpan.Zero ? GoDuration.Format(definition.Run.Interval) : "",
                 Timeout = definition.Run.Timeout > TimeSpan.Zero ? GoDuration.Format(definition.Run.Timeout) : "",
+                ExposedPort = old is not null && old.ServiceId == service?.Id ? old.Record.ExposedPort : 0,
                 Definition = null,
             },
             Definition = definition.Run,

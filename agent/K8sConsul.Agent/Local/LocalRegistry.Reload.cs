@@ -18,25 +18,32 @@ public sealed partial class LocalRegistry
             _gate.Pause();
             try
             {
-                HashSet<string> wantedServices = [.. services.Select(static s => s.Id)];
+                ServiceDefinition[] wanted = [.. services, .. services.Select(Sidecars.Preview).OfType<ServiceDefinition>()];
+                HashSet<string> wantedServices = [.. wanted.Select(static s => s.Id)];
                 foreach (LocalService old in _state.Current.Services.Values)
                 {
-                    if (old.Source == RegistrationSource.Config && !wantedServices.Contains(old.Id))
+                    if (old.Source == RegistrationSource.Config && !wantedServices.Contains(old.Id)
+                        && _state.Current.Services.ContainsKey(old.Id))
                     {
                         DeregisterServiceLocked(old.Id);
                     }
                 }
 
-                HashSet<string> wantedChecks = new(StringComparer.Ordinal);
+                HashSet<string> wantedChecks = [.. wanted.SelectMany(static s => s.Checks.Select((_, i) => s.CheckId(i)))];
+                List<ServiceDefinition> parents = [];
                 foreach (ServiceDefinition service in services)
                 {
-                    wantedChecks.UnionWith(ChecksOf(service).Select(static c => c.Id));
-                    if (RegisterService(service, RegistrationSource.Config, replaceExistingChecks: false) is { } refusal)
+                    if (RegisterService(service with { Sidecar = null }, RegistrationSource.Config) is { } refusal)
                     {
                         refused.Add(InFile(service, refusal));
                     }
+                    else if (service.Sidecar is not null)
+                    {
+                        parents.Add(service);
+                    }
                 }
 
+                RegisterConfiguredSidecars(parents);
                 foreach (CheckDefinition check in checks)
                 {
                     wantedChecks.Add(WithId(check).Id);
@@ -151,7 +158,7 @@ public sealed partial class LocalRegistry
         foreach (CheckDefinition check in checks)
         {
             string serviceId = check.Record.ServiceId;
-            bool hasService = serviceId.Length == 0 || services.Any(s => string.Equals(s.Id, serviceId, StringComparison.Ordinal));
+            bool hasService = serviceId.Length == 0 || services.Any(s => s.Id == serviceId || Sidecars.Preview(s)?.Id == serviceId);
             if ((RefuseOwn(check, RegistrationSource.Config, options) ?? (hasService ? null : NoSuchService(check))) is { } refusal)
             {
                 yield return InFile(check, refusal);

@@ -40,7 +40,7 @@ public sealed partial class LocalRegistry
     public void Reconfigure(RegistryOptions options) => _options = options;
 
     /// <summary>
-    /// Registers or replaces a service with its checks. Checks that exist keep their status and output, whatever the new
+    /// Registers or replaces a service with its checks and its sidecar. Checks that exist keep their status and output, whatever the new
     /// definition says. Checks of the service that are not named stay, unless <paramref name="replaceExistingChecks"/>.
     /// </summary>
     /// <returns>The reason why not; then nothing has changed.</returns>
@@ -53,7 +53,9 @@ public sealed partial class LocalRegistry
 
         lock (_lock)
         {
-            return RegisterServiceLocked(definition, source, replaceExistingChecks, restored: false);
+            return PrepareSidecar(definition, source, reservedPorts: [], out ServiceDefinition? sidecar)
+                ?? RegisterServiceLocked(definition, source, replaceExistingChecks, restored: false)
+                ?? (sidecar is null ? null : RegisterServiceLocked(sidecar, source, replaceExistingChecks, restored: false));
         }
     }
 
@@ -72,7 +74,7 @@ public sealed partial class LocalRegistry
         }
     }
 
-    /// <summary>Removes a service and its checks; false when there is none.</summary>
+    /// <summary>Removes a service with its checks and its sidecar; false when there is none.</summary>
     public bool DeregisterService(string id)
     {
         lock (_lock)
@@ -211,6 +213,11 @@ public sealed partial class LocalRegistry
 
     private bool DeregisterServiceLocked(string id)
     {
+        if (_state.Current.SidecarOf(id) is { } sidecar)
+        {
+            DeregisterServiceLocked(sidecar.Id);
+        }
+
         if (_state.RemoveService(id) is not { } checks)
         {
             LogServiceUnknown(_logger, id);
@@ -223,6 +230,7 @@ public sealed partial class LocalRegistry
             _store?.RemoveCheck(check);
         }
 
+        ReviewExposedChecks(id);
         _store?.RemoveService(id);
         LogServiceRemoved(_logger, id);
         return true;
@@ -230,12 +238,13 @@ public sealed partial class LocalRegistry
 
     private bool DeregisterCheckLocked(string id)
     {
-        if (!_state.RemoveCheck(id))
+        if (!_state.Current.Checks.TryGetValue(id, out LocalCheck? check) || !_state.RemoveCheck(id))
         {
             return false;
         }
 
         _runner.Stop(id);
+        ReviewExposedChecks(check.ServiceId);
         _store?.RemoveCheck(id);
         LogCheckRemoved(_logger, id);
         return true;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
+using K8sConsul.Agent.Local.Definitions;
 
 namespace K8sConsul.Agent.Local;
 
@@ -39,6 +40,9 @@ public sealed record LocalSnapshot
     }
 
     public bool TryGetService(string id, [NotNullWhen(true)] out LocalService? service) => Services.TryGetValue(id, out service);
+
+    /// <summary>The proxy that was registered as the <c>sidecar_service</c> of a service.</summary>
+    public LocalService? SidecarOf(string id) => Services.GetValueOrDefault(Sidecars.IdOf(id)) is { IsSidecar: true } found ? found : null;
 
     internal LocalSnapshot WithCheck(LocalCheck check)
     {

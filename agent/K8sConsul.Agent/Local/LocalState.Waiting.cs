@@ -13,26 +13,45 @@ public sealed partial class LocalState
     {
         while (true)
         {
-            Task changed;
-            lock (_lock)
+            Task changed = NextServiceChange(id);
+            if (!string.Equals(_current.Services.GetValueOrDefault(id)?.ContentHash, knownHash, StringComparison.Ordinal))
             {
-                if (!_current.Services.TryGetValue(id, out LocalService? service)
-                    || !string.Equals(service.ContentHash, knownHash, StringComparison.Ordinal))
-                {
-                    return;
-                }
-
-                if (!_waiters.TryGetValue(id, out TaskCompletionSource? waiter))
-                {
-                    // Continuations run elsewhere: the writer that wakes must not run readers' code.
-                    _waiters.Add(id, waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
-                }
-
-                changed = waiter.Task;
+                return;
             }
 
             await changed.WaitAsync(stop).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Take it before reading the service, then no change is missed. Already complete if there is no such service.</summary>
+    internal Task NextServiceChange(string id)
+    {
+        lock (_lock)
+        {
+            if (!_current.Services.ContainsKey(id))
+            {
+                return Task.CompletedTask;
+            }
+
+            if (!_waiters.TryGetValue(id, out TaskCompletionSource? waiter))
+            {
+                // Continuations run elsewhere: the writer that wakes must not run readers' code.
+                _waiters.Add(id, waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+            }
+
+            return waiter.Task;
+        }
+    }
+
+    internal void WakeWaiters(string id)
+    {
+        List<TaskCompletionSource>? woken = null;
+        lock (_lock)
+        {
+            TakeWaiters(id, ref woken);
+        }
+
+        Wake(woken);
     }
 
     private void TakeWaiters(string id, ref List<TaskCompletionSource>? woken)

@@ -88,6 +88,12 @@ public sealed partial class LocalState : IDisposable
                 record = record with { Tags = old!.Record.Tags };
             }
 
+            // The servers added this address. Without it, the same registration again would count as a change.
+            if (old?.Record.VirtualAddress is { } assigned && old.Record.MeshName == record.MeshName)
+            {
+                record = record.WithVirtualAddress(assigned);
+            }
+
             bool inSync = old is { InSync: true } && old.Record.IsSame(record);
             string hash = ContentHash.Of(record);
             next = next.WithService(service with
@@ -146,6 +152,21 @@ public sealed partial class LocalState : IDisposable
 
         _syncNeeded();
         return null;
+    }
+
+    /// <summary>Changes an existing check, without losing a result that arrives meanwhile.</summary>
+    internal LocalCheck SetExposedPort(string checkId, int port)
+    {
+        LocalCheck check;
+        lock (_lock)
+        {
+            check = _current.Checks[checkId];
+            check = check with { Record = check.Record with { ExposedPort = port } };
+            _current = Put(_current, check);
+        }
+
+        _syncNeeded();
+        return check;
     }
 
     /// <summary>Removes a service and all its checks.</summary>

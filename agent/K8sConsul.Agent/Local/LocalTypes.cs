@@ -66,6 +66,9 @@ public sealed record LocalService
 
     public required RegistrationSource Source { get; init; }
 
+    /// <summary>It was registered as the <c>sidecar_service</c> of another service, and is removed with that one.</summary>
+    public bool IsSidecar { get; init; }
+
     /// <summary>Changes whenever anything that the agent's API shows of the service changes; lower-case hex.</summary>
     public string ContentHash { get; init; } = "";
 

@@ -14,4 +14,10 @@ public sealed record RegistryOptions
 
     /// <summary>How often critical services are looked for. Default 30 s.</summary>
     public TimeSpan ReapInterval { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>For sidecars without a port: <c>ports.sidecar_min_port</c> to <c>ports.sidecar_max_port</c>.</summary>
+    public PortRange SidecarPorts { get; init; } = new(21000, 21255);
+
+    /// <summary>For checks that a proxy exposes: <c>ports.expose_min_port</c> to <c>ports.expose_max_port</c>.</summary>
+    public PortRange ExposePorts { get; init; } = new(21500, 21755);
 }

@@ -10,6 +10,9 @@ public sealed class SubscriptionHub(StateStore store, TokenAuthorizers authorize
     private readonly Lock _gate = new();
     private readonly Dictionary<(Topic Topic, string Subject), Feed> _feeds = [];
 
+    /// <summary>Published to agents with the configuration of their proxies.</summary>
+    public MeshOptions Mesh { get; init; } = new();
+
     public int FeedCount
     {
         get

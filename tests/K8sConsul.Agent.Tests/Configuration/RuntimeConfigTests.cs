@@ -84,7 +84,6 @@ public sealed class RuntimeConfigTests
 
     /// <summary>What the test harnesses of client libraries, HashiCorp's chart and tutorials set for everybody.</summary>
     [Theory]
-    [InlineData("connect { enabled = true ca_config { cluster_id = \"x\" } }", "connect.enabled: this build does not implement Connect yet; the agent runs without it")]
     [InlineData("ui = true ui_config { metrics_provider = \"x\" metrics_proxy { base_url = \"http://a\" } }", "ui_config.metrics_provider: this build does not implement metrics in the web UI yet; the agent runs without it")]
     [InlineData("ports { grpc = 8502 grpc_tls = 8503 }", "ports.grpc: this build does not implement the gRPC port for proxies yet; the agent runs without it")]
     [InlineData("ports { https = 8501 }", "ports.https: no client can connect without cert_file and key_file")]
@@ -92,10 +91,8 @@ public sealed class RuntimeConfigTests
     [InlineData("enable_debug = true", "enable_debug: this build does not implement Go's profiles below /debug/pprof yet; the agent runs without it")]
     [InlineData("ports { serf_lan = 0 }", "ports.serf_lan = 0: the LAN pool cannot be switched off and listens on any free port")]
     [InlineData("enable_central_service_config = true config_entries { bootstrap { kind = \"proxy-defaults\" name = \"global\" } }", "config_entries.bootstrap: this build does not implement config entries yet; the agent runs without it")]
-    [InlineData("default_intention_policy = \"allow\"", "default_intention_policy: this build does not implement intentions yet; the agent runs without it")]
     [InlineData("log_sublevels { agent = \"DEBUG\" }", "log_sublevels: this build does not implement log levels by part yet; the agent runs without it")]
     [InlineData("license_path = \"x\"", "license_path: this build does not implement Consul Enterprise yet; the agent runs without it")]
-    [InlineData("services { name = \"a\" } services { name = \"b\" connect { sidecar_service {} } }", "services[1].connect.sidecar_service: this build does not implement Connect sidecars yet; the agent runs without it")]
     public void What_the_agent_can_do_without_is_one_warning(string source, string warning)
     {
         ConfigOutcome outcome = Load(source);
@@ -117,7 +114,6 @@ public sealed class RuntimeConfigTests
     [InlineData("telemetry { circonus_api_token = \"x\" }", "telemetry.circonus_api_token")]
     [InlineData("retry_join = [\"a\", \"provider=aws x=y\"]", "retry_join")]
     [InlineData("start_join = [\"provider=aws\"]", "start_join")]
-    [InlineData("services { name = \"a\" } services { name = \"b\" proxy { mode = \"transparent\" } }", "services[1].proxy.mode")]
     public void A_feature_that_is_not_built_is_refused_by_name(string source, string key)
     {
         ConfigOutcome outcome = Load(source);

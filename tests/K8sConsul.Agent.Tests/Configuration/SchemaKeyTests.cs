@@ -153,7 +153,7 @@ public sealed class SchemaKeyTests
     }
 
     /// <summary>Every key that holds a value, with its sections. A list of objects has brackets behind its name.</summary>
-    private static IEnumerable<(string Key, SchemaNode Node)> KeysOf(ObjectSchema schema, string prefix)
+    internal static IEnumerable<(string Key, SchemaNode Node)> KeysOf(ObjectSchema schema, string prefix)
     {
         foreach ((string name, SchemaNode node) in schema.Members)
         {

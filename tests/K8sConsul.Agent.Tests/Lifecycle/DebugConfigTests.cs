@@ -22,6 +22,8 @@ public sealed class DebugConfigTests
         JsonObject real = JsonNode.Parse(File.ReadAllText(Configuration.Testdata.PathOf("debug-config.json")))!.AsObject();
         real["Version"] = "1.22.0";
         real["GRPCTLSPort"] = -1;
+        real["ConnectEnabled"] = true;
+        real["EnableCentralServiceConfig"] = true;
         Assert.Equal(real.Select(member => member.Key).Order(StringComparer.Ordinal), ours.Select(member => member.Key));
         foreach ((string key, JsonNode? value) in real)
         {

@@ -108,7 +108,7 @@ public sealed class DefinitionTests
         { new(Record("a") with { Kind = "terminating-gateway" }), "1 error occurred:\n\t* Port must be non-zero for a terminating-gateway\n\n" },
         { new(Record("a") with { Kind = "ingress-gateway" }), null },
         { new(Record("a") with { Kind = "mesh-gateway", Port = 5, Proxy = new() { DestinationServiceName = "x" } }), "1 error occurred:\n\t* The Proxy.DestinationServiceName configuration is invalid for a mesh-gateway\n\n" },
-        { new(Record("a") with { Kind = "mesh-gateway", Port = 5 }) { HasSidecarService = true }, "1 error occurred:\n\t* A mesh-gateway cannot have a sidecar service defined\n\n" },
+        { new(Record("a") with { Kind = "mesh-gateway", Port = 5 }) { Sidecar = new(Record("")) }, "1 error occurred:\n\t* A mesh-gateway cannot have a sidecar service defined\n\n" },
         { new(Record("a") with { Kind = "mesh-gateway", Port = 5, ConnectNative = true, Meta = Meta(("consul-wan-federation", "1")) }), null },
         {
             ProxyOf(new() { Upstreams = [Upstream("db", 9), Upstream("db", 9), Upstream("z", 9), Upstream("q", 8) with { DestinationType = "query" }, Upstream("db", 10)] }),

@@ -104,7 +104,7 @@ public sealed class LocalRegistryTests : IDisposable
         ServiceDefinition[] services =
         [
             new ServiceDefinition(Record("fine")) { Checks = [Ttl()] }, new ServiceDefinition(Record("")), new ServiceDefinition(Record("empty")) { Checks = [CheckDefinition.Empty] },
-            new ServiceDefinition(Record("script")) { Checks = [script] }, new ServiceDefinition(Record("mesh")) { HasSidecarService = true }, new ServiceDefinition(Record("nowhere") with { Address = "0.0.0.0" }),
+            new ServiceDefinition(Record("script")) { Checks = [script] }, new ServiceDefinition(Record("mesh")) { Sidecar = new(ServiceRecord.Empty) }, new ServiceDefinition(Record("nowhere") with { Address = "0.0.0.0" }),
         ];
         CheckDefinition[] checks =
         [
@@ -113,7 +113,7 @@ public sealed class LocalRegistryTests : IDisposable
         ];
         IReadOnlyList<Refusal> refused = _registry.ReplaceConfigured(services, checks);
         Assert.Equal(9, refused.Count);
-        Assert.Equal(["fine", "mesh"], _state.Current.Services.Keys.Order(StringComparer.Ordinal));
+        Assert.Equal(["fine", "mesh", "mesh-sidecar-proxy"], _state.Current.Services.Keys.Order(StringComparer.Ordinal));
         Assert.Equal(refused, LocalRegistry.JudgeConfigured(services, checks, new RegistryOptions()));
     }
 
@@ -168,12 +168,8 @@ public sealed class LocalRegistryTests : IDisposable
     }
 
     [Fact]
-    public void What_this_build_does_not_do_is_refused_and_nothing_is_registered()
+    public void A_check_of_an_unknown_service_is_refused_and_nothing_is_registered()
     {
-        _registry.Reconfigure(new RegistryOptions { EnableScriptChecks = true });
-        Assert.Equal(
-            Refusal.BadRequest("connect.sidecar_service is not supported by this build"),
-            _registry.RegisterService(new ServiceDefinition(Record("a")) { HasSidecarService = true }, RegistrationSource.Api));
         Assert.Equal(Refusal.Internal("ServiceID \"nope\" does not exist"), _registry.RegisterCheck(Ttl(name: "a", serviceId: "nope"), RegistrationSource.Api));
         Assert.Empty(_state.Current.Services);
         Assert.Empty(_state.Current.Checks);

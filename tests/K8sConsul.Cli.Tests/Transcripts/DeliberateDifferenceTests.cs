@@ -27,20 +27,6 @@ public sealed class DeliberateDifferenceTests
         Assert.Contains("\"Token\":\"abc\"", Encoding.UTF8.GetString(Assert.Single(requests).Body), StringComparison.Ordinal);
     }
 
-    /// <summary>The real one registers the sidecar too; here there is no Connect, and the agent's reader of configuration says so.</summary>
-    [Fact]
-    public async Task A_service_is_registered_without_its_sidecar_and_with_a_warning()
-    {
-        (RunResult result, List<PeerRequest> requests) = await RunAsync(new ProgramRun(["services", "register", "{dir}/conn.json"]), "");
-        Assert.Equal(
-            new RunResult(
-                "Registered service: conn\n",
-                "services[0].connect.sidecar_service: this build does not implement Connect sidecars yet; the agent runs without it\n",
-                0),
-            result);
-        Assert.DoesNotContain("\"SidecarService\":{", Encoding.UTF8.GetString(Assert.Single(requests).Body), StringComparison.Ordinal);
-    }
-
     /// <summary>The real one takes the flag and does not send it.</summary>
     [Theory]
     [InlineData("nodes", "/v1/catalog/nodes?stale=")]

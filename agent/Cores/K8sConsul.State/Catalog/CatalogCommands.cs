@@ -23,6 +23,8 @@ public sealed record RegisterCommand : ChangeCommand
 
     public override bool HasVersion2Fields => RegisterRequest.Of(this).RequiredVersion() >= 2;
 
+    public override bool HasMeshRecords => Service?.Proxy?.RequiredVersion() >= 3;
+
     internal static RegisterCommand Read(ref MsgPackReader reader) => RegisterRequest.Read(ref reader).ToCommand();
 
     protected internal override void WriteBody(MsgPackWriter writer) => RegisterRequest.Write(writer, RegisterRequest.Of(this));

@@ -27,6 +27,12 @@ public sealed partial record UpstreamRecord
 
     public int LocalBindPort { get; init; }
 
+    [Field(Since = 3, OmitEmpty = true)]
+    public string LocalBindSocketPath { get; init; } = string.Empty;
+
+    [Field(Since = 3, OmitEmpty = true)]
+    public string LocalBindSocketMode { get; init; } = string.Empty;
+
     /// <summary>Opaque to the catalog: compact JSON as the registration gave it, or empty.</summary>
     [Field("Config", Codec = "Opaque", OmitEmptyAtAgent = true)]
     public string ConfigJson { get; init; } = string.Empty;
@@ -50,6 +56,41 @@ public sealed partial record ExposeRecord
     public IReadOnlyList<ExposePathRecord> Paths { get; init; } = [];
 }
 
+/// <summary>Settings of a proxy that receives redirected traffic.</summary>
+[WireRecord("structs.TransparentProxyConfig")]
+public sealed partial record TransparentProxyRecord
+{
+    [Field(OmitEmpty = true)]
+    public int OutboundListenerPort { get; init; }
+
+    /// <summary>Callers may use an instance's own address instead of a virtual IP.</summary>
+    [Field(OmitEmpty = true)]
+    public bool DialedDirectly { get; init; }
+}
+
+/// <summary>Where and how a proxy logs connections and requests.</summary>
+[WireRecord("structs.AccessLogsConfig")]
+public sealed partial record AccessLogsRecord
+{
+    [Field(OmitEmpty = true)]
+    public bool Enabled { get; init; }
+
+    [Field(OmitEmpty = true)]
+    public bool DisableListenerLogs { get; init; }
+
+    [Field(OmitEmpty = true)]
+    public string Type { get; init; } = string.Empty;
+
+    [Field(OmitEmpty = true)]
+    public string Path { get; init; } = string.Empty;
+
+    [Field("JSONFormat", OmitEmpty = true)]
+    public string JsonFormat { get; init; } = string.Empty;
+
+    [Field(OmitEmpty = true)]
+    public string TextFormat { get; init; } = string.Empty;
+}
+
 /// <summary>What a registration of kind <c>connect-proxy</c> or a gateway says about the proxy.</summary>
 [WireRecord(GoType, HasGoDecoder = true)]
 public sealed partial record ProxyRecord
@@ -71,6 +112,22 @@ public sealed partial record ProxyRecord
 
     [Field(OmitEmpty = true)]
     public int LocalServicePort { get; init; }
+
+    [Field(Since = 3, OmitEmpty = true)]
+    public string LocalServiceSocketPath { get; init; } = string.Empty;
+
+    /// <summary><c>direct</c>, <c>transparent</c>, or empty to inherit.</summary>
+    [Field(Since = 3, OmitEmpty = true, GoType = "structs.ProxyMode")]
+    public string Mode { get; init; } = string.Empty;
+
+    [Field(Since = 3, OmitEmpty = true)]
+    public TransparentProxyRecord? TransparentProxy { get; init; }
+
+    [Field("MutualTLSMode", Since = 3, OmitEmpty = true)]
+    public string MutualTlsMode { get; init; } = string.Empty;
+
+    [Field(Since = 3, OmitEmpty = true)]
+    public AccessLogsRecord? AccessLogs { get; init; }
 
     /// <summary>Opaque to the catalog: compact JSON as the registration gave it, or empty.</summary>
     [Field("Config", Codec = "Opaque", OmitEmpty = true)]

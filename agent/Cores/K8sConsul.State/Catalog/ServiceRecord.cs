@@ -30,6 +30,8 @@ public sealed partial record ConnectRecord
 [WireRecord("structs.NodeService", Ignores = "ContentHash Datacenter LocallyRegisteredAsSidecar")]
 public sealed partial record ServiceRecord
 {
+    private const string VirtualTag = "consul-virtual";
+
     [Field(NoJson = true, IgnoreCase = true)]
     public required string Node { get; init; }
 
@@ -82,6 +84,22 @@ public sealed partial record ServiceRecord
 
     [Field(Transient = true)]
     public bool ConnectNative { get => Connect.Native; init => Connect = Connect with { Native = value }; }
+
+    /// <summary>The service that this instance makes reachable in the mesh; null if it is neither a proxy nor native.</summary>
+    public string? MeshName => Kind == "connect-proxy" ? Proxy?.DestinationServiceName : ConnectNative ? Service : null;
+
+    /// <summary>The virtual IP that the servers assigned to <see cref="MeshName"/>.</summary>
+    public string? VirtualAddress => TaggedAddresses.FirstOrDefault(static tagged => tagged.Name == VirtualTag).Address;
+
+    public ServiceRecord WithVirtualAddress(string address) => this with
+    {
+        TaggedAddresses =
+        [
+            .. TaggedAddresses.Where(static tagged => tagged.Name != VirtualTag)
+                .Append(new TaggedAddress(VirtualTag, address, Port))
+                .OrderBy(static tagged => tagged.Name, StringComparer.Ordinal),
+        ],
+    };
 
     /// <summary>Fills a missing <see cref="Port"/> from <see cref="Ports"/>, for all readers that know only one port.</summary>
     public ServiceRecord WithDefaultPort() =>

@@ -161,6 +161,22 @@ public static class ServiceRules
             errors.Add("A Proxy cannot also be Connect Native, only typical services");
         }
 
+        if (proxy.Mode is not ("" or "direct" or "transparent"))
+        {
+            errors.Add($"Invalid Proxy Mode: {GoText.Quote(proxy.Mode)}");
+        }
+
+        if (proxy.TransparentProxy is { OutboundListenerPort: < 0 or > ushort.MaxValue })
+        {
+            errors.Add("Proxy.TransparentProxy.OutboundListenerPort must be between 0 and 65535");
+        }
+
+        // Only writes of config entries check that the mesh allows the permissive mode.
+        if (proxy.MutualTlsMode is not ("" or "strict"))
+        {
+            errors.Add("Proxy.MutualTLSMode must be empty or \"strict\"; set other modes in service-defaults or proxy-defaults");
+        }
+
         var destinations = new HashSet<(string Type, string Name, string Namespace, string Datacenter)>();
         var listeners = new HashSet<string>(StringComparer.Ordinal);
         foreach (UpstreamRecord upstream in proxy.Upstreams)
@@ -178,7 +194,9 @@ public static class ServiceRules
         upstream.DestinationType is not ("" or "service" or "prepared_query")
             ? $"unknown upstream destination type: {GoText.Quote(upstream.DestinationType)}"
         : upstream.DestinationName.Length == 0 ? "upstream destination name cannot be empty"
-        : upstream.LocalBindPort == 0 ? "upstream local bind port cannot be zero"
+        : upstream.LocalBindSocketPath.Length > 0 && (upstream.LocalBindPort != 0 || upstream.LocalBindAddress.Length > 0)
+            ? "only one of upstream local bind port or local socket path can be defined"
+        : upstream is { LocalBindPort: 0, LocalBindSocketPath: "" } ? "upstream local bind port cannot be zero"
         : null;
 
     private static string? Repeated(
@@ -192,7 +210,7 @@ public static class ServiceRules
         }
 
         string host = upstream.LocalBindAddress.Length == 0 ? "127.0.0.1" : upstream.LocalBindAddress;
-        string listener = string.Create(
+        string listener = upstream.LocalBindSocketPath.Length > 0 ? upstream.LocalBindSocketPath : string.Create(
             CultureInfo.InvariantCulture, $"{(host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)}:{upstream.LocalBindPort}");
         return listeners.Add(listener)
             ? null

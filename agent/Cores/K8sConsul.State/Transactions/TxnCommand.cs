@@ -28,6 +28,8 @@ public sealed record TxnCommand(IReadOnlyList<TxnOperation> Operations) : Change
 
     public override bool HasVersion2Fields => Operations.Any(static operation => operation.RequiredVersion >= 2);
 
+    public override bool HasMeshRecords => Operations.Any(static operation => operation.RequiredVersion >= 3);
+
     internal static TxnCommand Read(ref MsgPackReader reader)
     {
         int count = reader.ReadBoundedList();

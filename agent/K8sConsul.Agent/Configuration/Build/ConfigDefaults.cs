@@ -114,8 +114,8 @@ internal static class ConfigDefaults
         """);
 
     /// <summary>
-    /// One server in memory with quick gossip, and the web page. Consul also switches Connect, its gRPC port and Go's profiles on here; this
-    /// build has none of them and leaves them off.
+    /// One server in memory with quick gossip, and the web page. Consul also switches its gRPC port and Go's profiles on here; this
+    /// build has neither.
     /// </summary>
     public static ConfigSource Development { get; } = Source("dev", """
         bind_addr = "127.0.0.1"

@@ -58,7 +58,7 @@ public sealed class ConfigLoader(ConfigHost host)
             RuntimeConfig config = builder.Build();
             new ConfigValidation(config, settings, host, warnings).Check(builder.Facts);
             warnings.AddRange(UnbuiltFeatures.SparedIn(settings));
-            return UnbuiltFeatures.FirstMissedIn(settings) is { } missed
+            return UnbuiltFeatures.MissedIn(settings) is { } missed
                 ? ConfigOutcome.Refused(missed, warnings)
                 : ConfigOutcome.Accepted(config, warnings);
         }

@@ -57,7 +57,7 @@ internal sealed class ConfigValidation(RuntimeConfig config, Settings settings, 
         CheckCertificate();
         foreach (ServiceDefinition service in config.ServiceDefinitions)
         {
-            if (ServiceRules.Kind(service.Record, service.HasSidecarService) is { } mistakes)
+            if (ServiceRules.Kind(service.Record, service.Sidecar is not null) is { } mistakes)
             {
                 Refuse($"service {GoText.Quote(service.Name)}: {mistakes}");
             }

@@ -71,30 +71,34 @@ internal sealed partial class RuntimeConfigBuilder
             Mistakes.Add($"service {name} cannot have both socket path {socketPath} and address/port");
         }
 
-        JudgeSidecar(service.Section("connect"));
+        ServiceDefinition? sidecar = Sidecar(service.Section("connect"), name);
         JudgeGatewayModes(service.Section("proxy"));
-        ServiceDefinition definition = ServiceDefinitionBody.Decode(SettingsJson.Of(service, without: ["check", "checks"]), strict: false);
+        ServiceDefinition definition = ServiceDefinitionBody.Decode(
+            SettingsJson.Of(service, without: ["check", "checks", "connect"]), strict: false);
         if (ServiceRules.Ports(definition.Record) is { } portsMistake)
         {
             Mistakes.Add($"service {name}: {portsMistake}");
         }
 
+        bool isNative = service.Section("connect").Flag("native") ?? false;
         return definition with
         {
-            Record = definition.Record with { Kind = kind, Weights = weights },
+            Record = definition.Record with { Kind = kind, Weights = weights, ConnectNative = isNative },
+            Sidecar = sidecar,
             Checks = [.. checks],
             HasConnect = service.Has("connect"),
         };
     }
 
-    private void JudgeSidecar(Settings connect)
+    private ServiceDefinition? Sidecar(Settings connect, string parent)
     {
         if (connect.Raw("sidecar_service") is not Settings sidecar)
         {
-            return;
+            return null;
         }
 
-        if (Service(sidecar).Record.Id.Length > 0)
+        ServiceDefinition definition = Service(sidecar);
+        if (definition.Record.Id.Length > 0)
         {
             Mistakes.Add("sidecar_service can't specify an ID");
         }
@@ -104,6 +108,15 @@ internal sealed partial class RuntimeConfigBuilder
         {
             Mistakes.Add("sidecar_service can't have a nested sidecar_service");
         }
+
+        // No error, because releases without a mesh started with such a file.
+        if (UnbuiltFeatures.MissedInService(sidecar, "connect.sidecar_service.").FirstOrDefault() is { } missing)
+        {
+            _warnings.Add($"service {GoText.Quote(parent)} is registered without its sidecar: {missing}");
+            return null;
+        }
+
+        return definition;
     }
 
     private void JudgeGatewayModes(Settings proxy)

@@ -61,6 +61,7 @@ internal sealed partial class RuntimeConfigBuilder
         IdentityConfig identity = Identity(datacenter);
         TlsConfig tls = new TlsSettings(_settings, Mistakes).Resolve(dns.Domain, identity.NodeName);
         JudgeUnused();
+        AclConfig acl;
         return new RuntimeConfig
         {
             DevMode = _devMode,
@@ -80,7 +81,8 @@ internal sealed partial class RuntimeConfigBuilder
             Limits = Limits(),
             Queries = Queries(),
             Checks = Checks(),
-            Acl = Acl(),
+            Acl = acl = Acl(),
+            Mesh = Mesh(acl),
             Log = Log(),
             Telemetry = telemetry,
             Cache = Cache(),

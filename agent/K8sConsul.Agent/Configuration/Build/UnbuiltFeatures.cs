@@ -15,7 +15,6 @@ internal static class UnbuiltFeatures
 {
     private const string ProxyPort = "the gRPC port for proxies";
     private const string OldTls = "TLS before 1.2";
-    private const string Connect = "Connect";
     private const string UiMetrics = "metrics in the web UI";
 
     private static readonly Row[] _missed =
@@ -39,9 +38,6 @@ internal static class UnbuiltFeatures
     private static readonly Row[] _spared =
     [
         new("config_entries.bootstrap", "config entries", AsksForMesh),
-        new("connect.enabled", Connect, Asks),
-        new("default_intention_policy", "intentions", Asks),
-        new("enable_central_service_config", "config entries", Asks),
         new("enable_debug", "Go's profiles below /debug/pprof", Asks),
         new("license_path", "Consul Enterprise", Asks),
         new("log_sublevels", "log levels by part", Asks),
@@ -68,69 +64,38 @@ internal static class UnbuiltFeatures
         new("ui_config.metrics_proxy", UiMetrics, Asks),
     ];
 
-    /// <summary>Such keys of a service definition.</summary>
-    private static readonly Row[] _sparedOfServices =
-    [
-        new("connect.sidecar_service", "Connect sidecars", value => value is not null),
-    ];
-
-    /// <summary>Keys of a service definition, refused as those of <see cref="_missed"/>.</summary>
-    private static readonly Row[] _serviceRows =
-    [
-        new("proxy.mode", "transparent proxies", Asks),
-        new("proxy.transparent_proxy", "transparent proxies", Asks),
-        new("proxy.local_service_socket_path", "proxies to unix sockets", Asks),
-    ];
-
-    /// <summary>The same of a proxy's upstreams.</summary>
+    /// <summary>Keys of a proxy's upstreams, refused as those of <see cref="_missed"/>.</summary>
     private static readonly Row[] _upstreamRows =
     [
         new("destination_partition", "admin partitions", value => value is not ("" or "default")),
         new("destination_peer", "upstreams in other clusters", Asks),
-        new("local_bind_socket_path", "upstreams at unix sockets", Asks),
     ];
 
     /// <summary>One warning for each feature that is asked for and can be done without.</summary>
     public static IEnumerable<string> SparedIn(Settings settings)
     {
-        IEnumerable<(string Prefix, Row Row)> ofAgent = _spared.Where(row => row.IsAskedFor(settings)).Select(row => (string.Empty, row));
-        IEnumerable<(string Prefix, Row Row)> ofServices = settings.Sections("services").SelectMany((service, i) =>
-            _sparedOfServices.Where(row => row.IsAskedFor(service)).Select(row => ($"services[{i}].", row)));
-        return ofAgent.Concat(ofServices)
-            .DistinctBy(found => found.Row.Missing, StringComparer.Ordinal)
-            .Select(found => $"{found.Prefix}{found.Row.Path}: this build does not implement {found.Row.Missing} yet; the agent runs without it");
+        return _spared.Where(row => row.IsAskedFor(settings))
+            .DistinctBy(row => row.Missing, StringComparer.Ordinal)
+            .Select(row => $"{row.Path}: this build does not implement {row.Missing} yet; the agent runs without it");
     }
 
-    /// <summary>Null when everything that is asked for exists, or can be done without.</summary>
-    public static string? FirstMissedIn(Settings settings)
+    /// <summary>One line for each refused key. Null when everything that is asked for exists, or can be done without.</summary>
+    public static string? MissedIn(Settings settings)
     {
-        string? refusal = FirstIn(settings, string.Empty, _missed);
-        IReadOnlyList<Settings> services = settings.Sections("services");
-        for (int i = 0; refusal is null && i < services.Count; i++)
-        {
-            refusal = FirstIn(services[i], $"services[{i}].", _serviceRows);
-            IReadOnlyList<Settings> upstreams = services[i].Section("proxy").Sections("upstreams");
-            for (int j = 0; refusal is null && j < upstreams.Count; j++)
-            {
-                refusal = FirstIn(upstreams[j], $"services[{i}].proxy.upstreams[{j}].", _upstreamRows);
-            }
-        }
-
-        return refusal;
+        string[] lines =
+        [
+            .. Refusals(settings, string.Empty, _missed),
+            .. settings.Sections("services").SelectMany((service, i) => MissedInService(service, $"services[{i}].")),
+        ];
+        return lines.Length > 0 ? string.Join('\n', lines) : null;
     }
 
-    private static string? FirstIn(Settings settings, string prefix, Row[] rows)
-    {
-        foreach (Row row in rows)
-        {
-            if (row.IsAskedFor(settings))
-            {
-                return $"{prefix}{row.Path}: this build does not implement {row.Missing} yet; remove the key";
-            }
-        }
+    public static IEnumerable<string> MissedInService(Settings service, string prefix) => service.Section("proxy").Sections("upstreams")
+        .SelectMany((upstream, i) => Refusals(upstream, $"{prefix}proxy.upstreams[{i}].", _upstreamRows));
 
-        return null;
-    }
+    private static IEnumerable<string> Refusals(Settings settings, string prefix, Row[] rows) => rows
+        .Where(row => row.IsAskedFor(settings))
+        .Select(row => $"{prefix}{row.Path}: this build does not implement {row.Missing} yet; remove the key");
 
     /// <summary>A dot parts a section from its key.</summary>
     private static object? ValueAt(Settings settings, string path)

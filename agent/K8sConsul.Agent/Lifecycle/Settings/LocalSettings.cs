@@ -17,6 +17,8 @@ internal static class LocalSettings
         EnableScriptChecks = config.Checks.EnableRemoteScripts,
         EnableLocalScriptChecks = config.Checks.EnableLocalScripts,
         DeregisterIntervalMin = config.Timing.CheckDeregisterIntervalMin,
+        SidecarPorts = new PortRange(config.Ports.SidecarMin, config.Ports.SidecarMax),
+        ExposePorts = new PortRange(config.Ports.ExposeMin, config.Ports.ExposeMax),
     };
 
     public static CheckSchedulerOptions Checks(RuntimeConfig config) => new() { OutputMaxSize = config.Checks.OutputBytesMax };

@@ -55,6 +55,7 @@ internal static class ServerSettings
                 : new GoDuration(10_000_000_000),
             KvValueBytesMax = (long)config.Limits.KvValueBytesMax,
             TxnBytesMax = (long)config.Limits.TxnRequestBytesMax,
+            Mesh = new MeshOptions { IsEnabled = config.Mesh.Enabled, AllowsByDefault = config.Mesh.AllowsByDefault },
             Acl = AclSettings.Of(agent),
             CoordinatePeriod = config.Timing.CoordinateUpdatePeriod,
             Autopilot = new AutopilotRecord

@@ -17,8 +17,11 @@ public sealed record ServiceDefinition(ServiceRecord Record)
     /// <summary>It has a <c>connect</c> block, even if an empty one.</summary>
     public bool HasConnect { get; init; }
 
-    /// <summary>It asks for <c>connect.sidecar_service</c>, which this build does not register.</summary>
-    public bool HasSidecarService { get; init; }
+    /// <summary><c>connect.sidecar_service</c> as given; <see cref="Sidecars"/> adds its defaults.</summary>
+    public ServiceDefinition? Sidecar { get; init; }
+
+    /// <inheritdoc cref="LocalService.IsSidecar"/>
+    public bool IsSidecar { get; init; }
 
     public string Name => Record.Service;
 
@@ -31,7 +34,7 @@ public sealed record ServiceDefinition(ServiceRecord Record)
         : FormattableString.Invariant($"service:{Id}:{position + 1}");
 
     /// <summary>The first rule that the definition breaks, in the words and order of the API, or null.</summary>
-    public string? Validate() => ServiceRules.Service(Record, HasSidecarService, Checks.Select(static check => check.Record));
+    public string? Validate() => ServiceRules.Service(Record, Sidecar is not null, Checks.Select(static check => check.Record));
 
     /// <summary>
     /// The record as it is registered: with node and id, and with the address copied into the tagged addresses of its family

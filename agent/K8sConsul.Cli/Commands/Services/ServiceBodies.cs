@@ -38,9 +38,9 @@ internal static class ServiceBodies
             EnableTagOverride = service.EnableTagOverride,
             Token = Said(definition.Token),
             Checks = definition.Checks.Length > 0 ? definition.Checks.Select(CheckOf).ToList() : null,
-
-            // Without its sidecar, as the agent registers the services of its own files. The reader of the file has warned of it.
-            Connect = definition.HasConnect ? new ServiceConnect { Native = service.ConnectNative } : null,
+            Connect = definition.HasConnect
+                ? new ServiceConnect { Native = service.ConnectNative, SidecarService = definition.Sidecar is { } proxy ? Of(proxy) : null }
+                : null,
             Proxy = service.Proxy is null ? null : ProxyOf(service.Proxy),
         };
     }

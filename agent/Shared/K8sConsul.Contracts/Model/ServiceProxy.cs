@@ -18,6 +18,15 @@ public sealed class ServiceProxy
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int LocalServicePort { get; set; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? LocalServiceSocketPath { get; set; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Mode { get; set; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ServiceTransparentProxy? TransparentProxy { get; set; }
+
     /// <summary>The proxy's own settings; Consul keeps them as they are.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Dictionary<string, JsonElement>? Config { get; set; }
@@ -49,9 +58,24 @@ public sealed class ServiceUpstream
     public int LocalBindPort { get; set; }
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? LocalBindSocketPath { get; set; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? LocalBindSocketMode { get; set; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Dictionary<string, JsonElement>? Config { get; set; }
 
     public MeshGatewayMode MeshGateway { get; set; } = new();
+}
+
+public sealed class ServiceTransparentProxy
+{
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int OutboundListenerPort { get; set; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool DialedDirectly { get; set; }
 }
 
 public sealed class MeshGatewayMode

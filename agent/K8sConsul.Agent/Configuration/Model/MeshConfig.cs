@@ -1,0 +1,17 @@
+namespace K8sConsul.Agent.Configuration;
+
+/// <summary>An agent's settings for the service mesh.</summary>
+public sealed record MeshConfig
+{
+    /// <summary><c>connect.enabled</c>. Only the value of servers counts.</summary>
+    public required bool Enabled { get; init; }
+
+    /// <summary><c>default_intention_policy</c>: <c>allow</c>, <c>deny</c>, or empty to follow the ACL default policy.</summary>
+    public required string DefaultIntentionPolicy { get; init; }
+
+    /// <summary>The decision where no intention applies.</summary>
+    public required bool AllowsByDefault { get; init; }
+
+    /// <summary><c>enable_central_service_config</c>: proxies inherit from <c>proxy-defaults</c> and <c>service-defaults</c>.</summary>
+    public required bool MergesCentralConfig { get; init; }
+}
