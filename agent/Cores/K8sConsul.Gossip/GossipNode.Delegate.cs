@@ -9,6 +9,8 @@ public sealed partial class GossipNode
 {
     private sealed class MemberlistDelegate(GossipNode node) : IMemberlistDelegate
     {
+        public bool HasBroadcasts => node._intents.Count + node._queries.Count + node._events.Count > 0;
+
         public bool JudgesMembers => node._self.MergeRule is not null;
 
         public string? RefuseAlive(in Alive alive) => node._self.MergeRule!(

@@ -58,6 +58,8 @@ public sealed partial class GossipNode
     /// <summary>The effects since the last call, in the order in which they must be carried out.</summary>
     public IReadOnlyList<GossipEffect> TakeEffects()
     {
+        // Every input ends here, so this sees whatever it has queued.
+        _memberlist.ResumeGossip();
         List<GossipEffect> taken = _context.Effects;
         _context.Effects = [];
         return taken;

@@ -22,6 +22,26 @@ public sealed class PoolSimulationTests
         Assert.DoesNotContain(pool.Nodes, node => node.MemberEvents.Exists(e => e.Kind == MemberEventKind.Failed));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(5)]
+    public void Gossip_rounds_pause_while_there_is_nothing_to_send(int count)
+    {
+        var pool = new SimulatedPool(seed: 1);
+        pool.AddMany(count);
+        pool.RunFor(TimeSpan.FromMinutes(1));
+        long settled = Rounds();
+
+        pool.RunFor(TimeSpan.FromMinutes(1));
+        Assert.Equal(settled, Rounds());
+
+        pool.Join(pool.Add("late"), pool.Nodes[0]);
+        pool.RunFor(TimeSpan.FromMilliseconds(250));
+        Assert.True(Rounds() > settled);
+
+        long Rounds() => pool.Nodes[0].Core.Counters.GossipRounds;
+    }
+
     /// <summary>
     /// Two datacenters of three servers meet as agents bring them together: one server joins the other datacenter, and all join those of their own
     /// whom they miss. News spreads meanwhile to those who are known already; nobody may have to wait for the routine exchange after a minute.

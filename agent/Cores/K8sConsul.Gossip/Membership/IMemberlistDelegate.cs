@@ -5,6 +5,8 @@ namespace K8sConsul.Gossip;
 /// <summary>What the membership layer asks of, and tells, the layer on top of it (Serf).</summary>
 internal interface IMemberlistDelegate
 {
+    bool HasBroadcasts { get; }
+
     /// <summary>Whether the layer wants to judge members at all; then those without full version bytes are not taken.</summary>
     bool JudgesMembers { get; }
 

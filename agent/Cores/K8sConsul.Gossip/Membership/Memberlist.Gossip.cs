@@ -5,12 +5,34 @@ namespace K8sConsul.Gossip;
 /// <summary>Dissemination: a few random members get the news in every round.</summary>
 internal sealed partial class Memberlist
 {
+    /// <summary>The time of the last round while there is nothing to send. Empty rounds would be most of an idle agent's wake-ups.</summary>
+    private TimeSpan? _gossipPausedAt;
+
+    private bool HasGossip => _nodes.Count > 1 && (_broadcasts.Count > 0 || _delegate.HasBroadcasts);
+
+    /// <summary>If there is something to send again, schedules the next round for the time at which it would have come anyway.</summary>
+    public void ResumeGossip()
+    {
+        if (_gossipPausedAt is { } paused && HasGossip)
+        {
+            _gossipPausedAt = null;
+            long interval = _options.GossipInterval.Ticks;
+            _context.After(TimeSpan.FromTicks(interval - ((_context.Now - paused).Ticks % interval)), GossipTick);
+        }
+    }
+
     private void StartGossiping() => _context.After(_context.Random.Next(_options.GossipInterval), GossipTick);
 
     private void GossipTick()
     {
-        _context.After(_options.GossipInterval, GossipTick);
         _counters = _counters with { GossipRounds = _counters.GossipRounds + 1 };
+        if (!HasGossip)
+        {
+            _gossipPausedAt = _context.Now;
+            return;
+        }
+
+        _context.After(_options.GossipInterval, GossipTick);
         int space = _options.PacketBytesMax - CompoundPacket.HeaderBytes - _codec.OverheadBytes;
         foreach (NodeRecord node in RandomNodes(_options.GossipNodes, IsWorthTelling))
         {
