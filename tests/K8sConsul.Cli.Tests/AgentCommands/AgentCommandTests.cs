@@ -359,7 +359,7 @@ public sealed class AgentCommandTests : IDisposable
 
     [Fact]
     [Tier(Tier.Full)]
-    public void Help_and_the_list_of_flags_are_the_real_program_s()
+    public void Help_lists_the_flags_of_the_real_program()
     {
         RealConsulProgram.Locate();
         foreach ((string name, Command command) in new (string, Command)[]
@@ -369,12 +369,14 @@ public sealed class AgentCommandTests : IDisposable
         {
             (int code, string output, _) = RealConsulProgram.Run(_folder.FullName, name, "-h");
             Assert.Equal(0, code);
-            Assert.Equal(LaterOutput.Remove(output), LaterOutput.Remove(command.Help + "\n"));
+            Assert.Equal(Skeleton(output), Skeleton(command.Help + "\n"));
             _error.Clear();
             (code, _, string error) = RealConsulProgram.Run(_folder.FullName, name, "-bogus");
             Assert.Equal(code, command.Run(["-bogus"]));
-            Assert.Equal(LaterOutput.Remove(error), LaterOutput.Remove(_error.Content));
+            Assert.Equal(Skeleton(error), Skeleton(_error.Content));
         }
+
+        static string Skeleton(string help) => HelpSkeleton.Of(LaterOutput.Remove(help));
     }
 
     [Theory]

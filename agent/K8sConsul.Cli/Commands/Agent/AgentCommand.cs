@@ -28,8 +28,8 @@ internal sealed class AgentCommand : Command
     protected override string UsageText => """
         Usage: consul agent [options]
 
-          Starts the Consul agent and runs until an interrupt is received. The
-          agent represents a single node in a cluster.
+          Runs a server or a client agent in the foreground, until it gets SIGINT or
+          SIGTERM. SIGHUP reloads its configuration.
         """;
 
     protected override void OnRefused(string error)

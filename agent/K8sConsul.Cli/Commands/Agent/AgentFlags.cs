@@ -8,97 +8,80 @@ internal sealed class AgentFlags
 {
     private static readonly Row[] _texts =
     [
-        new("advertise", "advertise_addr", "Sets the advertise address to use."),
-        new("advertise-wan", "advertise_addr_wan", "Sets address to advertise on WAN instead of -advertise address."),
-        new("alt-domain", "alt_domain", "Alternate domain to use for DNS interface."),
-        new("bind", "bind_addr", "Sets the bind address for cluster communication."),
-        new("client", "client_addr",
-            "Sets the address to bind for client access. This includes RPC, DNS, HTTP, HTTPS and gRPC (if configured)."),
-        new("data-dir", "data_dir", "Path to a data directory to store agent state."),
-        new("datacenter", "datacenter", "Datacenter of the agent."),
-        new("default-query-time", "default_query_time",
-            "the amount of time a blocking query will wait before Consul will force a response. This value can be "
-            + "overridden by the 'wait' query parameter."),
-        new("domain", "domain", "Domain to use for DNS interface."),
-        new("encrypt", "encrypt", "Provides the gossip encryption key."),
-        new("log-file", "log_file", "Path to the file the logs get written to"),
-        new("log-level", "log_level", "Log level of the agent."),
-        new("log-rotate-duration", "log_rotate_duration", "Time after which log rotation needs to be performed"),
-        new("max-query-time", "max_query_time",
-            "the maximum amount of time a blocking query can wait before Consul will force a response. Consul applies "
-            + "jitter to the wait time. The jittered time will be capped to MaxQueryTime."),
-        new("node", "node_name", "Name of this node. Must be unique in the cluster."),
-        new("node-id", "node_id",
-            "A unique ID for this node across space and time. Defaults to a randomly-generated ID that persists in the "
-            + "data-dir."),
-        new("pid-file", "pid_file", "Path to file to store agent PID."),
-        new("retry-interval", "retry_interval", "Time to wait between join attempts."),
-        new("retry-interval-wan", "retry_interval_wan", "Time to wait between join -wan attempts."),
-        new("segment", "segment", "(Enterprise-only) Sets the network segment to join."),
-        new("serf-lan-bind", "serf_lan", "Address to bind Serf LAN listeners to."),
-        new("serf-wan-bind", "serf_wan", "Address to bind Serf WAN listeners to."),
-        new("ui-content-path", "ui_content_path", "Sets the external UI path to a string. Defaults to: /ui/ "),
-        new("ui-dir", "ui_dir", "Path to directory containing the web UI resources."),
+        new("advertise", "advertise_addr", "The address at which other agents reach this one. Default: -bind."),
+        new("advertise-wan", "advertise_addr_wan", "The address at which other datacenters reach this agent."),
+        new("alt-domain", "alt_domain", "A second DNS domain with the same names."),
+        new("bind", "bind_addr", "The local address for gossip and server RPC."),
+        new("client", "client_addr", "The local addresses for HTTP, HTTPS and DNS. Default: 127.0.0.1."),
+        new("data-dir", "data_dir", "Where the agent keeps its data. Required without -dev."),
+        new("datacenter", "datacenter", "The datacenter's name. Default: dc1."),
+        new("default-query-time", "default_query_time", "How long a blocking query without ?wait waits. Default: 5m."),
+        new("domain", "domain", "The DNS domain. Default: consul."),
+        new("encrypt", "encrypt", "The key that encrypts gossip, from 'consul keygen'."),
+        new("log-file", "log_file", "Also writes the log to this file or directory."),
+        new("log-level", "log_level", "trace, debug, info, warn or error. Default: info."),
+        new("log-rotate-duration", "log_rotate_duration", "The age at which a log file is rotated. Default: 24h."),
+        new("max-query-time", "max_query_time", "The upper limit of a blocking query's ?wait. Default: 10m."),
+        new("node", "node_name", "The node's name, unique in its datacenter. Default: the host name."),
+        new("node-id", "node_id", "The node's UUID. Default: one that the agent generates and stores."),
+        new("pid-file", "pid_file", "Writes the process ID to this file."),
+        new("retry-interval", "retry_interval", "The pause after a failed join. Default: 30s."),
+        new("retry-interval-wan", "retry_interval_wan", "The pause after a failed WAN join. Default: 30s."),
+        new("segment", "segment", "Refused: network segments are not supported."),
+        new("serf-lan-bind", "serf_lan", "The local address for LAN gossip. Default: -bind."),
+        new("serf-wan-bind", "serf_wan", "The local address for WAN gossip. Default: -bind."),
+        new("ui-content-path", "ui_content_path", "The URL path of the web UI. Default: /ui/."),
+        new("ui-dir", "ui_dir", "Serves this directory in place of the built-in web UI."),
     ];
 
     private static readonly Row[] _switches =
     [
         new("auto-reload-config", "auto_reload_config", "Reloads the configuration when its files or certificates change."),
-        new("bootstrap", "bootstrap", "Sets server to bootstrap mode."),
-        new("disable-host-node-id", "disable_host_node_id",
-            "Setting this to true will prevent Consul from using information from the host to generate a node ID, and "
-            + "will cause Consul to generate a random node ID instead."),
-        new("disable-keyring-file", "disable_keyring_file", "Disables the backing up of the keyring to a file."),
-        new("enable-local-script-checks", "enable_local_script_checks", "Enables health check scripts from configuration file."),
-        new("enable-script-checks", "enable_script_checks", "Enables health check scripts."),
-        new("log-json", "log_json", "Output logs in JSON format."),
+        new("bootstrap", "bootstrap", "This server elects itself. Give it to one server at most."),
+        new("disable-host-node-id", "disable_host_node_id", "With false, the node ID is derived from the host's ID."),
+        new("disable-keyring-file", "disable_keyring_file", "Keeps gossip keys in memory only."),
+        new("enable-local-script-checks", "enable_local_script_checks", "Allows script checks in configuration files only."),
+        new("enable-script-checks", "enable_script_checks", "Allows script checks, also those registered over HTTP."),
+        new("log-json", "log_json", "Writes each log line as a JSON object."),
         new("non-voting-server", "non_voting_server", "The old name of -read-replica."),
         new("read-replica", "read_replica", "The server receives the replicated data and serves reads, but does not vote."),
-        new("rejoin", "rejoin_after_leave", "Ignores a previous leave and attempts to rejoin the cluster."),
-        new("server", "server", "Switches agent to server mode."),
-        new("syslog", "enable_syslog", "Enables logging to syslog."),
-        new("ui", "ui", "Enables the built-in static web UI server."),
+        new("rejoin", "rejoin_after_leave", "Joins the last known members, even after a graceful leave."),
+        new("server", "server", "Runs a server instead of a client agent."),
+        new("syslog", "enable_syslog", "Also writes the log to syslog."),
+        new("ui", "ui", "Serves the web UI."),
     ];
 
     private static readonly Row[] _numbers =
     [
-        new("bootstrap-expect", "bootstrap_expect", "Sets server to expect bootstrap mode."),
-        new("check_output_max_size", "check_output_max_size", "Sets the maximum output size for checks on this agent"),
-        new("dns-port", "ports.dns", "DNS port to use."),
-        new("grpc-port", "ports.grpc", "Sets the gRPC API port to listen on (currently needed for Envoy xDS only)."),
-        new("grpc-tls-port", "ports.grpc_tls", "Sets the gRPC-TLS API port. This build does not listen on it."),
-        new("http-port", "ports.http", "Sets the HTTP API port to listen on."),
-        new("https-port", "ports.https", "Sets the HTTPS API port to listen on."),
-        new("log-rotate-bytes", "log_rotate_bytes", "Maximum number of bytes that should be written to a log file"),
-        new("log-rotate-max-files", "log_rotate_max_files", "Maximum number of log file archives to keep"),
-        new("protocol", "protocol", "Sets the protocol version. Defaults to latest."),
-        new("raft-protocol", "raft_protocol", "Sets the Raft protocol version. Defaults to latest."),
-        new("retry-max", "retry_max", "Maximum number of join attempts. Defaults to 0, which will retry indefinitely."),
-        new("retry-max-wan", "retry_max_wan",
-            "Maximum number of join -wan attempts. Defaults to 0, which will retry indefinitely."),
-        new("serf-lan-port", "ports.serf_lan", "Sets the Serf LAN port to listen on."),
-        new("serf-wan-port", "ports.serf_wan", "Sets the Serf WAN port to listen on."),
-        new("server-port", "ports.server", "Sets the server port to listen on."),
+        new("bootstrap-expect", "bootstrap_expect", "The first election starts when this many servers have joined."),
+        new("check_output_max_size", "check_output_max_size", "The bytes of a check's output that are kept. Default: 4096."),
+        new("dns-port", "ports.dns", "The port for DNS. Default: 8600."),
+        new("grpc-port", "ports.grpc", "Has no effect: there is no xDS server."),
+        new("grpc-tls-port", "ports.grpc_tls", "Has no effect: there is no xDS server."),
+        new("http-port", "ports.http", "The port for HTTP. Default: 8500."),
+        new("https-port", "ports.https", "The port for HTTPS. Default: none."),
+        new("log-rotate-bytes", "log_rotate_bytes", "The size at which a log file is rotated. Default: no limit."),
+        new("log-rotate-max-files", "log_rotate_max_files", "How many rotated log files are kept. Default: all."),
+        new("protocol", "protocol", "The Consul protocol version to announce, 2 or 3."),
+        new("raft-protocol", "raft_protocol", "The Raft protocol version. Only 3 is implemented."),
+        new("retry-max", "retry_max", "The agent exits after this many failed retries of a join. Default: no limit."),
+        new("retry-max-wan", "retry_max_wan", "Like -retry-max, for the WAN."),
+        new("serf-lan-port", "ports.serf_lan", "The port for LAN gossip. Default: 8301."),
+        new("serf-wan-port", "ports.serf_wan", "The port for WAN gossip. Default: 8302."),
+        new("server-port", "ports.server", "The port for server RPC. Default: 8300."),
     ];
 
     private static readonly Row[] _lists =
     [
-        new("allow-write-http-from", "http_config.allow_write_http_from",
-            "Only allow write endpoint calls from given network. CIDR format, can be specified multiple times."),
-        new("join", "start_join", "Address of an agent to join at start time. Can be specified multiple times."),
-        new("join-wan", "start_join_wan", "Address of an agent to join -wan at start time. Can be specified multiple times."),
-        new("primary-gateway", "primary_gateways",
-            "Address of a mesh gateway in the primary datacenter to use to bootstrap WAN federation at start time with "
-            + "retries enabled. Can be specified multiple times."),
-        new("recursor", "recursors", "Address of an upstream DNS server. Can be specified multiple times."),
-        new("retry-join", "retry_join",
-            "Address of an agent to join at start time with retries enabled. Can be specified multiple times."),
-        new("retry-join-wan", "retry_join_wan",
-            "Address of an agent to join -wan at start time with retries enabled. Can be specified multiple times."),
-        new("serf-lan-allowed-cidrs", "serf_lan_allowed_cidrs",
-            "Networks (eg: 192.168.1.0/24) allowed for Serf LAN. Can be specified multiple times."),
-        new("serf-wan-allowed-cidrs", "serf_wan_allowed_cidrs",
-            "Networks (eg: 192.168.1.0/24) allowed for Serf WAN (other datacenters). Can be specified multiple times."),
+        new("allow-write-http-from", "http_config.allow_write_http_from", "A CIDR block that may write over HTTP. Repeatable."),
+        new("join", "start_join", "The older form of -retry-join. Repeatable."),
+        new("join-wan", "start_join_wan", "The older form of -retry-join-wan. Repeatable."),
+        new("primary-gateway", "primary_gateways", "Refused: federation through mesh gateways is not supported."),
+        new("recursor", "recursors", "A DNS server for names outside the domain. Repeatable."),
+        new("retry-join", "retry_join", "An agent to join, with retries, or a provider=k8s query. Repeatable."),
+        new("retry-join-wan", "retry_join_wan", "A server of another datacenter to join, with retries. Repeatable."),
+        new("serf-lan-allowed-cidrs", "serf_lan_allowed_cidrs", "A CIDR block that LAN members must be in. Repeatable."),
+        new("serf-wan-allowed-cidrs", "serf_wan_allowed_cidrs", "A CIDR block that WAN members must be in. Repeatable."),
     ];
 
     private readonly List<string> _paths = [];
@@ -135,23 +118,12 @@ internal sealed class AgentFlags
             _listFlags.Add((row.Path, flags.Strings(row.Name, row.Usage)));
         }
 
-        _nodeMeta = flags.List<KeyValuePair<string, string>>(
-            "node-meta",
-            "An arbitrary metadata key/value pair for this node, of the format `key:value`. Can be specified multiple times.",
-            ParseNodeMeta);
-        flags.List<string>(
-            "config-dir",
-            "Path to a directory to read configuration files from. This will read every file ending in '.json' as configuration in "
-            + "this directory in alphabetical order. Can be specified multiple times.",
-            TakePath);
-        flags.List<string>(
-            "config-file",
-            "Path to a file in JSON or HCL format with a matching file extension. Can be specified multiple times.",
-            TakePath);
-        _format = flags.String(
-            "config-format", "Config files are in this format irrespective of their extension. Must be 'hcl' or 'json'");
-        _devMode = flags.Optional("dev", "Starts the agent in development mode.", FlagKinds.ConsulBool);
-        _fragments = flags.Strings("hcl", "hcl config fragment. Can be specified multiple times.");
+        _nodeMeta = flags.List<KeyValuePair<string, string>>("node-meta", "Node metadata as `key:value`. Repeatable.", ParseNodeMeta);
+        flags.List<string>("config-dir", "Reads the .hcl and .json files of a directory, sorted by name. Repeatable.", TakePath);
+        flags.List<string>("config-file", "Reads a .hcl or .json file. Repeatable.", TakePath);
+        _format = flags.String("config-format", "Reads every file as hcl or json, whatever its name.");
+        _devMode = flags.Optional("dev", "Runs one server that keeps its data in memory, for development.", FlagKinds.ConsulBool);
+        _fragments = flags.Strings("hcl", "Configuration in HCL, as in a file. Repeatable.");
     }
 
     /// <summary>After parsing: where the configuration comes from.</summary>

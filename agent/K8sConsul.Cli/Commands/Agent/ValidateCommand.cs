@@ -21,25 +21,17 @@ internal sealed class ValidateCommand : Command
         : base(terminal)
     {
         _host = host;
-        _format = Flags.String(
-            "config-format", "Config files are in this format irrespective of their extension. Must be 'hcl' or 'json'");
-        _quiet = Flags.Bool("quiet", "When given, a successful run will produce no output.");
+        _format = Flags.String("config-format", "Reads every file as hcl or json, whatever its name.");
+        _quiet = Flags.Bool("quiet", "Prints errors only.");
     }
 
     protected override string UsageText => """
         Usage: consul validate [options] FILE_OR_DIRECTORY...
 
-          Performs a thorough sanity test on Consul configuration files. For each file
-          or directory given, the validate command will attempt to parse the contents
-          just as the "consul agent" command would, and catch any errors.
+          Loads configuration files as an agent would, and reports their errors. Name
+          all files of the agent together, because some rules span several files.
 
-          This is useful to do a test of the configuration only, without actually
-          starting the agent. This performs all of the validation the agent would, so
-          this should be given the complete set of configuration files that are going
-          to be loaded by the agent. This command cannot operate on partial
-          configuration fragments since those won't pass the full agent validation.
-
-          Returns 0 if the configuration is valid, or 1 if there are problems.
+          The exit code is 1 for an invalid configuration, and otherwise 0.
         """;
 
     protected override void OnRefused(string error)

@@ -49,17 +49,10 @@ internal sealed class TlsCertCreateCommand : TlsCommand
     protected override string UsageText => """
         Usage: consul tls cert create [options]
 
-          Creates a certificate with the authority that "consul tls ca create" has
+          Creates a certificate with the CA that "consul tls ca create" has
           made. One for a server:
 
               $ consul tls cert create -server
-              ==> WARNING: Server Certificates grants authority to become a
-                  server and access all state in the cluster including root keys
-                  and all ACL tokens. Do not distribute them to production hosts
-                  that are not server nodes. Store them as securely as CA keys.
-              ==> Using consul-agent-ca.pem and consul-agent-ca-key.pem
-              ==> Saved dc1-server-consul-0.pem
-              ==> Saved dc1-server-consul-0-key.pem
 
           One for a client agent, and one for the command line:
 
