@@ -13,15 +13,19 @@ RUN dotnet publish operator/K8sConsul.Operator -c Release -o /out
 COPY registrator registrator
 RUN dotnet publish registrator/K8sConsul.Registrator -c Release -o /out
 
-# A system of busybox, curl, jq, and the libraries that they and .NET load: a tenth of the one that they are taken from. tini is process 1: it reaps the
+# A system of busybox, curl, jq, iptables, and the libraries that they and .NET load: a tenth of the one that they are taken from. tini is process 1: it reaps the
 # orphans of script checks and of "docker exec", and passes signals on. With it no program has to do that itself.
 FROM mcr.microsoft.com/dotnet/runtime-deps:10.0 AS system
-RUN apt-get update && apt-get install -y --no-install-recommends busybox-static ca-certificates curl jq tini && rm -rf /var/lib/apt/lists/*
+RUN apt-get update && apt-get install -y --no-install-recommends busybox-static ca-certificates curl iptables jq tini && rm -rf /var/lib/apt/lists/*
 WORKDIR /system
 RUN mkdir -p bin etc/ssl/certs tmp usr/bin usr/lib/ssl usr/local/bin usr/share consul/data consul/config \
  && cp /bin/busybox bin/ && for name in $(busybox --list); do [ "$name" = busybox ] || ln -s busybox "bin/$name"; done \
  && for file in /usr/bin/curl /usr/bin/jq /usr/bin/setpriv /usr/bin/tini $(ldconfig -p | grep -oE '/[^ ]*/lib(dl|pthread|resolv|rt|ssl|stdc\+\+)\.so\.[0-9]+$'); do \
       cp -L --parents "$file" $(ldd "$file" | grep -oE '/[^ ]+') .; done \
+ # For `consul connect redirect-traffic`: both backends, with the extensions that its rules use.
+ && for file in /usr/sbin/xtables-*-multi $(ls /usr/lib/*/xtables/* | grep -E '_(standard|tcp|udp|owner|comment|REDIRECT|DNAT|REJECT)\.so$'); do \
+      cp -L --parents "$file" $(ldd "$file" | grep -oE '/[^ ]+') .; done \
+ && cp -P /usr/sbin/ip*tables-nft* /usr/sbin/ip*tables-legacy* usr/sbin/ && mkdir run \
  && cp -r /usr/share/zoneinfo usr/share/ \
  && cp /etc/ssl/certs/ca-certificates.crt etc/ssl/certs/ && ln -s /etc/ssl/certs/ca-certificates.crt usr/lib/ssl/cert.pem \
  # The numbers of the official image's user, so that volumes go from one image to the other.
