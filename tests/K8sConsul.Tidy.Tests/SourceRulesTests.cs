@@ -64,7 +64,7 @@ public sealed partial class SourceRulesTests
         [
             ".ci", ".dockerignore", ".editorconfig", ".git", ".gitignore", "ARCHITECTURE.md", "Directory.Build.props", "Directory.Build.targets",
             "Directory.Packages.props", "Dockerfile", "K8sConsul.sln", "README.md", "agent", "artifacts", "charts", "crds", "docs", "global.json",
-            "operator", "registrator", "tests", "CONTRIBUTING.md", "SECURITY.md", "THIRD-PARTY-NOTICES.md",
+            "operator", "registrator", "tests", "CONTRIBUTING.md", "SECURITY.md", "THIRD-PARTY-NOTICES.md", ".github",
         ];
         foreach (string entry in Directory.EnumerateFileSystemEntries(Repository.Root))
         {
