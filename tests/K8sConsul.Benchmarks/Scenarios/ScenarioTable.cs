@@ -20,6 +20,8 @@ internal static class ScenarioTable
         new KeysScenario(options),
         new CommandsScenario(options),
         new TemplateScenario(options, ours),
+        new MeshScenario(options, layer: 4),
+        new MeshScenario(options, layer: 7),
         new GrowthScenario(options),
     ];
 }

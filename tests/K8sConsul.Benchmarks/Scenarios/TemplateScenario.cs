@@ -61,7 +61,7 @@ internal sealed class TemplateScenario(BenchmarkOptions options, string program)
         string configuration = Path.Combine(folder, "template.hcl");
         File.WriteAllText(configuration, $"{Connections}template {{ source = \"{source}\" destination = \"{destination}\" }}");
         using var file = new RenderedFile(destination);
-        using var runner = TemplateProcess.Start(program, server, configuration);
+        using var runner = new ChildProcess(program, "template", "-consul-addr=" + server.HttpAddress, "-config=" + configuration);
         file.WaitFor($"<{ServiceName(reaction.Services - 1)}:1>");
 
         double[] times = new double[options.TemplateChanges];
@@ -101,7 +101,7 @@ internal sealed class TemplateScenario(BenchmarkOptions options, string program)
         string path = Path.Combine(folder, "template.hcl");
         File.WriteAllText(path, configuration.ToString());
         using var file = new RenderedFile(Path.Combine(folder, Invariant($"{last}.txt")));
-        using var runner = TemplateProcess.Start(program, server, path);
+        using var runner = new ChildProcess(program, "template", "-consul-addr=" + server.HttpAddress, "-config=" + path);
         file.WaitFor(Invariant($"value {last}"));
 
         // What starting left to do.
