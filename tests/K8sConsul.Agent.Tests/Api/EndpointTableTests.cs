@@ -44,13 +44,13 @@ public sealed partial class EndpointTableTests
         """
         # Endpoints
 
-        The HTTP API, with the number of calls that tests make to it and to Consul 1.8.7, and whose answers they compare. The last column tells where the answers differ on
-        purpose. Calls are counted in the [conformance scripts](../tests/K8sConsul.Conformance.Tests/Testdata/README.md); a test makes this page (`EndpointTableTests`).
+        The HTTP API, with the number of requests whose responses tests compare with those of Consul 1.8.7. The last column states where they differ on purpose.
+        This page is generated.
 
-        A row without numbers is of later releases of Consul, such as [peerings](peering.md), about certificates for the service mesh, or K8sConsul's own, such as
-        [`/v1/operator/cluster`](telemetry.md#state-of-the-cluster). Such calls have tests without Consul 1.8.7 beside them.
+        A row without numbers is from a later release of Consul, such as [peerings](peering.md), or K8sConsul's own, such as
+        [`/v1/operator/cluster`](telemetry.md#state-of-the-cluster). These are tested without Consul 1.8.7.
 
-        | call | answered | errors | permission denied | blocking | differences |
+        | endpoint | successes | errors | permission denied | blocking | differences |
         |---|--:|--:|--:|--:|---|
 
         """;
