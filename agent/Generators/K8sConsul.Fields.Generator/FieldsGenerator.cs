@@ -10,6 +10,7 @@ public sealed class FieldsGenerator : IIncrementalGenerator
     {
         Register(context, "K8sConsul.State.Records.WireRecordAttribute", static type => StorageEmitter.Emit(new RecordModel(type)));
         Register(context, "K8sConsul.Server.Api.Shapes.ApiRecordsAttribute", ApiEmitter.Emit);
+        Register(context, "K8sConsul.Mesh.MeshRecordAttribute", MeshEmitter.Emit);
     }
 
     // The pipeline carries strings, so that the compiler can tell when nothing has changed.

@@ -22,10 +22,7 @@ internal sealed class RecordModel(INamedTypeSymbol symbol)
     public string[] Ignores => _attribute.Names(nameof(Ignores));
 
     /// <summary>In the order of their declaration.</summary>
-    public IEnumerable<FieldModel> Fields => symbol.GetMembers()
-        .OfType<IPropertySymbol>()
-        .Where(static property => property is { IsStatic: false, DeclaredAccessibility: Accessibility.Public, SetMethod: not null })
-        .Select(static property => new FieldModel(property));
+    public IEnumerable<FieldModel> Fields => symbol.SettableProperties().Select(static property => new FieldModel(property));
 
     public static RecordModel? Of(ITypeSymbol? type) =>
         type is INamedTypeSymbol named && named.Attribute("WireRecord") is not null ? new RecordModel(named) : null;

@@ -9,6 +9,10 @@ internal static class Syntax
     public static AttributeData? Attribute(this ISymbol symbol, string name) =>
         symbol.GetAttributes().FirstOrDefault(attribute => attribute.AttributeClass?.Name == name + "Attribute");
 
+    public static IEnumerable<IPropertySymbol> SettableProperties(this INamedTypeSymbol type) => type.GetMembers()
+        .OfType<IPropertySymbol>()
+        .Where(static property => property is { IsStatic: false, DeclaredAccessibility: Accessibility.Public, SetMethod: not null });
+
     public static string? Argument(this AttributeData? attribute) => attribute?.ConstructorArguments.FirstOrDefault().Value as string;
 
     public static T Option<T>(this AttributeData? attribute, string name, T absent) =>

@@ -1,0 +1,91 @@
+using System.Collections.ObjectModel;
+
+namespace K8sConsul.Mesh;
+
+/// <summary>The intentions of one destination, which is the entry's name.</summary>
+[MeshRecord]
+public sealed partial record ServiceIntentionsEntry : ConfigEntry
+{
+    public override string Kind => ConfigEntryKinds.ServiceIntentions;
+
+    [MeshField(Always = true)]
+    public IReadOnlyList<IntentionSource> Sources { get; init; } = [];
+
+    [MeshField("JWT")]
+    public JwtRequirement? Jwt { get; init; }
+
+    public IEnumerable<Intention> ToIntentions() => Sources.Select(source => Intention.Of(this, source));
+
+    /// <summary>The entry as a direct write stores it: its sources can no longer be addressed by ID.</summary>
+    public ServiceIntentionsEntry WithoutLegacyIds() => this with
+    {
+        Sources =
+        [
+            .. Sources.Select(static source => source with
+            {
+                LegacyId = string.Empty,
+                LegacyMeta = ReadOnlyDictionary<string, string>.Empty,
+                LegacyCreateTime = null,
+                LegacyUpdateTime = null,
+            }),
+        ],
+    };
+}
+
+[MeshRecord]
+public sealed partial record IntentionSource
+{
+    [MeshField(Always = true)]
+    public string Name { get; init; } = string.Empty;
+
+    public string Peer { get; init; } = string.Empty;
+
+    /// <summary>Empty, as are the next two, unless the entry was imported. A source in another namespace matches no caller.</summary>
+    public string Namespace { get; init; } = string.Empty;
+
+    public string Partition { get; init; } = string.Empty;
+
+    public string SamenessGroup { get; init; } = string.Empty;
+
+    public string Action { get; init; } = string.Empty;
+
+    public IReadOnlyList<IntentionPermission> Permissions { get; init; } = [];
+
+    [MeshField(Always = true)]
+    public int Precedence { get; init; }
+
+    /// <summary>Set if the intention was created through the API that addresses intentions by ID.</summary>
+    [MeshField("LegacyID")]
+    public string LegacyId { get; init; } = string.Empty;
+
+    [MeshField(Always = true)]
+    public string Type { get; init; } = string.Empty;
+
+    public string Description { get; init; } = string.Empty;
+
+    public IReadOnlyDictionary<string, string> LegacyMeta { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
+    public DateTimeOffset? LegacyCreateTime { get; init; }
+
+    public DateTimeOffset? LegacyUpdateTime { get; init; }
+}
+
+[MeshRecord]
+public sealed partial record IntentionPermission
+{
+    [MeshField(Always = true)]
+    public string Action { get; init; } = string.Empty;
+
+    [MeshField("HTTP")]
+    public HttpMatch? Http { get; init; }
+
+    [MeshField("JWT")]
+    public JwtRequirement? Jwt { get; init; }
+}
+
+/// <summary>Refused in writes. An imported intention that requires a JWT denies.</summary>
+[MeshRecord]
+public sealed partial record JwtRequirement
+{
+    public IReadOnlyList<object?> Providers { get; init; } = [];
+}

@@ -1,0 +1,14 @@
+namespace K8sConsul.Mesh;
+
+public static class ServiceProtocols
+{
+    public const string Tcp = "tcp";
+    public const string Http = "http";
+    public const string Http2 = "http2";
+    public const string Grpc = "grpc";
+
+    /// <summary>Whether the proxy sees single requests, which routers, splitters and L7 intentions need.</summary>
+    public static bool IsHttp(string protocol) => protocol is Http or Http2 or Grpc;
+
+    public static bool IsKnown(string protocol) => protocol is Tcp || IsHttp(protocol);
+}

@@ -1,0 +1,58 @@
+namespace K8sConsul.Mesh;
+
+/// <summary>The conditions of a route or an intention's permission. All must hold.</summary>
+[MeshRecord]
+public sealed partial record HttpMatch
+{
+    public string PathExact { get; init; } = string.Empty;
+
+    public string PathPrefix { get; init; } = string.Empty;
+
+    public string PathRegex { get; init; } = string.Empty;
+
+    /// <summary>Applies to an exact path or a prefix. Routes only.</summary>
+    public bool CaseInsensitive { get; init; }
+
+    public IReadOnlyList<HeaderMatch> Header { get; init; } = [];
+
+    /// <summary>Routes only.</summary>
+    public IReadOnlyList<QueryParamMatch> QueryParam { get; init; } = [];
+
+    public IReadOnlyList<string> Methods { get; init; } = [];
+}
+
+[MeshRecord]
+public sealed partial record HeaderMatch
+{
+    [MeshField(Always = true)]
+    public string Name { get; init; } = string.Empty;
+
+    public bool Present { get; init; }
+
+    public string Exact { get; init; } = string.Empty;
+
+    public string Prefix { get; init; } = string.Empty;
+
+    public string Suffix { get; init; } = string.Empty;
+
+    public string Contains { get; init; } = string.Empty;
+
+    public string Regex { get; init; } = string.Empty;
+
+    public bool Invert { get; init; }
+
+    public bool IgnoreCase { get; init; }
+}
+
+[MeshRecord]
+public sealed partial record QueryParamMatch
+{
+    [MeshField(Always = true)]
+    public string Name { get; init; } = string.Empty;
+
+    public bool Present { get; init; }
+
+    public string Exact { get; init; } = string.Empty;
+
+    public string Regex { get; init; } = string.Empty;
+}

@@ -1,0 +1,19 @@
+namespace K8sConsul.Mesh;
+
+public static class MeshNames
+{
+    /// <summary>The only namespace and the only partition.</summary>
+    public const string Default = "default";
+
+    public const string Wildcard = "*";
+
+    internal static string Or(this string? name, string fallback) => string.IsNullOrEmpty(name) ? fallback : name;
+
+    internal static bool IsDnsLabel(string label) =>
+        label.Length is > 0 and <= 63 && label[0] != '-' && label[^1] != '-'
+        && label.All(static c => char.IsAsciiLetterOrDigit(c) || c == '-');
+
+    /// <summary>Underscores and a final dot are allowed, as resolvers allow them.</summary>
+    internal static bool IsHostName(string name) =>
+        name.Length <= 254 && (name.EndsWith('.') ? name[..^1] : name).Replace('_', 'x').Split('.').All(IsDnsLabel);
+}

@@ -1,0 +1,102 @@
+using static K8sConsul.Go.GoText;
+using static K8sConsul.Mesh.ConfigEntryKinds;
+using static K8sConsul.Mesh.Rules.CommonRules;
+
+namespace K8sConsul.Mesh;
+
+/// <summary>
+/// The rules across entries. Only what a change affects is checked, so an invalid imported entry does not block unrelated writes.
+/// The result depends on the entries alone: every server reaches the same one.
+/// </summary>
+public static class ConfigEntryGraph
+{
+    private static readonly string[] ChainKinds = [ServiceRouter, ServiceSplitter, ServiceResolver];
+
+    /// <summary>The reason to refuse writing a valid entry into <paramref name="entries"/>, or null.</summary>
+    public static string? CheckWrite(IConfigEntries entries, ConfigEntry entry) => entry switch
+    {
+        ServiceIntentionsEntry intentions => Intentions(entries, intentions),
+        IngressGatewayEntry gateway => Ingress(entries, gateway, static _ => true),
+        _ => Permissive(entries, entry) ?? Dependents(entries, entry.Kind, entry.Name, entry),
+    };
+
+    /// <summary>The reason to refuse a deletion, or null.</summary>
+    public static string? CheckDelete(IConfigEntries entries, string kind, string name) =>
+        entries.Find(kind, name) is null ? null : Dependents(entries, kind, name, replacement: null);
+
+    private static string? Permissive(IConfigEntries entries, ConfigEntry entry) => When(
+        IsPermissive(entry) && !IsPermissive(entries.Find(entry.Kind, entry.Name))
+            && entries.Mesh() is not { AllowEnablingPermissiveMutualTls: true },
+        "cannot set MutualTLSMode=permissive because AllowEnablingPermissiveMutualTLS=false in the mesh config entry");
+
+    private static bool IsPermissive(ConfigEntry? entry) =>
+        entry is ServiceDefaultsEntry { MutualTlsMode: "permissive" } or ProxyDefaultsEntry { MutualTlsMode: "permissive" };
+
+    private static string? Dependents(IConfigEntries before, string kind, string name, ConfigEntry? replacement)
+    {
+        if (kind is not (ProxyDefaults or ServiceDefaults or ServiceRouter or ServiceSplitter or ServiceResolver))
+        {
+            return null;
+        }
+
+        var after = new Changed(before, kind, name, replacement);
+        ConfigEntry[] links = [.. ChainKinds.SelectMany(after.OfKind)];
+        IEnumerable<string> chains = kind == ProxyDefaults
+            ? links.Select(static link => link.Name).Distinct(StringComparer.Ordinal)
+            : ServicesLeadingTo(name, links);
+        return Each(chains, service => Compile(after, service))
+            ?? (kind == ProxyDefaults || ProtocolChanges(name) ? ProtocolUsers() : null);
+
+        bool ProtocolChanges(string service) => before.ProtocolOf(service) != after.ProtocolOf(service);
+
+        string? ProtocolUsers() =>
+            Each(after.OfKind(ServiceIntentions), entry =>
+                ProtocolChanges(entry.Name) ? Intentions(after, (ServiceIntentionsEntry)entry) : null)
+            ?? Each(after.OfKind(IngressGateway), entry => Ingress(after, (IngressGatewayEntry)entry, ProtocolChanges));
+    }
+
+    /// <summary>The service itself, then all whose chains may include it.</summary>
+    private static List<string> ServicesLeadingTo(string service, ConfigEntry[] links)
+    {
+        ILookup<string, string> referrers = links
+            .SelectMany(static link => link.RelatedServices(), static (link, target) => (link.Name, Target: target))
+            .ToLookup(static edge => edge.Target, static edge => edge.Name, StringComparer.Ordinal);
+        List<string> found = [service];
+        var seen = new HashSet<string>(found, StringComparer.Ordinal);
+        for (int i = 0; i < found.Count; i++)
+        {
+            found.AddRange(referrers[found[i]].Where(seen.Add));
+        }
+
+        return found;
+    }
+
+    /// <summary>Entries are replicated, so the check uses the same placeholder datacenter everywhere, as Consul does.</summary>
+    private static string? Compile(IConfigEntries entries, string service) =>
+        ChainCompiler.TryCompile(entries, new ChainRequest(service, "dc1", "consul"), out _, out string? error) ? null : error;
+
+    private static string? Intentions(IConfigEntries entries, ServiceIntentionsEntry entry)
+    {
+        string protocol = entries.ProtocolOf(entry.Name);
+        return When(
+            !ServiceProtocols.IsHttp(protocol) && entry.Sources.Any(static source => source.Permissions.Count > 0),
+            $"service {Quote(entry.Name)} has protocol {Quote(protocol)}, which is incompatible with L7 intentions permissions");
+    }
+
+    private static string? Ingress(IConfigEntries entries, IngressGatewayEntry gateway, Func<string, bool> isAffected) =>
+        Each(gateway.Listeners, listener => Each(listener.Services, service =>
+            service.Name != MeshNames.Wildcard && isAffected(service.Name) && entries.ProtocolOf(service.Name) != listener.Protocol
+                ? $"service {Quote(service.Name)} has protocol {Quote(entries.ProtocolOf(service.Name))}, "
+                    + $"which does not match defined listener protocol {Quote(listener.Protocol)}"
+                : null));
+
+    private sealed class Changed(IConfigEntries before, string changedKind, string changedName, ConfigEntry? replacement) : IConfigEntries
+    {
+        public ConfigEntry? Find(string kind, string name) =>
+            kind == changedKind && name == changedName ? replacement : before.Find(kind, name);
+
+        public IEnumerable<ConfigEntry> OfKind(string kind) => kind == changedKind
+            ? before.OfKind(kind).Where(entry => entry.Name != changedName).Append(replacement).OfType<ConfigEntry>()
+            : before.OfKind(kind);
+    }
+}

@@ -1,0 +1,61 @@
+using System.Globalization;
+using static K8sConsul.Go.GoText;
+using static K8sConsul.Mesh.Rules.CommonRules;
+
+namespace K8sConsul.Mesh.Rules;
+
+/// <summary>service-router and service-splitter.</summary>
+internal static class RoutingRules
+{
+    private static readonly string[] RetryConditions =
+    [
+        "5xx", "gateway-error", "reset", "connect-failure", "envoy-ratelimited", "retriable-4xx", "refused-stream", "cancelled",
+        "deadline-exceeded", "internal", "resource-exhausted", "unavailable",
+    ];
+
+    public static ServiceRouterEntry Normalize(ServiceRouterEntry entry) => entry with
+    {
+        Routes =
+        [
+            .. entry.Routes.Select(static route =>
+                route.Match is null ? route : route with { Match = new() { Http = HttpRules.Normalize(route.Match.Http) } }),
+        ],
+    };
+
+    public static ServiceSplitterEntry Normalize(ServiceSplitterEntry entry) =>
+        entry with { Splits = [.. entry.Splits.Select(static split => split with { Weight = ServiceSplit.Round(split.Weight) })] };
+
+    public static string? Validate(ServiceRouterEntry entry) =>
+        HttpRules.RegexCount(entry.Routes.Select(static route => route.Match?.Http))
+        ?? Each(entry.Routes, static (route, i) => Within($"Route[{i}] ", Route(route.Match?.Http ?? new(), route.Destination ?? new())));
+
+    public static string? Validate(ServiceSplitterEntry entry)
+    {
+        double sum = entry.Splits.Sum(static split => split.Weight);
+        return When(entry.Splits.Count == 0, "no splits configured")
+            ?? Unique(
+                entry.Splits.Select(split => (Service: split.Service.Or(entry.Name), Subset: split.ServiceSubset)),
+                static key => $"split destination occurs more than once: service={Quote(key.Service)}, subset={Quote(key.Subset)}")
+            ?? Each(entry.Splits, static (split, i) => Within(
+                $"Splits[{i}] ",
+                When(split.Weight is not (>= 0 and <= 100), "Weight must be between 0 and 100")
+                ?? HttpRules.Modifiers(split.RequestHeaders, split.ResponseHeaders)))
+            ?? When(
+                Math.Abs(sum - 100) > 0.005,
+                string.Create(CultureInfo.InvariantCulture, $"the sum of all split weights must be 100, not {sum:F6}"));
+    }
+
+    private static string? Route(HttpMatch match, ServiceRouteDestination destination) =>
+        HttpRules.Match(match)
+        ?? When(
+            destination.PrefixRewrite.Length > 0 && CountSet(match.PathExact, match.PathPrefix) == 0,
+            "cannot make use of PrefixRewrite without configuring either PathExact or PathPrefix")
+        ?? When(
+            destination.PrefixRewrite.Length > 0 && !RequestTarget.IsOriginForm(destination.PrefixRewrite),
+            "PrefixRewrite must start with '/' and be percent-encoded")
+        ?? NotNegative("NumRetries", destination.NumRetries)
+        ?? Each(destination.RetryOn, static condition =>
+            When(!RetryConditions.Contains(condition, StringComparer.Ordinal), $"contains an invalid retry condition: {Quote(condition)}"))
+        ?? Each(destination.RetryOnStatusCodes, static code => Between("RetryOnStatusCodes", code, 100, 599))
+        ?? HttpRules.Modifiers(destination.RequestHeaders, destination.ResponseHeaders);
+}

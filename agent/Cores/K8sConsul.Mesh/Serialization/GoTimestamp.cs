@@ -1,0 +1,52 @@
+using System.Buffers.Binary;
+using System.Globalization;
+
+namespace K8sConsul.Mesh.Serialization;
+
+/// <summary>Go's <c>time.Time</c> as RFC 3339 text and in binary: a version, seconds since year 1, nanoseconds, the zone offset.</summary>
+internal static class GoTimestamp
+{
+    private const int Length = 15;
+
+    public static string Format(DateTimeOffset time) =>
+        time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", CultureInfo.InvariantCulture);
+
+    public static bool TryParse(string text, out DateTimeOffset time)
+    {
+        // Without a date, the parser would read the clock.
+        time = default;
+        return text is [_, _, _, _, '-', _, _, '-', _, _, 'T', ..]
+            && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out time);
+    }
+
+    public static byte[] Encode(DateTimeOffset time)
+    {
+        const short Utc = -1;
+        (long seconds, long ticks) = Math.DivRem(time.UtcTicks, TimeSpan.TicksPerSecond);
+        byte[] bytes = new byte[Length];
+        bytes[0] = 1;
+        BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(1), seconds);
+        BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(9), (int)(ticks * TimeSpan.NanosecondsPerTick));
+        BinaryPrimitives.WriteInt16BigEndian(bytes.AsSpan(13), Utc);
+        return bytes;
+    }
+
+    public static bool TryDecode(ReadOnlySpan<byte> bytes, out DateTimeOffset time)
+    {
+        time = default;
+        if (bytes.Length != Length || bytes[0] != 1)
+        {
+            return false;
+        }
+
+        long seconds = BinaryPrimitives.ReadInt64BigEndian(bytes[1..]);
+        uint nanoseconds = BinaryPrimitives.ReadUInt32BigEndian(bytes[9..]);
+        if (seconds < 0 || seconds > DateTimeOffset.MaxValue.UtcTicks / TimeSpan.TicksPerSecond || nanoseconds >= 1_000_000_000)
+        {
+            return false;
+        }
+
+        time = new DateTimeOffset((seconds * TimeSpan.TicksPerSecond) + (nanoseconds / TimeSpan.NanosecondsPerTick), TimeSpan.Zero);
+        return true;
+    }
+}

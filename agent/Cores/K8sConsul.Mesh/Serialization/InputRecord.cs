@@ -1,0 +1,69 @@
+namespace K8sConsul.Mesh.Serialization;
+
+/// <summary>The members of a record that is being decoded. Keys match in any case, with or without underscores.</summary>
+public sealed class InputRecord
+{
+    private readonly Dictionary<string, KeyValuePair<string, object?>> _unread = new(StringComparer.OrdinalIgnoreCase);
+    private readonly string _prefix;
+    private readonly DecodeErrors _errors;
+
+    internal InputRecord(IEnumerable<KeyValuePair<string, object?>> members, string path, DecodeErrors errors)
+    {
+        _prefix = path.Length == 0 ? path : path + ".";
+        _errors = errors;
+        foreach (KeyValuePair<string, object?> member in members)
+        {
+            if (!_unread.TryAdd(member.Key.Replace("_", string.Empty, StringComparison.Ordinal), member))
+            {
+                errors.BadKey(_prefix + member.Key, ": it is given more than once");
+            }
+        }
+    }
+
+    public InputValue Field(string name, string? alias = null)
+    {
+        if (!_unread.Remove(name, out KeyValuePair<string, object?> member) && alias is not null)
+        {
+            _unread.Remove(alias, out member);
+        }
+
+        return new InputValue(member.Value, member.Value is null ? name : _prefix + name, _errors);
+    }
+
+    internal T Decode<T>()
+        where T : IMeshRecord<T>
+    {
+        T record = T.Decode(this);
+        if (_errors.IsStrict)
+        {
+            RefuseUnread(T.EnterpriseKeys);
+        }
+
+        return record;
+    }
+
+    internal Dictionary<string, object?> Unread() => new(_unread.Values, StringComparer.Ordinal);
+
+    private void RefuseUnread(string[] enterpriseKeys)
+    {
+        foreach ((string name, (string key, object? value)) in _unread)
+        {
+            bool isTenancy = name.ToLowerInvariant() is "namespace" or "partition";
+            if (!isTenancy && !enterpriseKeys.Contains(name, StringComparer.OrdinalIgnoreCase))
+            {
+                _errors.BadKey(_prefix + key);
+            }
+            else if (!IsBlank(value) && !(isTenancy && value is MeshNames.Default))
+            {
+                _errors.BadKey(_prefix + key, ": it is a Consul Enterprise feature");
+            }
+        }
+    }
+
+    private static bool IsBlank(object? tree) => tree switch
+    {
+        IReadOnlyDictionary<string, object?> map => map.Values.All(IsBlank),
+        IReadOnlyList<object?> list => list.All(IsBlank),
+        _ => MeshTree.IsZero(tree),
+    };
+}
