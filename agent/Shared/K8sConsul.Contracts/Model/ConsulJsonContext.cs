@@ -7,6 +7,7 @@ namespace K8sConsul.Contracts.Model;
 /// <remarks>Metadata only: the generated fast path writes a null byte array as an empty string, and Consul has null there.</remarks>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.General, GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(List<AgentMember>))]
+[JsonSerializable(typeof(List<JsonElement>))]
 [JsonSerializable(typeof(AgentSelf))]
 [JsonSerializable(typeof(Dictionary<string, AgentService>))]
 [JsonSerializable(typeof(Dictionary<string, HealthCheck>))]
