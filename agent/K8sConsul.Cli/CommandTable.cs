@@ -9,12 +9,15 @@ using K8sConsul.Cli.Commands.Acl.Roles;
 using K8sConsul.Cli.Commands.Acl.TemplatedPolicies;
 using K8sConsul.Cli.Commands.Acl.Tokens;
 using K8sConsul.Cli.Commands.Catalog;
+using K8sConsul.Cli.Commands.ConnectCa;
 using K8sConsul.Cli.Commands.Debugging;
 using K8sConsul.Cli.Commands.Development;
 using K8sConsul.Cli.Commands.Kv;
 using K8sConsul.Cli.Commands.Locks;
+using K8sConsul.Cli.Commands.Migration;
 using K8sConsul.Cli.Commands.Operator;
 using K8sConsul.Cli.Commands.Peerings;
+using K8sConsul.Cli.Commands.Proxy;
 using K8sConsul.Cli.Commands.RemoteJobs;
 using K8sConsul.Cli.Commands.Services;
 using K8sConsul.Cli.Commands.Snapshots;
@@ -75,6 +78,9 @@ internal static class CommandTable
         new("catalog datacenters", "Lists all known datacenters"),
         new("catalog nodes", "Lists all nodes in the given datacenter"),
         new("catalog services", "Lists all registered services in a datacenter"),
+        new("connect", "Run and configure the service mesh"),
+        .. ConnectCaCommands.Entries,
+        .. ProxyCommands.Entries,
         new("debug", "Records a debugging archive for operators"),
         new("dev", "Starts a datacenter on this machine"),
         new("event", "Fire a new event"),
@@ -96,6 +102,7 @@ internal static class CommandTable
         new("logout", "Destroy a Consul token created with login"),
         new("maint", "Controls node or service maintenance mode"),
         new("members", "Lists the members of a Consul cluster"),
+        .. MigrationCommands.Entries,
         new("monitor", "Stream logs from a Consul agent"),
         new("operator", "Provides cluster-level tools for Consul operators"),
         new("operator autopilot", "Provides tools for modifying Autopilot configuration"),
@@ -157,7 +164,9 @@ internal static class CommandTable
             "acl" => CreateAcl(name, terminal),
             "agent" => CreateAgent(name, terminal),
             "catalog" => CreateCatalog(name, terminal),
+            "connect" => CreateConnect(name, terminal),
             "kv" => CreateKv(name, terminal),
+            "migrate" => MigrationCommands.Create(name, terminal),
             "operator" => CreateOperator(name, terminal),
             "peering" => CreatePeering(name, terminal),
             "services" => CreateServices(name, terminal),
@@ -209,6 +218,15 @@ internal static class CommandTable
     private static TemplateCommand? CreateTemplate(string name, Terminal terminal)
     {
         return name is "template" ? new TemplateCommand(terminal, "consul template") : null;
+    }
+
+    private static Command? CreateConnect(string name, Terminal terminal)
+    {
+        return name switch
+        {
+            "connect" => new CommandGroup(terminal, GroupTexts.Connect),
+            _ => ConnectCaCommands.Create(name, terminal) ?? ProxyCommands.Create(name, terminal),
+        };
     }
 
     private static Command? CreateTls(string name, Terminal terminal)

@@ -27,6 +27,19 @@ internal static class GroupTexts
           Each subcommand has a help of its own.
         """;
 
+    public const string Connect = """
+        Usage: consul connect <subcommand> [options] [args]
+
+          Runs the proxies of the service mesh and manages its certificate authority.
+
+          Start the sidecar proxy of the registered service "web":
+
+              $ consul connect proxy -sidecar-for web
+
+          "consul intention" controls which services may call each other, and
+          "consul config" controls routing.
+        """;
+
     public const string Catalog = """
         Usage: consul catalog <subcommand> [options] [args]
 

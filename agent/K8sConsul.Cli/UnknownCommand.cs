@@ -6,7 +6,7 @@ internal static class UnknownCommand
     /// <summary>Commands of Consul 1.8.7 that are still to come. Take a name out when its command arrives.</summary>
     internal static readonly string[] Unbuilt =
     [
-        "config", "connect", "intention",
+        "config", "intention",
     ];
 
     /// <param name="group">The command whose sub-command was wanted; empty for the program itself.</param>
