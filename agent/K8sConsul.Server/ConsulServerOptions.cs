@@ -1,5 +1,6 @@
 using System.Net;
 using K8sConsul.Go;
+using K8sConsul.Mesh;
 using K8sConsul.Server.Acl;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Peering;
@@ -55,8 +56,8 @@ public sealed record ConsulServerOptions
     /// <summary>Client agents may subscribe (<c>rpc.enable_streaming</c>).</summary>
     public bool EnableStreaming { get; init; } = true;
 
-    /// <summary>What a cluster that exports nothing exports to its peers (<c>config_entries.bootstrap</c>).</summary>
-    public ExportedServicesRecord? Exports { get; init; }
+    /// <summary>The entries to create where they are missing (<c>config_entries.bootstrap</c>). A reload gives another list.</summary>
+    public Func<IReadOnlyList<ConfigEntry>> BootstrapEntries { get; init; } = static () => [];
 
     /// <summary>Where other clusters reach the HTTP API of the servers, as of now; null where they do not.</summary>
     public Func<PublicApi?> PublicApi { get; init; } = static () => null;

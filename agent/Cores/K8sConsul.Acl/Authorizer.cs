@@ -75,6 +75,11 @@ public sealed class Authorizer
         return AccessTo(resource, prefix, prefixesOnly: true) >= access && May(access, resource, prefix);
     }
 
+    /// <summary>Whether <see cref="May"/> holds for at least one name.</summary>
+    public bool MayAny(AclAccess access, AclResource resource) =>
+        AccessTo(resource, string.Empty, prefixesOnly: true) >= access
+        || _sets.SelectMany(set => set[resource]?.Rules ?? []).Any(rule => AccessTo(resource, rule.Name, rule.IsPrefix) >= access);
+
     private AclAccess AccessTo(AclResource resource, ReadOnlySpan<char> name, bool prefixesOnly)
     {
         AclRule? decisive = null;

@@ -43,12 +43,6 @@ public enum CommandType : byte
     AclAuthMethodSet = 27,
     AclAuthMethodDelete = 28,
 
-    /// <summary>Snapshots only.</summary>
-    ServiceVirtualIp = 32,
-
-    /// <summary>Snapshots only.</summary>
-    FreeVirtualIp = 33,
-
     /// <summary>The log only, and ours: Consul restores beside its log.</summary>
     Restore = 200,
 
@@ -115,6 +109,7 @@ public abstract record StateCommand
             CommandType.AclBootstrap => AclBootstrapCommand.Read(ref reader),
             CommandType.AgentCa or CommandType.ConnectCa or CommandType.ConnectCaConfig =>
                 CaTables.ReadCommand((CommandType)entry[0], ref reader),
+            CommandType.ConfigEntry => ConfigEntryCommand.Read(ref reader),
             CommandType.Restore => RestoreCommand.Read(ref reader),
             CommandType.Peering => PeeringCommand.Read(ref reader),
             CommandType.ExportedServices => ExportedServicesCommand.Read(ref reader),

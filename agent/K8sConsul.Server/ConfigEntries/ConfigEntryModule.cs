@@ -5,30 +5,64 @@ using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.ConfigEntries;
 
-/// <summary>The routes and leader duties of config entries.</summary>
-internal sealed class ConfigEntryModule(ServerContext server, PeerGrants grants)
+/// <summary>The routes and leader duties of config entries, intentions and discovery chains.</summary>
+internal sealed class ConfigEntryModule
 {
-    private readonly ExportEndpoints _exports = new(server.Reader, server.Log, grants, server.Options.Datacenter);
+    private const int BodyBytesMax = 1024 * 1024;
 
-    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() => server.Options.Exports is { } exports
-        ? [new ExportsReconciler(exports, server.Store, server.Log, server.Time, server.Loggers.CreateLogger<ExportsReconciler>()).RunAsync]
-        : [];
+    private readonly ServerContext _server;
+    private readonly ConfigEntryWriter _writer;
+    private readonly ConfigEntryEndpoints _entries;
+    private readonly ConfigEntryReplicaEndpoint _replica;
+    private readonly ExportEndpoints _exports;
+    private readonly IntentionReadEndpoints _intentionReads;
+    private readonly IntentionWriteEndpoints _intentionWrites;
 
-    public static IEnumerable<ApiRoute> Routes(RouteBinder<ConfigEntryModule> bind)
+    public ConfigEntryModule(ServerContext server, PeerGrants grants)
     {
-        Permission read = Permission.To(AclAccess.Read, AclResource.Mesh);
-        Permission write = Permission.To(AclAccess.Write, AclResource.Mesh);
+        _server = server;
+        _writer = new ConfigEntryWriter(server.Store, server.Log);
+        _entries = new ConfigEntryEndpoints(server.Reader, _writer, server.Options.Acl);
+        _replica = new ConfigEntryReplicaEndpoint(server.Reader);
+        _exports = new ExportEndpoints(server.Reader, grants, server.Options.Datacenter);
+        _intentionReads = new IntentionReadEndpoints(server.Reader, server.Options.Mesh.AllowsByDefault);
+        _intentionWrites = new IntentionWriteEndpoints(_writer, server.Time);
+    }
+
+    public static IEnumerable<ApiRoute> Routes(RouteBinder<ConfigEntryModule> bind) =>
+        [.. EntryRoutes(bind), .. IntentionRoutes(bind)];
+
+    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties()
+    {
+        ILogger logger = _server.Loggers.CreateLogger<ConfigEntryModule>();
+        bool isPrimary = !_server.Options.Acl.HasPrimaryElsewhere;
+        var bootstrap = new ConfigEntryBootstrap(_server.Options.BootstrapEntries, isPrimary, _writer, _server.Time, logger);
+        if (isPrimary)
+        {
+            return [bootstrap.RunAsync];
+        }
+
+        var replicator = new ConfigEntryReplicator(ReadReplicaPageAsync, _server.Store, _server.Log, _server.Time, logger);
+        _server.Metrics.Gauge("leader.replication.config-entries.status", () => replicator.Index > 0 ? 1 : 0);
+        _server.Metrics.Gauge("leader.replication.config-entries.index", () => replicator.Index);
+        return [bootstrap.RunAsync, replicator.RunAsync];
+    }
+
+    private static ApiRoute[] EntryRoutes(RouteBinder<ConfigEntryModule> bind)
+    {
+        Permission read = Permission.AskedByHandler(AclAccess.Read, AclResource.Service, AclResource.Intention, AclResource.Mesh);
+        Permission write = Permission.AskedByHandler(AclAccess.Write, AclResource.Service, AclResource.Intention, AclResource.Mesh);
         return
         [
-            new("/v1/config", bind.Put(ApiScope.Leader, write, static m => m._exports.WriteAsync))
-            {
-                BodyBytesMax = ExportEndpoints.BytesMax,
-            },
+            new("/v1/config", bind.Put(ApiScope.Leader, write, static m => m._entries.WriteAsync)) { BodyBytesMax = BodyBytesMax },
             new(
                 "/v1/config/",
-                bind.Get(ApiScope.Read, read, static m => m._exports.ReadAsync),
-                bind.Delete(ApiScope.Leader, write, static m => m._exports.DeleteAsync)),
-            new("/v1/exported-services", bind.Get(ApiScope.Read, read, static m => m._exports.ResolveAsync)),
+                bind.Get(ApiScope.Read, read, static m => m._entries.ReadAsync),
+                bind.Delete(ApiScope.Leader, write, static m => m._entries.DeleteAsync)),
+            new(ConfigEntryReplicaEndpoint.Path, bind.Get(ApiScope.Read, read, static m => m._replica.ReadAsync)) { IsInternal = true },
+            new(
+                "/v1/exported-services",
+                bind.Get(ApiScope.Read, Permission.To(AclAccess.Read, AclResource.Mesh), static m => m._exports.ResolveAsync)),
             new(
                 "/v1/internal/ui/exported-services",
                 bind.Get(ApiScope.Read, Permission.ToSee(AclResource.Service), static m => m._exports.ForPeerAsync))
@@ -37,4 +71,48 @@ internal sealed class ConfigEntryModule(ServerContext server, PeerGrants grants)
             },
         ];
     }
+
+    private static ApiRoute[] IntentionRoutes(RouteBinder<ConfigEntryModule> bind)
+    {
+        Permission read = Permission.AskedByHandler(AclAccess.Read, AclResource.Intention);
+        Permission write = Permission.AskedByHandler(AclAccess.Write, AclResource.Intention);
+        Permission readService = Permission.AskedByHandler(AclAccess.Read, AclResource.Service);
+        return
+        [
+            Route(
+                string.Empty,
+                bind.Get(ApiScope.Read, Permission.ToSee(AclResource.Intention), static m => m.WithMesh(m._intentionReads.ListAsync)),
+                bind.Post(ApiScope.Leader, write, static m => m.WithMesh(m._intentionWrites.CreateAsync))),
+            Route(
+                "/",
+                bind.Get(ApiScope.Read, read, static m => m.WithMesh(m._intentionReads.ReadByIdAsync)),
+                bind.Put(ApiScope.Leader, write, static m => m.WithMesh(m._intentionWrites.UpdateAsync)),
+                bind.Delete(ApiScope.Leader, write, static m => m.WithMesh(m._intentionWrites.DeleteAsync))),
+            Route(
+                "/exact",
+                bind.Get(ApiScope.Read, read, static m => m.WithMesh(m._intentionReads.ReadExactAsync)),
+                bind.Put(ApiScope.Leader, write, static m => m.WithMesh(m._intentionWrites.UpsertExactAsync)),
+                bind.Delete(ApiScope.Leader, write, static m => m.WithMesh(m._intentionWrites.DeleteExactAsync))),
+            Route("/match", bind.Get(ApiScope.Read, read, static m => m.WithMesh(m._intentionReads.MatchAsync))),
+            Route("/check", bind.Get(ApiScope.Read, readService, static m => m.WithMesh(m._intentionReads.CheckAsync))),
+        ];
+
+        static ApiRoute Route(string path, params ApiOperation[] operations) =>
+            new("/v1/connect/intentions" + path, operations) { BodyBytesMax = BodyBytesMax, Primary = PrimaryShare.Writes };
+    }
+
+    private ApiHandler WithMesh(ApiHandler handler) => _server.Options.Mesh.IsEnabled
+        ? handler
+        : static (_, _) => new(ApiResponse.Text(500, "Connect must be enabled in order to use this endpoint"));
+
+    private ValueTask<ApiResponse> ReadReplicaPageAsync(ApiQuery query, CancellationToken cancellationToken) => _server.SendToPrimary(
+        new ApiRequest
+        {
+            Method = "GET",
+            Path = ConfigEntryReplicaEndpoint.Path,
+            Query = query,
+            Token = _server.Options.Acl.ReplicationToken(),
+            Source = _server.Source,
+        },
+        cancellationToken);
 }

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using K8sConsul.Acl;
+using K8sConsul.Mesh;
 using K8sConsul.Server.Leader;
 using K8sConsul.State;
-using K8sConsul.State.Records;
 using K8sConsul.State.Watching;
 
 namespace K8sConsul.Server.Peering;
@@ -16,7 +16,7 @@ internal sealed class PeerGrants
     /// <returns>The index of the list of exports, and what it grants.</returns>
     public (ulong Index, Authorizer Authorizer) Of(string peer, StateSnapshot state, WatchSet? watches)
     {
-        (ulong index, ExportedServicesRecord? exports) = state.ExportedServices(watches);
+        (ulong index, ExportedServicesEntry? exports) = state.ExportedServices(watches);
         if (!_known.TryGetValue(peer, out Grant? grant) || !ReferenceEquals(grant.Exports, exports))
         {
             _known[peer] = grant = new Grant(exports, Authorizer.Compile(RulesFor(peer, exports), allowsByDefault: false, "peer " + peer));
@@ -39,18 +39,18 @@ internal sealed class PeerGrants
         ];
     }
 
-    private static IEnumerable<AclRule> RulesFor(string peer, ExportedServicesRecord? exports)
+    private static IEnumerable<AclRule> RulesFor(string peer, ExportedServicesEntry? exports)
     {
         yield return AclRule.All(AclResource.Node, AclAccess.Read);
         List<string> names =
         [
             .. from service in exports?.Services ?? []
-               where service.Peers.Contains(peer, StringComparer.OrdinalIgnoreCase)
+               where service.Consumers.Any(consumer => string.Equals(consumer.Peer, peer, StringComparison.OrdinalIgnoreCase))
                select service.Name,
         ];
         foreach (string name in names)
         {
-            yield return name == ExportedServicesRecord.AnyService
+            yield return name == "*"
                 ? AclRule.All(AclResource.Service, AclAccess.Read)
                 : AclRule.One(AclResource.Service, name, AclAccess.Read);
         }
@@ -62,5 +62,5 @@ internal sealed class PeerGrants
         }
     }
 
-    private sealed record Grant(ExportedServicesRecord? Exports, Authorizer Authorizer);
+    private sealed record Grant(ExportedServicesEntry? Exports, Authorizer Authorizer);
 }

@@ -90,7 +90,9 @@ public sealed class RuntimeConfigTests
     [InlineData("tls_min_version = \"tls10\"", "tls_min_version: this build does not implement TLS before 1.2 yet; the agent runs without it")]
     [InlineData("enable_debug = true", "enable_debug: this build does not implement Go's profiles below /debug/pprof yet; the agent runs without it")]
     [InlineData("ports { serf_lan = 0 }", "ports.serf_lan = 0: the LAN pool cannot be switched off and listens on any free port")]
-    [InlineData("enable_central_service_config = true config_entries { bootstrap { kind = \"proxy-defaults\" name = \"global\" } }", "config_entries.bootstrap: this build does not implement config entries yet; the agent runs without it")]
+    [InlineData(
+        "config_entries { bootstrap { kind = \"bogus\" } }",
+        "config_entries.bootstrap[0] is invalid and is not created: invalid config entry kind: bogus")]
     [InlineData("log_sublevels { agent = \"DEBUG\" }", "log_sublevels: this build does not implement log levels by part yet; the agent runs without it")]
     [InlineData("license_path = \"x\"", "license_path: this build does not implement Consul Enterprise yet; the agent runs without it")]
     public void What_the_agent_can_do_without_is_one_warning(string source, string warning)

@@ -173,8 +173,8 @@ public sealed class PeeringTests : IAsyncLifetime
     [InlineData("""{"kind":"exported-services","name":"default","services":[{"name":"web","consumers":[{"peer":"west"}]}]}""", null)]
     [InlineData("""{"Kind":"exported-services","Name":"other"}""", "the name of an entry")]
     [InlineData("""{"Kind":"exported-services","Services":[{"Consumers":[]}]}""", "must have a name")]
-    [InlineData("""{"Kind":"exported-services","Services":[{"Name":"web","Consumers":[{"Partition":"p"}]}]}""", "unknown field")]
-    [InlineData("""{"Kind":"service-defaults","Name":"web"}""", "they configure the service mesh")]
+    [InlineData("""{"Kind":"exported-services","Services":[{"Name":"web","Consumers":[{"Partition":"p"}]}]}""", "Partition")]
+    [InlineData("""{"Kind":"bogus","Name":"web"}""", "invalid config entry kind")]
     [InlineData("{}", "Payload does not contain a kind/Kind key")]
     public async Task A_config_entry_has_an_effect_or_is_refused(string entry, string? error)
     {

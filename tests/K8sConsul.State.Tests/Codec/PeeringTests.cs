@@ -1,3 +1,4 @@
+using K8sConsul.Mesh;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 using K8sConsul.State.Snapshots;
@@ -28,7 +29,8 @@ public sealed class PeeringTests
     public void Peerings_and_exports_go_through_the_log_and_a_snapshot()
     {
         Assert.True(Apply(new PeeringCommand(IsDeletion: false, _peering, ExpectedIndex: 0)));
-        Assert.True(Apply(new ExportedServicesCommand(new ExportedServicesRecord { Services = [new("web", ["west", "east"])], Meta = StringMap.Of(("m", "1")) }, CheckIndex: 0)));
+        var web = new ServiceExport { Name = "web", Consumers = [new() { Peer = "west" }, new() { Peer = "east" }] };
+        Assert.True(Apply(new ExportedServicesCommand(new ExportedServicesEntry { Services = [web], Meta = StringMap.Of(("m", "1")) }, CheckIndex: 0)));
         PeeringRecord stored = Assert.Single(_store.Current.Peerings().Peerings);
         Assert.Equal(_peering with { CreateIndex = 1, ModifyIndex = 1, PeerAddresses = stored.PeerAddresses }, stored);
 
@@ -40,10 +42,10 @@ public sealed class PeeringTests
 
         StateSnapshot restored = reader.Finish();
         Assert.Equal(stored with { PeerAddresses = [] }, Assert.Single(restored.Peerings().Peerings) with { PeerAddresses = [] });
-        (ulong index, ExportedServicesRecord? exports) = restored.ExportedServices();
+        (ulong index, ExportedServicesEntry? exports) = restored.ExportedServices();
         Assert.Equal((2UL, 2UL), (index, exports!.ModifyIndex));
-        ExportedService service = Assert.Single(exports.Services);
-        Assert.Equal(("web", "west,east"), (service.Name, string.Join(',', service.Peers)));
+        ServiceExport service = Assert.Single(exports.Services);
+        Assert.Equal(("web", "west,east"), (service.Name, string.Join(',', service.Consumers.Select(c => c.Peer))));
         Assert.True(restored.KnowsPeerings);
     }
 
@@ -53,16 +55,16 @@ public sealed class PeeringTests
         Assert.True(Apply(new PeeringCommand(IsDeletion: false, _peering, ExpectedIndex: 0)));
         Assert.False(Apply(new PeeringCommand(IsDeletion: false, _peering, ExpectedIndex: 0)));
         Assert.True(Apply(new PeeringCommand(IsDeletion: false, _peering with { SecretOfToken = "" }, ExpectedIndex: 1)));
-        Assert.True(Apply(new ExportedServicesCommand(new ExportedServicesRecord(), CheckIndex: null)));
-        Assert.False(Apply(new ExportedServicesCommand(new ExportedServicesRecord(), CheckIndex: 3)));
-        Assert.True(Apply(new ExportedServicesCommand(new ExportedServicesRecord(), CheckIndex: 4)));
+        Assert.True(Apply(new ExportedServicesCommand(new ExportedServicesEntry(), CheckIndex: null)));
+        Assert.False(Apply(new ExportedServicesCommand(new ExportedServicesEntry(), CheckIndex: 3)));
+        Assert.True(Apply(new ExportedServicesCommand(new ExportedServicesEntry(), CheckIndex: 4)));
     }
 
     [Fact]
     public void What_is_deleted_is_gone_and_moves_the_index()
     {
         Apply(new PeeringCommand(IsDeletion: false, _peering, ExpectedIndex: 0));
-        Apply(new ExportedServicesCommand(new ExportedServicesRecord(), CheckIndex: null));
+        Apply(new ExportedServicesCommand(new ExportedServicesEntry(), CheckIndex: null));
         Assert.True(Apply(new PeeringCommand(IsDeletion: true, new PeeringRecord { Name = "WEST" }, ExpectedIndex: 0)));
         Assert.True(Apply(new ExportedServicesCommand(Exports: null, CheckIndex: null)));
         Assert.Empty(_store.Current.Peerings().Peerings);

@@ -1,3 +1,4 @@
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Records;
 
@@ -54,32 +55,32 @@ internal static class PeeringCodec
         return peering;
     }
 
-    public static void Write(MsgPackWriter writer, ExportedServicesRecord exports)
+    public static void Write(MsgPackWriter writer, ExportedServicesEntry exports)
     {
         writer.WriteMapHeader(4);
         writer.Field("CreateIndex"u8, exports.CreateIndex);
-        writer.Field("Meta"u8, exports.Meta);
+        writer.Field("Meta"u8, StringMap.Of(exports.Meta));
         writer.Field("ModifyIndex"u8, exports.ModifyIndex);
         writer.WriteRaw("Services"u8);
         writer.WriteListHeader(exports.Services.Count);
-        foreach (ExportedService service in exports.Services)
+        foreach (ServiceExport service in exports.Services)
         {
             writer.WriteMapHeader(2);
             writer.Field("Name"u8, service.Name);
-            writer.Field("Peers"u8, service.Peers);
+            writer.Field("Peers"u8, [.. service.Consumers.Select(static consumer => consumer.Peer)]);
         }
     }
 
-    public static ExportedServicesRecord ReadExports(ref MsgPackReader reader)
+    public static ExportedServicesEntry ReadExports(ref MsgPackReader reader)
     {
-        var exports = new ExportedServicesRecord();
+        var exports = new ExportedServicesEntry { Name = ExportedServicesEntry.EntryName };
         for (int left = reader.ReadMapHeader(); left > 0; left--)
         {
             ReadOnlySpan<byte> name = reader.ReadTextBytes();
             exports = name switch
             {
                 _ when name.SequenceEqual("CreateIndex"u8) => exports with { CreateIndex = reader.ReadUInt() },
-                _ when name.SequenceEqual("Meta"u8) => exports with { Meta = reader.ReadTextMap() },
+                _ when name.SequenceEqual("Meta"u8) => exports with { Meta = reader.ReadTextMap() ?? StringMap.Empty },
                 _ when name.SequenceEqual("ModifyIndex"u8) => exports with { ModifyIndex = reader.ReadUInt() },
                 _ when name.SequenceEqual("Services"u8) => exports with { Services = ReadServices(ref reader) },
                 _ => CatalogCodec.Skip(ref reader, exports),
@@ -89,20 +90,21 @@ internal static class PeeringCodec
         return exports;
     }
 
-    private static List<ExportedService> ReadServices(ref MsgPackReader reader)
+    private static List<ServiceExport> ReadServices(ref MsgPackReader reader)
     {
         int count = reader.ReadBoundedList();
-        var services = new List<ExportedService>(count);
+        var services = new List<ServiceExport>(count);
         for (int i = 0; i < count; i++)
         {
-            var service = new ExportedService(string.Empty, []);
+            var service = new ServiceExport();
             for (int left = reader.ReadMapHeader(); left > 0; left--)
             {
                 ReadOnlySpan<byte> name = reader.ReadTextBytes();
                 service = name switch
                 {
                     _ when name.SequenceEqual("Name"u8) => service with { Name = reader.ReadText() },
-                    _ when name.SequenceEqual("Peers"u8) => service with { Peers = reader.ReadTexts() },
+                    _ when name.SequenceEqual("Peers"u8) =>
+                        service with { Consumers = reader.ReadTexts().ConvertAll(static peer => new ExportConsumer { Peer = peer }) },
                     _ => CatalogCodec.Skip(ref reader, service),
                 };
             }

@@ -1,3 +1,4 @@
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Codec;
 using K8sConsul.State.Records;
@@ -45,11 +46,11 @@ public sealed record PeeringCommand(bool IsDeletion, PeeringRecord Peering, ulon
         CommandResult.Of(IsDeletion ? transaction.PeeringDelete(Peering.Name) : transaction.PeeringSet(Peering, ExpectedIndex));
 }
 
-/// <summary>Replaces the list of exported services, or deletes it.</summary>
+/// <summary>Replaces or deletes the config entry exported-services, in the form that servers without the mesh read.</summary>
 /// <param name="Exports">Null deletes.</param>
 /// <param name="CheckIndex">Only if what is stored is at this index, or nothing is and this is 0; null for always.</param>
 /// <remarks>Servers of releases before peerings cannot read it.</remarks>
-public sealed record ExportedServicesCommand(ExportedServicesRecord? Exports, ulong? CheckIndex) : ChangeCommand
+public sealed record ExportedServicesCommand(ExportedServicesEntry? Exports, ulong? CheckIndex) : ChangeCommand
 {
     public override CommandType Type => CommandType.ExportedServices;
 
@@ -85,5 +86,23 @@ public sealed record ExportedServicesCommand(ExportedServicesRecord? Exports, ul
         }
     }
 
-    internal override CommandResult ApplyTo(StateTransaction transaction) => CommandResult.Of(transaction.ExportedServicesSet(Exports, CheckIndex));
+    internal override CommandResult ApplyTo(StateTransaction transaction)
+    {
+        ConfigEntry? present = transaction.ConfigEntryGet(ConfigEntryKinds.ExportedServices, ExportedServicesEntry.EntryName);
+        if (CheckIndex is { } expected && (present?.ModifyIndex ?? 0) != expected)
+        {
+            return CommandResult.Lost;
+        }
+
+        if (Exports is null)
+        {
+            transaction.ConfigEntryDelete(ConfigEntryKinds.ExportedServices, ExportedServicesEntry.EntryName);
+        }
+        else
+        {
+            transaction.ConfigEntrySet(Exports);
+        }
+
+        return CommandResult.Done;
+    }
 }

@@ -7,13 +7,9 @@ namespace K8sConsul.State;
 public sealed partial class StateSnapshot
 {
     /// <summary>Whether the log of this cluster has ever held a peering, or exported services.</summary>
-    public bool KnowsPeerings => IndexOf(Schema.Peerings) > 0 || IndexOf(Schema.ExportedServices) > 0;
+    public bool KnowsPeerings => IndexOf(Schema.Peerings) > 0 || IndexOf(IndexNames.ExportedServices) > 0;
 
     public (ulong Index, PeeringRecord? Peering) Peering(string name, WatchSet? watches = null) => Read(Schema.Peerings, name, watches);
 
     public (ulong Index, RadixRange<PeeringRecord> Peerings) Peerings(WatchSet? watches = null) => All(Schema.Peerings, watches);
-
-    /// <summary>Nothing stored exports nothing.</summary>
-    public (ulong Index, ExportedServicesRecord? Exports) ExportedServices(WatchSet? watches = null) =>
-        (IndexOf(Schema.ExportedServices, watches), _tables.Get(Schema.ExportedServices, TableKey.Single));
 }

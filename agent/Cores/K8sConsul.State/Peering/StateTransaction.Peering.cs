@@ -29,28 +29,4 @@ internal sealed partial class StateTransaction
         Touch(Schema.Peerings);
         return true;
     }
-
-    /// <param name="exports">Null deletes.</param>
-    /// <param name="checkIndex">Null for whatever is stored.</param>
-    /// <returns>False when something else is stored than the caller knew.</returns>
-    public bool ExportedServicesSet(ExportedServicesRecord? exports, ulong? checkIndex)
-    {
-        ExportedServicesRecord? present = Get(Schema.ExportedServices, TableKey.Single);
-        if (checkIndex is { } expected && (present?.ModifyIndex ?? 0) != expected)
-        {
-            return false;
-        }
-
-        if (exports is not null)
-        {
-            Set(Schema.ExportedServices, exports with { CreateIndex = present?.CreateIndex ?? _index, ModifyIndex = _index });
-        }
-        else if (Remove(Schema.ExportedServices, TableKey.Single) is null)
-        {
-            return true;
-        }
-
-        Touch(Schema.ExportedServices);
-        return true;
-    }
 }

@@ -5,7 +5,7 @@ namespace K8sConsul.State.Snapshots;
 /// <summary>Names the records of a snapshot that this release does not store, by Consul's type numbers.</summary>
 public static class SkippedRecords
 {
-    /// <summary>A list such as <c>intentions (2), records of type 77 (1)</c>; null if no user data was skipped.</summary>
+    /// <summary>A list such as <c>peerings (2), records of type 77 (1)</c>; null if no user data was skipped.</summary>
     /// <param name="counts">See <see cref="SnapshotReader.Skipped"/>.</param>
     public static string? Describe(IReadOnlyDictionary<byte, int> counts)
     {
@@ -15,16 +15,12 @@ public static class SkippedRecords
         return list.Length > 0 ? list : null;
     }
 
-    /// <summary>Chunking state, federation states, system metadata and the index of service kinds: Consul derives them.</summary>
-    private static bool IsBookkeeping(byte type) => type is 29 or 30 or 31 or 34;
+    /// <summary>Chunking state, federation states, system metadata, virtual IPs and the index of service kinds are derived.</summary>
+    private static bool IsBookkeeping(byte type) => type is >= 29 and <= 34;
 
     private static string NameOf(byte type) => type switch
     {
-        12 => "intentions",
-        13 => "service mesh CA roots",
-        15 => "service mesh CA configuration",
-        22 => "config entries, which may include intentions",
-        32 => "virtual IPs",
+        12 => "intentions with a namespace, which decided nothing",
         35 => "peerings",
         _ => string.Create(CultureInfo.InvariantCulture, $"records of type {type}"),
     };

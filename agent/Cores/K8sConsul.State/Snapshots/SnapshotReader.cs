@@ -1,5 +1,7 @@
 using K8sConsul.MessagePack;
 using K8sConsul.State.Codec;
+using K8sConsul.State.Commands;
+using K8sConsul.State.Transactions;
 
 namespace K8sConsul.State.Snapshots;
 
@@ -14,11 +16,13 @@ public sealed class SnapshotReader
 
     private static readonly Dictionary<byte, SnapshotForm> _forms = Schema.SnapshotForms.ToDictionary(static form => (byte)form.Type);
 
-    private readonly TableEdits _tables = new(Tables.CreateEmpty());
+    private readonly StateTransaction _tables = new(Tables.CreateEmpty());
+    private readonly LegacyIntentions _intentions = new();
     private readonly SortedDictionary<byte, int> _skipped = [];
     private byte[] _pending = [];
     private int _pendingBytes;
     private bool _headerRead;
+    private bool _hasMeshRecords;
     private ulong _lastIndex;
 
     /// <summary>Record types of a newer or fuller Consul that this version does not keep, with how many there were.</summary>
@@ -47,6 +51,13 @@ public sealed class SnapshotReader
         if (!_headerRead || _pendingBytes > 0)
         {
             throw new MsgPackFormatException(_pendingBytes > 0 ? "the snapshot ends within a record" : "the snapshot is empty");
+        }
+
+        if (_hasMeshRecords)
+        {
+            CountSkipped((byte)CommandType.LegacyIntention, _intentions.Store(_tables));
+            _tables.Begin(Math.Max(_lastIndex, 1));
+            _tables.ImportMeshRecords();
         }
 
         return new StateSnapshot(_tables.Commit(), _lastIndex, new StateSnapshot.Epoch(restores: 0));
@@ -105,13 +116,28 @@ public sealed class SnapshotReader
 
     private void ReadRecord(byte type, ref MsgPackReader reader)
     {
-        if (_forms.TryGetValue(type, out SnapshotForm? form))
+        _hasMeshRecords |= (CommandType)type
+            is CommandType.LegacyIntention or CommandType.ConfigEntry or CommandType.ConnectCa or CommandType.ConnectCaConfig;
+        if (type == (byte)CommandType.LegacyIntention)
+        {
+            _intentions.Read(ref reader);
+        }
+        else if (_forms.TryGetValue(type, out SnapshotForm? form))
         {
             form.Read(ref reader, _tables, _lastIndex);
-            return;
         }
+        else
+        {
+            reader.Skip();
+            CountSkipped(type, 1);
+        }
+    }
 
-        reader.Skip();
-        _skipped[type] = _skipped.GetValueOrDefault(type) + 1;
+    private void CountSkipped(byte type, int count)
+    {
+        if (count > 0)
+        {
+            _skipped[type] = _skipped.GetValueOrDefault(type) + count;
+        }
     }
 }

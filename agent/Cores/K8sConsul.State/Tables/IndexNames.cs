@@ -12,6 +12,9 @@ internal static class IndexNames
     /// <summary>When the first record of the service mesh was stored. Consul has no such index.</summary>
     public const string MeshRecords = "mesh-records";
 
+    /// <summary>When the config entry of this kind last changed.</summary>
+    public const string ExportedServices = "exported-services";
+
     /// <summary>When a service name last lost its last instance; watchers of absent services wait on it.</summary>
     public const string ServiceLastExtinction = "service_last_extinction";
 

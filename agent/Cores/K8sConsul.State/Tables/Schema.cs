@@ -1,3 +1,4 @@
+using K8sConsul.Mesh;
 using K8sConsul.State.Acl;
 using K8sConsul.State.Codec;
 using K8sConsul.State.Commands;
@@ -116,9 +117,21 @@ internal static class Schema
     public static readonly Table<PeeringRecord> Peerings = Declare<PeeringRecord>(
         "peering", static peering => new(peering.Name), CommandType.Peering, PeeringCodec.Write, PeeringCodec.ReadPeering);
 
-    /// <summary>One record at most.</summary>
-    public static readonly Table<ExportedServicesRecord> ExportedServices = Declare<ExportedServicesRecord>(
-        "exported-services", static _ => TableKey.Single, CommandType.ExportedServices, PeeringCodec.Write, PeeringCodec.ReadExports);
+    /// <summary>Names are case-sensitive, as they are in ACL rules and certificates.</summary>
+    public static readonly Table<ConfigEntry> ConfigEntries = Declare<ConfigEntry>(
+        "config-entries",
+        static entry => new(entry.Kind) { Text = entry.Name },
+        new ConfigEntryForm(CommandType.LegacyIntention),
+        new ConfigEntryForm(CommandType.ConfigEntry),
+        new ConfigEntryForm(CommandType.ExportedServices));
+
+    public static readonly Lookup<ConfigEntry> IntentionsBySource =
+        DeclareMany(ConfigEntries, static entry => SourcesOf(entry).Select(source => new TableKey(source.Name) { Text = entry.Name }));
+
+    /// <summary>The destination is part of the key, because an ID can move from one entry to another.</summary>
+    public static readonly Lookup<ConfigEntry> IntentionsById = DeclareMany(
+        ConfigEntries,
+        static entry => SourcesOf(entry).Where(static s => s.LegacyId.Length > 0).Select(s => new TableKey(s.LegacyId) { Text = entry.Name }));
 
     /// <summary>By the name of a table, or of a part of one.</summary>
     public static readonly Table<IndexRecord> Indexes = Declare<IndexRecord>(
@@ -141,14 +154,10 @@ internal static class Schema
         return table;
     }
 
-    internal static Table<T> Declare<T>(string name, Func<T, TableKey> keyOf, SnapshotForm? form = null)
+    internal static Table<T> Declare<T>(string name, Func<T, TableKey> keyOf, params SnapshotForm[] forms)
         where T : class
     {
-        if (form is not null)
-        {
-            _forms.Add(form);
-        }
-
+        _forms.AddRange(forms);
         return new Table<T>(name, AddTree<T>(), keyOf);
     }
 
@@ -164,6 +173,8 @@ internal static class Schema
         table.Lookups = [.. table.Lookups, lookup];
         return lookup;
     }
+
+    private static IReadOnlyList<IntentionSource> SourcesOf(ConfigEntry entry) => (entry as ServiceIntentionsEntry)?.Sources ?? [];
 
     private static int AddTree<T>()
         where T : class

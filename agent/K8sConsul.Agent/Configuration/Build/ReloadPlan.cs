@@ -68,6 +68,7 @@ public sealed record ReloadPlan(ReloadScope Scope, RuntimeConfig Config)
             Identity = running.Identity with { NodeMeta = wanted.Identity.NodeMeta },
             ServiceDefinitions = wanted.ServiceDefinitions,
             CheckDefinitions = wanted.CheckDefinitions,
+            Server = running.Server with { BootstrapEntries = wanted.Server.BootstrapEntries },
             Watches = wanted.Watches,
             Log = running.Log with { Level = wanted.Log.Level },
             Dns = wanted.Dns with { Domain = running.Dns.Domain, AltDomain = running.Dns.AltDomain },

@@ -1,11 +1,7 @@
-using System.Text;
 using K8sConsul.Addresses;
 using K8sConsul.Agent.Configuration.Schema;
 using K8sConsul.Agent.Local.Definitions;
-using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
-using K8sConsul.Server.Peering;
-using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Configuration;
 
@@ -165,23 +161,8 @@ internal sealed partial class RuntimeConfigBuilder
             RejoinAgeMax = RejoinAgeMax(),
             RpcHoldTimeout = Duration("performance", "rpc_hold_timeout"),
             Peering = _settings.Section("peering").Flag("enabled") ?? true,
-            Exports = Exports(),
+            BootstrapEntries = BootstrapEntries(),
         };
-    }
-
-    /// <summary>The only kind of config entry that has an effect here. Of several the first counts, as in Consul, which leaves alone what exists.</summary>
-    private ExportedServicesRecord? Exports()
-    {
-        try
-        {
-            return _settings.Section("config_entries").Trees("bootstrap").Select(OpaqueJson.Of).FirstOrDefault(ExportsBody.IsMeantBy) is { } entry
-                ? ExportsBody.Read(Encoding.UTF8.GetBytes(entry))
-                : null;
-        }
-        catch (GoJsonException mistake)
-        {
-            throw new ConfigRefusedException("config_entries.bootstrap: " + mistake.Message);
-        }
     }
 
     private LeaveConfig Leave()

@@ -2,7 +2,6 @@ using K8sConsul.Agent.Configuration.Schema;
 using K8sConsul.Agent.Membership.AutoJoin;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Hcl;
-using K8sConsul.Server.Peering;
 
 namespace K8sConsul.Agent.Configuration;
 
@@ -37,7 +36,6 @@ internal static class UnbuiltFeatures
     /// <summary>The agent does all else without these. Test harnesses, charts and tutorials set them for everybody.</summary>
     private static readonly Row[] _spared =
     [
-        new("config_entries.bootstrap", "config entries", AsksForMesh),
         new("enable_debug", "Go's profiles below /debug/pprof", Asks),
         new("license_path", "Consul Enterprise", Asks),
         new("log_sublevels", "log levels by part", Asks),
@@ -121,10 +119,6 @@ internal static class UnbuiltFeatures
             _ => throw new System.Diagnostics.UnreachableException(),
         };
     }
-
-    /// <summary>All config entries but one configure the service mesh.</summary>
-    private static bool AsksForMesh(object value) =>
-        value is List<object> entries && entries.Exists(static entry => !ExportsBody.IsMeantBy(OpaqueJson.Of((ConfigObject)entry)));
 
     private static bool AsksForOldTls(object value) => value is string name && TlsVersion.IsOutdated(name);
 

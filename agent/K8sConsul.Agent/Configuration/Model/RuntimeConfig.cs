@@ -1,5 +1,5 @@
 using K8sConsul.Agent.Local.Definitions;
-using K8sConsul.State.Records;
+using K8sConsul.Mesh;
 
 namespace K8sConsul.Agent.Configuration;
 
@@ -128,8 +128,8 @@ public sealed record ServerConfig
     /// <summary>Other clusters may become peers of this one.</summary>
     public required bool Peering { get; init; }
 
-    /// <summary>What a cluster that exports nothing to its peers begins to export.</summary>
-    public ExportedServicesRecord? Exports { get; init; }
+    /// <summary>Config entries that the leader creates where they are missing.</summary>
+    public IReadOnlyList<ConfigEntry> BootstrapEntries { get; init; } = [];
 }
 
 public sealed record LeaveConfig

@@ -46,7 +46,7 @@ internal static class ServerSettings
             SignsForClients = config.Tls.AutoEncrypt.AllowTls,
             HasPeering = config.Server.Peering,
             EnableStreaming = config.EnableStreaming,
-            Exports = config.Server.Exports,
+            BootstrapEntries = () => agent.Config.Server.BootstrapEntries,
             PublicApi = () => PublicApiOf(agent.Config),
             DefaultQueryTime = config.Queries.DefaultQueryTime,
             MaxQueryTime = config.Queries.MaxQueryTime,

@@ -1,0 +1,55 @@
+using System.Buffers;
+using K8sConsul.Mesh;
+using K8sConsul.MessagePack;
+using K8sConsul.State.Codec;
+using K8sConsul.State.Commands;
+
+namespace K8sConsul.State.Snapshots;
+
+/// <summary>
+/// One of the three record types that hold config entries in a snapshot. Older types are written where older programs need them:
+/// exports while servers without the mesh may be left, and intentions with IDs so that Consul 1.8 can restore them.
+/// </summary>
+internal sealed class ConfigEntryForm(CommandType type) : SnapshotForm(type)
+{
+    public override IEnumerable<int> Write(ArrayBufferWriter<byte> buffer, Tables tables)
+    {
+        bool knowsMesh = tables.Get(Schema.Indexes, new(IndexNames.MeshRecords)) is not null;
+        foreach (ConfigEntry entry in tables.All(Schema.ConfigEntries).Where(entry => TypeOf(entry, knowsMesh) == Type))
+        {
+            switch (Type)
+            {
+                case CommandType.ExportedServices:
+                    PeeringCodec.Write(Begin(buffer), (ExportedServicesEntry)entry);
+                    break;
+                case CommandType.LegacyIntention:
+                    foreach (Intention intention in ((ServiceIntentionsEntry)entry).ToIntentions())
+                    {
+                        MeshPack.Write(Begin(buffer), intention);
+                    }
+
+                    break;
+                default:
+                    MeshPack.WriteEntry(Begin(buffer), entry);
+                    break;
+            }
+
+            yield return buffer.WrittenCount;
+        }
+    }
+
+    /// <remarks>Legacy intentions are read by <see cref="LegacyIntentions"/>, since several of them make one entry.</remarks>
+    public override void Read(ref MsgPackReader reader, TableEdits tables, ulong lastIndex) => tables.Set(
+        Schema.ConfigEntries, Type == CommandType.ExportedServices ? PeeringCodec.ReadExports(ref reader) : MeshPack.ReadEntry(ref reader));
+
+    private static CommandType TypeOf(ConfigEntry entry, bool knowsMesh) => entry switch
+    {
+        ExportedServicesEntry when !knowsMesh => CommandType.ExportedServices,
+        ServiceIntentionsEntry { Meta.Count: 0, Jwt: null, Sources: [_, ..] sources } when sources.All(IsLegacy) =>
+            CommandType.LegacyIntention,
+        _ => CommandType.ConfigEntry,
+    };
+
+    private static bool IsLegacy(IntentionSource source) =>
+        source is { LegacyId.Length: > 0, Permissions: [], Peer: "", Namespace: "", Partition: "", SamenessGroup: "" };
+}

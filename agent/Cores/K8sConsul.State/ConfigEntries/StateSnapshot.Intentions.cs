@@ -1,0 +1,37 @@
+using K8sConsul.Mesh;
+using K8sConsul.State.Watching;
+
+namespace K8sConsul.State;
+
+public sealed partial class StateSnapshot
+{
+    public ServiceIntentionsEntry? ServiceIntentions(string destination, WatchSet? watches = null) =>
+        (ServiceIntentionsEntry?)ConfigEntry(ConfigEntryKinds.ServiceIntentions, destination, watches).Entry;
+
+    /// <summary>All stored intentions, by precedence.</summary>
+    public (ulong Index, IReadOnlyList<Intention> Intentions) Intentions(WatchSet? watches = null) =>
+        (ConfigEntriesIndex, Sorted(ConfigEntries(ConfigEntryKinds.ServiceIntentions, watches).Entries));
+
+    /// <summary>The intentions that decide who may call a service, by precedence. See also <see cref="UnenforcedSettings"/>.</summary>
+    public (ulong Index, IReadOnlyList<Intention> Intentions) IntentionsTo(string service, WatchSet? watches = null) => (
+        ConfigEntriesIndex,
+        UnenforcedSettings.DenialFor(service, ConfigEntryView(watches)) is { } denial
+            ? Sorted([denial])
+            : Sorted([ServiceIntentions(service, watches), service == "*" ? null : ServiceIntentions("*", watches)]));
+
+    /// <summary>The intentions that apply to a caller of this cluster, by precedence.</summary>
+    public (ulong Index, IReadOnlyList<Intention> Intentions) IntentionsFrom(string service, WatchSet? watches = null)
+    {
+        IEnumerable<ConfigEntry> entries = _tables.Prefix(Schema.IntentionsBySource, TableKey.Under(service), watches)
+            .UnionBy(_tables.Prefix(Schema.IntentionsBySource, TableKey.Under("*"), watches), static e => e.Name, StringComparer.Ordinal);
+        return (ConfigEntriesIndex, [.. Sorted(entries).Where(intention => intention.MatchesSource(service, string.Empty))]);
+    }
+
+    public (ulong Index, Intention? Intention) IntentionById(string id, WatchSet? watches = null) => (
+        ConfigEntriesIndex,
+        Sorted(_tables.Prefix(Schema.IntentionsById, TableKey.Under(id), watches))
+            .FirstOrDefault(intention => string.Equals(intention.Id, id, StringComparison.OrdinalIgnoreCase)));
+
+    private static Intention[] Sorted(IEnumerable<ConfigEntry?> entries) =>
+        [.. entries.OfType<ServiceIntentionsEntry>().SelectMany(static entry => entry.ToIntentions()).Order(Intention.ByPrecedence)];
+}

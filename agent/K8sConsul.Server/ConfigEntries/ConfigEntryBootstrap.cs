@@ -1,0 +1,67 @@
+using K8sConsul.Mesh;
+using K8sConsul.Server.Api;
+using K8sConsul.State.Commands;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Server.ConfigEntries;
+
+/// <summary>Creates the missing entries of <c>config_entries.bootstrap</c> after an election and after a reload.</summary>
+internal sealed partial class ConfigEntryBootstrap(
+    Func<IReadOnlyList<ConfigEntry>> configured, bool isPrimary, ConfigEntryWriter writer, TimeProvider time, ILogger logger)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        IReadOnlyList<ConfigEntry>? known = null;
+        List<(ConfigEntry Entry, string Error)> pending = [];
+        var logged = new HashSet<(string Kind, string Name)>();
+        while (true)
+        {
+            IReadOnlyList<ConfigEntry> entries = configured();
+            if (!ReferenceEquals(entries, known))
+            {
+                known = entries;
+                pending = [.. entries.Where(e => isPrimary || !ConfigEntryReplicator.Replicates(e)).Select(static e => (e, string.Empty))];
+                logged.Clear();
+            }
+
+            int before = pending.Count;
+            pending = await CreateAsync(pending.Select(static item => item.Entry), cancellationToken).ConfigureAwait(false);
+
+            // Entries may be listed in any order: one that was just created may be what another one needs.
+            if (pending.Count == before)
+            {
+                foreach ((ConfigEntry entry, string error) in pending.Where(item => logged.Add((item.Entry.Kind, item.Entry.Name))))
+                {
+                    LogRefused(entry.Kind, entry.Name, error);
+                }
+
+                await Task.Delay(Interval, time, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <returns>The entries that were refused.</returns>
+    private async Task<List<(ConfigEntry Entry, string Error)>> CreateAsync(
+        IEnumerable<ConfigEntry> entries, CancellationToken cancellationToken)
+    {
+        List<(ConfigEntry Entry, string Error)> refused = [];
+        foreach (ConfigEntry entry in entries)
+        {
+            try
+            {
+                await writer.WriteAsync(new ConfigEntryChange(entry), cas: 0, cancellationToken).ConfigureAwait(false);
+            }
+            catch (ApiRefusedException refusal)
+            {
+                refused.Add((entry, refusal.Message));
+            }
+        }
+
+        return refused;
+    }
+
+    [LoggerMessage(1281, LogLevel.Warning, "cannot create a bootstrap config entry, will retry: kind={Kind} name={Name} error={Error}")]
+    private partial void LogRefused(string kind, string name, string error);
+}

@@ -1,0 +1,126 @@
+using K8sConsul.Filter;
+using K8sConsul.Go;
+using K8sConsul.Mesh;
+using K8sConsul.Server.Acl;
+using K8sConsul.Server.Api;
+using K8sConsul.Server.Api.Filtering;
+using K8sConsul.Server.Api.Reading;
+using K8sConsul.Server.Endpoints;
+using K8sConsul.State.Commands;
+
+namespace K8sConsul.Server.ConfigEntries;
+
+/// <summary><c>/v1/config</c>.</summary>
+internal sealed class ConfigEntryEndpoints(StateReader reader, ConfigEntryWriter writer, AclOptions acl)
+{
+    private static readonly FilterSchema<ConfigEntry> _filter = new FilterSchema<ConfigEntry>()
+        .Text("Kind", static entry => entry.Kind)
+        .Text("Name", static entry => entry.Name)
+        .TextMap("Meta", static entry => entry.Meta)
+        .Text("Protocol", static entry => (entry as ServiceDefaultsEntry)?.Protocol)
+        .Text("ExternalSNI", static entry => (entry as ServiceDefaultsEntry)?.ExternalSni)
+        .Text("Mode", static entry => (entry as ServiceDefaultsEntry)?.Mode ?? (entry as ProxyDefaultsEntry)?.Mode)
+        .Text("MutualTLSMode", static e => (e as ServiceDefaultsEntry)?.MutualTlsMode ?? (e as ProxyDefaultsEntry)?.MutualTlsMode)
+        .Text("MeshGateway.Mode", static e => ((e as ServiceDefaultsEntry)?.MeshGateway ?? (e as ProxyDefaultsEntry)?.MeshGateway)?.Mode);
+
+    public async ValueTask<ApiResponse> WriteAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        ConfigEntry entry;
+        try
+        {
+            entry = MeshJson.ParseEntry(request.Body.Span).Normalize();
+        }
+        catch (MeshFormatException failure)
+        {
+            throw DecodingFailed(failure.Message);
+        }
+
+        RequireOwnDatacenter(entry);
+        request.Authorizer.DemandAll(entry.WriteRights());
+        if (entry.Validate() is { } error)
+        {
+            // Consul responds with 500; invalid exports have always been a 400 here.
+            throw entry is ExportedServicesEntry ? DecodingFailed(error) : ApiRefusedException.Failed(error);
+        }
+
+        var change = new ConfigEntryChange(entry is ServiceIntentionsEntry intentions ? intentions.WithoutLegacyIds() : entry);
+        return ApiResponse.Json(request, await writer.WriteAsync(change, CasOf(request), cancellationToken).ConfigureAwait(false));
+    }
+
+    public ValueTask<ApiResponse> ReadAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        (string kind, string name) = PathOf(request);
+        if (request.Argument.Length > 0 && !ConfigEntryKinds.IsKnown(kind))
+        {
+            throw ApiRefusedException.Failed(ConfigEntryKinds.Invalid(kind));
+        }
+
+        if (name.Length == 0)
+        {
+            return ListAsync(request, kind, cancellationToken);
+        }
+
+        request.Authorizer.DemandAll(ConfigEntryKinds.Empty(kind, name).ReadRights());
+        return reader.ReadAsync(
+            request,
+            (state, watches) => state.Whole.ConfigEntry(kind, name, watches),
+            static entry => entry is null,
+            entry => entry is null
+                ? ApiResponse.Text(404, $"Config entry not found for {GoText.Quote(kind)} / {GoText.Quote(name)}")
+                : MeshResponses.Of(request, entry),
+            tellConsistency: false,
+            cancellationToken);
+    }
+
+    public async ValueTask<ApiResponse> DeleteAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        (string kind, string name) = PathOf(request);
+        if (name.Length == 0)
+        {
+            throw new ApiRefusedException(404, "Must provide both a kind and name to delete");
+        }
+
+        ConfigEntry entry = ConfigEntryKinds.IsKnown(kind)
+            ? ConfigEntryKinds.Empty(kind, name)
+            : throw ApiRefusedException.BadRequest(ConfigEntryKinds.Invalid(kind));
+        RequireOwnDatacenter(entry);
+        request.Authorizer.DemandAll(entry.WriteRights());
+        ulong? cas = CasOf(request);
+        bool isDeleted = cas != 0 && await writer.WriteAsync(new(entry, IsDeletion: true), cas, cancellationToken).ConfigureAwait(false);
+        return cas is not null ? ApiResponse.Json(request, isDeleted) : ApiResponse.Json(request, static json =>
+        {
+            json.BeginObject();
+            json.EndObject();
+        });
+    }
+
+    private ValueTask<ApiResponse> ListAsync(ApiRequest request, string kind, CancellationToken cancellationToken)
+    {
+        Predicate<ConfigEntry>? keep = FilterSchemas.Bind(_filter, request);
+        return reader.ReadAsync(
+            request,
+            (state, watches) => state.Whole.ConfigEntries(kind, watches),
+            entries => MeshResponses.ListOf(request, entries, request.Authorizer.MayRead, keep),
+            tellConsistency: false,
+            cancellationToken);
+    }
+
+    private void RequireOwnDatacenter(ConfigEntry entry)
+    {
+        if (acl.HasPrimaryElsewhere && ConfigEntryReplicator.Replicates(entry))
+        {
+            throw new OtherDatacenterException(acl.PrimaryDatacenter);
+        }
+    }
+
+    private static (string Kind, string Name) PathOf(ApiRequest request) =>
+        request.Argument.Split('/', 2) is [var kind, var name] ? (kind, name) : (request.Argument, string.Empty);
+
+    private static ulong? CasOf(ApiRequest request) =>
+        !request.Query.Has("cas") ? null
+        : QueryNumber.TryParse(request.Query["cas"], out ulong index, out string? error) ? index
+        : throw ApiRefusedException.Failed(error);
+
+    private static ApiRefusedException DecodingFailed(string error) =>
+        ApiRefusedException.BadRequest("Bad request: Request decoding failed: " + error);
+}

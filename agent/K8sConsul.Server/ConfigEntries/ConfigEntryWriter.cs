@@ -1,0 +1,99 @@
+using K8sConsul.Mesh;
+using K8sConsul.MessagePack;
+using K8sConsul.Server.Api;
+using K8sConsul.Server.Consensus;
+using K8sConsul.State;
+using K8sConsul.State.Commands;
+
+namespace K8sConsul.Server.ConfigEntries;
+
+/// <summary>Computes changes from a state. It may run several times. Null means that a check-and-set index did not match.</summary>
+internal delegate IReadOnlyList<ConfigEntryChange>? ConfigEntryEdit(StateSnapshot state);
+
+/// <summary>The leader's writes of config entries. Each takes effect only on the state against which it was validated.</summary>
+internal sealed class ConfigEntryWriter(StateStore store, ICommandLog log)
+{
+    /// <summary>Writes take turns, so only a former leader's entries, replication or a restore can cause another attempt.</summary>
+    private const int AttemptsMax = 8;
+
+    private Task _lastWrite = Task.CompletedTask;
+
+    /// <param name="cas">The expected modify index, with 0 for an absent entry. Null accepts any.</param>
+    /// <inheritdoc cref="EditAsync"/>
+    public Task<bool> WriteAsync(ConfigEntryChange change, ulong? cas, CancellationToken cancellationToken) => EditAsync(
+        state => cas is null || cas == (Stored(state, change)?.ModifyIndex ?? 0) ? [change] : null, cancellationToken);
+
+    /// <returns>False if a check-and-set index did not match.</returns>
+    /// <exception cref="ApiRefusedException">The changes conflict with other entries, or a server cannot read them.</exception>
+    public async Task<bool> EditAsync(ConfigEntryEdit edit, CancellationToken cancellationToken)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await Interlocked.Exchange(ref _lastWrite, done.Task).ConfigureAwait(false);
+        try
+        {
+            for (int attempt = 0; attempt < AttemptsMax; attempt++)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                StateSnapshot state = store.Current;
+                if (edit(state) is not { } changes)
+                {
+                    return false;
+                }
+
+                if ((await log.ApplyAsync(RequireDecodable(CommandFor(state, changes))).ConfigureAwait(false)).Result.Succeeded)
+                {
+                    return true;
+                }
+            }
+
+            throw ApiRefusedException.Failed("config entries changed while the write was validated; try again");
+        }
+        finally
+        {
+            done.SetResult();
+        }
+    }
+
+    /// <remarks>A write that changes nothing still goes through the log, which shows that the state was the latest.</remarks>
+    private static StateCommand CommandFor(StateSnapshot state, IReadOnlyList<ConfigEntryChange> changes)
+    {
+        if (!state.KnowsMesh && changes is [{ Entry: ExportedServicesEntry { Name: ExportedServicesEntry.EntryName } exports } only])
+        {
+            return new ExportedServicesCommand(only.IsDeletion ? null : exports, Stored(state, only)?.ModifyIndex ?? 0);
+        }
+
+        ConfigEntryChange[] effective = [.. changes.Where(change => HasEffect(change, Stored(state, change)))];
+        IConfigEntries entries = state.ConfigEntryView();
+        foreach ((ConfigEntry entry, bool isDeletion) in effective)
+        {
+            string? conflict = isDeletion
+                ? ConfigEntryGraph.CheckDelete(entries, entry.Kind, entry.Name)
+                : ConfigEntryGraph.CheckWrite(entries, entry);
+            if (conflict is not null)
+            {
+                throw ApiRefusedException.Failed(conflict);
+            }
+        }
+
+        return new ConfigEntryCommand(effective, state.ConfigEntriesIndex);
+    }
+
+    private static bool HasEffect(ConfigEntryChange change, ConfigEntry? stored) =>
+        stored is null ? !change.IsDeletion : change.IsDeletion || !stored.HasSameContent(change.Entry);
+
+    private static ConfigEntry? Stored(StateSnapshot state, ConfigEntryChange change) =>
+        state.ConfigEntry(change.Entry.Kind, change.Entry.Name).Entry;
+
+    /// <summary>Entries hold free-form values, and a command beyond the decoder's bounds would stop every server.</summary>
+    private static StateCommand RequireDecodable(StateCommand command)
+    {
+        try
+        {
+            return StateCommand.Decode(command.Encode());
+        }
+        catch (MsgPackFormatException failure)
+        {
+            throw ApiRefusedException.BadRequest($"the config entry cannot be stored: {failure.Message}");
+        }
+    }
+}

@@ -1,0 +1,63 @@
+using K8sConsul.Contracts.GoJson;
+using K8sConsul.Mesh;
+using K8sConsul.Server.Api;
+
+namespace K8sConsul.Server.ConfigEntries;
+
+/// <summary>Writes the mesh's records with Go's escapes and indentation, like all other responses.</summary>
+internal static class MeshResponses
+{
+    /// <param name="value">A record, or a list or map of records.</param>
+    public static ApiResponse Of(ApiRequest request, object value) => ApiResponse.Json(request, json => Write(json, MeshTree.Encode(value)));
+
+    /// <remarks>ACLs apply before the filter, or the header would reveal whether a hidden record matches.</remarks>
+    public static ApiResponse ListOf<T>(ApiRequest request, IEnumerable<T> records, Func<T, bool> mayRead, Predicate<T>? filter)
+        where T : class
+    {
+        List<T> visible = [.. records];
+        bool hasHidden = visible.RemoveAll(record => !mayRead(record)) > 0;
+        ApiResponse response = Of(request, filter is null ? visible : visible.FindAll(filter));
+        return hasHidden ? response.WithHeader("X-Consul-Results-Filtered-By-ACLs", "true") : response;
+    }
+
+    private static void Write(GoJsonWriter json, object? tree)
+    {
+        switch (tree)
+        {
+            case IReadOnlyDictionary<string, object?> map:
+                json.BeginObject();
+                foreach ((string key, object? value) in map)
+                {
+                    json.Name(key);
+                    Write(json, value);
+                }
+
+                json.EndObject();
+                break;
+            case IReadOnlyList<object?> list:
+                json.BeginArray();
+                foreach (object? item in list)
+                {
+                    Write(json, item);
+                }
+
+                json.EndArray();
+                break;
+            case bool flag:
+                json.Bool(flag);
+                break;
+            case long number:
+                json.Number(number);
+                break;
+            case ulong number:
+                json.Number(number);
+                break;
+            case double number:
+                json.Number(number);
+                break;
+            default:
+                json.String((string?)tree);
+                break;
+        }
+    }
+}
