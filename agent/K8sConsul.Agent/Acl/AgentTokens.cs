@@ -36,6 +36,9 @@ public enum AgentTokenKind
 /// </summary>
 internal sealed class AgentTokens : ISyncTokens
 {
+    /// <summary>The recovery token's name in the file before Consul 1.11. Both are written, so that either release can take over.</summary>
+    private const string FormerRecoveryName = "agent_master";
+
     private static readonly Dictionary<AgentTokenKind, string> s_fileNames = new()
     {
         [AgentTokenKind.Default] = "default",
@@ -131,8 +134,10 @@ internal sealed class AgentTokens : ISyncTokens
     private static ImmutableDictionary<AgentTokenKind, string> Read(byte[] bytes)
     {
         GoJsonValue root = GoJsonParser.Parse(bytes);
+        string? Find(string name) => root.Members.LastOrDefault(member => member.Key == name).Value?.Text;
+        string? Former(AgentTokenKind kind) => kind == AgentTokenKind.AgentRecovery ? Find(FormerRecoveryName) : null;
         return s_fileNames
-            .Select(name => (name.Key, Token: root.Members.LastOrDefault(member => member.Key == name.Value).Value?.Text ?? string.Empty))
+            .Select(name => (name.Key, Token: Find(name.Value) ?? Former(name.Key) ?? string.Empty))
             .Where(static found => found.Token.Length > 0)
             .ToImmutableDictionary(static found => found.Key, static found => found.Token);
     }
@@ -147,6 +152,10 @@ internal sealed class AgentTokens : ISyncTokens
             foreach ((AgentTokenKind kind, string token) in tokens)
             {
                 writer.WriteString(s_fileNames[kind], token);
+                if (kind == AgentTokenKind.AgentRecovery)
+                {
+                    writer.WriteString(FormerRecoveryName, token);
+                }
             }
 
             writer.WriteEndObject();

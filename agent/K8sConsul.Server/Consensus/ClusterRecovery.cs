@@ -100,13 +100,17 @@ public static partial class ClusterRecovery
     /// </summary>
     private static void RefuseForeignLog(string directory)
     {
-        string foreign = Path.Combine(directory, "raft.db");
-        if (File.Exists(foreign) && !Directory.Exists(Path.Combine(directory, "wal")))
+        // HashiCorp's later log store also uses the folder "wal". Its segments have a hyphen in their names, and ours have none.
+        string wal = Path.Combine(directory, "wal");
+        string? foreign = Array.Find([Path.Combine(directory, "raft.db"), Path.Combine(wal, "wal-meta.db")], File.Exists);
+        bool HasOurLog() => Directory.Exists(wal)
+            && Directory.EnumerateFiles(wal, "*.wal").Any(static file => !Path.GetFileName(file).Contains('-', StringComparison.Ordinal));
+        if (foreign is not null && !HasOurLog())
         {
             throw new RecoveryException(
-                $"{foreign} is the log of HashiCorp's Consul, which this program cannot read. To bring the data over, start HashiCorp's Consul on this data "
-                + "directory again and run \"consul snapshot save backup.snap\"; then stop it, start this program with an empty data directory and run "
-                + "\"consul snapshot restore backup.snap\"");
+                $"{foreign} is the log of HashiCorp's Consul, which this program cannot read. Nothing was changed. Start HashiCorp's "
+                + "Consul on this data directory again, start this program with an empty one, and copy the data with "
+                + "\"consul migrate run\", or with \"consul snapshot save\" and \"consul snapshot restore\"");
         }
     }
 

@@ -37,21 +37,21 @@ public sealed partial class RegistrationStore
     }
 
     internal void SaveService(LocalService service) =>
-        Write(_services, FileName(service.Id), durable: true, json => RegistrationJson.Write(json, service));
+        Write(_services, service.Id, durable: true, json => RegistrationJson.Write(json, service));
 
     internal void SaveCheck(LocalCheck check) =>
-        Write(_checks, FileName(check.Id), durable: true, json => RegistrationJson.Write(json, check));
+        Write(_checks, check.Id, durable: true, json => RegistrationJson.Write(json, check));
 
     /// <summary>Not flushed to the disk: reports come often, and the next one makes a lost one good.</summary>
     internal void SaveState(PersistedCheckState state) =>
-        Write(_states, FileName(state.CheckId), durable: false, json => RegistrationJson.Write(json, state));
+        Write(_states, state.CheckId, durable: false, json => RegistrationJson.Write(json, state));
 
-    internal void RemoveService(string id) => Remove(Path.Combine(_services, FileName(id)));
+    internal void RemoveService(string id) => Remove(_services, id);
 
     internal void RemoveCheck(string id)
     {
-        Remove(Path.Combine(_checks, FileName(id)));
-        Remove(Path.Combine(_states, FileName(id)));
+        Remove(_checks, id);
+        Remove(_states, id);
     }
 
     internal IEnumerable<ServiceDefinition> LoadServices() => LoadAll("service", _services, RegistrationJson.ReadService);
@@ -61,8 +61,8 @@ public sealed partial class RegistrationStore
     /// <summary>The last report, unless there is none or it has expired; then its file is removed.</summary>
     internal PersistedCheckState? LoadState(string checkId, DateTimeOffset now)
     {
-        string path = Path.Combine(_states, FileName(checkId));
-        if (!File.Exists(path) || Load("check state", path, RegistrationJson.ReadState) is not { } state)
+        string? path = Array.Find([Path.Combine(_states, FileName(checkId)), Path.Combine(_states, LaterFileName(checkId))], File.Exists);
+        if (path is null || Load("check state", path, RegistrationJson.ReadState) is not { } state)
         {
             return null;
         }
@@ -133,9 +133,9 @@ public sealed partial class RegistrationStore
         return null;
     }
 
-    private void Write(string directory, string name, bool durable, Action<GoJsonWriter> write)
+    private void Write(string directory, string id, bool durable, Action<GoJsonWriter> write)
     {
-        string path = Path.Combine(directory, name);
+        string path = Path.Combine(directory, FileName(id));
         string temporary = path + TemporarySuffix;
         using var content = new PooledBuffer();
         write(new GoJsonWriter(content, pretty: false));
@@ -151,6 +151,7 @@ public sealed partial class RegistrationStore
                 }
 
                 File.Move(temporary, path, overwrite: true);
+                File.Delete(Path.Combine(directory, LaterFileName(id)));
                 if (durable)
                 {
                     PhysicalFileSystem.Instance.FlushDirectory(directory);
@@ -161,6 +162,12 @@ public sealed partial class RegistrationStore
                 throw new RegistrationStoreException("write", path, e);
             }
         }
+    }
+
+    private void Remove(string directory, string id)
+    {
+        Remove(Path.Combine(directory, LaterFileName(id)));
+        Remove(Path.Combine(directory, FileName(id)));
     }
 
     private void Remove(string path)
@@ -192,6 +199,9 @@ public sealed partial class RegistrationStore
 
     /// <summary>An id may hold any character, its hash none that a file name may not. Consul's choice; nothing secret hangs on it.</summary>
     private static string FileName(string id) => Convert.ToHexStringLower(MD5.HashData(Encoding.UTF8.GetBytes(id)));
+
+    /// <summary>The name in later releases of Consul. A file left under it would bring back a changed or removed registration.</summary>
+    private static string LaterFileName(string id) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id)));
 
     [LoggerMessage(EventId = 6200, Level = LogLevel.Error, Message = "Failed decoding {Kind} file: file={File} error=\"{Error}\"")]
     private static partial void LogDamaged(ILogger logger, string kind, string file, string error);
