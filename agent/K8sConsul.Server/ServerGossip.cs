@@ -10,10 +10,12 @@ namespace K8sConsul.Server;
 /// <param name="Wan">The WAN pool as it is now; empty without one.</param>
 /// <param name="AnnounceLeadershipAsync">Tells the LAN pool that this server was elected.</param>
 /// <param name="ForceLeaveAsync">Tells all pools that the failed member of this name, without its datacenter, has left.</param>
+/// <param name="IsForeignAsync">Whether a server runs HashiCorp's Consul; null if none can.</param>
 public sealed record ServerGossip(
     Func<MemberList> Lan,
     Func<IReadOnlyDictionary<string, DateTimeOffset>> Suspects,
     Func<Task> NextMembersAsync,
     Func<IReadOnlyList<WideAreaMember>> Wan,
     Func<CancellationToken, Task> AnnounceLeadershipAsync,
-    Func<string, CancellationToken, Task> ForceLeaveAsync);
+    Func<string, CancellationToken, Task> ForceLeaveAsync,
+    Func<Member, Task<bool>>? IsForeignAsync = null);

@@ -120,6 +120,12 @@ public sealed partial class GossipPool
             return _streamCodec.SealError(e.Message);
         }
 
+        if (await RefusalOfAsync(message, _stop.Token) is { } refusal)
+        {
+            LogStreamRefused(refusal, from);
+            return _streamCodec.SealError($"this agent runs K8sConsul, and {refusal}");
+        }
+
         await _inputs.Writer.WriteAsync(new StreamRequested(stream, from, message), _stop.Token);
         byte[]? reply = await answer.WaitAsync(_stop.Token);
         return reply is null ? null : _streamCodec.Seal(reply, first: false);
@@ -162,6 +168,7 @@ public sealed partial class GossipPool
             PoolInput result;
             try
             {
+                await ScreenJoinAsync(open, abandon.Token);
                 long started = _time.GetTimestamp();
                 byte[] reply = await ExchangeAsync(open, abandon.Token);
                 if (open.IsPushPull)
@@ -253,7 +260,7 @@ public sealed partial class GossipPool
             {
                 if (received == buffer.Length)
                 {
-                    // ExponentialBackoff, not the announced length: memory is given for bytes that came, not for bytes that were promised.
+                    // Doubling, not the announced length: memory is given for bytes that came, not for bytes that were promised.
                     Array.Resize(ref buffer, buffer.Length * 2);
                 }
 

@@ -49,4 +49,7 @@ public sealed record GossipPoolOptions
 
     /// <summary>Null accepts every member; see <see cref="ConsulMergeRules"/>.</summary>
     public MergeRule? MergeRule { get; init; }
+
+    /// <summary>If set, no state is exchanged with a pool whose servers run HashiCorp's Consul.</summary>
+    public ForeignServers? ForeignServers { get; init; }
 }

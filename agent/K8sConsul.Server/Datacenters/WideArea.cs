@@ -1,11 +1,13 @@
 using K8sConsul.Gossip;
+using K8sConsul.Server.Api;
 using K8sConsul.Server.Endpoints;
+using K8sConsul.Server.Rpc;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Datacenters;
 
-/// <summary>A member of the WAN pool, with the coordinate that it last told.</summary>
-public readonly record struct WideAreaMember(Member Member, Coordinate? Coordinate);
+/// <summary>A member of the WAN pool, with the coordinate that it last told, and whether it runs HashiCorp's Consul.</summary>
+public readonly record struct WideAreaMember(Member Member, Coordinate? Coordinate, bool IsForeign = false);
 
 /// <summary>The datacenters, by what the WAN pool says. Without that pool there is only the own one.</summary>
 /// <param name="members">The WAN pool as it is now; empty without one.</param>
@@ -44,9 +46,18 @@ public sealed class WideArea(Func<IReadOnlyList<WideAreaMember>> members, string
     /// The RPC addresses of the servers of a datacenter that are alive, or else of those that failed: a datacenter that was cut off can be
     /// called again before the pool has noticed. Null when none of its servers is known.
     /// </summary>
+    /// <exception cref="ApiRefusedException">500: the datacenter runs HashiCorp's Consul.</exception>
     public IReadOnlyList<string>? ServersOf(string name)
     {
         List<ServerParts> known = [.. Servers().Select(s => s.Server).Where(server => string.Equals(server.Datacenter, name, StringComparison.Ordinal))];
+        string[] foreign = [.. members().Where(static member => member.IsForeign).Select(static member => member.Member.Name)];
+        if (known.RemoveAll(server => foreign.Contains(server.Name, StringComparer.Ordinal)) > 0
+            && !known.Exists(static server => server.Status == MemberStatus.Alive))
+        {
+            throw ApiRefusedException.Failed(
+                $"Remote DC has no server currently reachable: datacenter '{name}' runs HashiCorp's Consul. {HashiCorpRpc.Advice}");
+        }
+
         List<ServerParts> alive = known.FindAll(server => server.Status == MemberStatus.Alive);
         return known.Count == 0 ? null : [.. (alive.Count > 0 ? alive : known).Select(server => server.RpcAddress.ToString())];
     }
@@ -73,7 +84,7 @@ public sealed class WideArea(Func<IReadOnlyList<WideAreaMember>> members, string
     private List<(ServerParts Server, Coordinate? Coordinate)> Servers()
     {
         var servers = new List<(ServerParts, Coordinate?)>();
-        foreach ((Member member, Coordinate? coordinate) in members())
+        foreach ((Member member, Coordinate? coordinate, _) in members())
         {
             if (member.Status != MemberStatus.Left && ServerParts.TryParse(member, out ServerParts parts))
             {

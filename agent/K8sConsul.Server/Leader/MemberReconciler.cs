@@ -47,6 +47,9 @@ public sealed partial class MemberReconciler(
     /// <summary>Called when a server has been added to Raft.</summary>
     public Action? OnServerAdded { get; set; }
 
+    /// <summary>Whether a server runs HashiCorp's Consul. Such a server enters neither Raft nor the catalog.</summary>
+    public Func<Member, Task<bool>>? IsForeignAsync { get; set; }
+
     /// <summary>Every member, then every node that gossip no longer knows. Run at election and once a minute.</summary>
     public async Task ReconcileAllAsync(CancellationToken cancellationToken)
     {
@@ -126,6 +129,15 @@ public sealed partial class MemberReconciler(
     {
         if (server is not null)
         {
+            if (IsForeignAsync is not null
+                && !raft.Configuration.IsVoter(new ServerId(server.Id))
+                && await IsForeignAsync(member).WaitAsync(cancellationToken).ConfigureAwait(false))
+            {
+                // It may have been added by an earlier release, or while it gave no response.
+                await HandleGoneAsync(member, isServer: true, cancellationToken).ConfigureAwait(false);
+                return;
+            }
+
             await JoinAsync(server, cancellationToken).ConfigureAwait(false);
         }
 

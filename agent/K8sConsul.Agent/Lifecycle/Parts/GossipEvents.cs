@@ -15,8 +15,12 @@ namespace K8sConsul.Agent.Lifecycle.Parts;
 internal sealed partial class GossipEvents(
     GossipPools gossip, AntiEntropy sync, UserEvents events, ConsulServer? server, FloodJoin? flood, ILogger logger)
 {
-    public Task RunAsync(CancellationToken cancellationToken) =>
-        Task.WhenAll(FollowAsync(gossip.Lan, cancellationToken), gossip.Wan is { } wan ? DrainAsync(wan, cancellationToken) : Task.CompletedTask);
+    public Task RunAsync(CancellationToken cancellationToken) => Task.WhenAll(
+        FollowAsync(gossip.Lan, cancellationToken),
+        gossip.Foreign.WatchAsync(gossip.Lan, cancellationToken),
+        gossip.Wan is { } wan
+            ? Task.WhenAll(DrainAsync(wan, cancellationToken), gossip.Foreign.WatchAsync(wan, cancellationToken))
+            : Task.CompletedTask);
 
     private async Task FollowAsync(GossipPool pool, CancellationToken cancellationToken)
     {

@@ -6,6 +6,7 @@ using K8sConsul.Agent.Membership;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Server;
 using K8sConsul.Server.Datacenters;
+using K8sConsul.Server.Rpc;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle.Parts;
@@ -26,11 +27,18 @@ internal sealed partial class GossipPools : IAgentPart
     {
         _agent = agent;
         _logger = agent.Logger;
-        Lan = Pool(GossipSettings.Lan(agent.Config, agent.NodeId, agent.Restart.HasRegistrator));
+        Foreign = new ForeignServers(
+            static (server, timeout) => HashiCorpRpc.ProbeAsync(server.RpcAddress.ToEndPoint(), server.UseTls, timeout),
+            agent.Time,
+            _logger);
+        Lan = Pool(GossipSettings.Lan(agent.Config, agent.NodeId, agent.Restart.HasRegistrator) with { ForeignServers = Foreign });
         Wan = GossipSettings.Wan(agent.Config, agent.NodeId) is { } wan ? Pool(wan) : null;
     }
 
     public string Name => "gossip";
+
+    /// <summary>Of both pools. The WAN pool admits them, since it has no effect on Raft.</summary>
+    public ForeignServers Foreign { get; }
 
     public GossipPool Lan { get; }
 
@@ -74,9 +82,10 @@ internal sealed partial class GossipPools : IAgentPart
         () => Lan.Members,
         () => Lan.Suspects,
         Lan.NextMembersAsync,
-        () => [.. (Wan?.Members.All ?? []).Select(member => new WideAreaMember(member, Wan!.CoordinateOf(member.Name)))],
+        () => [.. (Wan?.Members.All ?? []).Select(m => new WideAreaMember(m, Wan!.CoordinateOf(m.Name), Foreign.IsForeign(m)))],
         stop => Lan.SendUserEventAsync(NewLeaderEvent, Encoding.UTF8.GetBytes(_agent.Source.Node), coalesce: false, stop),
-        ForceLeaveAsync);
+        ForceLeaveAsync,
+        Foreign.IsForeignAsync);
 
     /// <summary>A failed server is told to have left, in every pool that knows it.</summary>
     private async Task ForceLeaveAsync(string name, CancellationToken cancellationToken)

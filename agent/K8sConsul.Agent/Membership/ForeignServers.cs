@@ -1,0 +1,128 @@
+using System.Collections.Concurrent;
+using K8sConsul.Gossip;
+using K8sConsul.Server.Rpc;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Agent.Membership;
+
+/// <summary>
+/// Finds the servers that run HashiCorp's Consul. Our releases before 2.0 gossip the same tags as Consul 1.8.7, so only a response at
+/// the RPC port counts as evidence.
+/// </summary>
+/// <param name="probe">See <see cref="HashiCorpRpc.ProbeAsync"/>.</param>
+public sealed partial class ForeignServers(Func<ServerParts, CancellationToken, Task<RpcProtocol>> probe, TimeProvider time, ILogger logger)
+{
+    private const int ProbesPerPoolMax = 16;
+    private const int CachedProbesMax = 1024;
+
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan CoalesceInterval = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>The API level that K8sConsul 2.0 gossips.</summary>
+    private static readonly Version FirstDistinctBuild = new(1, 22, 0);
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, Task<RpcProtocol>> _probes = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, bool> _foreign = new(StringComparer.Ordinal);
+    private volatile string? _lastFound;
+
+    /// <summary>A message about the foreign server that was found last; null if there was none.</summary>
+    public string? LastFound => _lastFound;
+
+    /// <summary>Does not wait: false until a probe has shown it.</summary>
+    public bool IsForeign(Member member) =>
+        _lastFound is not null && ServerParts.TryParse(member, out ServerParts server) && _foreign.ContainsKey(KeyOf(server));
+
+    /// <summary>Waits for at most <see cref="ProbeTimeout"/>.</summary>
+    public async Task<bool> IsForeignAsync(Member member) => await IdentifyAsync(member).ConfigureAwait(false) == RpcProtocol.HashiCorp;
+
+    /// <summary>A pool is foreign if most of its responding servers are, so a stray server does not lock our agents out.</summary>
+    /// <returns>The reason to stay apart from the pool, or null.</returns>
+    public async Task<string?> RefusePoolAsync(IEnumerable<Member> members)
+    {
+        Member[] servers = [.. members.Where(static member => ServerParts.TryParse(member, out _)).Take(ProbesPerPoolMax)];
+        Task<RpcProtocol>[] probes = [.. servers.Select(IdentifyAsync)];
+
+        // The lead of the foreign servers if all open probes find one. A dead server delays a join only while it could decide.
+        int lead = probes.Length;
+        await foreach (Task<RpcProtocol> done in Task.WhenEach(probes).ConfigureAwait(false))
+        {
+            lead -= await done.ConfigureAwait(false) switch { RpcProtocol.HashiCorp => 0, RpcProtocol.Unknown => 1, _ => 2 };
+            if (lead <= 0)
+            {
+                return null;
+            }
+        }
+
+        int first = Array.IndexOf(await Task.WhenAll(probes).ConfigureAwait(false), RpcProtocol.HashiCorp);
+        return first < 0 ? null : Describe(servers[first].Name);
+    }
+
+    /// <summary>Probes the members of a pool as they appear, and again while they give no response.</summary>
+    public async Task WatchAsync(GossipPool pool, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            Task changed = pool.NextMembersAsync();
+            IEnumerable<Member> alive = pool.Members.All.Where(static member => member.Status == MemberStatus.Alive);
+            RpcProtocol[] found = await Task.WhenAll(alive.Select(IdentifyAsync)).WaitAsync(cancellationToken).ConfigureAwait(false);
+            await (found.Contains(RpcProtocol.Unknown) ? Task.Delay(RetryInterval, time, cancellationToken) : changed)
+                .WaitAsync(cancellationToken).ConfigureAwait(false);
+
+            // A large pool changes all the time.
+            await Task.Delay(CoalesceInterval, time, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private Task<RpcProtocol> IdentifyAsync(Member member)
+    {
+        if (!ServerParts.TryParse(member, out ServerParts server) || HasOurTags(member, server))
+        {
+            return Task.FromResult(RpcProtocol.Other);
+        }
+
+        lock (_gate)
+        {
+            if (_probes.Count >= CachedProbesMax)
+            {
+                _probes.Clear();
+                _foreign.Clear();
+            }
+
+            string key = KeyOf(server);
+            Task<RpcProtocol> known = _probes.GetValueOrDefault(key) ?? Task.FromResult(RpcProtocol.Unknown);
+            return member.Status == MemberStatus.Alive && known is { IsCompletedSuccessfully: true, Result: RpcProtocol.Unknown }
+                ? _probes[key] = ProbeAsync(server)
+                : known;
+        }
+    }
+
+    /// <summary>HashiCorp's servers have the tag <c>ft_si</c> since 1.9, so a datacenter of our current servers needs no probes.</summary>
+    private static bool HasOurTags(Member member, ServerParts server) =>
+        server.Build >= FirstDistinctBuild && server.BuildText.EndsWith(':') && !member.Tags.ContainsKey("ft_si");
+
+    private async Task<RpcProtocol> ProbeAsync(ServerParts server)
+    {
+        using var timeout = new CancellationTokenSource(ProbeTimeout, time);
+        RpcProtocol protocol = await probe(server, timeout.Token).ConfigureAwait(false);
+        if (protocol == RpcProtocol.HashiCorp)
+        {
+            _foreign[KeyOf(server)] = true;
+            _lastFound = Describe(server.Name);
+            LogFound(server.Name, server.RpcAddress, server.Datacenter);
+        }
+
+        return protocol;
+    }
+
+    private static string KeyOf(ServerParts server) => $"{server.Id} {server.RpcAddress} {server.BuildText}";
+
+    private static string Describe(string server) => $"server '{server}' runs HashiCorp's Consul. {HashiCorpRpc.Advice}";
+
+    [LoggerMessage(
+        3086,
+        LogLevel.Error,
+        "server runs HashiCorp's Consul. " + HashiCorpRpc.Advice + ": server={Server} address={Address} datacenter={Datacenter}")]
+    private partial void LogFound(string server, MemberAddress address, string datacenter);
+}

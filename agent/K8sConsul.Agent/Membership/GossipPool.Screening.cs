@@ -1,0 +1,59 @@
+using K8sConsul.Gossip;
+using K8sConsul.Gossip.Wire;
+
+namespace K8sConsul.Agent.Membership;
+
+/// <summary>
+/// Keeps the pool apart from a datacenter of HashiCorp's Consul. A merge rule comes too late for that: by then the peer has our state,
+/// and its leader adds our servers to its Raft.
+/// </summary>
+public sealed partial class GossipPool
+{
+    /// <summary>To HashiCorp's agents a member is no server if an <c>ft_</c> tag is not a number. All our releases ignore this one.</summary>
+    private const string NotTheirServerTag = "ft_product";
+
+    /// <inheritdoc cref="GossipPoolOptions.ForeignServers"/>
+    public ForeignServers? ForeignServers => _options.ForeignServers;
+
+    /// <summary>Before a join, reads the peer's members without sending ours.</summary>
+    private async Task ScreenJoinAsync(OpenStream open, CancellationToken cancellationToken)
+    {
+        if (ForeignServers is null || PushPullPreview.Of(open.Message) is not { IsJoin: true })
+        {
+            return;
+        }
+
+        byte[] response = await ExchangeAsync(open with { Message = PushPullPreview.EmptyRequest() }, cancellationToken);
+        if (await RefusalOfAsync(_streamCodec.Open(response, first: false), cancellationToken) is not { } refusal)
+        {
+            return;
+        }
+
+        // A server at the address of one of theirs gets their UDP probes, and so becomes known to them without any join.
+        if (ServerParts.TryParse(LocalMember, out _) && !LocalMember.Tags.ContainsKey(NotTheirServerTag))
+        {
+            try
+            {
+                await SetTagsAsync(LocalMember.Tags.SetItem(NotTheirServerTag, "k8sconsul"), cancellationToken);
+            }
+            catch (GossipException failure)
+            {
+                LogStreamFailed(failure.Message, open.To);
+            }
+        }
+
+        throw new StreamException(refusal);
+    }
+
+    /// <returns>Why the sender of a message must not get our state, or null.</returns>
+    private async Task<string?> RefusalOfAsync(byte[] message, CancellationToken cancellationToken) =>
+        ForeignServers is { } foreign && PushPullPreview.Of(message) is { } preview
+            ? await foreign.RefusePoolAsync(preview.Members.Where(MayProbe)).WaitAsync(cancellationToken)
+            : null;
+
+    /// <summary>The peer may still list a former server at our own address.</summary>
+    private bool MayProbe(Member member) =>
+        GossipSockets.Normalise(member.Address.ToEndPoint()) is var address
+        && address != GossipSockets.Normalise(LocalMember.Address.ToEndPoint())
+        && (_options.AllowedCidrs is not { Count: > 0 } allowed || allowed.Any(network => network.Contains(address.Ip)));
+}
