@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using K8sConsul.Entities;
+using K8sConsul.Operator.ConfigEntries;
 using YamlDotNet.Serialization;
 using YamlDotNet.Serialization.NamingConventions;
 
@@ -12,6 +13,9 @@ namespace K8sConsul.Crds;
 public static class DefinitionWriter
 {
     public static IReadOnlyList<Type> Entities { get; } = [typeof(ConsulCluster), typeof(ConsulBackup), typeof(ConsulRestore)];
+
+    public static IEnumerable<(string Name, string Yaml)> Files() =>
+        Entities.Select(Write).Concat(ResourceKind.All.Select(MeshDefinitionWriter.Write));
 
     /// <summary>The file's name below crds/, and its text.</summary>
     public static (string Name, string Yaml) Write(Type entity)
@@ -55,6 +59,19 @@ public static class DefinitionWriter
             root["x-kubernetes-validations"] = new JsonArray(rules);
         }
 
+        string yaml = Definition("k8sconsul.io", entity.Name, resource, entity.GetCustomAttributes<PrinterColumnAttribute>(), root);
+        const string Header = "# Made from operator/K8sConsul.Entities: dotnet run --project operator/K8sConsul.Crds\n";
+        return ($"{resource.Plural}.yaml", Header + yaml);
+    }
+
+    internal static string Definition(
+        string group,
+        string kind,
+        CustomResourceAttribute resource,
+        IEnumerable<PrinterColumnAttribute> columns,
+        JsonObject root,
+        bool isNamespaced = true)
+    {
         var subresources = new JsonObject { ["status"] = new JsonObject() };
         if (resource.HasScale)
         {
@@ -72,19 +89,19 @@ public static class DefinitionWriter
             ["kind"] = "CustomResourceDefinition",
             ["metadata"] = new JsonObject
             {
-                ["name"] = resource.Plural + ".k8sconsul.io",
+                ["name"] = $"{resource.Plural}.{group}",
 
                 // Deleting a definition deletes all its objects, and with them what they made.
                 ["annotations"] = new JsonObject { ["helm.sh/resource-policy"] = "keep" },
             },
             ["spec"] = new JsonObject
             {
-                ["group"] = "k8sconsul.io",
-                ["scope"] = "Namespaced",
+                ["group"] = group,
+                ["scope"] = isNamespaced ? "Namespaced" : "Cluster",
                 ["names"] = new JsonObject
                 {
-                    ["kind"] = entity.Name,
-                    ["listKind"] = entity.Name + "List",
+                    ["kind"] = kind,
+                    ["listKind"] = kind + "List",
                     ["plural"] = resource.Plural,
                     ["singular"] = resource.Singular,
                     ["shortNames"] = new JsonArray([.. resource.ShortNames.Select(name => (JsonNode)name)]),
@@ -95,12 +112,18 @@ public static class DefinitionWriter
                     ["served"] = true,
                     ["storage"] = true,
                     ["subresources"] = subresources,
-                    ["additionalPrinterColumns"] = new JsonArray([.. entity.GetCustomAttributes<PrinterColumnAttribute>().Select(Column)]),
+                    ["additionalPrinterColumns"] = new JsonArray([.. columns.Select(Column)]),
                     ["schema"] = new JsonObject { ["openAPIV3Schema"] = root },
                 }),
             },
         };
-        return ($"{resource.Plural}.yaml", "# Made from operator/K8sConsul.Entities: dotnet run --project operator/K8sConsul.Crds\n" + Yaml(definition));
+        if (resource.ShortNames.Length == 0)
+        {
+            // The API server drops an empty list, which GitOps tools would show as a difference.
+            definition["spec"]!["names"]!.AsObject().Remove("shortNames");
+        }
+
+        return Yaml(definition);
     }
 
     private static JsonNode Column(PrinterColumnAttribute column)

@@ -7,8 +7,8 @@ EntityJson.Register();
 string root = Path.GetFullPath(Path.Combine(Path.GetDirectoryName(Here())!, "../.."));
 foreach (string folder in args.Length > 0 ? args : [Path.Combine(root, "crds"), Path.Combine(root, "charts/k8s-consul/files/crds")])
 {
-    Directory.CreateDirectory(folder);
-    foreach ((string name, string yaml) in DefinitionWriter.Entities.Select(DefinitionWriter.Write))
+    Directory.CreateDirectory(Path.Combine(folder, "mesh"));
+    foreach ((string name, string yaml) in DefinitionWriter.Files())
     {
         File.WriteAllText(Path.Combine(folder, name), yaml);
         Console.WriteLine(Path.Combine(folder, name));

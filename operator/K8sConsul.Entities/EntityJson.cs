@@ -8,6 +8,7 @@ namespace K8sConsul.Entities;
 [JsonSerializable(typeof(ConsulCluster))]
 [JsonSerializable(typeof(ConsulBackup))]
 [JsonSerializable(typeof(ConsulRestore))]
+[JsonSerializable(typeof(MeshResource))]
 [JsonSerializable(typeof(List<SnapshotStatus>))]
 public sealed partial class EntityJson : JsonSerializerContext
 {

@@ -1,6 +1,7 @@
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Election;
 using K8sConsul.Controllers.Reconciliation;
+using K8sConsul.Operator.ConfigEntries;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Snapshots;
 using K8sConsul.Tracing;
@@ -49,9 +50,11 @@ public static class OperatorRun
         string identity = $"{Environment.MachineName}-{Guid.NewGuid().ToString("N")[..8]}";
         var election = new LeaderElection(api, api.Namespace, Name, identity, time, loggers.CreateLogger("election"));
         var platform = Platform.Detect(options.WatchNamespaces);
-        bool isOrderly = await election
-            .RunAsync(leading => Task.WhenAll(scopes.Select(scope => scope.RunAsync(options.Image, platform, leading))), ending.Token)
-            .ConfigureAwait(false);
+        var entries = new ConfigEntryController(
+            api, [.. namespaces], () => scopes.SelectMany(scope => scope.Clusters.Objects.Values), time, loggers);
+        Task LeadAsync(CancellationToken leading) =>
+            Task.WhenAll(scopes.Select(scope => scope.RunAsync(options.Image, platform, leading)).Append(entries.RunAsync(leading)));
+        bool isOrderly = await election.RunAsync(LeadAsync, ending.Token).ConfigureAwait(false);
         await ending.CancelAsync().ConfigureAwait(false);
         await caching.ConfigureAwait(false);
         await web.StopAsync(CancellationToken.None).ConfigureAwait(false);

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using K8sConsul.Crds;
 using K8sConsul.Entities;
 
@@ -8,16 +7,8 @@ public sealed class DefinitionTests
 {
     public DefinitionTests() => EntityJson.Register();
 
-    public static TheoryData<Type> Entities => [.. DefinitionWriter.Entities];
-
-    [Theory]
-    [MemberData(nameof(Entities))]
-    public void Definition_below_crds_is_that_of_the_type(Type entity)
-    {
-        (string name, string yaml) = DefinitionWriter.Write(entity);
-        string stored = File.ReadAllText(Path.Combine(Path.GetDirectoryName(Here())!, "../../crds", name));
-        Assert.True(stored == yaml, $"crds/{name} is not what the types say: dotnet run --project operator/K8sConsul.Crds");
-    }
-
-    private static string Here([CallerFilePath] string path = "") => path;
+    [Fact]
+    public void Definitions_below_crds_are_those_of_the_types() => Assert.All(DefinitionWriter.Files(), file => Assert.True(
+        File.ReadAllText(Checkout.File("crds/" + file.Name)) == file.Yaml,
+        $"crds/{file.Name} is not what the types say: dotnet run --project operator/K8sConsul.Crds"));
 }

@@ -1,0 +1,243 @@
+# Generated: dotnet run --project operator/K8sConsul.Crds
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: ingressgateways.consul.hashicorp.com
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  group: consul.hashicorp.com
+  scope: Namespaced
+  names:
+    kind: IngressGateway
+    listKind: IngressGatewayList
+    plural: ingressgateways
+    singular: ingressgateway
+    shortNames:
+      - ingress-gateway
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Synced
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Synced")].status
+        - name: Last Synced
+          type: date
+          jsonPath: .status.lastSyncedTime
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+        - name: Message
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Synced")].message
+          priority: 1
+      schema:
+        openAPIV3Schema:
+          type: object
+          x-kubernetes-preserve-unknown-fields: true
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+              properties:
+                tls:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    enabled:
+                      type: boolean
+                    sds:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        clusterName:
+                          type: string
+                        certResource:
+                          type: string
+                    tlsMinVersion:
+                      type: string
+                    tlsMaxVersion:
+                      type: string
+                    cipherSuites:
+                      type: array
+                      items:
+                        type: string
+                listeners:
+                  type: array
+                  items:
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      port:
+                        type: integer
+                      protocol:
+                        type: string
+                      tls:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          enabled:
+                            type: boolean
+                          sds:
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              clusterName:
+                                type: string
+                              certResource:
+                                type: string
+                          tlsMinVersion:
+                            type: string
+                          tlsMaxVersion:
+                            type: string
+                          cipherSuites:
+                            type: array
+                            items:
+                              type: string
+                      services:
+                        type: array
+                        items:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            name:
+                              type: string
+                            hosts:
+                              type: array
+                              items:
+                                type: string
+                            tls:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                sds:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    clusterName:
+                                      type: string
+                                    certResource:
+                                      type: string
+                            requestHeaders:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                add:
+                                  type: object
+                                  additionalProperties:
+                                    type: string
+                                set:
+                                  type: object
+                                  additionalProperties:
+                                    type: string
+                                remove:
+                                  type: array
+                                  items:
+                                    type: string
+                            responseHeaders:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                add:
+                                  type: object
+                                  additionalProperties:
+                                    type: string
+                                set:
+                                  type: object
+                                  additionalProperties:
+                                    type: string
+                                remove:
+                                  type: array
+                                  items:
+                                    type: string
+                            maxConnections:
+                              type: integer
+                            maxPendingRequests:
+                              type: integer
+                            maxConcurrentRequests:
+                              type: integer
+                            passiveHealthCheck:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                interval:
+                                  type: string
+                                maxFailures:
+                                  type: integer
+                                enforcingConsecutive5xx:
+                                  type: integer
+                                maxEjectionPercent:
+                                  type: integer
+                                baseEjectionTime:
+                                  type: string
+                defaults:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    maxConnections:
+                      type: integer
+                    maxPendingRequests:
+                      type: integer
+                    maxConcurrentRequests:
+                      type: integer
+                    passiveHealthCheck:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        interval:
+                          type: string
+                        maxFailures:
+                          type: integer
+                        enforcingConsecutive5xx:
+                          type: integer
+                        maxEjectionPercent:
+                          type: integer
+                        baseEjectionTime:
+                          type: string
+            status:
+              type: object
+              properties:
+                conditions:
+                  description: 'Synced: whether Consul has what the spec says, and why not.'
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - type
+                      - status
+                    properties:
+                      type:
+                        description: What is true or not.
+                        type: string
+                      status:
+                        description: True, False or Unknown.
+                        type: string
+                      reason:
+                        description: One word for programs.
+                        type: string
+                      message:
+                        description: A sentence for people.
+                        type: string
+                      lastTransitionTime:
+                        description: Since when it is so.
+                        type: string
+                        format: date-time
+                      observedGeneration:
+                        description: The generation of the spec that it tells about.
+                        type: integer
+                        format: int64
+                lastSyncedTime:
+                  description: When the resource was last written to Consul.
+                  type: string
+                  format: date-time
+          description: The listeners of an ingress gateway.

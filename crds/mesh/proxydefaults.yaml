@@ -1,0 +1,163 @@
+# Generated: dotnet run --project operator/K8sConsul.Crds
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: proxydefaults.consul.hashicorp.com
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  group: consul.hashicorp.com
+  scope: Namespaced
+  names:
+    kind: ProxyDefaults
+    listKind: ProxyDefaultsList
+    plural: proxydefaults
+    singular: proxydefaults
+    shortNames:
+      - proxy-defaults
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Synced
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Synced")].status
+        - name: Last Synced
+          type: date
+          jsonPath: .status.lastSyncedTime
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+        - name: Message
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Synced")].message
+          priority: 1
+      schema:
+        openAPIV3Schema:
+          type: object
+          x-kubernetes-preserve-unknown-fields: true
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+              properties:
+                config:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                mode:
+                  type: string
+                transparentProxy:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    outboundListenerPort:
+                      type: integer
+                    dialedDirectly:
+                      type: boolean
+                mutualTLSMode:
+                  type: string
+                meshGateway:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    mode:
+                      type: string
+                expose:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    checks:
+                      type: boolean
+                    paths:
+                      type: array
+                      items:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          listenerPort:
+                            type: integer
+                          path:
+                            type: string
+                          localPathPort:
+                            type: integer
+                          protocol:
+                            type: string
+                accessLogs:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    enabled:
+                      type: boolean
+                    disableListenerLogs:
+                      type: boolean
+                    type:
+                      type: string
+                    path:
+                      type: string
+                    jsonFormat:
+                      type: string
+                    textFormat:
+                      type: string
+                envoyExtensions:
+                  type: array
+                  items:
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      name:
+                        type: string
+                      required:
+                        type: boolean
+                      arguments:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                      consulVersion:
+                        type: string
+                      envoyVersion:
+                        type: string
+            status:
+              type: object
+              properties:
+                conditions:
+                  description: 'Synced: whether Consul has what the spec says, and why not.'
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - type
+                      - status
+                    properties:
+                      type:
+                        description: What is true or not.
+                        type: string
+                      status:
+                        description: True, False or Unknown.
+                        type: string
+                      reason:
+                        description: One word for programs.
+                        type: string
+                      message:
+                        description: A sentence for people.
+                        type: string
+                      lastTransitionTime:
+                        description: Since when it is so.
+                        type: string
+                        format: date-time
+                      observedGeneration:
+                        description: The generation of the spec that it tells about.
+                        type: integer
+                        format: int64
+                lastSyncedTime:
+                  description: When the resource was last written to Consul.
+                  type: string
+                  format: date-time
+          description: Defaults of all proxies.

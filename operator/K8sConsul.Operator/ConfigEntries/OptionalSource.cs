@@ -1,0 +1,43 @@
+using K8sConsul.Controllers.Api;
+using K8sConsul.Controllers.Caching;
+using K8sConsul.Entities;
+
+namespace K8sConsul.Operator.ConfigEntries;
+
+/// <summary>A kind whose CRD or RBAC rule may be missing. A list waits until both exist, and logs that once.</summary>
+internal sealed partial class OptionalSource(IResourceSource<MeshResource> source, TimeProvider time, ILogger logger)
+    : IResourceSource<MeshResource>
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(30);
+
+    private readonly TaskCompletionSource _missing = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Completes when the kind is first found missing.</summary>
+    public Task Missing => _missing.Task;
+
+    public async Task<ResourceList<MeshResource>> ListAsync(CancellationToken cancellation)
+    {
+        while (true)
+        {
+            try
+            {
+                return await source.ListAsync(cancellation);
+            }
+            catch (KubeApiException refused) when (refused.IsNotFound || refused.IsForbidden)
+            {
+                if (_missing.TrySetResult())
+                {
+                    LogMissing(refused.Message);
+                }
+            }
+
+            await Task.Delay(PollInterval, time, cancellation);
+        }
+    }
+
+    public IAsyncEnumerable<WatchEvent<MeshResource>> WatchAsync(string resourceVersion, CancellationToken cancellation) =>
+        source.WatchAsync(resourceVersion, cancellation);
+
+    [LoggerMessage(161, LogLevel.Information, "not watched until the CRD is installed and readable: {Reason}")]
+    private partial void LogMissing(string reason);
+}

@@ -1,0 +1,53 @@
+using K8sConsul.Controllers.Api;
+using K8sConsul.Entities;
+using K8sConsul.Mesh;
+
+namespace K8sConsul.Operator.ConfigEntries;
+
+/// <summary>A kind of consul-k8s's API group. The controller and the generated CRDs both follow this table.</summary>
+/// <param name="EntryKind">The kind of its config entry, which is also its short name; null if it has none.</param>
+public sealed record ResourceKind(string Name, string Plural, string Description, string? EntryKind = null)
+{
+    private const string EnterpriseOnly = "Not supported: this is a feature of Consul Enterprise.";
+    private const string NoPeering = "Not supported: use \"consul peering generate-token\" and \"consul peering establish\".";
+
+    public static ResourceKind Intentions { get; } =
+        new("ServiceIntentions", "serviceintentions", "Which services may call a service.", ConfigEntryKinds.ServiceIntentions);
+
+    public static ResourceKind Registration { get; } =
+        new("Registration", "registrations", "An external service in the catalog.") { IsNamespaced = false };
+
+    /// <summary>In the order of writing: an entry comes after those that it usually depends on.</summary>
+    public static IReadOnlyList<ResourceKind> All { get; } =
+    [
+        MeshWide("Mesh", "meshes", "Settings of the whole mesh.", ConfigEntryKinds.Mesh),
+        MeshWide("ProxyDefaults", "proxydefaults", "Defaults of all proxies.", ConfigEntryKinds.ProxyDefaults),
+        new("ServiceDefaults", "servicedefaults", "The protocol and proxy settings of a service.", ConfigEntryKinds.ServiceDefaults),
+        Intentions,
+        new("ServiceResolver", "serviceresolvers", "Subsets, failover and load balancing of a service.", ConfigEntryKinds.ServiceResolver),
+        new("ServiceSplitter", "servicesplitters", "Divides the requests for a service by weight.", ConfigEntryKinds.ServiceSplitter),
+        new("ServiceRouter", "servicerouters", "Routes the HTTP requests for a service.", ConfigEntryKinds.ServiceRouter),
+        MeshWide("IngressGateway", "ingressgateways", "The listeners of an ingress gateway.", ConfigEntryKinds.IngressGateway),
+        MeshWide("TerminatingGateway", "terminatinggateways", "The services behind a gateway.", ConfigEntryKinds.TerminatingGateway),
+        MeshWide("ExportedServices", "exportedservices", "What peers may see.", ConfigEntryKinds.ExportedServices),
+        Registration,
+        new("JWTProvider", "jwtproviders", "Not supported: the proxy does not verify JWTs."),
+        new("SamenessGroup", "samenessgroups", EnterpriseOnly),
+        new("ControlPlaneRequestLimit", "controlplanerequestlimits", EnterpriseOnly),
+        new("RateLimit", "ratelimits", "Not supported: the servers have no rate-limit config entry."),
+        new("PeeringAcceptor", "peeringacceptors", NoPeering),
+        new("PeeringDialer", "peeringdialers", NoPeering),
+    ];
+
+    public bool IsNamespaced { get; private init; } = true;
+
+    /// <summary>It affects other services than the one of its name.</summary>
+    public bool IsMeshWide { get; private init; }
+
+    public bool IsSupported => EntryKind is not null || this == Registration;
+
+    public KubeResource<MeshResource> Api => new(MeshResource.Group, "v1alpha1", Plural, Name, IsNamespaced);
+
+    private static ResourceKind MeshWide(string name, string plural, string description, string entryKind) =>
+        new(name, plural, description, entryKind) { IsMeshWide = true };
+}

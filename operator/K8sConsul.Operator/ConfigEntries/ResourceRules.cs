@@ -1,0 +1,94 @@
+using System.Text.Json;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Entities;
+using K8sConsul.Entities.Injection;
+using K8sConsul.Mesh;
+using K8sConsul.Operator.Objects;
+
+namespace K8sConsul.Operator.ConfigEntries;
+
+/// <summary>Which cluster a resource belongs to, and whether it may be written there. Pure.</summary>
+/// <remarks>The operator writes with a management token, so these rules take the place of ACLs.</remarks>
+public static class ResourceRules
+{
+    /// <summary>NAME or NAMESPACE/NAME of a ConsulCluster.</summary>
+    public const string ClusterAnnotation = "k8sconsul.io/mesh-cluster";
+
+    public static bool HasMesh(ConsulCluster cluster) => cluster is { Spec.Mesh.Enabled: true, Metadata.DeletionTimestamp: null };
+
+    /// <summary>The only cluster that fits, as for a pod. A guess could leave a deny rule in the wrong mesh.</summary>
+    public static ConsulCluster? ClusterOf(Declaration declaration, IEnumerable<ConsulCluster> clusters) =>
+        Candidates(declaration, clusters).ToArray() is [var only] ? only : null;
+
+    public static SyncResult WhyUnassigned(Declaration declaration, IEnumerable<ConsulCluster> clusters)
+    {
+        string candidates = string.Join(", ", Candidates(declaration, clusters).Select(cluster => ObjectKey.Of(cluster)));
+        string named = declaration.Resource.Metadata.Annotation(ClusterAnnotation) is { } name ? $" named {name}" : "";
+        return candidates.Length == 0
+            ? new SyncResult("NoCluster", $"no ConsulCluster{named} has spec.mesh.enabled for this namespace")
+            : new SyncResult("AmbiguousCluster", $"set the annotation {ClusterAnnotation} to one of {candidates}");
+    }
+
+    private static IEnumerable<ConsulCluster> Candidates(Declaration declaration, IEnumerable<ConsulCluster> clusters)
+    {
+        string own = declaration.Key.Namespace;
+        string? named = declaration.Resource.Metadata.Annotation(ClusterAnnotation);
+        return clusters
+            .Where(cluster => HasMesh(cluster) && (IsTrusted(declaration, cluster) || cluster.Spec.Mesh!.Covers(own)))
+            .Where(cluster => named is null || named == cluster.Metadata.Name || named == ObjectKey.Of(cluster).ToString());
+    }
+
+    /// <summary>The resources of a cluster that must not be written, with the reasons.</summary>
+    public static Dictionary<Declaration, SyncResult> Refusals(IEnumerable<Declaration> declarations, ConsulCluster cluster)
+    {
+        var identities = MeshIdentities.Of(cluster);
+        Dictionary<Declaration, SyncResult> refusals = [];
+        Dictionary<(ResourceKind, string), ObjectKey> claims = [];
+        foreach (Declaration one in declarations.OrderBy(one => (one.Resource.Metadata.CreationTimestamp, one.Key)))
+        {
+            if (!one.Kind.IsSupported)
+            {
+                refusals[one] = new SyncResult("Unsupported", one.Kind.Description);
+            }
+            else if (one.Target.Length == 0)
+            {
+                refusals[one] = new SyncResult("InvalidSpec", one.DecodeError ?? "spec.destination.name is required");
+            }
+            else if (!IsTrusted(one, cluster) && WhyForbidden(one, identities) is { } reason)
+            {
+                refusals[one] = new SyncResult("Forbidden", reason);
+            }
+            else if (!claims.TryAdd((one.Kind, one.Target), one.Key))
+            {
+                ObjectKey older = claims[(one.Kind, one.Target)];
+                refusals[one] = new SyncResult("Duplicate", $"the older {one.Kind.Name} {older} already configures \"{one.Target}\"");
+            }
+        }
+
+        return refusals;
+    }
+
+    private static bool IsTrusted(Declaration declaration, ConsulCluster cluster) =>
+        !declaration.Kind.IsNamespaced || declaration.Key.Namespace == cluster.Metadata.NamespaceProperty;
+
+    private static string? WhyForbidden(Declaration declaration, MeshIdentities identities)
+    {
+        (string own, string service) = (declaration.Key.Namespace, declaration.Target);
+        if (declaration.Kind.IsMeshWide || service is "*" or MeshIdentities.ServersService || CapturesAddresses(declaration))
+        {
+            return $"this resource affects the whole mesh, so it must be in the namespace of the ConsulCluster {identities.Cluster}";
+        }
+
+        return identities.NamespaceOf(service) == own
+            ? null
+            : $"the service \"{service}\" does not belong to the namespace {own}, whose services are named "
+                + $"{identities.NameOf(own, "ACCOUNT")}. Move the resource, or grant the name in spec.mesh.identities "
+                + $"of the ConsulCluster {identities.Cluster}";
+    }
+
+    /// <summary>A destination attracts the traffic of all transparent proxies to its addresses. The decoder takes any spelling.</summary>
+    private static bool CapturesAddresses(Declaration declaration) =>
+        declaration is { Kind.EntryKind: ConfigEntryKinds.ServiceDefaults, Resource.Spec: { ValueKind: JsonValueKind.Object } spec }
+        && spec.EnumerateObject()
+            .Any(field => field.Name.Replace("_", "", StringComparison.Ordinal).Equals("destination", StringComparison.OrdinalIgnoreCase));
+}

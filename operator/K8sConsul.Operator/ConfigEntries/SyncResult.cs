@@ -1,0 +1,11 @@
+namespace K8sConsul.Operator.ConfigEntries;
+
+/// <summary>The reason and message of a resource's Synced condition.</summary>
+/// <param name="WasWritten">This reconcile changed Consul.</param>
+public sealed record SyncResult(string Reason, string Message, bool WasWritten = false)
+{
+    public const string Synced = "Synced";
+    public const string ConsulError = "ConsulAgentError";
+
+    public bool IsSynced => Reason == Synced;
+}

@@ -1,0 +1,109 @@
+using System.Text.Json;
+using K8sConsul.Entities;
+using K8sConsul.Mesh;
+using K8sConsul.Operator.ConfigEntries;
+
+namespace K8sConsul.Operator.Tests.ConfigEntries;
+
+public sealed class DeclarationTests
+{
+    [Theory]
+    [InlineData("ServiceRouter", "shop/api--shop", "{}", null)]
+    [InlineData("ServiceRouter", "shop/cart", "{}", null)]
+    [InlineData("ServiceRouter", "default/api", "{}", null)]
+    [InlineData("ServiceRouter", "consul/cart", "{}", null)]
+    [InlineData("ProxyDefaults", "consul/global", "{}", null)]
+    [InlineData("ServiceRouter", "shop/api", "{}", "Forbidden")]
+    [InlineData("ServiceResolver", "default/cart", "{}", "Forbidden")]
+    [InlineData("ServiceSplitter", "shop/api--other--shop", "{}", "Forbidden")]
+    [InlineData("ServiceIntentions", "default/api", "{'destination': {'name': 'CART'}}", "Forbidden")]
+    [InlineData("ServiceIntentions", "default/api", "{'destination': {'name': '*'}}", "Forbidden")]
+    [InlineData("ServiceDefaults", "shop/cart", "{'Destination': {'port': 443}}", "Forbidden")]
+    [InlineData("TerminatingGateway", "shop/cart", "{}", "Forbidden")]
+    [InlineData("ProxyDefaults", "default/global", "{}", "Forbidden")]
+    [InlineData("ServiceIntentions", "shop/cart", "{'destination': 'cart'}", "InvalidSpec")]
+    [InlineData("JWTProvider", "consul/okta", "{}", "Unsupported")]
+    public void A_namespace_configures_only_its_own_services(string kind, string key, string spec, string? reason) =>
+        Assert.Equal(reason, ResourceRules.Refusals([Declare(kind, key, spec)], Cluster("main")).Values.SingleOrDefault()?.Reason);
+
+    [Fact]
+    public void The_oldest_allowed_resource_wins()
+    {
+        Declaration[] all =
+        [
+            Declare("ServiceRouter", "consul/cart", day: 3), Declare("ServiceRouter", "shop/cart", day: 2),
+            Declare("ServiceRouter", "other/cart", day: 1), Declare("ServiceDefaults", "shop/cart", day: 4),
+        ];
+        Dictionary<Declaration, SyncResult> refusals = ResourceRules.Refusals(all, Cluster("main"));
+        Assert.Equal(["Duplicate", null, "Forbidden", null], all.Select(one => refusals.GetValueOrDefault(one)?.Reason));
+    }
+
+    [Theory]
+    [InlineData("shop", null, "a")]
+    [InlineData("shop", "consul/b", "NoCluster")]
+    [InlineData("both", null, "AmbiguousCluster")]
+    [InlineData("both", "consul/b", "b")]
+    [InlineData("consul", "a", "a")]
+    [InlineData("other", null, "NoCluster")]
+    public void A_resource_belongs_to_the_only_cluster_that_fits(string inNamespace, string? annotation, string expected)
+    {
+        ConsulCluster[] clusters = [Cluster("a", ["shop", "both"]), Cluster("b", ["both"]), new() { Metadata = new() { Name = "plain" } }];
+        Declaration one = Declare("ServiceRouter", inNamespace + "/cart");
+        if (annotation is not null)
+        {
+            one.Resource.Metadata.Annotations =
+                new Dictionary<string, string>(StringComparer.Ordinal) { [ResourceRules.ClusterAnnotation] = annotation };
+        }
+
+        Assert.Equal(expected, ResourceRules.ClusterOf(one, clusters)?.Metadata.Name ?? ResourceRules.WhyUnassigned(one, clusters).Reason);
+    }
+
+    [Theory]
+    [InlineData("ServiceDefaults", "{'protocl': 'http'}", "protocl")]
+    [InlineData("ServiceDefaults", "{'NAME': 'other'}", "spec.NAME")]
+    [InlineData("ServiceDefaults", "{'kind': 'proxy-defaults'}", "spec.kind")]
+    [InlineData("ServiceDefaults", "{'meta': {'a': 'b'}}", "spec.meta")]
+    [InlineData("ServiceRouter", "{'routes': [{'match': {'http': {'pathPrefx': '/a'}}}]}", "pathPrefx")]
+    [InlineData("ServiceSplitter", "{'splits': [{'weight': 90}]}", "100")]
+    [InlineData("ProxyDefaults", "{}", "global")]
+    [InlineData("ServiceIntentions", "{'destination': {'name': 'a', 'namespace': 'b'}}", "spec.destination.namespace")]
+    [InlineData("ServiceIntentions", "{'destination': {'name': 'a', 'peer': 'b'}}", "spec.destination.peer")]
+    [InlineData("Registration", "{'node': 'n', 'service': {'name': 'a', 'prot': 1}}", "spec.service.prot")]
+    [InlineData("Registration", "{'node': 'n', 'service': {'name': 'a'}, 'check': {'nots': ''}}", "spec.check.nots")]
+    [InlineData("Registration", "{'node': 'n', 'service': {'name': 'a'}, 'datacenter': 'dc2'}", "spec.datacenter")]
+    public void An_invalid_spec_is_refused_with_its_cause(string kind, string spec, string expected)
+    {
+        Declaration one = Declare(kind, "shop/cart", spec);
+        ReconcileException refusal = Assert.Throws<ReconcileException>(
+            object? () => one.Kind.EntryKind is null ? SpecTranslation.ToRegistration(one, "dc1") : SpecTranslation.ToEntry(one));
+        Assert.Contains(expected, refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Keys_of_maps_keep_their_spelling()
+    {
+        const string Spec = "{'splits': [{'weight': 100, 'requestHeaders': {'set': {'x_Team': 'a'}}}]}";
+        ConfigEntry entry = SpecTranslation.ToEntry(Declare("ServiceSplitter", "shop/cart", Spec));
+        Assert.Equal(["x_Team"], Assert.IsType<ServiceSplitterEntry>(entry).Splits[0].RequestHeaders!.Set.Keys);
+    }
+
+    private static Declaration Declare(string kind, string key, string spec = "{}", int day = 0) => new(
+        ResourceKind.All.Single(known => known.Name == kind),
+        new MeshResource
+        {
+            Metadata = new()
+            {
+                NamespaceProperty = key.Split('/')[0], Name = key.Split('/')[1], CreationTimestamp = DateTime.UnixEpoch.AddDays(day),
+            },
+            Spec = JsonElement.Parse(spec.Replace('\'', '"')),
+        });
+
+    private static ConsulCluster Cluster(string name, string[]? namespaces = null) => new()
+    {
+        Metadata = new() { NamespaceProperty = "consul", Name = name },
+        Spec = new()
+        {
+            Mesh = new() { Enabled = true, Namespaces = namespaces, Identities = [new() { Namespace = "shop", Services = ["cart"] }] },
+        },
+    };
+}
