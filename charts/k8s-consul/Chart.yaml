@@ -6,3 +6,5 @@ version: 2.0.0
 appVersion: "2.0.0"
 kubeVersion: ">=1.20.0-0"
 keywords: [consul, service discovery, key-value store, dns]
+annotations:
+  k8sconsul.io/image: k8s-consul

@@ -1,5 +1,6 @@
 # The chart installs the operator and, if the values configure one, a ConsulCluster: see docs/chart.md. The sections global, server, client,
-# ui, dns and syncCatalog have the names of HashiCorp's chart. A "template" is YAML, or a string of YAML in Helm's template language.
+# ui, dns, syncCatalog and connectInject have the names of HashiCorp's chart.
+# A "template" is YAML, or a string of YAML in Helm's template language.
 
 cluster:
   # Whether the release has a ConsulCluster. null: if values configure one, if global.image is set, or if it had one so far.
@@ -16,10 +17,13 @@ cluster:
 crds:
   # The kinds ConsulCluster, ConsulBackup and ConsulRestore. They outlive the release, and all clusters with them.
   install: true
+  # ServiceIntentions and the other kinds of consul-k8s. null: as "install", if Helm can see that nobody else has installed them.
+  # "helm template" and Argo CD cannot see that, and need true.
+  mesh: null
 
 operator:
-  # Its image, such as registry.example.org/k8s-consul:2.0.0, which clusters have as well that name none. null: global.image, or else k8s-consul, as
-  # this repository's README builds it.
+  # Its image, such as registry.example.org/k8s-consul:2.0.0, which clusters have as well that name none. null: global.image, or else the
+  # annotation k8sconsul.io/image of Chart.yaml: a released chart's own image, and in a checkout k8s-consul, as the README builds it.
   image: null
   # One works, and the others are ready to go on.
   replicas: 2
@@ -271,6 +275,26 @@ syncCatalog:
   annotations: null
   extraLabels: {}
   priorityClassName: ""
+
+# The service mesh: see docs/mesh-kubernetes.md. A ConsulCluster that you apply yourself needs only spec.mesh.enabled.
+connectInject:
+  # Whether annotated pods get a sidecar from the release's cluster. It turns on client.enabled.
+  enabled: false
+  # It must be false: each pod asks for its sidecar.
+  default: false
+  k8sAllowNamespaces: ["*"]
+  # Removed from a list of allowed namespaces. kube-system and kube-public are never in the mesh.
+  k8sDenyNamespaces: []
+  # Here a service is named after its service account. Elsewhere it is ACCOUNT--NAMESPACE.
+  defaultNamespace: default
+  # Plain names for other namespaces: [{namespace: shop, services: [web, api]}].
+  identities: []
+  transparentProxy:
+    # Redirects all TCP traffic of a pod through its proxy, which needs NET_ADMIN. HashiCorp's default is true.
+    defaultEnabled: false
+  sidecarProxy:
+    # Empty: the operator's defaults.
+    resources: {}
 
 # Limits who can connect to servers and agents. Each list holds peers, as in the "from" of a NetworkPolicy.
 networkPolicy:

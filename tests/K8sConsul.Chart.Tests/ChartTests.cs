@@ -117,7 +117,7 @@ public sealed partial class ChartTests
     [InlineData("global.tls.enabled=yes", "/global/tls/enabled")]
     [InlineData("global.acls.manageSystemACLs=true,global.acls.bootstrapToken.secretName=a", "global.acls.bootstrapToken.secretKey: required")]
     [InlineData("global.federation.enabled=true", "set federation.expose and federation.join instead")]
-    [InlineData("connectInject.enabled=true", "connectInject.enabled: there is no service mesh yet")]
+    [InlineData("connectInject.enabled=true,connectInject.k8sDenyNamespaces={a}", "connectInject.k8sDenyNamespaces: ")]
     [InlineData("global.gossipEncryption.secretName=a", "global.gossipEncryption.secretKey: required")]
     [InlineData("server.replicas=0", "/server/replicas")]
     [InlineData("global.metrics.agentMetricsRetentionTime=5", "/global/metrics/agentMetricsRetentionTime")]

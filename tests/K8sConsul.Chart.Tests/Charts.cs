@@ -55,9 +55,12 @@ internal sealed class Charts
     public static Charts Install(string chart, IEnumerable<string> arguments) =>
         new(Helm.Run(["install", "consul", chart, "--namespace", "shop", "--dry-run=client", "--output", "json", .. arguments]));
 
-    /// <summary>Installs or upgrades the release on an API server.</summary>
+    /// <summary>Installs or upgrades the release on an API server. The mesh CRDs are off: parallel tests would race for them.</summary>
     public static Charts Deploy(KubeApiServer server, string inNamespace, params string[] arguments) => new(Helm.Run(
-        ["upgrade", "--install", "consul", Path, "--kubeconfig", server.Kubeconfig, "-n", inNamespace, "--output", "json", .. arguments]));
+    [
+        "upgrade", "--install", "consul", Path, "--kubeconfig", server.Kubeconfig, "-n", inNamespace, "--output", "json",
+        "--set", "crds.mesh=false", .. arguments,
+    ]));
 
     public static string[] Reported(string text, string prefix) =>
     [

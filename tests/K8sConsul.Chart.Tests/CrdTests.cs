@@ -9,6 +9,7 @@ public sealed partial class CrdTests
     {
         Assert.All(new DirectoryInfo(Charts.Path).GetFileSystemInfos("*", SearchOption.AllDirectories), one => Assert.Null(one.LinkTarget));
         Assert.Equal(Read(Checkout.File("crds")), Read(Path.Combine(Charts.Path, "files/crds")));
+        Assert.Equal(Read(Checkout.File("crds/mesh")), Read(Path.Combine(Charts.Path, "files/crds/mesh")));
 
         static IEnumerable<string> Read(string folder) =>
             Directory.GetFiles(folder, "*.yaml").Order(StringComparer.Ordinal).Select(File.ReadAllText);

@@ -30,12 +30,12 @@ public sealed class ValueReportTests
             """)).Message;
         string[] errors =
         [
-            "connectInject.enabled", "global.name", "monitoring.podMonitor.token.secretName", "networkPolicy.membersFrom",
+            "connectInject.default", "global.name", "monitoring.podMonitor.token.secretName", "networkPolicy.membersFrom",
             "operator.watchNamespaces", "server.exposeGossipAndRPCPorts", "server.extraEnvironmentVars.BIG", "server.tolerations",
             "ui.ingress.hosts",
         ];
         Assert.Equal(errors, Charts.Reported(message, "ERROR: "));
-        Assert.Equal(["networkPolicy.metricsFrom", "server.replcas"], Charts.Reported(message, "WARNING: "));
+        Assert.Equal(["client.enabled", "crds.mesh", "networkPolicy.metricsFrom", "server.replcas"], Charts.Reported(message, "WARNING: "));
     }
 
     [Fact]
@@ -77,6 +77,7 @@ public sealed class ValueReportTests
     {
         Charts chart = Charts.RenderPlain(
             "server.replicas=1,server.storage=10Gi,operator.manageClusterDns=null,operator.watchNamespaces=null,cluster.existing=null",
+            "connectInject=null",
             "syncCatalog=null,networkPolicy=null,ui.service=null,ui.ingress=null,monitoring.podMonitor=null,global.openshift=null");
         Assert.Empty(chart.OfKind("ConfigMap"));
         Assert.Empty(chart.Warned);

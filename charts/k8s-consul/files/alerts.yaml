@@ -97,3 +97,27 @@ groups:
         annotations:
           summary: Requests of Consul's service sync ({{ $labels.direction }}) keep failing.
           description: Synced services may be missing or out of date. The log of the pod that holds the Lease says why.
+      - alert: ConsulMeshCertificateExpires
+        # A leaf is renewed with at least a tenth of its lifetime left. The highest remainder in three days estimates that lifetime.
+        expr: |-
+          consul_proxy_certificate_expiry_timestamp_seconds - time()
+            < 0.08 * clamp_min(max_over_time((consul_proxy_certificate_expiry_timestamp_seconds - time())[3d:10m]), 0)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The certificate of the proxy {{ $labels.instance }} of {{ $labels.service }} expires in {{ $value | humanizeDuration }}.
+          description: Its renewal is overdue, and new connections will fail. The logs of the proxy and its agent say why.
+      - alert: ConsulMeshProxyDisconnected
+        expr: consul_proxy_agent_up == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The proxy {{ $labels.instance }} of {{ $labels.service }} gets no updates from its Consul agent.
+          description: It keeps serving with its last intentions, instances and certificate.
+      - alert: ConsulMeshResourcesUnsynced
+        expr: max by (consul_cluster) (k8sconsul_mesh_resources_unsynced) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} mesh resources of the ConsulCluster {{ $labels.consul_cluster }} are not in effect.'
+          description: Their Synced conditions and Events say why.

@@ -8,6 +8,7 @@ cluster:
     namespace: null
 crds:
   install: true
+  mesh: null
 operator:
   image: null
   replicas: 2
@@ -164,6 +165,17 @@ syncCatalog:
   annotations: null
   extraLabels: {}
   priorityClassName: ""
+connectInject:
+  enabled: false
+  default: false
+  k8sAllowNamespaces: ["*"]
+  k8sDenyNamespaces: []
+  defaultNamespace: default
+  identities: []
+  transparentProxy:
+    defaultEnabled: false
+  sidecarProxy:
+    resources: {}
 networkPolicy:
   enabled: false
   apiFrom: [{podSelector: {}}]

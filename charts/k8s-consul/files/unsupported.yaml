@@ -1,16 +1,15 @@
 # Values of HashiCorp's chart whose feature is missing. They are refused, or only cause a warning if they are marked harmless.
 # A value passes if it asks for nothing: null, false, "-", empty, or that chart's default, which is given as "unless".
 - {value: global.bootstrapACLs, why: "set global.acls.manageSystemACLs instead"}
-- {value: global.peering.enabled, why: "it needs mesh gateways, and there is no service mesh yet"}
+- {value: global.peering.enabled, why: "there are no mesh gateways; use \"consul peering\""}
 - {value: global.federation.enabled, why: "there are no mesh gateways; set federation.expose and federation.join instead"}
 - {value: global.adminPartitions.enabled, why: there are no admin partitions}
 - {value: global.secretsBackend.vault.enabled, why: secrets come from Kubernetes}
 - {value: externalServers.enabled, why: set client.join instead}
-- {value: connectInject.enabled, why: there is no service mesh yet}
-- {value: meshGateway.enabled, why: there is no service mesh yet}
-- {value: ingressGateways.enabled, why: there is no service mesh yet}
-- {value: terminatingGateways.enabled, why: there is no service mesh yet}
-- {value: apiGateway.enabled, why: there is no service mesh yet}
+- {value: meshGateway.enabled, why: there are no mesh gateways}
+- {value: ingressGateways.enabled, why: "the chart deploys no gateway; see docs/mesh-proxy.md"}
+- {value: terminatingGateways.enabled, why: the proxy cannot run as a terminating gateway}
+- {value: apiGateway.enabled, why: there is no API gateway}
 - {value: server.snapshotAgent.enabled, why: create a ConsulBackup instead}
 - {value: server.exposeGossipAndRPCPorts, why: "servers advertise their pod IPs; for other datacenters see federation.expose"}
 - {value: server.exposeService.enabled, why: "ui.service exposes the HTTP API; for other datacenters see federation.expose"}
@@ -25,12 +24,25 @@
 - {harmless: true, value: global.imageK8S, why: "the operator and service sync use operator.image"}
 - {harmless: true, value: global.tls.enableAutoEncrypt, why: the operator gives agents their certificates}
 - {harmless: true, value: global.enableConsulNamespaces, why: there are no Consul namespaces}
-- {harmless: true, value: server.connect, why: there is no service mesh yet}
+- {harmless: true, value: server.connect, why: connectInject.enabled turns on the mesh}
 - {harmless: true, value: server.persistentVolumeClaimRetentionPolicy, why: set cluster.spec.servers.storage.retention instead}
-- {harmless: true, value: client.grpc, why: there is no service mesh yet}
+- {harmless: true, value: client.grpc, why: "proxies use the HTTP API, not xDS"}
 - {harmless: true, value: client.nodeMeta, why: set node_meta in client.extraConfig instead}
 - {harmless: true, value: client.snapshotAgent.enabled, why: create a ConsulBackup instead}
-- {harmless: true, value: controller.enabled, why: there is no service mesh yet}
+- {harmless: true, value: controller.enabled, why: the operator always reconciles the mesh resources}
+- {harmless: true, value: global.imageConsulDataplane, why: sidecars use the cluster's image}
+- {harmless: true, value: global.imageEnvoy, why: sidecars use the cluster's image}
+- {harmless: true, value: connectInject.replicas, why: "the operator serves the webhook: see operator.replicas"}
+- {harmless: true, value: connectInject.resources, why: "the operator serves the webhook: see operator.resources"}
+- {harmless: true, value: connectInject.failurePolicy, why: a pod of the mesh never starts without its sidecar, unless: Fail}
+- {harmless: true, value: connectInject.namespaceSelector, why: set connectInject.k8sAllowNamespaces instead}
+- {harmless: true, value: connectInject.cni.enabled, why: "an init container redirects traffic, and needs NET_ADMIN"}
+- {harmless: true, value: connectInject.metrics, why: "see monitoring.podMonitor, and the annotations of a pod"}
+- {harmless: true, value: connectInject.envoyExtraArgs, why: the proxy is not Envoy}
+- {harmless: true, value: connectInject.apiGateway, why: there is no API gateway}
+- {harmless: true, value: connectInject.consulNamespaces, why: there are no Consul namespaces}
+- {harmless: true, value: connectInject.aclBindingRuleSelector, why: see connectInject.identities, unless: serviceaccount.name!=default}
+- {harmless: true, value: webhookCertManager, why: the operator renews the webhook's certificate}
 - {harmless: true, value: prometheus.enabled, why: "the chart installs no Prometheus: see monitoring.podMonitor"}
 - {harmless: true, value: syncCatalog.image, why: service sync uses operator.image}
 - {harmless: true, value: ui.metrics.enabled, why: the web UI shows no metrics}

@@ -91,6 +91,7 @@
     `server|client|dns|federation|registrator|cluster\.spec`
     `global\.(name|datacenter|log|recursors|gossip|metrics|compat|acls\.bootstrap|tls\.(verify|ca|server))`) -}}
   {{- $mayEditDns := or (not $v.operator.watchNamespaces) $v.operator.manageClusterDns -}}
+  {{- $hasMesh := and .Consul.create (include "consul.injects" .) -}}
   {{- $rules := list
     (list $ofOwnCluster .Consul.create "a cluster of the release (cluster.create)")
     (list `ui|global\.(domain|acls|tls)|cluster\.existing` .Consul.cluster "a cluster (cluster.create or cluster.existing.name)")
@@ -106,6 +107,7 @@
     (list `ui\.service\.(port|nodePort)\.https` (.Consul.cluster).tls "global.tls.enabled")
     (list `ui\.service\.(port|nodePort)\.http$` (.Consul.cluster).http "HTTP (global.tls.httpsOnly)")
     (list `ui\.ingress` (.Consul.ui).ingress "ui.ingress.enabled")
+    (list `connectInject\.(default|k8s|identities|transparent|sidecar)` $hasMesh "connectInject.enabled and a cluster of the release")
     (list `syncCatalog` .Consul.sync "syncCatalog.enabled")
     (list `networkPolicy` $v.networkPolicy.enabled "networkPolicy.enabled")
     (list `monitoring\.podMonitor` $v.monitoring.podMonitor.enabled "monitoring.podMonitor.enabled")

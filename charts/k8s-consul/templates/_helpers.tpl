@@ -141,7 +141,7 @@ serviceAccountName: {{ include "consul.operator" . }}
 {{- end -}}
 
 {{- define "consul.image" -}}
-{{- .Values.operator.image | default (include "consul.clusterImage" .) | default "k8s-consul" -}}
+{{- .Values.operator.image | default (include "consul.clusterImage" .) | default (index .Chart.Annotations "k8sconsul.io/image") -}}
 {{- end -}}
 
 {{- define "consul.container" -}}

@@ -6,6 +6,7 @@ Every template begins with this. It reads the values once, fails with all errors
   inferred         whether only the presence of server values asks for that cluster
   cluster          name, namespace, tls, http, acls and domain of the release's or an existing ConsulCluster; absent without one
   crds, ui, sync   what their templates render; absent if they are off
+  mesh             see _mesh.tpl
   errors, warnings
 */ -}}
 {{- define "consul.prepare" -}}
@@ -19,14 +20,15 @@ Every template begins with this. It reads the values once, fails with all errors
     {{- include "consul.checkKeys" (list . $defaults) -}}
 
     {{- /* With --reuse-values, Helm also leaves out the defaults of sections that chart 0.2.0 did not have. */ -}}
-    {{- include "consul.fillDefaults" (list .Values (pick $defaults "cluster" "syncCatalog" "networkPolicy")) -}}
+    {{- include "consul.fillDefaults" (list .Values (pick $defaults "cluster" "syncCatalog" "networkPolicy" "connectInject")) -}}
     {{- include "consul.fillDefaults" (list .Values.ui (pick $defaults.ui "service" "ingress")) -}}
     {{- include "consul.fillDefaults" (list .Values.monitoring (pick $defaults.monitoring "podMonitor")) -}}
     {{- $_ := set .Values.server "replicas" (.Values.server.replicas | default .Values.server.bootstrapExpect | default 1) -}}
     {{- $_ := set .Values.server "storage" (.Values.server.storage | default "10Gi") -}}
     {{- $_ := set .Values.global "imagePullPolicy" (.Values.global.imagePullPolicy | default "IfNotPresent") -}}
 
-    {{- range list "decideCluster" "prepareCluster" "prepareCrds" "prepareUi" "prepareSync" "checkImages" "checkAddOns" "checkUnused" -}}
+    {{- $steps := list "decideCluster" "prepareCluster" "prepareMesh" "prepareCrds" "prepareMeshCrds" "prepareUi" "prepareSync" -}}
+    {{- range concat $steps (list "checkImages" "checkAddOns" "checkUnused") -}}
       {{- include (print "consul." .) $ -}}
     {{- end -}}
     {{- with .Consul.errors -}}
@@ -83,6 +85,7 @@ Every template begins with this. It reads the values once, fails with all errors
 
 {{- /* For "if": whether a value asks for something that only a cluster has. */ -}}
 {{- define "consul.configuresCluster" -}}
+  {{- include "consul.injects" . -}}
   {{- $sections := `server|client|ui|dns|federation|syncCatalog\.enabled|cluster\.spec` -}}
   {{- $globals := `name|datacenter|domain|recursors|gossipEncryption|acls|tls` -}}
   {{- range $path, $value := .Consul.changed -}}

@@ -25,7 +25,7 @@ spec:
         {{- with $values.membersFrom }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-    # The HTTP API, for snapshot Jobs, this release's pods and the user's clients.
+    # The HTTP API, for snapshot Jobs, this release's pods, sidecars and the user's clients.
     - ports: [{port: 8500, protocol: TCP}, {port: 8501, protocol: TCP}]
       from:
         - podSelector:
@@ -36,6 +36,16 @@ spec:
           {{- if ne . $cluster.namespace }}
           namespaceSelector:
             matchLabels: {kubernetes.io/metadata.name: {{ quote . }}}
+          {{- end }}
+        {{- end }}
+        {{- if .Consul.mesh.wanted }}
+        - podSelector:
+            {{- include "consul.sidecarSelector" . | nindent 12 }}
+          {{- with ((.Consul.spec).mesh).namespaces }}
+          namespaceSelector:
+            matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }}}]
+          {{- else }}
+          namespaceSelector: {}
           {{- end }}
         {{- end }}
         {{- with $values.apiFrom }}

@@ -77,12 +77,20 @@ spec:
             # Of clusters that name none.
             - name: OPERATOR_IMAGE
               value: {{ include "consul.image" . | quote }}
+            {{- if .Consul.mesh.possible }}
+            # Not flags, which a pinned older image would refuse.
+            - {name: OPERATOR_WEBHOOK_SERVICE, value: {{ quote .Consul.mesh.service }}}
+            - {name: OPERATOR_WEBHOOK_OWNER, value: "{{ .Release.Namespace }}:{{ $meta.name }}:webhook"}
+            {{- end }}
             {{- with .Values.global.tracing.endpoint }}
             - name: OTEL_EXPORTER_OTLP_ENDPOINT
               value: {{ . | quote }}
             {{- end }}
           ports:
             - {name: http, containerPort: 8080, protocol: TCP}
+            {{- if .Consul.mesh.possible }}
+            - {name: webhook, containerPort: 9443, protocol: TCP}
+            {{- end }}
           livenessProbe:
             httpGet: {path: /livez, port: http}
             periodSeconds: 10

@@ -21,6 +21,19 @@ spec:
   podMetricsEndpoints:
     - {port: http, interval: {{ $values.interval }}}
 {{- end }}
+{{- if .Consul.mesh.wanted }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  {{- include "consul.metadata" (merge (dict "component" "monitoring" "name" (print .Release.Name "-sidecars")) $common) }}
+spec:
+  namespaceSelector: {any: true}
+  selector:
+    {{- include "consul.sidecarSelector" . | nindent 4 }}
+  podMetricsEndpoints:
+    - {port: consul-metrics, interval: {{ $values.interval }}}
+{{- end }}
 {{- if $cluster }}
 ---
 apiVersion: monitoring.coreos.com/v1

@@ -27,6 +27,9 @@ public sealed partial class AlertTests
         ("ConsulRegistratorFails", 11, [("registrator_failures_total", Rising)]),
         ("ConsulBackupOverdue", 5, [("k8sconsul_backup_overdue_seconds", "3601" + Constant)]),
         ("ConsulServiceSyncFails", 16, [("service_sync_failures_total", Rising)]),
+        ("ConsulMeshCertificateExpires", 57, [("consul_proxy_certificate_expiry_timestamp_seconds", "3600" + Constant)]),
+        ("ConsulMeshProxyDisconnected", 10, [("consul_proxy_agent_up", "0" + Constant)]),
+        ("ConsulMeshResourcesUnsynced", 15, [("k8sconsul_mesh_resources_unsynced", "1" + Constant)]),
     ];
 
     [Fact]

@@ -22,7 +22,10 @@ internal static partial class MonitoringFiles
         return [.. queries, .. Metric().Matches(File.ReadAllText(Alerts)).Select(static match => $"sum(count_over_time({match.Value}[5m]))").Distinct(StringComparer.Ordinal)];
     }
 
-    /// <summary>The names in <c>by (…)</c> are labels.</summary>
-    [GeneratedRegex("""\{__name__=~"[^"]+"\}|(?<!by \([^)]*)\b(consul|k8sconsul|registrator|process)_\w+""", RegexOptions.ExplicitCapture, 1000)]
+    /// <summary>The names in <c>by (…)</c> are labels. The metrics of the mesh are left out: a cluster without one has none.</summary>
+    [GeneratedRegex(
+        """\{__name__=~"[^"]+"\}|(?<!by \([^)]*)\b(consul|k8sconsul|registrator|process)_(?!proxy_|mesh_)\w+""",
+        RegexOptions.ExplicitCapture,
+        1000)]
     private static partial Regex Metric();
 }

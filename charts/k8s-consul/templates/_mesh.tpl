@@ -1,0 +1,83 @@
+{{- /* For "if". Earlier charts read "-" as off, and an upgrade must not start a mesh. */ -}}
+{{- define "consul.injects" -}}
+  {{- if eq (toString .Values.connectInject.enabled) "true" }}true{{ end -}}
+{{- end -}}
+
+{{- define "consul.spec.mesh" -}}
+  {{- $values := .Values.connectInject -}}
+  {{- if include "consul.injects" . -}}
+    {{- $mesh := dict "enabled" true "defaultNamespace" $values.defaultNamespace -}}
+    {{- $_ := set $mesh "transparentProxy" $values.transparentProxy.defaultEnabled -}}
+    {{- with $values.identities }}{{ $_ := set $mesh "identities" . }}{{ end -}}
+
+    {{- $allowed := $values.k8sAllowNamespaces -}}
+    {{- if not (has "*" $allowed) -}}
+      {{- range $values.k8sDenyNamespaces }}{{ $allowed = without $allowed . }}{{ end -}}
+      {{- $_ := set $mesh "namespaces" $allowed -}}
+    {{- else if without $values.k8sDenyNamespaces "kube-system" "kube-public" -}}
+      {{- include "consul.refuse" (list . "connectInject.k8sDenyNamespaces" "list the mesh's namespaces in k8sAllowNamespaces instead") -}}
+    {{- end -}}
+
+    {{- /* HashiCorp's values have null for each amount that is not set. */ -}}
+    {{- range $bound, $amounts := $values.sidecarProxy.resources -}}
+      {{- range $name, $amount := $amounts -}}
+        {{- with $amount }}{{ $_ := merge $mesh (dict "resources" (dict $bound (dict $name (toJson . | trimAll "\"")))) }}{{ end -}}
+      {{- end -}}
+    {{- end -}}
+
+    {{- if not .Values.registrator.enabled -}}
+      {{- include "consul.refuse" (list . "registrator.enabled" "the registrator registers the pods of the mesh") -}}
+    {{- end -}}
+    {{- if not (include "consul.enabled" (list . "client")) -}}
+      {{- $_ := set .Values.client "enabled" true -}}
+      {{- include "consul.warn" (list . "client.enabled" "turned on, because sidecars use the agent of their node") -}}
+    {{- end -}}
+    {{- $_ := set .Consul.spec "mesh" $mesh -}}
+  {{- end -}}
+{{- end -}}
+
+{{- /*
+Sets .Consul.mesh. "wanted": the values ask for a mesh. "possible": the operator gets the webhook and the RBAC for one. These include
+cluster-scoped objects, which a release with watchNamespaces gets only on request.
+*/ -}}
+{{- define "consul.prepareMesh" -}}
+  {{- $wanted := or (include "consul.injects" .) ((.Consul.spec).mesh).enabled -}}
+  {{- $service := printf "%s-webhook" (.Release.Name | replace "." "-") -}}
+  {{- $service = regexMatch "^[a-z]" $service | ternary $service (print "c-" $service) -}}
+  {{- $_ := set .Consul "mesh" (dict "wanted" $wanted "possible" (or $wanted (not .Values.operator.watchNamespaces)) "service" $service) -}}
+  {{- if eq (toString .Values.connectInject.enabled) "-" -}}
+    {{- include "consul.warn" (list . "connectInject.enabled" "the mesh stays off unless this is true") -}}
+  {{- end -}}
+  {{- if and (include "consul.injects" .) .Values.connectInject.default -}}
+    {{- include "consul.refuse" (list . "connectInject.default" "each pod needs the annotation consul.hashicorp.com/connect-inject") -}}
+  {{- end -}}
+{{- end -}}
+
+{{- /* Adds consul-k8s's kinds to .Consul.crds. If somebody else owns one, the whole group is theirs: their upgrade may add kinds. */ -}}
+{{- define "consul.prepareMeshCrds" -}}
+  {{- $isAutomatic := and (kindIs "invalid" .Values.crds.mesh) .Values.crds.install .Consul.mesh.possible -}}
+  {{- if or .Values.crds.mesh (and $isAutomatic (include "consul.isConnected" .)) -}}
+    {{- $crds := .Consul.crds -}}
+    {{- $foreign := "" -}}
+    {{- range $path, $_ := .Files.Glob "files/crds/mesh/*.yaml" -}}
+      {{- $name := print (base $path | trimSuffix ".yaml") ".consul.hashicorp.com" -}}
+      {{- if not $foreign -}}
+        {{- $live := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" $name -}}
+        {{- if include "consul.isForeign" (list $ $live) }}{{ $foreign = $name }}{{ end -}}
+        {{- $crds = append $crds ($.Files.Get $path) -}}
+      {{- end -}}
+    {{- end -}}
+    {{- if not $foreign -}}
+      {{- $_ := set .Consul "crds" $crds -}}
+    {{- else if or .Consul.mesh.wanted .Values.crds.mesh -}}
+      {{- include "consul.warn" (list . "crds.mesh" (print $foreign " has another owner, so the existing CRDs of its group are used")) -}}
+    {{- end -}}
+  {{- else if and $isAutomatic .Consul.mesh.wanted -}}
+    {{- include "consul.warn" (list . "crds.mesh" "Helm cannot look for consul-k8s's CRDs here; set it to true if the cluster has none") -}}
+  {{- end -}}
+{{- end -}}
+
+{{- /* Selects the pods that have a sidecar. */ -}}
+{{- define "consul.sidecarSelector" -}}
+matchLabels: {consul.hashicorp.com/connect-inject-status: injected}
+{{- end -}}
