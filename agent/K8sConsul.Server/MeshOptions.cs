@@ -9,6 +9,9 @@ public sealed record MeshOptions
     /// <summary>The decision where no intention applies: <c>default_intention_policy</c>, else the ACL default policy.</summary>
     public bool AllowsByDefault { get; init; }
 
+    /// <summary><c>domain</c> and <c>alt_domain</c>, for the certificates of ingress gateways.</summary>
+    public IReadOnlyList<string> Domains { get; init; } = ["consul"];
+
     /// <summary><c>connect.ca_provider</c>.</summary>
     public string CaProvider { get; init; } = "consul";
 

@@ -2,6 +2,8 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Mesh;
+using K8sConsul.Server.MeshCa;
 using K8sConsul.Server.Rpc;
 
 namespace K8sConsul.Agent.Tls;
@@ -34,7 +36,9 @@ public sealed class AgentTls : IRpcTls
 
     /// <summary>Takes the place of the one before it. New connections show it, open ones go on.</summary>
     /// <param name="certificate">With its key.</param>
-    public void Use(X509Certificate2 certificate) => _issued = SslStreamCertificateContext.Create(certificate, additionalCertificates: null, offline: true);
+    /// <param name="chain">Sent with it.</param>
+    public void Use(X509Certificate2 certificate, X509Certificate2Collection? chain = null) =>
+        _issued = SslStreamCertificateContext.Create(certificate, chain, offline: true);
 
     /// <summary>Reads all files again.</summary>
     /// <exception cref="TlsRefusedException">Everything stays as it was.</exception>
@@ -66,13 +70,13 @@ public sealed class AgentTls : IRpcTls
         Loaded now = _now;
         SslClientAuthenticationOptions options = now.Rpc.ForClient(_issued);
         options.TargetHost = $"server.{datacenter}.{now.Config.Domain}";
-        if (!now.Config.VerifyServerHostname)
-        {
-            bool verify = now.Config.InternalRpc.VerifyOutgoing;
-            options.RemoteCertificateValidationCallback = (_, certificate, chain, errors) => certificate is not null
-                && (!verify || (now.Rpc.Judge(chain, errors) & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None);
-        }
+        bool verify = now.Config.VerifyServerHostname || now.Config.InternalRpc.VerifyOutgoing;
+        SslPolicyErrors ignored = now.Config.VerifyServerHostname ? SslPolicyErrors.None : SslPolicyErrors.RemoteCertificateNameMismatch;
 
+        // ca_file may contain the root of the mesh, whose services and client agents are no servers.
+        options.RemoteCertificateValidationCallback = (_, certificate, chain, errors) => certificate is X509Certificate2 shown
+            && (!verify || (now.Rpc.Judge(chain, errors) & ~ignored) == SslPolicyErrors.None)
+            && !CaCertificates.IdentitiesOf(shown).Any(static id => id.Kind is SpiffeKind.Service or SpiffeKind.Agent);
         return options;
     }
 

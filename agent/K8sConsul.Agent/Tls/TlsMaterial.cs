@@ -4,6 +4,8 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Mesh;
+using K8sConsul.Server.MeshCa;
 
 namespace K8sConsul.Agent.Tls;
 
@@ -70,7 +72,11 @@ internal sealed class TlsMaterial
         if (_verifyIncoming)
         {
             options.CertificateChainPolicy = _authorities!.Policy();
-            options.RemoteCertificateValidationCallback = (_, _, chain, errors) => Judge(chain, errors) == SslPolicyErrors.None;
+
+            // ca_file may contain the root of the mesh, but service:write must not be enough to pass verify_incoming.
+            options.RemoteCertificateValidationCallback = (_, certificate, chain, errors) => Judge(chain, errors) == SslPolicyErrors.None
+                && certificate is X509Certificate2 shown
+                && !CaCertificates.HasIdentity(shown, SpiffeKind.Service);
 
             // A resumed session would go on with the authorities that it began with.
             options.AllowTlsResume = false;

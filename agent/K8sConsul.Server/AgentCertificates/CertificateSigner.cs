@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Threading.RateLimiting;
 using K8sConsul.Acl;
 using K8sConsul.Server.Api;
+using K8sConsul.Server.MeshCa;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using Microsoft.AspNetCore.Connections;
@@ -25,7 +26,7 @@ namespace K8sConsul.Server.AgentCertificates;
 /// <param name="findAuthorizer">What a token grants; null for an unknown one.</param>
 internal sealed partial class CertificateSigner(
     IRpcTls tls,
-    AgentCas authorities,
+    CaStateCache authorities,
     Func<string, CancellationToken, ValueTask<Authorizer?>> findAuthorizer,
     string datacenter,
     TimeProvider time,
@@ -61,7 +62,9 @@ internal sealed partial class CertificateSigner(
         if (options.RemoteCertificateValidationCallback is { } isTrusted)
         {
             options.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
-                certificate is null || isTrusted(sender, certificate, chain, errors) || authorities.Trust((X509Certificate2)certificate);
+                certificate is null
+                || isTrusted(sender, certificate, chain, errors)
+                || authorities.Current.TrustsAgent((X509Certificate2)certificate, datacenter, time.GetUtcNow());
         }
 
         return options;
@@ -115,10 +118,12 @@ internal sealed partial class CertificateSigner(
             CertificateSigningRequest wish = CertificateSigningRequest.TryRead(request, datacenter, out string error) ?? throw ApiRefusedException.BadRequest(error);
             Authorizer authority = await findAuthorizer(request.Token, cancellationToken).ConfigureAwait(false) ?? throw AclDenial.UnknownToken;
             authority.Demand(AclAccess.Write, AclResource.Node, wish.Node);
-            AgentCa signer = authorities.Newest ?? throw ApiRefusedException.Failed("no leader has made an authority for agents' certificates yet");
-            string certificate = signer.TrySign(wish, time.GetUtcNow(), out error) ?? throw ApiRefusedException.BadRequest(error);
+            CaState ca = authorities.Current;
+            string certificate = ca.SignAgent(wish, time.GetUtcNow());
             LogSigned(wish.Node);
-            return new SignReply { Certificate = certificate, Roots = string.Concat(authorities.All.Select(static ca => ca.Record.Certificate)) };
+
+            // Only the chain of this certificate: all roots together could exceed the size of a message.
+            return new SignReply { Certificate = certificate, Roots = ca.AgentIssuers(time.GetUtcNow()) };
         }
         catch (ApiRefusedException refused)
         {

@@ -1,4 +1,4 @@
-using K8sConsul.Agent.Lifecycle;
+using K8sConsul.Server.Api;
 
 namespace K8sConsul.Agent.Tests.Lifecycle;
 

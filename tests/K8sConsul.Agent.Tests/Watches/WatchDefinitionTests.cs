@@ -8,7 +8,7 @@ public sealed class WatchDefinitionTests
 {
     [Theory]
     [InlineData("""type = "zz" args = ["x"]""", "Unsupported watch type: zz")]
-    [InlineData("""type = "connect_roots" args = ["x"]""", "Unsupported watch type: connect_roots")]
+    [InlineData("""type = "connect_leaf" args = ["x"]""", "Must specify a single service to watch")]
     [InlineData("""type = "key" args = ["x"]""", "Must specify a single key to watch")]
     [InlineData("""type = "nodes" args = ["x"] key = "a" """, "Invalid parameters: [key]")]
     [InlineData("""type = "nodes" """, "Must define a watch handler")]

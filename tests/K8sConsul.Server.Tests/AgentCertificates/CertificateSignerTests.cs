@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Threading.RateLimiting;
 using K8sConsul.Acl;
 using K8sConsul.Server.AgentCertificates;
+using K8sConsul.Server.MeshCa;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.State;
 using Microsoft.AspNetCore.Connections;
@@ -16,7 +17,7 @@ public sealed class CertificateSignerTests
     public async Task Requests_beyond_the_pace_are_told_to_come_back()
     {
         using var desk = new CertificateSigner(
-            null!, new AgentCas(new StateStore(), TimeProvider.System), (_, _) => new(Authorizer.Unlimited), "dc1", TimeProvider.System, NullLogger<CertificateSigner>.Instance)
+            null!, new CaStateCache(new StateStore()), (_, _) => new(Authorizer.Unlimited), "dc1", TimeProvider.System, NullLogger<CertificateSigner>.Instance)
         {
             Pace = new TokenBucketRateLimiter(new TokenBucketRateLimiterOptions
             {

@@ -3,10 +3,8 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using K8sConsul.Server.AgentCertificates;
+using K8sConsul.Server.MeshCa;
 using K8sConsul.Server.Rpc.Wire;
-using K8sConsul.Server.Tests.Support;
-using K8sConsul.State;
-using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Tests.AgentCertificates;
@@ -23,7 +21,7 @@ public sealed class SigningTests : IDisposable
     [Fact]
     public void A_certificate_names_its_agent_and_is_good_for_three_days()
     {
-        using X509Certificate2 signed = Sign(new AgentCa(AgentCa.Create(Id, _time.GetUtcNow())), Request("web.example", "*.web.example"));
+        using X509Certificate2 signed = Sign(With(CaTransitions.CreateAgentOnlyKey(Id, _time.GetUtcNow())), Request("web.example", "*.web.example"));
         X509SubjectAlternativeNameExtension names = signed.Extensions.OfType<X509SubjectAlternativeNameExtension>().Single();
         Assert.Equal("CN=node1.agnt.5a3d6c0e.consul", signed.Subject);
         Assert.Equal(["localhost", "web.example", "*.web.example"], names.EnumerateDnsNames());
@@ -80,72 +78,27 @@ public sealed class SigningTests : IDisposable
     [Fact]
     public void Servers_trust_what_an_authority_of_their_state_has_signed_until_it_ends()
     {
-        var store = new StateStore();
-        var authorities = new AgentCas(store, _time);
-        Assert.Null(authorities.Newest);
-        AgentCaRecord first = AgentCa.Create(Id, _time.GetUtcNow());
-        using X509Certificate2 signed = Sign(new AgentCa(first), Request());
-        Assert.False(authorities.Trust(signed));
-        Add(1, first);
-        Assert.True(authorities.Trust(signed));
+        DateTimeOffset now = _time.GetUtcNow();
+        AgentCaRecord first = CaTransitions.CreateAgentOnlyKey(Id, now);
+        using X509Certificate2 signed = Sign(With(first), Request());
+        Assert.False(With().TrustsAgent(signed, "dc1", now));
+        Assert.True(With(first).TrustsAgent(signed, "dc1", now));
 
         // The next one takes over, and what the first has signed stays good.
-        Add(2, AgentCa.Create("5a3d6c0e-0002-4a1d-9b7c-0f6a4f8d2e11", _time.GetUtcNow()));
-        Assert.NotEqual(first.Id, authorities.Newest!.Record.Id);
-        Assert.True(authorities.Trust(signed));
-        using X509Certificate2 next = Sign(authorities.Newest, Request());
-        Assert.True(authorities.Trust(next));
-        _time.Advance(TimeSpan.FromHours(73));
-        Assert.False(authorities.Trust(signed));
-
-        void Add(ulong index, AgentCaRecord authority)
-        {
-            store.Apply(index, new AgentCaCommand(authority));
-            store.Publish();
-        }
+        CaState both = With(first, CaTransitions.CreateAgentOnlyKey("5a3d6c0e-0002-4a1d-9b7c-0f6a4f8d2e11", now));
+        using X509Certificate2 next = Sign(both, Request());
+        Assert.NotEqual(signed.Issuer, next.Issuer);
+        Assert.True(both.TrustsAgent(signed, "dc1", now) && both.TrustsAgent(next, "dc1", now));
+        Assert.False(both.TrustsAgent(signed, "dc1", now.AddHours(73)));
     }
 
-    /// <summary>An archive of Consul holds the authority of its service mesh, which signs for services.</summary>
+    /// <summary>Earlier releases kept the key of a restored CA, and skipped its roots.</summary>
     [Fact]
-    public void An_authority_of_a_service_mesh_is_not_trusted()
+    public void A_key_without_a_listed_root_is_not_trusted()
     {
-        var store = new StateStore();
-        AgentCaRecord authority = AgentCa.Create(Id, _time.GetUtcNow());
-        store.Apply(1, new AgentCaCommand(authority with { Id = "07:80:c8" }));
-        store.Publish();
-        var authorities = new AgentCas(store, _time);
-        using X509Certificate2 signed = Sign(new AgentCa(authority), Request());
-        Assert.Null(authorities.Newest);
-        Assert.False(authorities.Trust(signed));
-    }
-
-    [Fact]
-    public void An_authority_is_replaced_in_the_middle_of_its_life()
-    {
-        var authority = new AgentCa(AgentCa.Create(Id, _time.GetUtcNow()));
-        Assert.True(authority.IsYoung(_time.GetUtcNow().AddDays(1800)));
-        Assert.False(authority.IsYoung(_time.GetUtcNow().AddDays(1830)));
-    }
-
-    [Fact]
-    public async Task A_leader_makes_one_authority_and_keeps_it_through_a_restore()
-    {
-        var log = new StoreLog();
-        var authorities = new AgentCas(log.Store, _time);
-        using var stop = new CancellationTokenSource();
-        Task keeping = new AgentCaReconciler(authorities, log, _time).RunAsync(stop.Token);
-        await Eventually.TrueAsync(() => _time.Armed > 0, "the leader has looked");
-        AgentCaRecord made = Assert.Single(log.Store.Current.AgentCas().Authorities);
-        _time.Advance(TimeSpan.FromSeconds(5));
-        Assert.Single(log.Applied);
-
-        log.Replace(new StateStore().Current);
-        Assert.Null(authorities.Newest);
-        _time.Advance(TimeSpan.FromSeconds(1));
-        await Eventually.TrueAsync(() => authorities.Newest is not null, "the authority is back");
-        Assert.Equal((made.Id, made.Certificate, made.Key), (authorities.Newest!.Record.Id, authorities.Newest.Record.Certificate, authorities.Newest.Record.Key));
-        await stop.EndAsync(keeping);
-        Assert.Equal(2, log.Applied.Count);
+        AgentCaRecord key = CaTransitions.CreateAgentOnlyKey(Id, _time.GetUtcNow());
+        using X509Certificate2 signed = Sign(With(key), Request());
+        Assert.False(With(key with { Id = "07:80:c8" }).TrustsAgent(signed, "dc1", _time.GetUtcNow()));
     }
 
     /// <summary>CVE-2022-40716.</summary>
@@ -159,10 +112,12 @@ public sealed class SigningTests : IDisposable
         SignRequest request = Request();
         request.Request = ByteString.CopyFrom(csr.CreateSigningRequest());
 
-        using X509Certificate2 signed = Sign(new AgentCa(AgentCa.Create(Id, _time.GetUtcNow())), request);
+        using X509Certificate2 signed = Sign(With(CaTransitions.CreateAgentOnlyKey(Id, _time.GetUtcNow())), request);
 
         Assert.Equal(-1, signed.RawData.AsSpan().IndexOf("smuggled"u8));
     }
+
+    private static CaState With(params AgentCaRecord[] keys) => new(new CaRecords(Configuration: null, [], keys));
 
     private SignRequest Request(params string[] names) => new()
     {
@@ -173,12 +128,10 @@ public sealed class SigningTests : IDisposable
         Addresses = { "127.0.0.1", "::1" },
     };
 
-    private X509Certificate2 Sign(AgentCa authority, SignRequest request)
+    private X509Certificate2 Sign(CaState authority, SignRequest request)
     {
         CertificateSigningRequest? wish = CertificateSigningRequest.TryRead(request, "dc1", out string error);
         Assert.True(wish is not null, error);
-        string? signed = authority.TrySign(wish, _time.GetUtcNow(), out error);
-        Assert.True(signed is not null, error);
-        return X509Certificate2.CreateFromPem(signed);
+        return X509Certificate2.CreateFromPem(authority.SignAgent(wish, _time.GetUtcNow()));
     }
 }

@@ -16,7 +16,7 @@ public sealed class AgentCaTests
         store.Publish();
         AgentCaRecord stored = Assert.Single(store.Current.AgentCas().Authorities);
         Assert.Equal(_authority with { CreateIndex = 3, ModifyIndex = 3 }, stored);
-        Assert.Equal((0, 3UL), store.Current.AgentCasVersion);
+        Assert.Equal(3UL, store.Current.CaIndex());
 
         var reader = new SnapshotReader();
         foreach (ReadOnlyMemory<byte> piece in SnapshotWriter.Write(store.Current))

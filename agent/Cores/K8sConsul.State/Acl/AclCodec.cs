@@ -425,7 +425,7 @@ internal static class AclCodec
 
     private static string[] ReadNullable(ref MsgPackReader reader) => ReadList(ref reader, static (ref MsgPackReader r) => r.ReadText());
 
-    private static void WriteTime(MsgPackWriter writer, DateTimeOffset time)
+    internal static void WriteTime(MsgPackWriter writer, DateTimeOffset time)
     {
         Span<byte> bytes = stackalloc byte[TimeBytes];
         long ticks = time.UtcTicks;
@@ -436,7 +436,7 @@ internal static class AclCodec
         writer.WriteRaw(bytes);
     }
 
-    private static DateTimeOffset? ReadTime(ref MsgPackReader reader)
+    internal static DateTimeOffset? ReadTime(ref MsgPackReader reader)
     {
         if (reader.TryReadNil())
         {

@@ -2,9 +2,9 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using K8sConsul.Agent.Configuration;
-using K8sConsul.Contracts.Client;
 using K8sConsul.Grpc.Net;
 using K8sConsul.Server.AgentCertificates;
+using K8sConsul.Server.MeshCa;
 using K8sConsul.Server.Rpc.Wire;
 using Microsoft.Extensions.Logging;
 
@@ -34,10 +34,10 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
         {
             IReadOnlyList<string> known = servers();
             TimeSpan pause = ServerLookInterval;
-            if (known.Count > 0 && await RequestAsync(known, cancellationToken).ConfigureAwait(false) is { } certificate)
+            if (known.Count > 0 && await RequestAsync(known, cancellationToken).ConfigureAwait(false) is var (certificate, chain))
             {
                 failures = 0;
-                Use(certificate);
+                Use(certificate, chain);
                 pause = RenewalAfter(certificate.NotAfter.ToUniversalTime() - agent.Time.GetUtcNow().UtcDateTime, Random.Shared.NextDouble());
             }
             else if (known.Count > 0)
@@ -55,10 +55,10 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
     /// <param name="random">0 to 1.</param>
     internal static TimeSpan RenewalAfter(TimeSpan left, double random) => left * ((1.0 / 2) + (random / 6));
 
-    private void Use(X509Certificate2 certificate)
+    private void Use(X509Certificate2 certificate, X509Certificate2Collection chain)
     {
         bool isFirst = agent.Tls.AwaitsCertificate;
-        agent.Tls.Use(certificate);
+        agent.Tls.Use(certificate, chain);
         LogReceived(certificate.NotAfter.ToUniversalTime());
         if (isFirst)
         {
@@ -67,7 +67,7 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
     }
 
     /// <returns>Null when no server signed; the log says why.</returns>
-    private async Task<X509Certificate2?> RequestAsync(IReadOnlyList<string> known, CancellationToken cancellationToken)
+    private async Task<Issued?> RequestAsync(IReadOnlyList<string> known, CancellationToken cancellationToken)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         SignRequest request = Request(key);
@@ -112,17 +112,13 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
     }
 
     /// <exception cref="CryptographicException">The answer is no certificate of the authorities that came with it.</exception>
-    private X509Certificate2 Join(SignReply reply, ECDsa key)
+    private Issued Join(SignReply reply, ECDsa key)
     {
         using X509Certificate2 certificate = X509Certificate2.CreateFromPem(reply.Certificate);
-        var roots = new X509Certificate2Collection();
-        roots.ImportFromPem(reply.Roots);
-        using var chain = new X509Chain();
-        chain.ChainPolicy = new TrustedAuthorities(roots).Policy();
-        chain.ChainPolicy.VerificationTime = agent.Time.GetUtcNow().UtcDateTime;
-        return chain.Build(certificate)
-            ? certificate.CopyWithPrivateKey(key)
-            : throw new CryptographicException($"the certificate cannot be used: {string.Join(' ', chain.ChainStatus.Select(static status => status.StatusInformation))}");
+        X509Certificate2Collection chain = [.. CaCertificates.Parse(reply.Certificate).Skip(1)];
+        return CaCertificates.Verify(certificate, chain, CaCertificates.Parse(reply.Roots), agent.Time.GetUtcNow())
+            ? new Issued(certificate.CopyWithPrivateKey(key), chain)
+            : throw new CryptographicException("the certificate is not valid now, or not of the servers' CA; check the clocks");
     }
 
     [LoggerMessage(3051, LogLevel.Information, "a server has signed this agent's certificate: valid_until={End:u}")]
@@ -130,4 +126,6 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
 
     [LoggerMessage(3052, LogLevel.Warning, "cannot get a certificate, will try again: server={Server} error={Error}")]
     private partial void LogFailed(string server, string error);
+
+    private sealed record Issued(X509Certificate2 Certificate, X509Certificate2Collection Chain);
 }

@@ -81,6 +81,18 @@ internal static class AnswerShapes
         new("ID", Shapes.Text), new("Name", Shapes.Text), new("Payload", Shapes.Bytes), new("NodeFilter", Shapes.Text), new("ServiceFilter", Shapes.Text),
         new("TagFilter", Shapes.Text), new("Version", Shapes.Number), new("LTime", Shapes.Number)));
 
+    public static ShapeWriter CaRoots { get; } = Shapes.Struct(
+        new("ActiveRootID", Shapes.Text),
+        new("TrustDomain", Shapes.Text),
+        new("Roots", Shapes.List(Shapes.Struct(
+            new("ID", Shapes.Text), new("Name", Shapes.Text), new("RootCert", Shapes.Text), new("Active", Shapes.Bool),
+            new("CreateIndex", Shapes.Number), new("ModifyIndex", Shapes.Number)))));
+
+    public static ShapeWriter Leaf { get; } = Shapes.Struct(
+        new("SerialNumber", Shapes.Text), new("CertPEM", Shapes.Text), new("PrivateKeyPEM", Shapes.Text), new("Service", Shapes.Text),
+        new("ServiceURI", Shapes.Text), new("ValidAfter", Shapes.Text), new("ValidBefore", Shapes.Text),
+        new("CreateIndex", Shapes.Number), new("ModifyIndex", Shapes.Number));
+
     /// <summary>The agent answers with a list of one.</summary>
     public static void Key(GoJsonWriter writer, GoJsonValue answer)
     {

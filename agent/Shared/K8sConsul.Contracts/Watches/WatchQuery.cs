@@ -43,6 +43,16 @@ public sealed class WatchQuery
             return OfEvents(parameters);
         }
 
+        if (type == "connect_roots")
+        {
+            return new WatchQuery(type, "/v1/agent/connect/ca/roots", AnswerShapes.CaRoots);
+        }
+
+        if (type == "connect_leaf")
+        {
+            return new WatchQuery(type, "/v1/agent/connect/ca/leaf/" + parameters.TakeNeeded("service"), AnswerShapes.Leaf);
+        }
+
         if (type is not ("key" or "keyprefix" or "services" or "nodes" or "service" or "checks"))
         {
             throw new WatchRefusedException($"Unsupported watch type: {type}");

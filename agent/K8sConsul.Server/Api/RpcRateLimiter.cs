@@ -1,7 +1,7 @@
-namespace K8sConsul.Agent.Lifecycle;
+namespace K8sConsul.Server.Api;
 
-/// <summary>A token bucket for the calls that a client makes to servers: a call that finds none is refused. For many threads.</summary>
-internal sealed class RpcRateLimiter(TimeProvider time)
+/// <summary>A token bucket for calls to servers: a call that finds none is refused. For many threads.</summary>
+public sealed class RpcRateLimiter(TimeProvider time)
 {
     private readonly Lock _gate = new();
     private double _tokens = double.PositiveInfinity;

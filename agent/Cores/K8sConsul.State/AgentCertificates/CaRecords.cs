@@ -1,0 +1,70 @@
+namespace K8sConsul.State.Records;
+
+/// <summary>Everything that the state holds of the CA. It is read and replaced as a whole.</summary>
+/// <param name="Configuration">Null until the mesh is first used.</param>
+public sealed record CaRecords(CaConfigurationRecord? Configuration, IReadOnlyList<CaRootRecord> Roots, IReadOnlyList<AgentCaRecord> Keys);
+
+/// <summary>A trusted root certificate.</summary>
+public sealed record CaRootRecord
+{
+    /// <summary>The SHA-1 fingerprint.</summary>
+    public string Id { get; init; } = string.Empty;
+
+    public string Name { get; init; } = string.Empty;
+
+    public ulong SerialNumber { get; init; }
+
+    /// <summary>The subject key ID of the certificate that signs leaves in this datacenter.</summary>
+    public string SigningKeyId { get; init; } = string.Empty;
+
+    /// <summary>The ID of the cluster that created the root.</summary>
+    public string ExternalTrustDomain { get; init; } = string.Empty;
+
+    public DateTimeOffset NotBefore { get; init; }
+
+    public DateTimeOffset NotAfter { get; init; }
+
+    public string RootCert { get; init; } = string.Empty;
+
+    /// <summary>The copy of the root that its predecessor signed, and a secondary datacenter's own intermediates.</summary>
+    public IReadOnlyList<string> IntermediateCerts { get; init; } = [];
+
+    public bool Active { get; init; }
+
+    public DateTimeOffset RotatedOutAt { get; init; }
+
+    /// <summary>When leaves that were signed with an earlier, longer TTL have expired. Consul has no such field and ignores it.</summary>
+    public DateTimeOffset TrustedUntil { get; init; }
+
+    public string PrivateKeyType { get; init; } = string.Empty;
+
+    public int PrivateKeyBits { get; init; }
+
+    public ulong CreateIndex { get; init; }
+
+    public ulong ModifyIndex { get; init; }
+}
+
+/// <summary>The CA provider and its settings.</summary>
+public sealed record CaConfigurationRecord
+{
+    /// <summary>A UUID, which names the trust domain.</summary>
+    public string ClusterId { get; init; } = string.Empty;
+
+    public string Provider { get; init; } = string.Empty;
+
+    /// <summary>A JSON object, or empty. It may contain a private key.</summary>
+    public string Config { get; init; } = string.Empty;
+
+    /// <summary>Only Consul's external providers use it.</summary>
+    public StringMap? State { get; init; }
+
+    public bool ForceWithoutCrossSigning { get; init; }
+
+    public ulong CreateIndex { get; init; }
+
+    public ulong ModifyIndex { get; init; }
+
+    /// <summary>Without <see cref="Config"/>, which a log line must not show.</summary>
+    public override string ToString() => Provider;
+}

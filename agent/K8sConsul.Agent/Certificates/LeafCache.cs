@@ -1,0 +1,229 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Server.Api;
+using K8sConsul.Server.MeshCa;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Agent.Certificates;
+
+/// <summary>One leaf per service name. The caller authorizes each read.</summary>
+/// <remarks>
+/// Readers drive the renewal, each with its own token. So the cache never renews with the token of a caller that has gone, and a leaf
+/// that nobody reads costs the servers nothing.
+/// </remarks>
+internal sealed partial class LeafCache(
+    CaWatch watch, ApiHandler send, ApiSource source, TimeProvider time, Func<double> random, ILogger logger) : IAsyncDisposable
+{
+    private const int TooManyRequests = 429;
+
+    private static readonly ExponentialBackoff _backoff = new(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(15));
+
+    /// <summary>For a signing request, and for a reader that has no leaf and meets the rate limit.</summary>
+    private static readonly TimeSpan SigningTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>How long a reader waits for a renewal when the present leaf would do.</summary>
+    private static readonly TimeSpan RenewalWait = TimeSpan.FromSeconds(2);
+
+    /// <summary>Readers check the wall clock this often, since timers stand still while a machine is suspended.</summary>
+    private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan InUsePeriod = TimeSpan.FromMinutes(15);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
+    private readonly CancellationTokenSource _stopping = new();
+
+    /// <summary>The least recently read leaf makes room for a new one.</summary>
+    public int Capacity { get; init; } = 4096;
+
+    /// <summary>Blocking readers renew at a random time within this period after a rotation.</summary>
+    public TimeSpan RotationSpread { get; init; }
+
+    /// <summary>The earliest expiry among the leaves in use.</summary>
+    public DateTimeOffset? EarliestExpiry
+    {
+        get
+        {
+            DateTimeOffset since = time.GetUtcNow() - InUsePeriod;
+            lock (_lock)
+            {
+                return _entries.Values.Where(entry => entry.LastRead > since).Min(static entry => entry.Leaf?.NotAfter);
+            }
+        }
+    }
+
+    /// <summary>Never returns an expired leaf.</summary>
+    /// <param name="minIndex">Blocks for up to <paramref name="wait"/> until the leaf's index is above it.</param>
+    /// <exception cref="ApiRefusedException">There is no valid leaf, and the servers did not sign one.</exception>
+    public async Task<(Leaf Leaf, bool IsHit)> GetAsync(
+        string service, string token, ulong minIndex, TimeSpan wait, CancellationToken cancellationToken)
+    {
+        var reader = new Reader(service, token, minIndex, wait, time.GetTimestamp());
+        for (bool isFirst = true; ; isFirst = false)
+        {
+            CaVersion ca = await watch.GetAsync(cancellationToken).ConfigureAwait(false);
+            Task changed;
+            TimeSpan pause;
+            lock (_lock)
+            {
+                Entry entry = FindOrAdd(service);
+                if (TryRead(entry, reader, ca, out pause) is { } leaf)
+                {
+                    return (leaf, isFirst);
+                }
+
+                changed = entry.Changed.Task;
+            }
+
+            // Timers round down to milliseconds, and would wake the reader just too early.
+            using var timer = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            Task due = Task.Delay(Min(pause, WaitMax) + TimeSpan.FromMilliseconds(1), time, timer.Token);
+            await Task.WhenAny(changed, ca.Replaced, due).ConfigureAwait(false);
+            await timer.CancelAsync().ConfigureAwait(false);
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        Task[] running;
+        lock (_lock)
+        {
+            running = [.. _entries.Values.Select(static entry => entry.Signing).OfType<Task>()];
+        }
+
+        await Task.WhenAll(running).ConfigureAwait(false);
+        _stopping.Dispose();
+    }
+
+    private static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;
+
+    private Entry FindOrAdd(string service)
+    {
+        if (_entries.TryGetValue(service, out Entry? entry))
+        {
+            return entry;
+        }
+
+        if (_entries.Count >= Capacity)
+        {
+            string oldest = _entries
+                .Where(static pair => pair.Value.Signing is null)
+                .OrderBy(static pair => pair.Value.LastRead)
+                .Select(static pair => pair.Key)
+                .FirstOrDefault() ?? throw new ApiRefusedException(TooManyRequests, "too many leaves are being signed, try again later");
+            _entries.Remove(oldest);
+        }
+
+        return _entries[service] = new Entry();
+    }
+
+    /// <summary>Starts a renewal if one is due, and decides whether the reader is served now. Runs under the lock.</summary>
+    /// <param name="pause">When it is not served: how long to wait at most before the next call.</param>
+    private Leaf? TryRead(Entry entry, Reader reader, CaVersion ca, out TimeSpan pause)
+    {
+        DateTimeOffset now = entry.LastRead = time.GetUtcNow();
+        TimeSpan waited = time.GetElapsedTime(reader.Started);
+        Leaf? leaf = now < entry.Leaf?.NotAfter ? entry.Leaf : null;
+
+        // A denial concerns only its token.
+        Failure? failure = entry.Failure is { Status: 403 } denial && denial.Token != reader.Token ? null : entry.Failure;
+        if (leaf is null && failure is not null && (failure.Status == TooManyRequests ? waited >= SigningTimeout : reader.HasAwaitedSigning))
+        {
+            throw new ApiRefusedException(failure.Status, failure.Message);
+        }
+
+        DateTimeOffset due = leaf?.RenewAt(ca, reader.MinIndex == 0 ? TimeSpan.Zero : RotationSpread) ?? now;
+        if (entry.Failure is { } last && last.RetryAt > due && (leaf is not null || last.Status == TooManyRequests))
+        {
+            // After a denial, readers with other tokens get the first turn.
+            due = failure is null ? last.RetryAt - (_backoff.First / 2) : last.RetryAt;
+        }
+
+        if (entry.Signing is null && now >= due)
+        {
+            CancellationToken stopping = _stopping.Token;
+            entry.Signing = Task.Run(() => RenewAsync(entry, reader, ca, stopping), CancellationToken.None);
+        }
+
+        reader.HasAwaitedSigning |= entry.Signing is not null;
+        pause = entry.Signing is null ? due - now : WaitMax;
+        if (leaf is null)
+        {
+            return null;
+        }
+
+        TimeSpan limit = leaf.Index <= reader.MinIndex ? reader.Wait
+            : entry is { Signing: not null, Failure: null } ? RenewalWait
+            : TimeSpan.Zero;
+        pause = Min(pause, limit - waited);
+        return waited >= limit ? leaf : null;
+    }
+
+    private async Task RenewAsync(Entry entry, Reader reader, CaVersion ca, CancellationToken stopping)
+    {
+        Leaf? leaf = null;
+        Failure? failure = null;
+        try
+        {
+            leaf = await SignAsync(reader, ca, entry.Leaf?.Index ?? 0, stopping).ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            // Every error goes to the readers, who would otherwise wait for ever.
+            int count = entry.Failure?.Count ?? 0;
+            string message = error is OperationCanceledException ? "the signing request timed out" : error.Message;
+            DateTimeOffset retryAt = time.GetUtcNow() + (_backoff.Pause(count) * (1 + random()));
+            failure = new Failure((error as ApiRefusedException)?.Status ?? 500, message, reader.Token, count + 1, retryAt);
+            LogFailed(reader.Service, message);
+        }
+
+        lock (_lock)
+        {
+            (entry.Leaf, entry.Failure, entry.Signing) = (leaf ?? entry.Leaf, failure, null);
+            entry.Changed.SetResult();
+            entry.Changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        }
+    }
+
+    private async Task<Leaf> SignAsync(Reader reader, CaVersion ca, ulong lastIndex, CancellationToken stopping)
+    {
+        using var deadline = new Deadline(SigningTimeout, time, stopping);
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        byte[] csr = new CertificateRequest("CN=Consul service", key, HashAlgorithmName.SHA256).CreateSigningRequest();
+        SignedLeaf signed = await CaRpc.SignLeafAsync(send, source, reader.Service, csr, reader.Token, deadline.Token).ConfigureAwait(false);
+
+        // The index of a rebuilt cluster may be lower than the one that readers wait on.
+        DateTimeOffset now = time.GetUtcNow();
+        var leaf = new Leaf(signed with { Index = Math.Max(signed.Index, lastIndex + 1) }, key, ca, now, random());
+        return now < leaf.NotAfter ? leaf : throw ApiRefusedException.Failed("the new leaf has already expired; check the clocks");
+    }
+
+    [LoggerMessage(3054, LogLevel.Warning, "cannot get a leaf certificate: service={Service} error={Error}")]
+    private partial void LogFailed(string service, string error);
+
+    private sealed record Reader(string Service, string Token, ulong MinIndex, TimeSpan Wait, long Started)
+    {
+        /// <summary>A reader is not refused for a failure that happened before it came.</summary>
+        public bool HasAwaitedSigning { get; set; }
+    }
+
+    /// <param name="Count">Failures in a row.</param>
+    private sealed record Failure(int Status, string Message, string Token, int Count, DateTimeOffset RetryAt);
+
+    /// <summary>Changed only under the lock.</summary>
+    private sealed class Entry
+    {
+        public Leaf? Leaf { get; set; }
+
+        public Task? Signing { get; set; }
+
+        public Failure? Failure { get; set; }
+
+        public DateTimeOffset LastRead { get; set; }
+
+        /// <summary>Completes when the next signing request ends.</summary>
+        public TaskCompletionSource Changed { get; set; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+}
