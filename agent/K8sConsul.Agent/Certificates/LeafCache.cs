@@ -127,18 +127,22 @@ internal sealed partial class LeafCache(
         TimeSpan waited = time.GetElapsedTime(reader.Started);
         Leaf? leaf = now < entry.Leaf?.NotAfter ? entry.Leaf : null;
 
-        // A denial concerns only its token.
-        Failure? failure = entry.Failure is { Status: 403 } denial && denial.Token != reader.Token ? null : entry.Failure;
+        // The servers know of a revoked token before this agent's ACL cache does. Their denial concerns only that token.
+        if (reader.Denial is { } message)
+        {
+            throw new ApiRefusedException(403, message);
+        }
+
+        Failure? failure = entry.Failure;
         if (leaf is null && failure is not null && (failure.Status == TooManyRequests ? waited >= SigningTimeout : reader.HasAwaitedSigning))
         {
             throw new ApiRefusedException(failure.Status, failure.Message);
         }
 
         DateTimeOffset due = leaf?.RenewAt(ca, reader.MinIndex == 0 ? TimeSpan.Zero : RotationSpread) ?? now;
-        if (entry.Failure is { } last && last.RetryAt > due && (leaf is not null || last.Status == TooManyRequests))
+        if (failure is not null && failure.RetryAt > due && (leaf is not null || failure.Status == TooManyRequests))
         {
-            // After a denial, readers with other tokens get the first turn.
-            due = failure is null ? last.RetryAt - (_backoff.First / 2) : last.RetryAt;
+            due = failure.RetryAt;
         }
 
         if (entry.Signing is null && now >= due)
@@ -169,13 +173,17 @@ internal sealed partial class LeafCache(
         {
             leaf = await SignAsync(reader, ca, entry.Leaf?.Index ?? 0, stopping).ConfigureAwait(false);
         }
+        catch (ApiRefusedException denied) when (denied.Status == 403)
+        {
+            reader.Denial = denied.Message;
+        }
         catch (Exception error)
         {
             // Every error goes to the readers, who would otherwise wait for ever.
             int count = entry.Failure?.Count ?? 0;
             string message = error is OperationCanceledException ? "the signing request timed out" : error.Message;
             DateTimeOffset retryAt = time.GetUtcNow() + (_backoff.Pause(count) * (1 + random()));
-            failure = new Failure((error as ApiRefusedException)?.Status ?? 500, message, reader.Token, count + 1, retryAt);
+            failure = new Failure((error as ApiRefusedException)?.Status ?? 500, message, count + 1, retryAt);
             LogFailed(reader.Service, message);
         }
 
@@ -207,10 +215,12 @@ internal sealed partial class LeafCache(
     {
         /// <summary>A reader is not refused for a failure that happened before it came.</summary>
         public bool HasAwaitedSigning { get; set; }
+
+        public string? Denial { get; set; }
     }
 
     /// <param name="Count">Failures in a row.</param>
-    private sealed record Failure(int Status, string Message, string Token, int Count, DateTimeOffset RetryAt);
+    private sealed record Failure(int Status, string Message, int Count, DateTimeOffset RetryAt);
 
     /// <summary>Changed only under the lock.</summary>
     private sealed class Entry

@@ -1,6 +1,7 @@
 using K8sConsul.Agent.Acl;
 using K8sConsul.Agent.Api;
 using K8sConsul.Agent.Caching;
+using K8sConsul.Agent.Certificates;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Dns;
 using K8sConsul.Agent.Events;
@@ -51,6 +52,7 @@ internal sealed class AgentParts
             agent.Logs.CreateLogger("agent.cache"));
         IClusterApi cached = config.Http.UseCache ? _cache : cluster;
         ClientViews? views = ClientViews.Create(agent, client);
+        var certificates = new MeshCertificates(agent, cluster, config.Mesh.RotationSpread);
         _dns = dns is null ? null : new DnsPort(agent, server, views?.Store, _cache, dns);
         Departure = new Departure(agent, gossip, server, _local.Sync);
         RegistratorLink? registrator = agent.Restart.HasRegistrator ? new RegistratorLink(agent, gossip.Lan, _local.Sync) : null;
@@ -62,7 +64,7 @@ internal sealed class AgentParts
             agent,
             control,
             _local,
-            [.. ofPools, .. registrator?.Routes() ?? []],
+            [.. ofPools, .. certificates.Routes(), .. registrator?.Routes() ?? []],
             _dns,
             new ReadinessGate(views?.InFrontOf(cached) ?? cached, started, () => Departure.IsDraining),
             server?.Router.Routes ?? RpcClusterApi.Routes(config),
@@ -89,6 +91,7 @@ internal sealed class AgentParts
                 _local,
                 _cache,
                 views?.Part,
+                certificates,
                 _dns,
                 _http,
                 jobs,

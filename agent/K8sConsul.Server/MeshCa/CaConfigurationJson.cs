@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Api;
@@ -100,7 +101,10 @@ internal static class CaConfigurationJson
         var settings = new SortedDictionary<string, GoJsonValue>(StringComparer.Ordinal);
         foreach ((string name, GoJsonValue value) in members)
         {
-            settings[CaSettings.CanonicalName(name) ?? name] = value;
+            // No setting takes a structure or an infinite number. They cannot always be written, so an empty list is refused instead.
+            bool isScalar = value.Kind is GoJsonKind.Null or GoJsonKind.Bool or GoJsonKind.String
+                || (value.Kind == GoJsonKind.Number && double.IsFinite(double.Parse(value.Text, CultureInfo.InvariantCulture)));
+            settings[CaSettings.CanonicalName(name) ?? name] = isScalar ? value : GoJsonValue.Of(Array.Empty<GoJsonValue>());
         }
 
         using var text = new PooledBuffer();

@@ -45,7 +45,7 @@ public sealed record CaStatus(
         names.Count == 0 ? string.Empty : Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', names))));
 
     /// <summary>A MessagePack list; later releases may append to it.</summary>
-    internal byte[] Encode()
+    public byte[] Encode()
     {
         var buffer = new ArrayBufferWriter<byte>();
         var writer = new MsgPackWriter(buffer);

@@ -1,7 +1,9 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using K8sConsul.Agent.Api;
+using K8sConsul.Agent.Certificates;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Agent.Tests.Telemetry;
 using K8sConsul.Server.Api;
@@ -85,6 +87,7 @@ public sealed class PermissionTests
         ClusterRoutes.ForClients(new ClusterLimits(1, 1))
             .Where(route => !route.IsInternal)
             .Concat(new AgentEndpoints(null!, null!).Routes())
+            .Concat(((MeshCertificates)RuntimeHelpers.GetUninitializedObject(typeof(MeshCertificates))).Routes())
             .Concat(new KeyringEndpoints(null!, null!).Routes())
             .Concat(new EventEndpoints(null!, null!, null!, null!).Routes())
             .Concat(new MetricsEndpoint(null!, null!, "n1").Routes())

@@ -20,6 +20,21 @@ internal sealed partial class RuntimeConfigBuilder
             DefaultIntentionPolicy = policy,
             AllowsByDefault = policy.Length > 0 ? policy == "allow" : !acl.Enabled || acl.DefaultPolicy == "allow",
             MergesCentralConfig = _settings.Flag("enable_central_service_config") ?? true,
+            CaProvider = _settings.Section("connect").Text("ca_provider") ?? string.Empty,
+            CaConfig = OpaqueJson.Of(_settings.Section("connect").Tree("ca_config")),
+            RotationSpread = RotationSpread(),
         };
+    }
+
+    private TimeSpan RotationSpread()
+    {
+        TimeSpan spread = TimeSpan.Zero;
+        if (_settings.Section("connect").Text("test_ca_leaf_root_change_spread") is { Length: > 0 } text
+            && !GoDuration.TryParse(text, out spread, out string error))
+        {
+            _warnings.Add($"connect.test_ca_leaf_root_change_spread: {error}; using the default");
+        }
+
+        return spread > TimeSpan.Zero ? spread : TimeSpan.FromSeconds(_devMode ? 0 : 30);
     }
 }

@@ -14,4 +14,13 @@ public sealed record MeshConfig
 
     /// <summary><c>enable_central_service_config</c>: proxies inherit from <c>proxy-defaults</c> and <c>service-defaults</c>.</summary>
     public required bool MergesCentralConfig { get; init; }
+
+    /// <summary><c>connect.ca_provider</c>; empty means the built-in one.</summary>
+    public string CaProvider { get; init; } = string.Empty;
+
+    /// <summary><c>connect.ca_config</c> as JSON, or empty. It may contain a private key.</summary>
+    public string CaConfig { get; init; } = string.Empty;
+
+    /// <summary><c>connect.test_ca_leaf_root_change_spread</c>: the period after a rotation in which leaves are renewed.</summary>
+    public TimeSpan RotationSpread { get; init; }
 }

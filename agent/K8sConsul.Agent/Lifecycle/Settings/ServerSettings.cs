@@ -55,7 +55,14 @@ internal static class ServerSettings
                 : new GoDuration(10_000_000_000),
             KvValueBytesMax = (long)config.Limits.KvValueBytesMax,
             TxnBytesMax = (long)config.Limits.TxnRequestBytesMax,
-            Mesh = new MeshOptions { IsEnabled = config.Mesh.Enabled, AllowsByDefault = config.Mesh.AllowsByDefault },
+            Mesh = new MeshOptions
+            {
+                IsEnabled = config.Mesh.Enabled,
+                AllowsByDefault = config.Mesh.AllowsByDefault,
+                Domains = [config.Dns.Domain, config.Dns.AltDomain],
+                CaProvider = config.Mesh.CaProvider,
+                CaConfig = config.Mesh.CaConfig,
+            },
             Acl = AclSettings.Of(agent),
             CoordinatePeriod = config.Timing.CoordinateUpdatePeriod,
             Autopilot = new AutopilotRecord
