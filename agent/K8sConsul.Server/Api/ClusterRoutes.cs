@@ -69,6 +69,9 @@ public static class ClusterRoutes
             new ApiRoute("/v1/health/state/", Get(ApiScope.Read, Permission.ToSee(AclResource.Node, AclResource.Service), static e => e.Health.StateAsync)),
             new ApiRoute("/v1/health/service/", Get(ApiScope.Read, Permission.ToSee(AclResource.Node, AclResource.Service), static e => e.Health.ServiceAsync)),
             new ApiRoute("/v1/health/connect/", Get(ApiScope.Read, Permission.ToSee(AclResource.Node, AclResource.Service), static e => e.Health.ConnectAsync)),
+            new ApiRoute(
+                "/v1/health/ingress/",
+                Get(ApiScope.Read, Permission.ToSee(AclResource.Node, AclResource.Service), static e => e.Health.IngressAsync)),
             new ApiRoute("/v1/internal/ui/services", Get(ApiScope.Read, Permission.ToSee(AclResource.Node, AclResource.Service), static e => e.Summaries.ServicesAsync)),
             new ApiRoute("/v1/internal/ui/catalog-overview", Get(ApiScope.Read, Permission.To(AclAccess.Read, AclResource.Operator), static e => e.Summaries.OverviewAsync)),
             new ApiRoute("/v1/internal/ui/nodes", Get(ApiScope.Read, Permission.ToSee(AclResource.Node, AclResource.Service), static e => e.NodeDumps.ListAsync)),

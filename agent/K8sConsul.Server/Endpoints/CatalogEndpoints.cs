@@ -4,6 +4,7 @@ using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Filtering;
 using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.Api.Shapes;
+using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Radix;
@@ -173,7 +174,7 @@ public sealed class CatalogEndpoints(
     }
 
     private ValueTask<ApiResponse> ListInstancesAsync(
-        ApiRequest request, string[] tags, StateQuery<RadixRange<ServiceRecord>> query, ServiceQueryMetrics counters, CancellationToken cancellationToken)
+        ApiRequest request, string[] tags, StateQuery<IEnumerable<ServiceRecord>> query, ServiceQueryMetrics counters, CancellationToken cancellationToken)
     {
         Predicate<CatalogRow>? keep = FilterSchemas.Bind(FilterSchemas.Catalog, request);
         IReadOnlyList<(string, string)> meta = NodeMetaFilter.Parse(request);
@@ -182,12 +183,13 @@ public sealed class CatalogEndpoints(
             request,
             (state, watches) =>
             {
-                (ulong index, RadixRange<ServiceRecord> services) = query(state, watches);
+                (ulong index, IEnumerable<ServiceRecord> services) = query(state, watches);
+                CentralConfig? central = CentralConfig.IfRequested(request, state.Whole, watches, ref index);
                 var rows = new List<CatalogRow>();
                 foreach (ServiceRecord service in services)
                 {
                     NodeRecord node = state.Whole.Node(service.Node)!;
-                    var row = new CatalogRow(node, service);
+                    var row = new CatalogRow(node, central?.Merge(service) ?? service);
                     if (Tags.All(service, tags) && NodeMetaFilter.Matches(node, meta) && (keep is null || keep(row)))
                     {
                         rows.Add(row);
@@ -290,7 +292,8 @@ public sealed class CatalogEndpoints(
 
                 // A node without services has none, one without any that match has an empty list.
                 List<ServiceRecord>? kept = services.IsEmpty ? null : [];
-                foreach (ServiceRecord service in services)
+                CentralConfig? central = CentralConfig.IfRequested(request, state.Whole, watches, ref index);
+                foreach (ServiceRecord service in central is null ? services : services.Select(central.Merge))
                 {
                     if (keep is null || keep(service))
                     {

@@ -2,6 +2,7 @@ using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Filtering;
 using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.Api.Shapes;
+using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State;
 using K8sConsul.State.Radix;
@@ -110,8 +111,15 @@ public sealed class HealthEndpoints(StateReader reader, ResponseCache repeated, 
         return ListInstancesAsync(request, tags: [], (state, watches) => state.ConnectHealth(name, watches), metrics.HealthConnect, cancellationToken);
     }
 
+    internal ValueTask<ApiResponse> IngressAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        string name = CatalogEndpoints.RequireArgument(request, "Missing service name");
+        return ListInstancesAsync(
+            request, tags: [], (state, watches) => state.IngressHealth(name, watches), counters: null, cancellationToken);
+    }
+
     private ValueTask<ApiResponse> ListInstancesAsync(
-        ApiRequest request, string[] tags, StateQuery<IReadOnlyList<HealthRecord>> query, ServiceQueryMetrics counters, CancellationToken cancellationToken)
+        ApiRequest request, string[] tags, StateQuery<IReadOnlyList<HealthRecord>> query, ServiceQueryMetrics? counters, CancellationToken cancellationToken)
     {
         var filter = new InstanceFilter(request, tags);
         string? near = NearSorting.Source(request);
@@ -120,12 +128,17 @@ public sealed class HealthEndpoints(StateReader reader, ResponseCache repeated, 
             (state, watches) =>
             {
                 (ulong index, IReadOnlyList<HealthRecord> instances) = query(state, watches);
+                if (CentralConfig.IfRequested(request, state.Whole, watches, ref index) is { } central)
+                {
+                    instances = [.. instances.Select(instance => instance with { Service = central.Merge(instance.Service) })];
+                }
+
                 return (index, NearSorting.Sort(state.Whole, near, filter.Apply(instances), h => h.Node.Node));
             },
             instances => instances.Count == 0,
             instances =>
             {
-                counters.Answered(request.Argument, tags, isFound: instances.Count > 0);
+                counters?.Answered(request.Argument, tags, isFound: instances.Count > 0);
                 return InstanceFilter.Render(request, WanAddresses.For(request, instances, WanAddresses.Of));
             },
             tellConsistency: true,

@@ -9,6 +9,7 @@ public sealed class SubscriptionHub(StateStore store, TokenAuthorizers authorize
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<(Topic Topic, string Subject), Feed> _feeds = [];
+    private Topic[]? _topics;
 
     /// <summary>Published to agents with the configuration of their proxies.</summary>
     public MeshOptions Mesh { get; init; } = new();
@@ -30,6 +31,9 @@ public sealed class SubscriptionHub(StateStore store, TokenAuthorizers authorize
 
     /// <summary>Opens a session that sends nothing older than the present state.</summary>
     public SubscriptionSession OpenSession() => new(this, store, authorizers, freshness, time);
+
+    internal Topic? FindTopic(string name) =>
+        Array.Find(LazyInitializer.EnsureInitialized(ref _topics, () => Topics.Published(Mesh)), topic => topic.Name == name);
 
     internal FeedCursor Subscribe(Topic topic, string subject, ChangeSignal signal)
     {

@@ -5,7 +5,7 @@ public static class SubscriptionLimits
 {
     public const int SubscriptionsPerStreamMax = 4096;
 
-    /// <summary>Of a subject and of a token, in characters.</summary>
+    /// <summary>Of a token, and of the subjects of most topics, in characters.</summary>
     public const int TextLengthMax = 512;
 
     /// <summary>A response takes no further entry when it has this size, which keeps its buffers off the large object heap.</summary>

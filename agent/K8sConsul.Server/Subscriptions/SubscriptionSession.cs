@@ -121,8 +121,9 @@ public sealed class SubscriptionSession : IDisposable
     private bool TryAdd(Subscription subscription)
     {
         if (_subscriptions.Count >= SubscriptionLimits.SubscriptionsPerStreamMax
-            || Math.Max(subscription.Subject.Length, subscription.Token.Length) > SubscriptionLimits.TextLengthMax
-            || Topics.Find(subscription.Topic) is not { } topic)
+            || subscription.Token.Length > SubscriptionLimits.TextLengthMax
+            || _hub.FindTopic(subscription.Topic) is not { } topic
+            || subscription.Subject.Length > topic.SubjectLengthMax)
         {
             return false;
         }

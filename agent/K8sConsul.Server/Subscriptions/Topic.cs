@@ -5,11 +5,16 @@ using K8sConsul.State.Watching;
 
 namespace K8sConsul.Server.Subscriptions;
 
-/// <summary>A kind of read that agents can subscribe to. The subject, such as a service name, is its argument and ignores case.</summary>
+/// <summary>A kind of read that agents can subscribe to. The subject, such as a service name, is its argument.</summary>
 public abstract class Topic(string name)
 {
     /// <summary>The name on the wire.</summary>
     public string Name => name;
+
+    public virtual int SubjectLengthMax => SubscriptionLimits.TextLengthMax;
+
+    /// <summary>The spelling under which equivalent subjects share a view.</summary>
+    public virtual string Normalize(string subject) => subject.ToLowerInvariant();
 
     /// <summary>Reads the entries that follow <paramref name="previous"/>. Unchanged entries are reused, with their encoding.</summary>
     internal abstract (ulong Index, List<FeedEntry> Entries, List<FeedChange> Changes) Diff(

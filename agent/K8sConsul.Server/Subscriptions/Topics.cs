@@ -1,5 +1,8 @@
+using System.Net;
+using System.Text;
 using K8sConsul.Acl;
 using K8sConsul.MessagePack;
+using K8sConsul.Server.MeshCatalog;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
@@ -19,9 +22,13 @@ public static class Topics
     /// <summary>The node with a name, if there is one.</summary>
     public static Topic<NodeRecord> Node { get; } = new NodeTopic();
 
-    private static Topic[] All { get; } = [ServiceHealth, ConnectHealth, Node];
+    /// <summary>The virtual IP of a service, if it has one.</summary>
+    public static Topic<VirtualIpRecord> VirtualIp { get; } = new VirtualIpTopic();
 
-    internal static Topic? Find(string name) => Array.Find(All, topic => topic.Name == name);
+    /// <summary>Intentions and config entries for one proxy. This instance only decodes: a server has one with its own options.</summary>
+    public static Topic<ProxyInput> ProxyInputs { get; } = new ProxyInputTopic(new MeshOptions());
+
+    internal static Topic[] Published(MeshOptions mesh) => [ServiceHealth, ConnectHealth, Node, VirtualIp, new ProxyInputTopic(mesh)];
 
     private sealed class HealthTopic(string name, bool isConnect) : Topic<HealthRecord>(name)
     {
@@ -33,12 +40,12 @@ public static class Topics
         protected override (ulong Index, IReadOnlyList<HealthRecord> Records) Read(StateSnapshot state, string subject, WatchSet watches) =>
             isConnect ? state.ConnectHealth(subject, watches) : state.ServiceHealth(subject, watches);
 
-        // The key of the state's index that the read scans, so that both have the same order.
+        // The key of the state's index that the read scans, so that both have the same order. Terminating gateways come last.
         protected override string KeyOf(HealthRecord record)
         {
             ServiceRecord service = record.Service;
-            string? subject = isConnect && service.Kind == "connect-proxy" ? service.Proxy?.DestinationServiceName : service.Service;
-            return $"{subject}\0{service.Node}\0{service.Id}".ToLowerInvariant();
+            string? subject = (isConnect ? service.MeshName : service.Service)?.ToLowerInvariant();
+            return (subject ?? "\U0010FFFF" + service.Service) + $"\0{service.Node}\0{service.Id}".ToLowerInvariant();
         }
 
         protected override bool IsUnchanged(HealthRecord before, HealthRecord after) =>
@@ -52,6 +59,32 @@ public static class Topics
 
         protected override byte[] Encode(HealthRecord record) =>
             new RegisterCommand { Node = record.Node, Service = record.Service, Checks = record.Checks }.Encode();
+    }
+
+    /// <summary>Encoded as the four bytes of the address, then the name.</summary>
+    private sealed class VirtualIpTopic() : Topic<VirtualIpRecord>("virtual-ip")
+    {
+        private const int AddressBytes = 4;
+
+        public override VirtualIpRecord Decode(ReadOnlySpan<byte> value) => value.Length >= AddressBytes
+            ? new VirtualIpRecord(Encoding.UTF8.GetString(value[AddressBytes..]), new IPAddress(value[..AddressBytes]))
+            : throw new MsgPackFormatException("the entry is not a virtual IP");
+
+        protected override (ulong Index, IReadOnlyList<VirtualIpRecord> Records) Read(StateSnapshot state, string subject, WatchSet watches)
+        {
+            (ulong index, VirtualIpRecord? found) = state.VirtualIp(subject, watches);
+            return (index, found is null ? [] : [found]);
+        }
+
+        protected override string KeyOf(VirtualIpRecord record) => record.Service.ToLowerInvariant();
+
+        protected override bool IsUnchanged(VirtualIpRecord before, VirtualIpRecord after) => before == after;
+
+        protected override bool IsVisible(VirtualIpRecord record, Authorizer authorizer) =>
+            authorizer.May(AclAccess.Read, AclResource.Service, record.Service);
+
+        protected override byte[] Encode(VirtualIpRecord record) =>
+            [.. record.Address.GetAddressBytes(), .. Encoding.UTF8.GetBytes(record.Service)];
     }
 
     private sealed class NodeTopic() : Topic<NodeRecord>("node")

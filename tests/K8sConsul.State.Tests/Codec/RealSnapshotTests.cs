@@ -143,7 +143,7 @@ public sealed class RealSnapshotTests
         return (index, new JsonObject { ["Node"] = ConsulJson.Node(node!), ["Services"] = byId });
     }
 
-    private static (ulong Index, JsonNode? Body) CatalogRows(StateSnapshot state, (ulong Index, K8sConsul.State.Radix.RadixRange<ServiceRecord> Services) read) =>
+    private static (ulong Index, JsonNode? Body) CatalogRows(StateSnapshot state, (ulong Index, IEnumerable<ServiceRecord> Services) read) =>
         (read.Index, ConsulJson.Array(read.Services, service => CatalogRow(state, service)));
 
     private static JsonObject CatalogRow(StateSnapshot state, ServiceRecord service)

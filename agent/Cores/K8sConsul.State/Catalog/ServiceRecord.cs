@@ -91,6 +91,9 @@ public sealed partial record ServiceRecord
     /// <summary>The virtual IP that the servers assigned to <see cref="MeshName"/>.</summary>
     public string? VirtualAddress => TaggedAddresses.FirstOrDefault(static tagged => tagged.Name == VirtualTag).Address;
 
+    /// <summary>The tagged address <c>virtual</c>, such as the ClusterIP of a Kubernetes Service.</summary>
+    public string? ClusterAddress => TaggedAddresses.FirstOrDefault(static tagged => tagged.Name == "virtual").Address;
+
     public ServiceRecord WithVirtualAddress(string address) => this with
     {
         TaggedAddresses =

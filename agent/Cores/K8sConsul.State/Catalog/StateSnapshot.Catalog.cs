@@ -22,7 +22,8 @@ public sealed partial class StateSnapshot
             if (_catalogIndex == 0)
             {
                 _catalogIndex = Math.Max(
-                    Math.Max(IndexOf(Schema.Nodes), IndexOf(Schema.Services)), Math.Max(IndexOf(Schema.Checks), 1));
+                    Math.Max(IndexOf(Schema.Nodes), IndexOf(Schema.Services)),
+                    Math.Max(IndexOf(Schema.Checks), Math.Max(IndexOf(Schema.ConfigEntries), 1)));
             }
 
             return _catalogIndex;
@@ -128,12 +129,14 @@ public sealed partial class StateSnapshot
         return (ServiceIndex(name, !services.IsEmpty, withChecks: false, watches), services);
     }
 
-    /// <summary>The mesh-capable instances for a service.</summary>
-    public (ulong Index, RadixRange<ServiceRecord> Services) ConnectInstances(string name, WatchSet? watches = null)
+    /// <summary>The mesh-capable instances for a service, then the terminating gateways that represent it.</summary>
+    public (ulong Index, IReadOnlyList<ServiceRecord> Services) ConnectInstances(string name, WatchSet? watches = null)
     {
         RadixRange<ServiceRecord> services = _tables.Prefix(Schema.ServicesByConnect, TableKey.Under(name));
         ulong own = ServiceIndex(name, !services.IsEmpty, withChecks: false, watches);
-        return (Math.Max(own, ConnectIndex(name, services, watches)), services);
+        (ulong linked, IReadOnlyList<HealthRecord> gateways) = TerminatingHealth(name, watches);
+        ulong index = Math.Max(Math.Max(own, linked), ConnectIndex(name, services, watches));
+        return (index, [.. services, .. gateways.Select(static gateway => gateway.Service)]);
     }
 
     /// <summary>The instances of a service with node and checks.</summary>
@@ -144,14 +147,15 @@ public sealed partial class StateSnapshot
         return (index, WithHealth(services));
     }
 
-    /// <summary>The mesh-capable instances for a service with node and checks.</summary>
+    /// <summary><see cref="ConnectInstances"/> with node and checks.</summary>
     public (ulong Index, IReadOnlyList<HealthRecord> Instances) ConnectHealth(string name, WatchSet? watches = null)
     {
         RadixRange<ServiceRecord> services = _tables.Prefix(Schema.ServicesByConnect, TableKey.Under(name));
-        ulong index = ConnectIndex(name, services, watches);
+        (ulong linked, IReadOnlyList<HealthRecord> gateways) = TerminatingHealth(name, watches);
+        ulong index = Math.Max(linked, ConnectIndex(name, services, watches));
         return services.IsEmpty
-            ? (Math.Max(index, ServiceIndex(name, exists: false, withChecks: true, watches)), [])
-            : (index, WithHealth(services));
+            ? (Math.Max(index, ServiceIndex(name, exists: false, withChecks: true, watches)), gateways)
+            : (index, [.. WithHealth(services), .. gateways]);
     }
 
     /// <summary>Every instance with node and checks, in the order of service names.</summary>

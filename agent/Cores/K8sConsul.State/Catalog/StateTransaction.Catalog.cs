@@ -87,6 +87,7 @@ internal sealed partial class StateTransaction
             return "Missing node registration";
         }
 
+        service = WithVirtualIp(service);
         ServiceRecord? existing = Service(service.Node, service.Id);
         if (existing is not null && existing.IsSame(service))
         {
@@ -95,6 +96,7 @@ internal sealed partial class StateTransaction
 
         ServiceRecord stored = service with { CreateIndex = existing?.CreateIndex ?? _index, ModifyIndex = _index };
         Set(Schema.Services, stored);
+        OnServiceChanged(existing, stored);
         if (ConnectTarget(stored) is { } target)
         {
             Touch(IndexNames.ConnectFamily + target);
@@ -200,6 +202,7 @@ internal sealed partial class StateTransaction
         Remove(Schema.Services, new(node, id));
         Touch(Schema.Services);
         TouchOrExtinguish(service);
+        OnServiceChanged(service, after: null);
     }
 
     /// <summary>Removes a check and ends the sessions that depended on it; an unknown one is no error.</summary>
@@ -216,15 +219,7 @@ internal sealed partial class StateTransaction
     }
 
     /// <summary>The name of the service that an instance makes reachable in the mesh.</summary>
-    internal static string? ConnectTarget(ServiceRecord service)
-    {
-        if (string.Equals(service.Kind, "connect-proxy", StringComparison.Ordinal))
-        {
-            return service.Proxy?.DestinationServiceName;
-        }
-
-        return service.ConnectNative ? service.Service : null;
-    }
+    internal static string? ConnectTarget(ServiceRecord service) => service.MeshName;
 
     /// <summary>
     /// A name that a living node with another ID carries cannot be taken. Alive is what gossip says: a node whose serfHealth

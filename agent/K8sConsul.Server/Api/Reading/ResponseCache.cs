@@ -38,8 +38,9 @@ public sealed class ResponseCache(StateReader reader)
     /// <summary>Takes note of an answer that was read from the state.</summary>
     public void Add(ApiRequest request, ApiResponse response)
     {
-        // Distances between nodes change without a word.
-        if (response.Meta is not { } meta || response.Body.Length < BodyBytesMin || request.Query.Has("near"))
+        // Distances between nodes and config entries change without the service's index.
+        if (response.Meta is not { } meta || response.Body.Length < BodyBytesMin
+            || request.Query.Has("near") || request.Query.Has(MeshCatalog.CentralConfig.Parameter))
         {
             return;
         }

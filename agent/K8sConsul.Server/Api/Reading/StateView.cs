@@ -63,7 +63,20 @@ public sealed class StateView(StateSnapshot state, Authorizer authorizer)
 
     public (ulong Index, RadixRange<ServiceRecord> Services) ServiceInstances(string name, WatchSet? watches) => Instances(state.ServiceInstances(name, watches));
 
-    public (ulong Index, RadixRange<ServiceRecord> Services) ConnectInstances(string name, WatchSet? watches) => Instances(state.ConnectInstances(name, watches));
+    public (ulong Index, IReadOnlyList<ServiceRecord> Services) ConnectInstances(string name, WatchSet? watches) =>
+        Only(state.ConnectInstances(name, watches), s => SeesNode(s.Node) && SeesService(s.Service));
+
+    public (ulong Index, IReadOnlyList<GatewayService> Services) GatewayServices(string gateway, WatchSet? watches) =>
+        Only(state.GatewayServices(gateway, watches), link => SeesService(link.Gateway.Name) && SeesService(link.Service));
+
+    public (ulong Index, IReadOnlyList<HealthRecord> Instances) IngressHealth(string name, WatchSet? watches) =>
+        Only(Health(state.IngressHealth(name, watches)), _ => SeesService(name));
+
+    public (ulong Index, VirtualIpRecord? Address) VirtualIp(string name, WatchSet? watches)
+    {
+        (ulong index, VirtualIpRecord? found) = state.VirtualIp(name, watches);
+        return (index, found is null || SeesService(found.Service) ? found : Hidden<VirtualIpRecord>());
+    }
 
     public (ulong Index, IReadOnlyList<HealthRecord> Instances) ServiceHealth(string name, WatchSet? watches) => Health(state.ServiceHealth(name, watches));
 
@@ -119,15 +132,13 @@ public sealed class StateView(StateSnapshot state, Authorizer authorizer)
     private (ulong Index, RadixRange<CoordinateRecord> Coordinates) Coordinates((ulong Index, RadixRange<CoordinateRecord> Coordinates) found) =>
         (found.Index, Only(found.Coordinates, _seesNodes, c => SeesNode(c.Node)));
 
-    private (ulong Index, IReadOnlyList<HealthRecord> Instances) Health((ulong Index, IReadOnlyList<HealthRecord> Instances) found)
-    {
-        if (_seesNodes && _seesServices)
-        {
-            return found;
-        }
+    private (ulong Index, IReadOnlyList<HealthRecord> Instances) Health((ulong Index, IReadOnlyList<HealthRecord> Instances) found) =>
+        _seesNodes && _seesServices ? found : Only(found, h => SeesNode(h.Node.Node) && SeesService(h.Service.Service));
 
-        List<HealthRecord> seen = [.. found.Instances.Where(h => SeesNode(h.Node.Node) && SeesService(h.Service.Service))];
-        HasHidden |= seen.Count < found.Instances.Count;
+    private (ulong Index, IReadOnlyList<T> Rows) Only<T>((ulong Index, IReadOnlyList<T> Rows) found, Func<T, bool> sees)
+    {
+        List<T> seen = [.. found.Rows.Where(sees)];
+        HasHidden |= seen.Count < found.Rows.Count;
         return (found.Index, seen);
     }
 

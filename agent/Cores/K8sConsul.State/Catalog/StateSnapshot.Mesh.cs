@@ -1,0 +1,134 @@
+using K8sConsul.Mesh;
+using K8sConsul.State.Radix;
+using K8sConsul.State.Records;
+using K8sConsul.State.Transactions;
+using K8sConsul.State.Watching;
+
+namespace K8sConsul.State;
+
+/// <content>Virtual IPs, and the services of gateways.</content>
+public sealed partial class StateSnapshot
+{
+    /// <summary>Moves with config entries, <see cref="MeshServices"/>, <see cref="VirtualAddresses"/> and ingress services.</summary>
+    public ulong MeshIndex(WatchSet? watches = null) =>
+        Math.Max(IndexOf(Schema.ConfigEntries, watches), IndexOf(StateTransaction.MeshServicesIndex, watches));
+
+    public (ulong Index, VirtualIpRecord? Address) VirtualIp(string service, WatchSet? watches = null) => (
+        IndexOf(StateTransaction.MeshServicesIndex),
+        _tables.Get(Schema.Indexes, new(VirtualIpRecord.RowFamily + service), watches) is { } row ? VirtualIpRecord.Of(row) : null);
+
+    /// <summary>The names that have a virtual IP, spelled as in the certificates of their instances.</summary>
+    public IEnumerable<string> MeshServices() => _tables.Prefix(Schema.Indexes, new(VirtualIpRecord.RowFamily))
+        .Select(row => MeshSpelling(VirtualIpRecord.Of(row).Service));
+
+    /// <summary>A service's virtual IP, then the tagged addresses <c>virtual</c> of its instances.</summary>
+    /// <remarks>Those come from registrations, which must not be able to claim another service's virtual IP.</remarks>
+    public IEnumerable<string> VirtualAddresses(string service) => MeshInstances(service)
+        .Where(instance => instance.MeshName == service)
+        .Select(static instance => instance.ClusterAddress)
+        .Distinct(StringComparer.Ordinal)
+        .Where(static address => VirtualIpRecord.OffsetOf(address) is null)
+        .Order(StringComparer.Ordinal)
+        .Prepend(VirtualIp(service).Address?.Address.ToString())
+        .OfType<string>();
+
+    /// <summary>The entries behind <see cref="IntentionsTo"/>.</summary>
+    public IReadOnlyList<ServiceIntentionsEntry> IntentionEntriesTo(string service) =>
+        UnenforcedSettings.DenialFor(service, ConfigEntryView()) is { } denial
+            ? [denial]
+            : [.. new[] { ServiceIntentions(service), ServiceIntentions(MeshNames.Wildcard) }.OfType<ServiceIntentionsEntry>()];
+
+    /// <summary>Ordered by service and port, with wildcards expanded.</summary>
+    public (ulong Index, IReadOnlyList<GatewayService> Services) GatewayServices(string gateway, WatchSet? watches = null)
+    {
+        ulong index = Math.Max(MeshIndex(watches), IndexOf(Schema.Services, watches));
+        if (ConfigEntry(ConfigEntryKinds.IngressGateway, gateway).Entry is IngressGatewayEntry ingress)
+        {
+            IEnumerable<string> named = ingress.Listeners.SelectMany(static listener => listener.Services, static (_, s) => s.Name);
+            return (index, [.. Expand(named, MeshServices()).SelectMany(service => Links(ingress, service))]);
+        }
+
+        if (ConfigEntry(ConfigEntryKinds.TerminatingGateway, gateway).Entry is TerminatingGatewayEntry terminating)
+        {
+            IEnumerable<string> named = terminating.Services.Select(static link => link.Name);
+            IEnumerable<string> all = _tables.All(Schema.ServicesByName).Select(static instance => instance.Service);
+            return (index, [.. Expand(named, all).Select(service => Link(terminating, service)).OfType<GatewayService>()]);
+        }
+
+        return (index, []);
+
+        static IEnumerable<string> Expand(IEnumerable<string> named, IEnumerable<string> all) => named
+            .SelectMany(name => name == MeshNames.Wildcard ? all : [name])
+            .Distinct(StringComparer.OrdinalIgnoreCase)
+            .Order(StringComparer.OrdinalIgnoreCase);
+    }
+
+    /// <summary>The instances of the ingress gateways that expose a service.</summary>
+    public (ulong Index, IReadOnlyList<HealthRecord> Instances) IngressHealth(string service, WatchSet? watches = null) => GatewayHealth(
+        MeshIndex(watches),
+        Entries<IngressGatewayEntry>(ConfigEntryKinds.IngressGateway).Where(gateway => Links(gateway, service).Any()),
+        watches);
+
+    private (ulong Index, IReadOnlyList<HealthRecord> Instances) TerminatingHealth(string service, WatchSet? watches)
+    {
+        ulong index = IndexOf(StateTransaction.TerminatingGatewaysIndex, watches);
+        return index == 0 ? (0, []) : GatewayHealth(
+            Math.Max(index, ServiceInstances(service, watches).Index),
+            Entries<TerminatingGatewayEntry>(ConfigEntryKinds.TerminatingGateway).Where(gateway => Link(gateway, service) is not null),
+            watches);
+    }
+
+    private (ulong Index, IReadOnlyList<HealthRecord> Instances) GatewayHealth(
+        ulong index, IEnumerable<ConfigEntry> gateways, WatchSet? watches)
+    {
+        List<HealthRecord> found = [];
+        foreach (ConfigEntry gateway in gateways)
+        {
+            (ulong own, IReadOnlyList<HealthRecord> instances) = ServiceHealth(gateway.Name, watches);
+            index = Math.Max(index, own);
+            found.AddRange(instances.Where(i => (i.Service.Kind, i.Service.Service, i.Service.MeshName) == (gateway.Kind, gateway.Name, null)));
+        }
+
+        return (index, found);
+    }
+
+    /// <summary>A wildcard stands for the services that have a mesh instance and the listener's protocol.</summary>
+    private IEnumerable<GatewayService> Links(IngressGatewayEntry gateway, string service)
+    {
+        foreach (IngressListener listener in gateway.Listeners.OrderBy(static listener => listener.Port))
+        {
+            if (listener.Services.FirstOrDefault(named => named.Name.Equals(service, StringComparison.OrdinalIgnoreCase)) is { } exact)
+            {
+                yield return new GatewayService(gateway, exact.Name, FromWildcard: false) { Listener = listener, Hosts = exact.Hosts };
+            }
+            else if (listener.Services.Any(static named => named.Name == MeshNames.Wildcard)
+                && MeshInstances(service).Any()
+                && ConfigEntryView().ProtocolOf(MeshSpelling(service)) == listener.Protocol)
+            {
+                yield return new GatewayService(gateway, service, FromWildcard: true) { Listener = listener };
+            }
+        }
+    }
+
+    /// <summary>A wildcard stands for the ordinary services that are not native, except for the servers.</summary>
+    private GatewayService? Link(TerminatingGatewayEntry gateway, string service)
+    {
+        if (gateway.Services.FirstOrDefault(link => link.Name.Equals(service, StringComparison.OrdinalIgnoreCase)) is { } exact)
+        {
+            return new GatewayService(gateway, exact.Name, FromWildcard: false) { Link = exact };
+        }
+
+        return gateway.Services.FirstOrDefault(static link => link.Name == MeshNames.Wildcard) is { } wildcard
+            && ServiceInstances(service).Services.Any(static s => s is { Kind: "", ConnectNative: false, Service: not "consul" })
+                ? new GatewayService(gateway, service, FromWildcard: true) { Link = wildcard }
+                : null;
+    }
+
+    private RadixRange<ServiceRecord> MeshInstances(string name) => _tables.Prefix(Schema.ServicesByConnect, TableKey.Under(name));
+
+    /// <summary>The catalog and DNS ignore case; config entries and certificates do not.</summary>
+    private string MeshSpelling(string name) =>
+        MeshInstances(name).Any(instance => instance.MeshName == name) ? name : MeshInstances(name).FirstOrDefault()?.MeshName ?? name;
+
+    private IEnumerable<T> Entries<T>(string kind) => ConfigEntries(kind).Entries.OfType<T>();
+}

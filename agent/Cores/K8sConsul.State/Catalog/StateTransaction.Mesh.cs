@@ -1,0 +1,134 @@
+using K8sConsul.Mesh;
+using K8sConsul.State.Records;
+
+namespace K8sConsul.State.Transactions;
+
+/// <content>Virtual IPs. A name has one while a proxy, a native instance or a config entry refers to it.</content>
+internal sealed partial class StateTransaction
+{
+    /// <summary>Moves when a name enters or leaves the mesh, gets its first or loses its last instance, or changes addresses.</summary>
+    internal const string MeshServicesIndex = "mesh-services";
+
+    /// <summary>Moves with the entries of terminating gateways, so that other entries wake no watcher of instances.</summary>
+    internal const string TerminatingGatewaysIndex = "terminating-gateways";
+
+    partial void OnMeshActivated()
+    {
+        // Instances from a snapshot of HashiCorp's Consul keep their addresses.
+        List<ServiceRecord> instances = List(Schema.ServicesByConnect);
+        HashSet<ulong> used = UsedOffsets();
+        foreach (ServiceRecord instance in instances)
+        {
+            if (VirtualIpRow(instance.MeshName!) is null && VirtualIpRecord.OffsetOf(instance.VirtualAddress) is { } own && used.Add(own))
+            {
+                AssignVirtualIp(instance.MeshName!, own);
+            }
+        }
+
+        foreach (ServiceRecord instance in instances)
+        {
+            _ = EnsureService(instance);
+        }
+
+        foreach (ConfigEntry entry in List(Schema.ConfigEntries))
+        {
+            OnConfigEntryChanged(before: null, entry);
+        }
+    }
+
+    partial void OnConfigEntryChanged(ConfigEntry? before, ConfigEntry? after)
+    {
+        if (!KnowsMesh)
+        {
+            return;
+        }
+
+        if ((after ?? before) is TerminatingGatewayEntry)
+        {
+            Touch(TerminatingGatewaysIndex);
+        }
+        else if (after is null)
+        {
+            ReleaseVirtualIp(before!.Name);
+        }
+        else if (HoldsVirtualIp(after))
+        {
+            _ = EnsureVirtualIp(after.Name);
+        }
+    }
+
+    /// <summary>Replaces any address that the registration claims.</summary>
+    private ServiceRecord WithVirtualIp(ServiceRecord service) => service.MeshName is { } name && KnowsMesh
+        ? service.WithVirtualAddress(VirtualIpRecord.Of(EnsureVirtualIp(name)).Address.ToString())
+        : service;
+
+    /// <summary>Runs after an instance was added, replaced or removed.</summary>
+    private void OnServiceChanged(ServiceRecord? before, ServiceRecord? after)
+    {
+        if ((before?.MeshName, before?.ClusterAddress) == (after?.MeshName, after?.ClusterAddress) || !KnowsMesh)
+        {
+            return;
+        }
+
+        // Every transparent proxy watches this index, so one more pod of a known service must not move it.
+        if (IsUnique(before) || IsUnique(after))
+        {
+            Touch(MeshServicesIndex);
+        }
+
+        if (before?.MeshName is { } former)
+        {
+            ReleaseVirtualIp(former);
+        }
+
+        bool IsUnique(ServiceRecord? instance) => instance?.MeshName is { } name
+            && !List(Schema.ServicesByConnect, TableKey.Under(name))
+                .Exists(other => !ReferenceEquals(other, instance) && other.ClusterAddress == instance.ClusterAddress);
+    }
+
+    /// <summary>A released address is reused only when the range is exhausted, so an outdated DNS answer reaches no other service.</summary>
+    private IndexRecord EnsureVirtualIp(string name)
+    {
+        if (VirtualIpRow(name) is { } row)
+        {
+            return row;
+        }
+
+        ulong offset = LastOffset() + 1;
+        if (offset > VirtualIpRecord.OffsetMax)
+        {
+            HashSet<ulong> used = UsedOffsets();
+            offset = (ulong)Enumerable.Range(1, used.Count + 1).First(candidate => !used.Contains((ulong)candidate));
+        }
+
+        return AssignVirtualIp(name, offset);
+    }
+
+    private IndexRecord AssignVirtualIp(string name, ulong offset)
+    {
+        var row = new IndexRecord(VirtualIpRecord.RowFamily + name, offset);
+        Set(Schema.Indexes, row);
+        Set(Schema.Indexes, new IndexRecord(VirtualIpRecord.CounterRow, Math.Max(offset, LastOffset())));
+        Touch(MeshServicesIndex);
+        return row;
+    }
+
+    private void ReleaseVirtualIp(string name)
+    {
+        if (!Has(Schema.ServicesByConnect, TableKey.Under(name))
+            && !List(Schema.ConfigEntries).Exists(e => HoldsVirtualIp(e) && e.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
+            && Remove(Schema.Indexes, new(VirtualIpRecord.RowFamily + name)) is not null)
+        {
+            Touch(MeshServicesIndex);
+        }
+    }
+
+    private static bool HoldsVirtualIp(ConfigEntry entry) => entry.Name != MeshNames.Wildcard
+        && entry is ServiceDefaultsEntry or ServiceIntentionsEntry or ServiceRouterEntry or ServiceSplitterEntry or ServiceResolverEntry;
+
+    private IndexRecord? VirtualIpRow(string name) => Get(Schema.Indexes, new(VirtualIpRecord.RowFamily + name));
+
+    private ulong LastOffset() => Get(Schema.Indexes, new(VirtualIpRecord.CounterRow))?.Value ?? 0;
+
+    private HashSet<ulong> UsedOffsets() => [.. List(Schema.Indexes, new(VirtualIpRecord.RowFamily)).Select(static row => row.Value)];
+}

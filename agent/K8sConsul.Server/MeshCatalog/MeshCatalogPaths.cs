@@ -1,0 +1,11 @@
+namespace K8sConsul.Server.MeshCatalog;
+
+/// <summary>What agents request from a server when they have no view of it. The HTTP port does not serve these paths.</summary>
+public static class MeshCatalogPaths
+{
+    /// <summary>Takes the parameters of a <see cref="ProxyQuery"/>, and returns a list of <see cref="ProxyInput"/>.</summary>
+    public const string ProxyInputs = "/v1/internal/proxy-inputs";
+
+    /// <summary>Followed by a service name. Returns the address as text, or 404.</summary>
+    public const string VirtualIp = "/v1/internal/virtual-ip/";
+}

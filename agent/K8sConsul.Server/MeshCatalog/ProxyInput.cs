@@ -1,0 +1,72 @@
+using System.Text;
+using K8sConsul.Acl;
+using K8sConsul.Contracts.GoJson;
+using K8sConsul.Mesh;
+using K8sConsul.Server.Api.Shapes;
+using K8sConsul.Server.Endpoints;
+
+namespace K8sConsul.Server.MeshCatalog;
+
+/// <summary>
+/// One part of what an agent needs to configure a proxy. A token sees a part whole or not at all, so that ACL filtering cannot remove a
+/// deny or change a chain unnoticed.
+/// </summary>
+/// <param name="Kind">One of the constants.</param>
+/// <param name="Service">The proxy's service, or an upstream.</param>
+public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<ConfigEntry> Entries)
+{
+    /// <summary>The intentions whose destination is the service or the wildcard.</summary>
+    public const string Intentions = "intentions";
+
+    /// <summary>The defaults of the service, the <c>mesh</c> entry, and a gateway's entry.</summary>
+    public const string Settings = "settings";
+
+    /// <summary>The entries of an upstream's discovery chain.</summary>
+    public const string Upstream = "upstream";
+
+    /// <summary>Of <see cref="Intentions"/>.</summary>
+    public bool AllowsByDefault { get; init; }
+
+    /// <summary>Of an <see cref="Upstream"/>.</summary>
+    public IReadOnlyList<string> VirtualIps { get; init; } = [];
+
+    /// <summary>An <see cref="Upstream"/> that a transparent proxy may call, or that an ingress gateway exposes.</summary>
+    public bool IsImplicit { get; init; }
+
+    public static ProxyInput Read(GoJsonValue json) =>
+        new(json["Kind"].Text, json["Service"].Text, [.. json["Entries"].Items.Select(ReadEntry)])
+        {
+            AllowsByDefault = json["AllowsByDefault"].Bool,
+            VirtualIps = [.. json["VirtualIPs"].Items.Select(static address => address.Text)],
+            IsImplicit = json["Implicit"].Bool,
+        };
+
+    internal static void Write(GoJsonWriter json, ProxyInput input)
+    {
+        json.BeginObject();
+        json.Name("Kind"u8);
+        json.String(input.Kind);
+        json.Name("Service"u8);
+        json.String(input.Service);
+        json.Name("Entries"u8);
+        json.Value(GoJsonParser.Parse(MeshJson.Serialize(input.Entries)));
+        json.Name("AllowsByDefault"u8);
+        json.Bool(input.AllowsByDefault);
+        json.Name("VirtualIPs"u8);
+        RecordJson.WriteTexts(json, input.VirtualIps);
+        json.Name("Implicit"u8);
+        json.Bool(input.IsImplicit);
+        json.EndObject();
+    }
+
+    internal bool IsVisibleTo(Authorizer authorizer) =>
+        authorizer.May(AclAccess.Read, Kind == Intentions ? AclResource.Intention : AclResource.Service, Service);
+
+    internal bool IsSame(ProxyInput other) =>
+        this with { Entries = other.Entries, VirtualIps = other.VirtualIps } == other
+        && Entries.SequenceEqual<ConfigEntry>(other.Entries, ReferenceEqualityComparer.Instance)
+        && VirtualIps.SequenceEqual(other.VirtualIps, StringComparer.Ordinal);
+
+    private static ConfigEntry ReadEntry(GoJsonValue json) =>
+        MeshJson.ParseEntry(Encoding.UTF8.GetBytes(ServiceBody.Compact(json)), strict: false);
+}

@@ -1,0 +1,42 @@
+using K8sConsul.Server.Api;
+using K8sConsul.State.Records;
+
+namespace K8sConsul.Server.MeshCatalog;
+
+/// <summary>Selects the <see cref="ProxyInput"/>s of a proxy. The instances of a service usually share one query, and so one feed.</summary>
+public sealed record ProxyQuery(string Service)
+{
+    public bool IsIngress { get; init; }
+
+    /// <summary>The registration's <c>Proxy.Mode</c>; empty inherits.</summary>
+    public string Mode { get; init; } = "direct";
+
+    /// <summary>The agent's <c>default_intention_policy</c>; empty leaves it to the servers.</summary>
+    public string DefaultPolicy { get; init; } = string.Empty;
+
+    public IReadOnlyList<string> Upstreams { get; init; } = [];
+
+    public static ProxyQuery Of(string service, ServiceRecord proxy) => new(service)
+    {
+        IsIngress = proxy.Kind == "ingress-gateway",
+        Mode = proxy.Kind == "connect-proxy" ? proxy.Proxy?.Mode ?? string.Empty : "direct",
+        Upstreams = [.. proxy.Proxy?.Upstreams.Where(u => u.DestinationType != "prepared_query").Select(u => u.DestinationName) ?? []],
+    };
+
+    public ApiQuery ToParameters() => ApiQuery.Of(
+    [
+        new("service", Service),
+        new("ingress", IsIngress ? "1" : "0"),
+        new("mode", Mode),
+        new("default", DefaultPolicy),
+        .. Upstreams.Select(static name => KeyValuePair.Create("u", name)),
+    ]);
+
+    internal static ProxyQuery Parse(ApiQuery parameters) => new(parameters["service"])
+    {
+        IsIngress = parameters["ingress"] == "1",
+        Mode = parameters["mode"],
+        DefaultPolicy = parameters["default"],
+        Upstreams = [.. parameters.All("u")],
+    };
+}
