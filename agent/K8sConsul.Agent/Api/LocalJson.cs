@@ -1,4 +1,3 @@
-using K8sConsul.Agent.Local;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Api.Shapes;
 using K8sConsul.State.Records;
@@ -9,9 +8,8 @@ namespace K8sConsul.Agent.Api;
 internal static class LocalJson
 {
     /// <param name="contentHash">Only the endpoint of a single service shows it.</param>
-    public static void WriteService(GoJsonWriter json, LocalService service, string datacenter, string? contentHash = null)
+    public static void WriteService(GoJsonWriter json, ServiceRecord record, string datacenter, string? contentHash = null)
     {
-        ServiceRecord record = service.Record;
         json.BeginObject();
         ApiFields.WriteAgentMembers(json, record, JsonForm.Agent | JsonForm.EmptyForNullMap);
         if (contentHash is not null)

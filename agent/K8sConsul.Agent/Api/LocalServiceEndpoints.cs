@@ -2,7 +2,6 @@ using K8sConsul.Acl;
 using K8sConsul.Agent.Local;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Filter;
-using K8sConsul.Go;
 using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Filtering;
 using K8sConsul.Server.Api.Shapes;
@@ -11,13 +10,11 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Agent.Api;
 
 /// <summary>The agent's own services and checks: <c>/v1/agent/service…</c>, <c>/v1/agent/check…</c>, <c>/v1/agent/health…</c>.</summary>
-internal sealed class LocalServiceEndpoints(
-    LocalRegistry registry, AntiEntropy sync, string nodeName, Func<TimeSpan> hashWaitMax, TimeProvider time)
+internal sealed class LocalServiceEndpoints(LocalRegistry registry, AntiEntropy sync, string nodeName)
 {
     public IEnumerable<ApiRoute> Routes()
     {
         yield return Route("/v1/agent/services", "GET", Permission.ToSee(AclResource.Service), Services);
-        yield return new ApiRoute("/v1/agent/service/", new ApiOperation("GET", ApiScope.Agent, Permission.AskedByHandler(AclAccess.Read, AclResource.Service), ServiceAsync));
         yield return Route("/v1/agent/checks", "GET", Permission.ToSee(AclResource.Service, AclResource.Node), Checks);
         yield return Route("/v1/agent/health/service/id/", "GET", Permission.AskedByHandler(AclAccess.Read, AclResource.Service), HealthById);
         yield return Route("/v1/agent/health/service/name/", "GET", Permission.To(AclAccess.Read, AclResource.Service, static r => r.Argument), HealthByName);
@@ -44,7 +41,7 @@ internal sealed class LocalServiceEndpoints(
                     && (keep is null || keep(service.Record)))
                 {
                     json.Name(id);
-                    LocalJson.WriteService(json, service, request.Source.Datacenter);
+                    LocalJson.WriteService(json, service.Record, request.Source.Datacenter);
                 }
             }
 
@@ -94,42 +91,6 @@ internal sealed class LocalServiceEndpoints(
         }
 
         return snapshot.Checks.Count == 0 ? null : throw ApiRefusedException.Failed(error);
-    }
-
-    /// <summary>One service, blocking on its content hash.</summary>
-    private async ValueTask<ApiResponse> ServiceAsync(ApiRequest request, CancellationToken cancellationToken)
-    {
-        string id = request.Argument;
-        string known = request.Query["hash"];
-        TimeSpan wait = hashWaitMax();
-        if (request.Query["wait"] is { Length: > 0 } text)
-        {
-            wait = GoDuration.TryParse(text, out GoDuration given, out _)
-                ? TimeSpan.FromTicks(given.Nanoseconds / TimeSpan.NanosecondsPerTick)
-                : throw ApiRefusedException.BadRequest("Invalid wait time");
-        }
-
-        if (known.Length > 0)
-        {
-            using var longest = new Deadline(wait, time, cancellationToken);
-            try
-            {
-                await registry.State.WaitForServiceChangeAsync(id, known, longest.Token).ConfigureAwait(false);
-            }
-            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-            {
-                // The wait is over: the same answer again.
-            }
-        }
-
-        if (!registry.State.Current.TryGetService(id, out LocalService? service))
-        {
-            return ApiResponse.Text(404, $"unknown service ID: {id}");
-        }
-
-        request.Authorizer.Demand(AclAccess.Read, AclResource.Service, service.Record.Service);
-        return ApiResponse.Json(request, json => LocalJson.WriteService(json, service, request.Source.Datacenter, service.ContentHash))
-            .WithHeader("X-Consul-Contenthash", service.ContentHash);
     }
 
     private ApiResponse HealthById(ApiRequest request)
@@ -199,7 +160,7 @@ internal sealed class LocalServiceEndpoints(
         json.Name("AggregatedStatus"u8);
         json.String(health.Status.Text());
         json.Name("Service"u8);
-        LocalJson.WriteService(json, health.Service, request.Source.Datacenter);
+        LocalJson.WriteService(json, health.Service.Record, request.Source.Datacenter);
         json.Name("Checks"u8);
         json.BeginArray();
         foreach (LocalCheck check in health.Checks)

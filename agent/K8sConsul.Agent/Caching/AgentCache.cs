@@ -18,7 +18,11 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
 {
     private const string Datacenters = "/v1/catalog/datacenters";
     private const int Forbidden = 403;
-    private static readonly string[] _kept = ["/v1/catalog/service/", "/v1/catalog/connect/", "/v1/health/service/", "/v1/health/connect/"];
+    private static readonly string[] _kept =
+    [
+        "/v1/catalog/service/", "/v1/catalog/connect/", "/v1/health/service/", "/v1/health/connect/", "/v1/health/ingress/",
+        "/v1/discovery-chain/",
+    ];
 
     /// <summary>Of the blocking query that keeps an entry fresh.</summary>
     private static readonly TimeSpan _fetchWait = TimeSpan.FromMinutes(10);
@@ -115,7 +119,8 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
 
     private static bool IsKept(string path)
     {
-        return path == "/v1/catalog/services" || Array.Exists(_kept, start => path.Length > start.Length && path.StartsWith(start, StringComparison.Ordinal));
+        return path is "/v1/catalog/services" or "/v1/connect/intentions/match"
+            || Array.Exists(_kept, start => path.Length > start.Length && path.StartsWith(start, StringComparison.Ordinal));
     }
 
     private static bool IsExecution(string path) =>

@@ -56,6 +56,21 @@ internal sealed partial class DnsResolver
                     : instance.TaggedAddresses.ToDictionary(t => t.Key, t => t.Value with { Port = port.Port }, StringComparer.Ordinal),
             }));
 
+    private async ValueTask<ResolvedAnswer> ResolveVirtualIpAsync(
+        Scope scope, string datacenter, string service, CancellationToken cancellation)
+    {
+        DnsLookup<IPAddress> found = await LookUpAsync(
+            scope.Configuration,
+            consistency => catalog.FindVirtualIpAsync(datacenter, service, consistency, cancellation)).ConfigureAwait(false);
+        if (found.Value is not { } address)
+        {
+            return Without(found.Status);
+        }
+
+        var record = ResourceRecord.Address(scope.Owner, scope.Configuration.NodeTtl, address);
+        return new ResolvedAnswer { Answers = scope.Type is RRType.A or RRType.Any ? [record] : [], Version = found.Version };
+    }
+
     private async ValueTask<ResolvedAnswer> ResolvePreparedQueryAsync(
         Scope scope,
         string datacenter,

@@ -57,6 +57,7 @@ internal sealed partial class DnsResolver(IDnsCatalog catalog, IRecursor recurso
             QuestionKind.Service => ResolveServiceAsync(scope, datacenter, target, DnsServiceKind.Service, cancellation),
             QuestionKind.Connect => ResolveServiceAsync(scope, datacenter, target, DnsServiceKind.Connect, cancellation),
             QuestionKind.Ingress => ResolveServiceAsync(scope, datacenter, target, DnsServiceKind.Ingress, cancellation),
+            QuestionKind.VirtualIp => ResolveVirtualIpAsync(scope, datacenter, target.Name, cancellation),
             QuestionKind.PreparedQuery => ResolvePreparedQueryAsync(scope, datacenter, target.Name, cancellation),
             QuestionKind.Address => new ValueTask<ResolvedAnswer>(OfAddress(scope, target.Address!)),
             QuestionKind.NoAddress => new ValueTask<ResolvedAnswer>(ResolvedAnswer.NoRecords),

@@ -20,6 +20,10 @@ internal sealed class FreshDnsCatalog(IDnsCatalog store, Func<CancellationToken,
     public ValueTask<DnsLookup<DnsReverseMatch>> FindByAddressAsync(IPAddress address, DnsConsistency consistency, CancellationToken cancellation) =>
         FindAsync(() => store.FindByAddressAsync(address, consistency, cancellation), consistency, cancellation);
 
+    public ValueTask<DnsLookup<IPAddress>> FindVirtualIpAsync(
+        string datacenter, string service, DnsConsistency consistency, CancellationToken cancellation) =>
+        FindAsync(() => store.FindVirtualIpAsync(datacenter, service, consistency, cancellation), consistency, cancellation);
+
     public ValueTask<DnsLookup<DnsQueryResult>> ExecuteQueryAsync(DnsPreparedQuery query, DnsConsistency consistency, CancellationToken cancellation) =>
         FindAsync(() => store.ExecuteQueryAsync(query, consistency, cancellation), consistency, cancellation);
 

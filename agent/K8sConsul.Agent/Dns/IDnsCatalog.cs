@@ -31,6 +31,10 @@ internal interface IDnsCatalog
         DnsConsistency consistency,
         CancellationToken cancellation);
 
+    /// <summary>The virtual IP of a service in the mesh.</summary>
+    ValueTask<DnsLookup<IPAddress>> FindVirtualIpAsync(
+        string datacenter, string service, DnsConsistency consistency, CancellationToken cancellation);
+
     /// <summary>Executes a prepared query by name or ID; an unknown one is <see cref="DnsLookupStatus.NotFound"/>.</summary>
     ValueTask<DnsLookup<DnsQueryResult>> ExecuteQueryAsync(
         DnsPreparedQuery query,

@@ -12,6 +12,7 @@ internal enum QuestionKind
     Service,
     Connect,
     Ingress,
+    VirtualIp,
     PreparedQuery,
 
     /// <summary>The address that the name itself holds.</summary>
@@ -47,6 +48,12 @@ internal readonly record struct QuestionTarget(
     /// <param name="type">The type asked for; SRV names may lack the label <c>service</c>.</param>
     public static QuestionTarget Parse(ReadOnlySpan<string> labels, RRType type)
     {
+        // Decided first, because the service may be named like a keyword.
+        if (labels is [var only, "virtual"])
+        {
+            return new(QuestionKind.VirtualIp, only);
+        }
+
         // Another cluster has services for this one, and no more.
         if (labels is [.. var there, var peer, "peer"] && Parse(there, type) is { Kind: QuestionKind.Service, Datacenter: "" } service)
         {
@@ -92,7 +99,8 @@ internal readonly record struct QuestionTarget(
             }
         }
 
-        return s_unknown;
+        // No keyword like the others, because a datacenter may have this name.
+        return labels is [.., var meshService, "virtual"] ? new(QuestionKind.VirtualIp, meshService) : s_unknown;
     }
 
     /// <summary>After a keyword, <c>dc</c> is the name of a datacenter, as in <c>web.service.dc</c>.</summary>

@@ -6,6 +6,7 @@ using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
 using K8sConsul.Server.Api;
 using K8sConsul.Server.Endpoints;
+using K8sConsul.Server.MeshCatalog;
 
 namespace K8sConsul.Agent.Dns;
 
@@ -33,17 +34,12 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
     public async ValueTask<DnsLookup<IReadOnlyList<DnsInstance>>> FindInstancesAsync(
         DnsServiceQuery query, DnsConsistency consistency, CancellationToken cancellation)
     {
-        if (query.Kind == DnsServiceKind.Ingress)
-        {
-            return DnsLookup<IReadOnlyList<DnsInstance>>.Without(DnsLookupStatus.NotSupported);
-        }
-
         if (query.Peer.Length > 0)
         {
             return await FindAtPeerAsync(query, consistency, cancellation).ConfigureAwait(false);
         }
 
-        string endpoint = query.Kind == DnsServiceKind.Connect ? "connect" : "service";
+        string endpoint = query.Kind switch { DnsServiceKind.Connect => "connect", DnsServiceKind.Ingress => "ingress", _ => "service" };
         using ApiResponse answer = await InvokeAsync($"/v1/health/{endpoint}/{query.Service}", consistency, cancellation, query.Datacenter, query.Tag).ConfigureAwait(false);
         if (answer.Status != 200)
         {
@@ -88,13 +84,23 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
             : DnsLookup<DnsReverseMatch>.Without(DnsLookupStatus.NotFound);
     }
 
+    public async ValueTask<DnsLookup<IPAddress>> FindVirtualIpAsync(
+        string datacenterAsked, string service, DnsConsistency consistency, CancellationToken cancellation)
+    {
+        using ApiResponse response =
+            await InvokeAsync(MeshCatalogPaths.VirtualIp + service, consistency, cancellation, datacenterAsked).ConfigureAwait(false);
+        return response.Status == 200
+            ? DnsLookup<IPAddress>.Found(IPAddress.Parse(response.Body.Span), version: null, AgeOf(response))
+            : DnsLookup<IPAddress>.Without(WhyNot(response));
+    }
+
     public async ValueTask<DnsLookup<DnsQueryResult>> ExecuteQueryAsync(DnsPreparedQuery query, DnsConsistency consistency, CancellationToken cancellation)
     {
         using ApiResponse answer = await InvokeAsync(
             $"/v1/query/{query.NameOrId}/execute", consistency, cancellation, query.Datacenter, client: query.Source).ConfigureAwait(false);
         if (answer.Status != 200)
         {
-            return DnsLookup<DnsQueryResult>.Without(answer.Status == 404 ? DnsLookupStatus.NotFound : WhyNot(answer));
+            return DnsLookup<DnsQueryResult>.Without(WhyNot(answer));
         }
 
         PreparedQueryResult found = JsonSerializer.Deserialize(answer.Body.Span, ConsulJsonContext.Default.PreparedQueryResult) ?? new();
@@ -197,7 +203,9 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
     }
 
     private static DnsLookupStatus WhyNot(ApiResponse answer) =>
-        answer.Body.Span.SequenceEqual("No path to datacenter"u8) ? DnsLookupStatus.UnknownDatacenter : DnsLookupStatus.Failed;
+        answer.Status == 404 ? DnsLookupStatus.NotFound
+        : answer.Body.Span.SequenceEqual("No path to datacenter"u8) ? DnsLookupStatus.UnknownDatacenter
+        : DnsLookupStatus.Failed;
 
     /// <summary>The agent's cache is asked as an HTTP client asks it, in whole seconds.</summary>
     private static Dictionary<string, string> AtMost(TimeSpan age) => new(StringComparer.Ordinal)

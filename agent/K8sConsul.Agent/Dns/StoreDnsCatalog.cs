@@ -28,7 +28,8 @@ internal sealed class StoreDnsCatalog(
         {
             DnsServiceKind.Service => ReadInstancesAsync(view => view.ServiceHealth(query.Service, watches: null).Instances),
             DnsServiceKind.Connect => ReadInstancesAsync(view => view.ConnectHealth(query.Service, watches: null).Instances),
-            _ => ValueTask.FromResult(DnsLookup<IReadOnlyList<DnsInstance>>.Without(DnsLookupStatus.NotSupported)),
+            DnsServiceKind.Ingress => ReadInstancesAsync(view => view.IngressHealth(query.Service, watches: null).Instances),
+            _ => throw new System.Diagnostics.UnreachableException(),
         };
 
         ValueTask<DnsLookup<IReadOnlyList<DnsInstance>>> ReadInstancesAsync(Func<StateView, IReadOnlyList<HealthRecord>> read) =>
@@ -40,6 +41,12 @@ internal sealed class StoreDnsCatalog(
         ReadAsync(
             view => view.OwnerOfAddress(address) is { } owner ? new DnsReverseMatch(owner.Name, owner.IsService, localDatacenter) : null,
             cancellation);
+
+    public ValueTask<DnsLookup<IPAddress>> FindVirtualIpAsync(
+        string datacenter, string service, DnsConsistency consistency, CancellationToken cancellation) =>
+        IsLocal(datacenter)
+            ? ReadAsync(view => view.VirtualIp(service, watches: null).Address?.Address, cancellation)
+            : elsewhere.FindVirtualIpAsync(datacenter, service, consistency, cancellation);
 
     public ValueTask<DnsLookup<DnsQueryResult>> ExecuteQueryAsync(
         DnsPreparedQuery query, DnsConsistency consistency, CancellationToken cancellation) =>

@@ -41,6 +41,20 @@ internal sealed class ViewDnsCatalog(ViewStore views, Func<string> token, string
         IPAddress address, DnsConsistency consistency, CancellationToken cancellation) =>
         servers.FindByAddressAsync(address, consistency, cancellation);
 
+    public async ValueTask<DnsLookup<IPAddress>> FindVirtualIpAsync(
+        string datacenter, string service, DnsConsistency consistency, CancellationToken cancellation)
+    {
+        if (!MayUseView(datacenter, consistency)
+            || await ReadAsync(Topics.VirtualIp, service, cancellation).ConfigureAwait(false) is not { Value: { } records } found)
+        {
+            return await servers.FindVirtualIpAsync(datacenter, service, consistency, cancellation).ConfigureAwait(false);
+        }
+
+        return records is [var record]
+            ? DnsLookup<IPAddress>.Found(record.Address, found.Version, found.LastContact)
+            : DnsLookup<IPAddress>.Without(DnsLookupStatus.NotFound, found.LastContact);
+    }
+
     public ValueTask<DnsLookup<DnsQueryResult>> ExecuteQueryAsync(
         DnsPreparedQuery query, DnsConsistency consistency, CancellationToken cancellation) =>
         servers.ExecuteQueryAsync(query, consistency, cancellation);

@@ -8,6 +8,7 @@ using K8sConsul.Agent.Events;
 using K8sConsul.Agent.Lifecycle.Parts;
 using K8sConsul.Agent.Lifecycle.Restarts;
 using K8sConsul.Agent.Lifecycle.Settings;
+using K8sConsul.Agent.Proxies;
 using K8sConsul.Agent.RemoteJobs;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Agent.Views;
@@ -60,13 +61,22 @@ internal sealed class AgentParts
         var control = new AgentControl(agent, gossip, server, client, _local.Registry.State, Departure, requests);
         ApiRoute[] ofPools = [.. new KeyringEndpoints(control, cluster).Routes(), .. new EventEndpoints(control, cluster, events, agent.Time).Routes()];
         server?.Api.UseAgent(new ApiRouter(ofPools));
+        IClusterApi reads = views?.InFrontOf(cached) ?? cached;
+        var proxyInputs = new ProxyInputSource(views?.Store, cluster);
+        ApiRoute[] ofMesh =
+        [
+            .. certificates.Routes(),
+            .. new ServiceConfigEndpoints(agent, _local.Registry, proxyInputs, certificates).Routes(),
+            .. new ProxyHealthEndpoint(agent, reads).Routes(),
+            .. new AuthorizeEndpoint(agent, proxyInputs).Routes(),
+        ];
         _http = config.Addresses.Http.Count + config.Addresses.Https.Count == 0 ? null : new HttpPort(
             agent,
             control,
             _local,
-            [.. ofPools, .. certificates.Routes(), .. registrator?.Routes() ?? []],
+            [.. ofPools, .. ofMesh, .. registrator?.Routes() ?? []],
             _dns,
-            new ReadinessGate(views?.InFrontOf(cached) ?? cached, started, () => Departure.IsDraining),
+            new ReadinessGate(reads, started, () => Departure.IsDraining),
             server?.Router.Routes ?? RpcClusterApi.Routes(config),
             authorities);
         _watches = new ConfiguredWatches(agent);

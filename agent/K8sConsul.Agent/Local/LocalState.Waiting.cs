@@ -5,24 +5,6 @@ public sealed partial class LocalState
     // Waiters for a change of one service. Touched only under the lock; a waiter that gave up is replaced or woken later.
     private readonly Dictionary<string, TaskCompletionSource> _waiters = new(StringComparer.Ordinal);
 
-    /// <summary>
-    /// Waits while the service exists with exactly this hash: the blocking form of <c>/v1/agent/service/:id</c>. Ends at
-    /// once when the hash is another, or there is no such service.
-    /// </summary>
-    public async Task WaitForServiceChangeAsync(string id, string knownHash, CancellationToken stop)
-    {
-        while (true)
-        {
-            Task changed = NextServiceChange(id);
-            if (!string.Equals(_current.Services.GetValueOrDefault(id)?.ContentHash, knownHash, StringComparison.Ordinal))
-            {
-                return;
-            }
-
-            await changed.WaitAsync(stop).ConfigureAwait(false);
-        }
-    }
-
     /// <summary>Take it before reading the service, then no change is missed. Already complete if there is no such service.</summary>
     internal Task NextServiceChange(string id)
     {

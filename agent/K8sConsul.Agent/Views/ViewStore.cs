@@ -41,7 +41,7 @@ internal sealed class ViewStore(ViewOptions options, TimeProvider time)
     /// <returns>Null when there is none and none can be created now.</returns>
     public View<T>? Open<T>(Topic<T> topic, string subject, string token)
     {
-        var key = new ViewKey(topic, subject.ToLowerInvariant(), token);
+        var key = new ViewKey(topic, topic.Normalize(subject), token);
         if (_byKey.TryGetValue(key, out View? known))
         {
             return (View<T>)known;
@@ -54,7 +54,8 @@ internal sealed class ViewStore(ViewOptions options, TimeProvider time)
                 return (View<T>)known;
             }
 
-            if (_isDown || Math.Max(subject.Length, token.Length) > SubscriptionLimits.TextLengthMax || !options.MaySubscribe())
+            bool isTooLong = subject.Length > topic.SubjectLengthMax || token.Length > SubscriptionLimits.TextLengthMax;
+            if (_isDown || isTooLong || !options.MaySubscribe())
             {
                 return null;
             }

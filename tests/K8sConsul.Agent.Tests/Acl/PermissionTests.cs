@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using K8sConsul.Agent.Api;
 using K8sConsul.Agent.Certificates;
+using K8sConsul.Agent.Proxies;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Agent.Tests.Telemetry;
 using K8sConsul.Server.Api;
@@ -92,7 +93,10 @@ public sealed class PermissionTests
             .Concat(new EventEndpoints(null!, null!, null!, null!).Routes())
             .Concat(new MetricsEndpoint(null!, null!, "n1").Routes())
             .Concat(new AgentTokenEndpoints(null!, "n1", null!).Routes())
-            .Concat(new LocalServiceEndpoints(null!, null!, "n1", null!, null!).Routes())
+            .Concat(new LocalServiceEndpoints(null!, null!, "n1").Routes())
+            .Concat(new ServiceConfigEndpoints(null!, null!, null!, null!).Routes())
+            .Concat(new ProxyHealthEndpoint(null!, null!).Routes())
+            .Concat(new AuthorizeEndpoint(null!, null!).Routes())
             .SelectMany(route => route.Operations.Select(operation => (route, operation)));
 
     private static async Task PrepareAsync(HttpClient http)

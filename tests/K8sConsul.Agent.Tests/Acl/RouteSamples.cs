@@ -72,5 +72,8 @@ internal static class RouteSamples
         new("PUT", "/v1/agent/check/pass/", "c"), new("PUT", "/v1/agent/check/warn/", "c"), new("PUT", "/v1/agent/check/fail/", "c"),
         new("PUT", "/v1/agent/check/update/", "c", """{"Status":"passing"}"""),
         new("GET", "/v1/agent/health/service/id/", "web"), new("GET", "/v1/agent/health/service/name/", "web"),
+        new("GET", "/v1/catalog/gateway-services/", "s1"), new("GET", "/v1/health/ingress/", "s1"),
+        new("GET", "/v1/agent/connect/proxy-config/", "?service=web"), new("GET", "/v1/agent/connect/proxy-health", "?target=service%3Ds1"),
+        new("POST", "/v1/agent/connect/authorize", Body: """{"Target":"web","ClientCertURI":"spiffe://x.consul/ns/default/dc/dc1/svc/s1"}"""),
     ];
 }

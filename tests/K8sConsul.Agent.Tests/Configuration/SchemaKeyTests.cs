@@ -138,9 +138,10 @@ public sealed class SchemaKeyTests
         string[] texts = ["\"+x7\"", "\"7m\"", "\"127.0.0.7\"", "\"fd00::7\"", "\"127.0.0.0/8\"", "\"x7\"", "\"random\"", "\"local\"", "\"49f0dab9-7784-f993-4a9a-f20cc001760e\"", "\"MTIzNDU2Nzg5MDEyMzQ1Ng==\"", "\"mesh-gateway\"", "\"http2\"", "\"prepared_query\"", "\"TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256\""];
         return node switch
         {
-            ScalarSchema { Type: ScalarType.Text } => [.. texts, "\"7h\"", "\"enforcing\""],
+            _ when key.EndsWith(".local_bind_socket_path", StringComparison.Ordinal) => ["\"/x7\" local_bind_port = 0"],
+            ScalarSchema { Type: ScalarType.Text } => [.. texts, "\"7h\"", "\"enforcing\"", "\"transparent\""],
             ScalarSchema { Type: ScalarType.Flag } => ["true", "false"],
-            ScalarSchema => ["7", "2", "1", "0"],
+            ScalarSchema => ["7", "2", "1", "0", "30000"],
             ListSchema { Item: ScalarSchema } => texts.Select(text => $"[{text}]"),
             MapSchema { Value: ScalarSchema } => ["{ x = \"7m\" }"],
             MapSchema { Value: ListSchema } => ["{ x = [\"7m\"] }"],
@@ -260,7 +261,7 @@ public sealed class SchemaKeyTests
     private static string ReadSources([CallerFilePath] string caller = "")
     {
         string agent = Path.Combine(Path.GetDirectoryName(caller)!, "..", "..", "..", "agent");
-        return string.Concat(new[] { "K8sConsul.Agent", "K8sConsul.Cli" }
+        return string.Concat(new[] { "K8sConsul.Agent", "K8sConsul.Cli", "K8sConsul.Server/MeshCatalog" }
             .SelectMany(project => Directory.EnumerateFiles(Path.Combine(agent, project), "*.cs", SearchOption.AllDirectories))
             .Where(file => !file.Contains("/K8sConsul.Agent/Configuration/", StringComparison.Ordinal)
                 && !file.EndsWith("/DebugConfig.cs", StringComparison.Ordinal) && !file.EndsWith("/StartupBanner.cs", StringComparison.Ordinal))

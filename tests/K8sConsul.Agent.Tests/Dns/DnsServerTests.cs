@@ -323,6 +323,10 @@ public sealed class DnsServerTests
         public ValueTask<DnsLookup<DnsReverseMatch>> FindByAddressAsync(IPAddress address, DnsConsistency consistency, CancellationToken cancellation)
             => throw new InvalidOperationException("broken");
 
+        public ValueTask<DnsLookup<IPAddress>> FindVirtualIpAsync(
+            string datacenter, string service, DnsConsistency consistency, CancellationToken cancellation)
+            => throw new InvalidOperationException("broken");
+
         public ValueTask<DnsLookup<DnsQueryResult>> ExecuteQueryAsync(DnsPreparedQuery query, DnsConsistency consistency, CancellationToken cancellation)
             => throw new InvalidOperationException("broken");
     }

@@ -97,6 +97,10 @@ internal sealed class InMemoryDnsCatalog : IDnsCatalog
             },
             cancellation);
 
+    public ValueTask<DnsLookup<IPAddress>> FindVirtualIpAsync(
+        string datacenter, string service, DnsConsistency consistency, CancellationToken cancellation) =>
+        new(DnsLookup<IPAddress>.Without(DnsLookupStatus.NotSupported));
+
     public ValueTask<DnsLookup<DnsQueryResult>> ExecuteQueryAsync(
         DnsPreparedQuery query,
         DnsConsistency consistency,

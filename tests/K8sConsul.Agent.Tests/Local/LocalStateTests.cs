@@ -160,18 +160,16 @@ public sealed class LocalStateTests : IDisposable
     public async Task Waiting_for_a_service_ends_with_its_change_its_removal_and_nothing_else()
     {
         _state.PutService(Service(Record("web")), []);
-        string hash = _state.Current.Services["web"].ContentHash;
-        await _state.WaitForServiceChangeAsync("web", "other", CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(30));
-        await _state.WaitForServiceChangeAsync("nope", hash, CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(30));
+        Assert.True(_state.NextServiceChange("nope").IsCompleted);
 
-        Task waiting = _state.WaitForServiceChangeAsync("web", hash, CancellationToken.None);
+        Task waiting = _state.NextServiceChange("web");
         _state.PutService(Service(Record("web")), [Check("c", "web")]);
         _state.PutService(Service(Record("api")), []);
         Assert.False(waiting.IsCompleted);
         _state.PutService(Service(Record("web") with { Port = 9 }), []);
         await waiting.WaitAsync(TimeSpan.FromSeconds(30));
 
-        Task removed = _state.WaitForServiceChangeAsync("web", _state.Current.Services["web"].ContentHash, CancellationToken.None);
+        Task removed = _state.NextServiceChange("web");
         Assert.False(removed.IsCompleted);
         _state.RemoveService("web");
         await removed.WaitAsync(TimeSpan.FromSeconds(30));

@@ -43,7 +43,7 @@ internal sealed partial class HttpPort : IAgentPart
             .. poolRoutes,
             .. new MetricsEndpoint(agent.Telemetry.Registry, new ProcessFigures(), node).Routes(),
             .. new AgentTokenEndpoints(agent.Tokens, node, TokensChanged).Routes(),
-            .. new LocalServiceEndpoints(local.Registry, local.Sync, node, () => agent.Config.Queries.DefaultQueryTime, agent.Time).Routes(),
+            .. new LocalServiceEndpoints(local.Registry, local.Sync, node).Routes(),
             .. clusterRoutes.Where(static route => !route.IsInternal),
         ]);
         _server = new HttpApiServer(

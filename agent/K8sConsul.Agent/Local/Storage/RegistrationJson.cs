@@ -22,6 +22,12 @@ internal static class RegistrationJson
         RecordJson.WriteNodeService(json, service.Record);
         json.Name("Source"u8);
         json.String("remote");
+        if (service.IsSidecar)
+        {
+            json.Name("LocallyRegisteredAsSidecar"u8);
+            json.Bool(value: true);
+        }
+
         json.EndObject();
     }
 
@@ -45,7 +51,11 @@ internal static class RegistrationJson
 
         // The saved record repeats its default port, which a definition must not.
         record = record.Ports.Count > 0 ? record with { Port = 0 } : record;
-        return new ServiceDefinition(record) { Token = JsonDecode.Text(root["Token"], "Token") };
+        return new ServiceDefinition(record)
+        {
+            Token = JsonDecode.Text(root["Token"], "Token"),
+            IsSidecar = root["LocallyRegisteredAsSidecar"].Bool,
+        };
     }
 
     /// <summary>The output is not saved: that of TTL checks is in <see cref="PersistedCheckState"/>, and others run again.</summary>

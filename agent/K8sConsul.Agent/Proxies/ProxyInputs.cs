@@ -1,0 +1,26 @@
+using K8sConsul.Go;
+using K8sConsul.Mesh;
+using K8sConsul.Server.Api;
+using K8sConsul.Server.MeshCatalog;
+
+namespace K8sConsul.Agent.Proxies;
+
+/// <summary>The result of a <see cref="ProxyQuery"/>. Members throw <see cref="ApiRefusedException"/> rather than assume a default.</summary>
+internal sealed class ProxyInputs(string service, ulong index, IReadOnlyList<ProxyInput> parts)
+{
+    public ulong Index => index;
+
+    public ProxyInput Intentions => Require(ProxyInput.Intentions);
+
+    public ProxyInput Settings => Require(ProxyInput.Settings);
+
+    public IEnumerable<ProxyInput> Upstreams => parts.Where(static part => part.Kind == ProxyInput.Upstream);
+
+    public ConfigEntrySet Entries => field ??= new ConfigEntrySet(parts.SelectMany(static part => part.Entries));
+
+    /// <summary>A view keeps the records that an update did not change.</summary>
+    public bool ConsistsOf(IReadOnlyList<ProxyInput> others) => parts.SequenceEqual<ProxyInput>(others, ReferenceEqualityComparer.Instance);
+
+    private ProxyInput Require(string kind) => parts.FirstOrDefault(part => part.Kind == kind)
+        ?? throw new ApiRefusedException(403, $"{AclDenial.Denied}: the token may not read the {kind} of {GoText.Quote(service)}");
+}

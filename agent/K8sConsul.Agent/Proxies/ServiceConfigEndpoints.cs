@@ -1,0 +1,147 @@
+using K8sConsul.Acl;
+using K8sConsul.Agent.Api;
+using K8sConsul.Agent.Certificates;
+using K8sConsul.Agent.Lifecycle;
+using K8sConsul.Agent.Local;
+using K8sConsul.Contracts.GoJson;
+using K8sConsul.Go;
+using K8sConsul.Server.Api;
+using K8sConsul.Server.MeshCatalog;
+using K8sConsul.State.Records;
+
+namespace K8sConsul.Agent.Proxies;
+
+/// <summary>The reads of one local service that include central configuration. They block on a hash of their response.</summary>
+internal sealed class ServiceConfigEndpoints(
+    AgentContext agent, LocalRegistry registry, ProxyInputSource source, MeshCertificates certificates)
+{
+    private const int UpstreamsMax = 4096;
+
+    /// <summary>How long <c>/v1/agent/service/:id</c> waits for central configuration, and how often it tries again.</summary>
+    private static readonly TimeSpan CentralTimeout = TimeSpan.FromSeconds(2);
+
+    public IEnumerable<ApiRoute> Routes() =>
+    [
+        Route("/v1/agent/service/", AclAccess.Read, ServiceAsync),
+        Route("/v1/agent/connect/proxy-config/", AclAccess.Write, ProxyConfigAsync),
+    ];
+
+    private ApiRoute Route(string path, AclAccess access, Func<ApiRequest, CancellationToken, Task<Result>> read) => new(
+        path,
+        new ApiOperation(
+            "GET", ApiScope.Agent, Permission.AskedByHandler(access, AclResource.Service), (request, stop) => PollAsync(request, read, stop)));
+
+    private async ValueTask<ApiResponse> PollAsync(
+        ApiRequest request, Func<ApiRequest, CancellationToken, Task<Result>> read, CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(LongPoll.WaitOf(request, agent.Config.Queries), agent.Time, cancellationToken);
+        while (true)
+        {
+            Task[] registration = request.Argument.Length > 0 ? [registry.State.NextServiceChange(request.Argument)] : [];
+            Result result = await read(request, cancellationToken).ConfigureAwait(false);
+            if (result.Hash != request.Query["hash"] || deadline.Token.IsCancellationRequested)
+            {
+                return ApiResponse.Json(request, result.Write).WithHeader("X-Consul-Contenthash", result.Hash);
+            }
+
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
+            Task central = result.WaitForCentralChange(stop.Token);
+            await Task.WhenAny([central, .. registration]).ConfigureAwait(false);
+            await stop.CancelAsync().ConfigureAwait(false);
+
+            // If the wait has failed, the next read reports why.
+            await central.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+    }
+
+    private async Task<Result> ServiceAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        ServiceRecord registered = Registered(request.Argument);
+        request.Authorizer.Demand(AclAccess.Read, AclResource.Service, registered.Service);
+        if (!agent.Config.Mesh.MergesCentralConfig || CentralConfig.SubjectOf(registered) is not { } service)
+        {
+            return Show(registered, stop => Task.Delay(Timeout.InfiniteTimeSpan, agent.Time, stop));
+        }
+
+        ProxyQuery query = QueryOf(service, registered);
+        using var deadline = new Deadline(CentralTimeout, agent.Time, cancellationToken);
+        try
+        {
+            ProxyInputs inputs = await source.ReadAsync(request, query, known: null, deadline.Token).ConfigureAwait(false);
+            return Show(new CentralConfig(inputs.Entries).Merge(registered), stop => source.ReadAsync(request, query, inputs, stop));
+        }
+        catch (Exception e) when (e is ApiRefusedException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        {
+            // This endpoint must work without servers, and no access decision depends on it.
+            return Show(registered, stop => Task.Delay(CentralTimeout, agent.Time, stop));
+        }
+
+        Result Show(ServiceRecord record, Func<CancellationToken, Task> wait)
+        {
+            string hash = ContentHash.Of(record);
+            return new Result(hash, json => LocalJson.WriteService(json, record, request.Source.Datacenter, hash), wait);
+        }
+    }
+
+    private async Task<Result> ProxyConfigAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        ServiceRecord registered = request.Argument.Length > 0 ? Registered(request.Argument) : Unregistered(request.Query);
+        string service = CentralConfig.SubjectOf(registered) ?? registered.Service;
+        request.Authorizer.Demand(AclAccess.Write, AclResource.Service, service);
+        if (registered.Kind is not ("connect-proxy" or "ingress-gateway"))
+        {
+            throw ApiRefusedException.BadRequest($"service {GoText.Quote(registered.Id)} is neither a connect-proxy nor an ingress-gateway");
+        }
+
+        string trustDomain = await certificates.TrustDomainAsync(cancellationToken).ConfigureAwait(false);
+        ProxyQuery query = QueryOf(service, registered);
+        ProxyInputs inputs = await source.ReadAsync(request, query, known: null, cancellationToken).ConfigureAwait(false);
+        CentralConfig? central = agent.Config.Mesh.MergesCentralConfig ? new CentralConfig(inputs.Entries) : null;
+        var config = new ProxyConfig(
+            WithExposedChecks(central?.Merge(registered) ?? registered),
+            inputs,
+            upstream => central?.Merge(registered, upstream) ?? upstream,
+            request.Source.Datacenter,
+            trustDomain);
+        return new Result(config.Hash, config.Write, stop => source.ReadAsync(request, query, inputs, stop));
+    }
+
+    private ProxyQuery QueryOf(string service, ServiceRecord registered)
+    {
+        ProxyQuery query = ProxyQuery.Of(service, registered) with { DefaultPolicy = agent.Config.Mesh.DefaultIntentionPolicy };
+        return query.Mode.Length == 0 && !agent.Config.Mesh.MergesCentralConfig ? query with { Mode = "direct" } : query;
+    }
+
+    private ServiceRecord WithExposedChecks(ServiceRecord service) =>
+        service.Proxy is { } proxy && registry.ExposeChecks(service.Id, proxy.Expose.Checks) is { Count: > 0 } paths
+            ? service with { Proxy = proxy with { Expose = proxy.Expose with { Paths = [.. proxy.Expose.Paths, .. paths] } } }
+            : service;
+
+    private ServiceRecord Registered(string id) => registry.State.Current.TryGetService(id, out LocalService? service)
+        ? service.Record
+        : throw new ApiRefusedException(404, $"unknown service ID: {id}");
+
+    /// <summary>A proxy that is configured by its flags.</summary>
+    private static ServiceRecord Unregistered(ApiQuery query)
+    {
+        string[] upstreams = [.. query.All("upstream")];
+        if (query["service"] is not { Length: > 0 } service || upstreams.Length > UpstreamsMax)
+        {
+            throw ApiRefusedException.BadRequest($"Expected a proxy ID, or ?service with at most {UpstreamsMax} upstreams");
+        }
+
+        return ServiceRecord.Empty with
+        {
+            Kind = "connect-proxy",
+            Proxy = new ProxyRecord
+            {
+                DestinationServiceName = service,
+                Mode = "direct",
+                Upstreams = [.. upstreams.Select(static name => new UpstreamRecord { DestinationType = "service", DestinationName = name })],
+            },
+        };
+    }
+
+    private sealed record Result(string Hash, Action<GoJsonWriter> Write, Func<CancellationToken, Task> WaitForCentralChange);
+}
