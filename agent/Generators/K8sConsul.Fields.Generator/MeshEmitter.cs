@@ -48,7 +48,8 @@ internal static class MeshEmitter
     {
         AttributeData? attribute = field.Attribute("MeshField");
         return $"Always: {Syntax.Literal(attribute.Option("Always", absent: false))}, "
-            + $"AsText: {Syntax.Literal(attribute.Option("AsText", absent: false))}, IsNullable: {Syntax.Literal(IsNullable(field))}";
+            + $"AsText: {Syntax.Literal(attribute.Option("AsText", absent: false))}, "
+            + $"KeepEmpty: {Syntax.Literal(attribute.Option("KeepEmpty", absent: IsNullable(field)))}";
     }
 
     private static bool IsNullable(IPropertySymbol field) => field.NullableAnnotation == NullableAnnotation.Annotated;

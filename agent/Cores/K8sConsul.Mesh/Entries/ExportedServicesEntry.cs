@@ -8,6 +8,7 @@ public sealed partial record ExportedServicesEntry : ConfigEntry
 
     public override string Kind => ConfigEntryKinds.ExportedServices;
 
+    [MeshField(KeepEmpty = true)]
     public IReadOnlyList<ServiceExport> Services { get; init; } = [];
 }
 
@@ -20,6 +21,7 @@ public sealed partial record ServiceExport
     /// <summary>Clients may send <c>default</c> or <c>*</c>. Normalization clears both.</summary>
     public string Namespace { get; init; } = string.Empty;
 
+    [MeshField(KeepEmpty = true)]
     public IReadOnlyList<ExportConsumer> Consumers { get; init; } = [];
 }
 

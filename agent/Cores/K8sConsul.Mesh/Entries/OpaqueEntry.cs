@@ -28,5 +28,5 @@ public sealed record OpaqueEntry : ConfigEntry, IMeshRecord
         Field(nameof(ModifyIndex), ModifyIndex),
     ];
 
-    private static OutputField Field(string name, object? value) => new(name, value, Always: false, AsText: false, IsNullable: true);
+    private static OutputField Field(string name, object? value) => new(name, value, Always: false, AsText: false, KeepEmpty: true);
 }

@@ -16,7 +16,7 @@ internal static class CommonRules
         When(entry.Name.Length == 0, "Name is required")
         ?? Name("Name", entry.Name)
         ?? (ConfigEntryKinds.FixedName(entry.Kind) is { } only && entry.Name != only
-            ? $"invalid name ({Quote(entry.Name)}), only {Quote(only)} is supported"
+            ? $"invalid name ({Quote(entry.Name)}), only {Quote(only)} is supported as the name of an entry of this kind"
             : null)
         ?? Each(entry.RelatedServices(), static service => Name("Service", service))
 

@@ -16,7 +16,7 @@ public interface IMeshRecord<TSelf> : IMeshRecord
 }
 
 /// <summary>A field's value with the options of its <see cref="MeshFieldAttribute"/>.</summary>
-public readonly record struct OutputField(string Name, object? Value, bool Always, bool AsText, bool IsNullable)
+public readonly record struct OutputField(string Name, object? Value, bool Always, bool AsText, bool KeepEmpty)
 {
     public static IReadOnlyDictionary<string, object?>? Map<T>(IReadOnlyDictionary<string, T>? map) =>
         map?.ToDictionary(static pair => pair.Key, static pair => (object?)pair.Value, StringComparer.Ordinal);

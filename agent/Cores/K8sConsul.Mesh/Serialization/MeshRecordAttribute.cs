@@ -20,6 +20,9 @@ public sealed class MeshFieldAttribute(string? name = null) : Attribute
     /// <summary>JSON has the field even when it is empty. An empty list or map is then null, as in Go.</summary>
     public bool Always { get; set; }
 
+    /// <summary>An empty value is written as it is; only null is omitted. Implied for a nullable property.</summary>
+    public bool KeepEmpty { get; set; }
+
     /// <summary>JSON has the duration as text such as <c>5s</c>, not in nanoseconds.</summary>
     public bool AsText { get; set; }
 }
