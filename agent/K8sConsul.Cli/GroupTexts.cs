@@ -27,6 +27,30 @@ internal static class GroupTexts
           Each subcommand has a help of its own.
         """;
 
+    public const string Config = """
+        Usage: consul config <subcommand> [options] [args]
+
+          Manages config entries: the central settings for protocols, routing,
+          intentions, gateways and exported services.
+
+              $ consul config write web-defaults.hcl
+              $ consul config list -kind service-defaults
+              $ consul config read -kind service-defaults -name web
+        """;
+
+    public const string Intention = """
+        Usage: consul intention <subcommand> [options] [args]
+
+          Manages intentions: the rules for which services of the mesh may call each
+          other.
+
+          Let only "web" call "db", then see why "billing" cannot:
+
+              $ consul intention create -deny '*' db
+              $ consul intention create web db
+              $ consul intention check -explain billing db
+        """;
+
     public const string Connect = """
         Usage: consul connect <subcommand> [options] [args]
 

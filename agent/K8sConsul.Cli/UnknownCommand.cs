@@ -1,13 +1,9 @@
 namespace K8sConsul.Cli;
 
-/// <summary>What is said of words that name no command: which one may be meant, or that this build does not have it yet.</summary>
+/// <summary>Suggests a command for words that name none.</summary>
 internal static class UnknownCommand
 {
-    /// <summary>Commands of Consul 1.8.7 that are still to come. Take a name out when its command arrives.</summary>
-    internal static readonly string[] Unbuilt =
-    [
-        "config", "intention",
-    ];
+    private const int SuggestionsMax = 3;
 
     /// <param name="group">The command whose sub-command was wanted; empty for the program itself.</param>
     /// <param name="word">What was given in the place of one.</param>
@@ -15,16 +11,12 @@ internal static class UnknownCommand
     public static string? Explain(string group, string word)
     {
         string name = group.Length == 0 ? word : $"{group} {word}";
-        if (Unbuilt.Contains(name, StringComparer.Ordinal))
-        {
-            return $"The command \"{name}\" of Consul does not exist in this build yet.";
-        }
-
-        return Meant(group, word) is { } meant ? $"There is no command \"{name}\". Did you mean \"{meant}\"?" : null;
+        string meant = string.Join(" or ", Meant(group, word).Select(static command => $"\"{command}\""));
+        return meant.Length > 0 ? $"There is no command \"{name}\". Did you mean {meant}?" : null;
     }
 
-    /// <summary>The sibling that is written most alike, or else a command below whose own word it is: <c>get</c> for <c>kv get</c>.</summary>
-    private static string? Meant(string group, string word)
+    /// <summary>The sibling that is written most alike, or else the commands below whose own word it is: <c>get</c> for <c>kv get</c>.</summary>
+    private static IEnumerable<string> Meant(string group, string word)
     {
         string prefix = group.Length == 0 ? string.Empty : group + " ";
         string[] below = [.. CommandTable.Entries.Select(static entry => entry.Key).Where(name => name.StartsWith(prefix, StringComparison.Ordinal))];
@@ -35,7 +27,7 @@ internal static class UnknownCommand
             .OrderBy(static candidate => candidate.Mistakes)
             .Select(static candidate => candidate.Name)
             .FirstOrDefault();
-        return alike ?? below.FirstOrDefault(name => name.EndsWith(' ' + word, StringComparison.Ordinal));
+        return alike is null ? below.Where(name => name.EndsWith(' ' + word, StringComparison.Ordinal)).Take(SuggestionsMax) : [alike];
     }
 
     /// <summary>In a short word two mistakes can make any other.</summary>

@@ -64,10 +64,9 @@ public sealed class CommandTableTests
     [InlineData("membres", "There is no command \"membres\". Did you mean \"members\"?", 127)]
     [InlineData("service register x.json", "There is no command \"service\". Did you mean \"services\"?", 127)]
     [InlineData("list-peers", "There is no command \"list-peers\". Did you mean \"operator raft list-peers\"?", 127)]
-    [InlineData("get a", "There is no command \"get\". Did you mean \"kv get\"?", 127)]
+    [InlineData("get a", "There is no command \"get\". Did you mean \"intention get\" or \"kv get\"?", 127)]
     [InlineData("kv gte a", "There is no command \"kv gte\". Did you mean \"kv get\"?", 1)]
     [InlineData("operator list-peers", "There is no command \"operator list-peers\". Did you mean \"operator raft list-peers\"?", 1)]
-    [InlineData("config list", "The command \"config\" of Consul does not exist in this build yet.", 127)]
     public void Words_that_name_no_command_are_explained(string arguments, string explanation, int code)
     {
         using var error = new MemoryStream();
@@ -77,18 +76,12 @@ public sealed class CommandTableTests
     }
 
     [Fact]
-    public void What_is_said_not_to_exist_does_not()
-    {
-        Assert.DoesNotContain(UnknownCommand.Unbuilt, name => CommandTable.Create(name, _nowhere) is not null);
-    }
-
-    [Fact]
     public void The_program_s_help_lists_commands_in_columns()
     {
         string help = HelpText.OfProgram();
         Assert.StartsWith("Usage: consul [--version] [--help] <command> [<args>]\n\nAvailable commands are:\n", help, StringComparison.Ordinal);
-        Assert.Contains("\n    kv              Interact with the key-value store\n", help, StringComparison.Ordinal);
+        Assert.Contains("\n    kv              Read and write the key/value store\n", help, StringComparison.Ordinal);
         Assert.DoesNotContain("kv get", help, StringComparison.Ordinal);
-        Assert.EndsWith("    watch           Watch for changes in Consul\n", help, StringComparison.Ordinal);
+        Assert.EndsWith("    watch           Run a program whenever a query's result changes\n", help, StringComparison.Ordinal);
     }
 }

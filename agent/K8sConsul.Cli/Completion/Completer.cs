@@ -8,7 +8,8 @@ internal static class Completer
     private static readonly string[] _programFlags = ["-autocomplete-install", "-autocomplete-uninstall", "-help", "-version"];
 
     /// <summary>Commands whose arguments are files.</summary>
-    private static readonly string[] _takeFiles = ["services deregister", "services register", "snapshot inspect", "snapshot restore", "snapshot save", "validate"];
+    private static readonly string[] _takeFiles =
+        ["config write", "services deregister", "services register", "snapshot inspect", "snapshot restore", "snapshot save", "validate"];
 
     /// <param name="request">The line.</param>
     /// <param name="replaced">What the shell puts a choice in the place of; null for the last word. Bash takes a word apart at <c>=</c>.</param>
@@ -27,12 +28,12 @@ internal static class Completer
         IReadOnlyCollection<Flag> flags = command.OfferedFlags;
         if (request.Last.StartsWith('-'))
         {
-            return FlagOrValue(flags, request.Last, replaced);
+            return FlagOrValue(command, request.Last, replaced);
         }
 
         if (arguments is [.., ['-', ..] before] && flags.FirstOrDefault(flag => !flag.IsBoolean && flag.Name == before.TrimStart('-')) is { } valued)
         {
-            return ValuesOf(valued, request.Last);
+            return ValuesOf(command, valued, request.Last);
         }
 
         return _takeFiles.Contains(name, StringComparer.Ordinal) ? FileChoices.Of(request.Last)
@@ -68,24 +69,24 @@ internal static class Completer
             .Select(entry => entry.Key[prefix.Length..]);
     }
 
-    private static IEnumerable<string> FlagOrValue(IReadOnlyCollection<Flag> flags, string last, string? replaced)
+    private static IEnumerable<string> FlagOrValue(Command command, string last, string? replaced)
     {
         int equals = last.IndexOf('=', StringComparison.Ordinal);
         if (equals < 0)
         {
             string dashes = last.StartsWith("--", StringComparison.Ordinal) ? "--" : "-";
-            return Matching(flags.Select(flag => dashes + flag.Name), last);
+            return Matching(command.OfferedFlags.Select(flag => dashes + flag.Name), last);
         }
 
-        Flag? named = flags.FirstOrDefault(flag => flag.Name == last[..equals].TrimStart('-'));
+        Flag? named = command.OfferedFlags.FirstOrDefault(flag => flag.Name == last[..equals].TrimStart('-'));
         string shown = replaced?.Contains('=', StringComparison.Ordinal) == false ? string.Empty : last[..(equals + 1)];
-        return named is null ? [] : ValuesOf(named, last[(equals + 1)..]).Select(value => shown + value);
+        return named is null ? [] : ValuesOf(command, named, last[(equals + 1)..]).Select(value => shown + value);
     }
 
-    private static IEnumerable<string> ValuesOf(Flag flag, string begun)
+    private static IEnumerable<string> ValuesOf(Command command, Flag flag, string begun)
     {
         return flag.IsBoolean ? Matching(["false", "true"], begun)
-            : FlagValues.Of(flag.Name) is { } words ? Matching(words, begun)
+            : FlagValues.Of(command, flag.Name) is { } words ? Matching(words, begun)
             : FlagValues.IsFile(flag.Name) ? FileChoices.Of(begun)
             : [];
     }

@@ -1,25 +1,30 @@
+using K8sConsul.Cli.Commands.Config;
 using K8sConsul.Cli.Commands.Debugging;
+using K8sConsul.Mesh;
 
 namespace K8sConsul.Cli.Completion;
 
-/// <summary>What flags take, where there are few words for it. Flags of one name take the same in all commands.</summary>
+/// <summary>What flags take, where there are few words for it.</summary>
 internal static class FlagValues
 {
     private static readonly string[] _fileEndings = ["-file", "-dir", "-path", "client-cert", "client-key"];
 
     /// <returns>Null when it may be anything.</returns>
-    public static IEnumerable<string>? Of(string flag) => flag switch
+    public static IEnumerable<string>? Of(Command command, string flag) => flag switch
     {
         "bind-type" => ["role", "service"],
         "capture" => DebugTargets.All,
         "config-format" => ["hcl", "json"],
         "format" => ["json", "pretty"],
+        "kind" when command is ConfigCommand => ConfigEntryKinds.Names,
         "log-level" => ["debug", "err", "info", "trace", "warn"],
+        "protocol" when command is MeshCommand => ["grpc", "http", "http2", "tcp"],
         "state" => ["any", "critical", "passing", "warning"],
         "token-locality" => ["global", "local"],
         "type" => ["checks", "event", "key", "keyprefix", "nodes", "service", "services"],
         _ => null,
     };
 
-    public static bool IsFile(string flag) => Array.Exists(_fileEndings, ending => flag.EndsWith(ending, StringComparison.Ordinal));
+    public static bool IsFile(string flag) =>
+        flag == "filename" || Array.Exists(_fileEndings, ending => flag.EndsWith(ending, StringComparison.Ordinal));
 }

@@ -25,6 +25,9 @@ public sealed class CompletionTests
     [InlineData("consul kv put a @{dir}/backup.", "@{dir}/backup.snap")]
     [InlineData("consul validate {dir}/none/", "")]
     [InlineData("consul members -ca-file {dir}/backup.", "{dir}/backup.snap")]
+    [InlineData("consul config read -kind service-r", "service-resolver service-router")]
+    [InlineData("consul services register -kind service-r", "")]
+    [InlineData("consul config write {dir}/backup.", "{dir}/backup.snap")]
     [InlineData("consul members ", "")]
     public void A_line_is_completed(string line, string choices, int cursor = 0, string? word = null)
     {

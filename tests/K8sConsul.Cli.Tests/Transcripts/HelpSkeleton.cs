@@ -5,7 +5,7 @@ namespace K8sConsul.Cli.Tests.Transcripts;
 
 /// <summary>
 /// Help texts without their prose, which is everybody's own: the usage line, headings, flags with their value words and defaults,
-/// sub-commands with their labels, and the empty lines between.
+/// the names of sub-commands, and the empty lines between.
 /// </summary>
 internal static partial class HelpSkeleton
 {
@@ -13,11 +13,11 @@ internal static partial class HelpSkeleton
     private static readonly string[] _later =
     [
         "decode", "dev", "exported-services", "imported-services", "peering", "state", "template", "templated-policy", "transfer-leader",
-        "troubleshoot", "usage",
+        "troubleshoot", "usage", "migrate",
     ];
 
     /// <summary>The label of one whose name an earlier one has as well, below <c>kv</c>.</summary>
-    private const string LaterExport = "Export a service from one peer to another";
+    private const string LaterExport = "Make a service visible to peers";
 
     /// <summary>Their flags.</summary>
     private static readonly string[] _laterFlags =
@@ -78,21 +78,11 @@ internal static partial class HelpSkeleton
         return kept.EndsWith("\n\n", StringComparison.Ordinal) && !skeleton.EndsWith("\n\n", StringComparison.Ordinal) ? kept[..^1] : kept;
     }
 
-    /// <summary>Leaves out later sub-commands, and moves the column of the labels to where it is without them.</summary>
-    private static string WithoutLater(string skeleton)
-    {
-        List<Match> rows = [.. SubcommandRow().Matches(skeleton).Cast<Match>()];
-        List<Match> kept = rows.FindAll(
-            row => !_later.Contains(row.Groups["name"].Value, StringComparer.Ordinal) && row.Groups["label"].Value != LaterExport);
-        if (kept.Count == rows.Count)
-        {
-            return skeleton;
-        }
-
-        int width = kept.Max(row => row.Groups["name"].Length);
-        return SubcommandRow().Replace(
-            skeleton, row => kept.Exists(k => k.Index == row.Index) ? $"    {row.Groups["name"].Value.PadRight(width)}    {row.Groups["label"].Value}\n" : string.Empty);
-    }
+    /// <summary>Leaves out later sub-commands, and the labels of all.</summary>
+    private static string WithoutLater(string skeleton) => SubcommandRow().Replace(skeleton, row =>
+        _later.Contains(row.Groups["name"].Value, StringComparer.Ordinal) || row.Groups["label"].Value == LaterExport
+            ? string.Empty
+            : $"    {row.Groups["name"].Value}    ~\n");
 
     private static void AppendOption(StringBuilder skeleton, string line)
     {

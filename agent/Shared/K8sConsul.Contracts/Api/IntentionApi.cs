@@ -31,6 +31,12 @@ public static class IntentionApi
         new ConsulRequest<bool>("GET", Root + "/check", static answer => Member(answer, "Allowed").ValueKind == JsonValueKind.True)
             .With("source", source).With("destination", destination).With(options);
 
+    /// <summary>The verdict when no rule matches. Null from HashiCorp's Consul, which does not report it.</summary>
+    public static ConsulRequest<bool?> DefaultAllow(string source, string destination, QueryOptions? options = null) =>
+        new ConsulRequest<bool?>("GET", Root + "/check", static answer =>
+            Body(answer).TryGetProperty("DefaultAllow", out JsonElement allow) ? allow.ValueKind == JsonValueKind.True : null)
+            .With("source", source).With("destination", destination).WithFlag("explain").With(options);
+
     /// <summary>Creates an intention that has an ID, and returns the ID.</summary>
     public static ConsulRequest<string> Create(ReadOnlyMemory<byte> json, QueryOptions? options = null) =>
         new ConsulRequest<string>("POST", Root, static answer => Member(answer, "ID").ToString()) { Body = json }.With(options);
@@ -52,9 +58,13 @@ public static class IntentionApi
         new ConsulRequest<Nothing>("DELETE", Root + "/exact", ApiRequest.ReadNothing)
             .With("source", source).With("destination", destination).With(options);
 
-    private static JsonElement Member(ConsulAnswer answer, string name) =>
+    private static JsonElement Body(ConsulAnswer answer) =>
         answer.RequireOk().ReadJson(Json.JsonElement) is { ValueKind: JsonValueKind.Object } body
-        && body.TryGetProperty(name, out JsonElement member)
+            ? body
+            : throw new ConsulException("the response is not a JSON object");
+
+    private static JsonElement Member(ConsulAnswer answer, string name) =>
+        Body(answer).TryGetProperty(name, out JsonElement member)
             ? member
             : throw new ConsulException($"the response has no member \"{name}\"");
 }

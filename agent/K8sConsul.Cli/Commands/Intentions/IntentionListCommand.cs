@@ -1,0 +1,33 @@
+using K8sConsul.Cli.Output;
+using K8sConsul.Contracts.Api;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Mesh;
+
+namespace K8sConsul.Cli.Commands.Intentions;
+
+internal sealed class IntentionListCommand(Terminal terminal) : IntentionCommand(terminal)
+{
+    protected override string UsageText => """
+        Usage: consul intention list [options]
+
+          Prints all intentions by precedence. One that has HTTP permissions has no
+          action. The exit code is 2 if there are no intentions.
+
+        """;
+
+    protected override int Execute(ConsulClient client, IReadOnlyList<string> arguments)
+    {
+        List<Intention> intentions =
+            Attempt("Failed to retrieve the intentions list", () => client.Send(IntentionApi.List(Http.Query)).Value.ConvertAll(Decode));
+        if (intentions.Count == 0)
+        {
+            Terminal.Error("There are no intentions.");
+            return ExitCode.NothingFound;
+        }
+
+        return Print(Columns.Format([["ID", "Source", "Action", "Destination", "Precedence"], .. intentions.Select(Row)]));
+    }
+
+    private static string[] Row(Intention intention) =>
+        [intention.Id, SourceOf(intention), intention.Action, intention.DestinationName, $"{intention.Precedence}"];
+}
