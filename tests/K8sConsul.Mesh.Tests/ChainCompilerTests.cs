@@ -50,7 +50,8 @@ public sealed class ChainCompilerTests
     {
         IEnumerable<string> splitters = Enumerable.Range(0, levels).SelectMany(i => "ab".Select(name =>
             $"service-splitter {name}{i} 'Splits':[{{'Weight':50,'Service':'a{i + 1}'}},{{'Weight':50,'Service':'b{i + 1}'}}]"));
-        Assert.False(ChainCompiler.TryCompile(Entries([AllHttp, .. splitters]), _request with { Service = "a0" }, out _, out string? error));
+        ConfigEntrySet entries = Entries([AllHttp, .. splitters]);
+        Assert.False(ChainCompiler.TryCompile(entries, _request with { Service = "a0" }, out _, out string? error));
         AssertError("too large", error);
     }
 

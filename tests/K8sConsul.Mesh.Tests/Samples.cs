@@ -15,7 +15,8 @@ internal static class Samples
     public static ConfigEntry Entry(string text)
     {
         string[] parts = text.Split(' ', 3);
-        return MeshJson.ParseEntry(Json($"{{'Kind':'{parts[0]}','Name':'{parts[1]}'{(parts.Length > 2 ? "," + parts[2] : "")}}}")).Normalize();
+        string members = parts.Length > 2 ? "," + parts[2] : string.Empty;
+        return MeshJson.ParseEntry(Json($"{{'Kind':'{parts[0]}','Name':'{parts[1]}'{members}}}")).Normalize();
     }
 
     public static ConfigEntrySet Entries(params IEnumerable<string> texts) => new(texts.Select(Entry));

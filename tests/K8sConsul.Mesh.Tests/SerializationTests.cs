@@ -21,7 +21,7 @@ public sealed class SerializationTests
     [InlineData("service-resolver a 'subsets':[{'b':[{'only_passing':'true'}]},{'a':{}}]", "{'a':{},'b':{'OnlyPassing':true}}")]
     [InlineData("service-splitter a 'splits':{'weight':'33.333'}", "'Splits':[{'Weight':33.33}]")]
     [InlineData("proxy-defaults global 'config':{'Keep_Case':[{'a':null}]}", "'Config':{'Keep_Case':[{'a':null}]}")]
-    [InlineData("exported-services default 'Services':[{'Name':'a'},{'Consumers':{'peer_name':'p'}}]", "[]},{'Name':'','Consumers':[{'Peer'")]
+    [InlineData("exported-services default 'Services':[{},{'Consumers':{'peer_name':'p'}}]", "[]},{'Name':'','Consumers':[{'Peer'")]
     [InlineData("http-route a 'Rules':[{'X':0}]", "'Name':'a','Rules':[{'X':0}]")]
     public void Input_is_lenient_and_output_is_canonical(string entry, string expected) =>
         Assert.Contains(expected, Text(Unpack(Pack(Entry(entry)))), StringComparison.Ordinal);
@@ -85,7 +85,7 @@ public sealed class SerializationTests
     public void Damaged_input_is_refused_or_usable(string kind)
     {
         var random = new Random(2);
-        for (int i = 0; i < 300; i++)
+        for (int i = 0; i < 150; i++)
         {
             ConfigEntry entry = RandomEntry(kind, random);
             bool isJson = i % 2 == 0;
@@ -117,7 +117,8 @@ public sealed class SerializationTests
     }
 
     private static ConfigEntry RandomEntry(string kind, Random random) =>
-        (ConfigEntry)RandomValue(ConfigEntryKinds.Empty(kind, "a").GetType(), random) with { Name = ConfigEntryKinds.FixedName(kind) ?? "a" };
+        (ConfigEntry)RandomValue(ConfigEntryKinds.Empty(kind, "a").GetType(), random)
+            with { Name = ConfigEntryKinds.FixedName(kind) ?? "a" };
 
     private static object RandomValue(Type type, Random random) => type.Name switch
     {

@@ -103,7 +103,8 @@ public sealed class ValidationTests
         AssertError(error, ConfigEntryGraph.CheckDelete(Entries(AllHttp, user), "proxy-defaults", "global"));
 
     [Theory]
-    [InlineData("service-resolver a 'Failover':{'*':{'Targets':[{'Service':'b'},{'Service':'c','Peer':'p'}]}}", "Service:a", "Service:a! Service:b")]
+    [InlineData("service-resolver a 'Failover':{'*':{'Targets':{'Service':'b'}}}", "Service:a", "Service:a! Service:b")]
+    [InlineData("service-resolver a 'Redirect':{'Service':'b','Peer':'p'}", "Service:a", "Service:a!")]
     [InlineData(Layer7, "Intentions:a", "Intentions:a!")]
     [InlineData(Ingress, "Service:g", "Mesh:g!")]
     [InlineData(AllHttp, "", "Mesh:global!")]

@@ -113,7 +113,8 @@ public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClass
     [InlineData("intention create -deny -file -", 1, "cannot be used with -file")]
     [InlineData("intention create team/a b", 1, "Enterprise")]
     [InlineData("connect expose -service a -ingress-gateway g -port 4294967297", 1, "between 1 and 65535")]
-    public Task Mistakes_are_explained(string command, int code, string error, string input = "") => ExpectAsync(command, code, error, input);
+    public Task Mistakes_are_explained(string command, int code, string error, string input = "") =>
+        ExpectAsync(command, code, error, input);
 
     private async Task<string> ExpectAsync(string command, int code, string pattern, string input = "")
     {
