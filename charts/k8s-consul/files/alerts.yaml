@@ -121,3 +121,10 @@ groups:
         annotations:
           summary: '{{ $value }} mesh resources of the ConsulCluster {{ $labels.consul_cluster }} are not in effect.'
           description: Their Synced conditions and Events say why.
+      - alert: ConsulMeshRootCaExpires
+        expr: min by (namespace, job) ({__name__=~"consul(_.+)?_mesh_active_root_ca_expiry"}) < 30 * 86400
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The root CA of the Consul service mesh expires in {{ $value | humanizeDuration }}.
+          description: If you provided it, replace it with "consul connect ca set-config". Otherwise read the leader's log.

@@ -30,6 +30,7 @@ public sealed partial class AlertTests
         ("ConsulMeshCertificateExpires", 57, [("consul_proxy_certificate_expiry_timestamp_seconds", "3600" + Constant)]),
         ("ConsulMeshProxyDisconnected", 10, [("consul_proxy_agent_up", "0" + Constant)]),
         ("ConsulMeshResourcesUnsynced", 15, [("k8sconsul_mesh_resources_unsynced", "1" + Constant)]),
+        ("ConsulMeshRootCaExpires", 15, [("consul_a_mesh_active_root_ca_expiry", "86400" + Constant)]),
     ];
 
     [Fact]

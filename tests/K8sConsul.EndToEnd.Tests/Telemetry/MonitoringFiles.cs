@@ -19,13 +19,15 @@ internal static partial class MonitoringFiles
                 .SelectMany(panel => panel.GetProperty("targets").EnumerateArray().Select(target => target.GetProperty("expr").GetString()!.Replace("$__rate_interval", "5m", StringComparison.Ordinal))),
         ];
         Assert.NotEmpty(queries);
-        return [.. queries, .. Metric().Matches(File.ReadAllText(Alerts)).Select(static match => $"sum(count_over_time({match.Value}[5m]))").Distinct(StringComparer.Ordinal)];
+
+        // A cluster without a mesh has none of its metrics.
+        IEnumerable<string> metrics = Metric().Matches(File.ReadAllText(Alerts)).Select(static match => match.Value)
+            .Where(static name => !name.Contains("_mesh_", StringComparison.Ordinal))
+            .Where(static name => !name.StartsWith("consul_proxy_", StringComparison.Ordinal));
+        return [.. queries, .. metrics.Select(static name => $"sum(count_over_time({name}[5m]))").Distinct(StringComparer.Ordinal)];
     }
 
-    /// <summary>The names in <c>by (…)</c> are labels. The metrics of the mesh are left out: a cluster without one has none.</summary>
-    [GeneratedRegex(
-        """\{__name__=~"[^"]+"\}|(?<!by \([^)]*)\b(consul|k8sconsul|registrator|process)_(?!proxy_|mesh_)\w+""",
-        RegexOptions.ExplicitCapture,
-        1000)]
+    /// <summary>The names in <c>by (…)</c> are labels.</summary>
+    [GeneratedRegex("""\{__name__=~"[^"]+"\}|(?<!by \([^)]*)\b(consul|k8sconsul|registrator|process)_\w+""", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Metric();
 }
