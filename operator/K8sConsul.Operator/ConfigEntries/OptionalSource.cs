@@ -10,6 +10,9 @@ internal sealed partial class OptionalSource(IResourceSource<MeshResource> sourc
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(30);
 
+    /// <summary>A namespaced installation without a mesh never gets the rule, and each denial is a line in the audit log.</summary>
+    private static readonly TimeSpan ForbiddenInterval = TimeSpan.FromMinutes(5);
+
     private readonly TaskCompletionSource _missing = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Completes when the kind is first found missing.</summary>
@@ -29,9 +32,9 @@ internal sealed partial class OptionalSource(IResourceSource<MeshResource> sourc
                 {
                     LogMissing(refused.Message);
                 }
-            }
 
-            await Task.Delay(PollInterval, time, cancellation);
+                await Task.Delay(refused.IsForbidden ? ForbiddenInterval : PollInterval, time, cancellation);
+            }
         }
     }
 
