@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Unicode;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Commands;
 
@@ -40,6 +41,13 @@ internal static class SnapshotJson
     public static void WriteRecord(GoJsonWriter json, CommandType type, ReadOnlySpan<byte> body)
     {
         var reader = new MsgPackReader(body);
+        if (type == CommandType.ConfigEntry)
+        {
+            // The record is a byte string with more MessagePack inside.
+            json.Value(GoJsonParser.Parse(MeshJson.Serialize(MeshPack.ReadEntry(ref reader))));
+            return;
+        }
+
         WriteValue(json, ref reader, binaryField: type == CommandType.Kv ? "Value" : "Hash", depth: 0);
     }
 
