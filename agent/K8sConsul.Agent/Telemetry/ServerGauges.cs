@@ -1,4 +1,7 @@
+using K8sConsul.Contracts.Model;
+using K8sConsul.Mesh;
 using K8sConsul.Server;
+using K8sConsul.Server.Endpoints;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State;
 
@@ -10,22 +13,33 @@ internal static class ServerGauges
     public static void Register(MetricsRegistry registry, ConsulServer server, string datacenter)
     {
         var label = new MetricLabel("datacenter", datacenter);
-        (ulong Index, int Count) services = default;
+        (ulong Index, ServiceUsage Usage) counted = (ulong.MaxValue, UsageEndpoints.Count(server.Store.Current));
         registry.Gauge("server.isLeader", () => server.Raft.View.IsLeader ? 1 : 0);
         registry.Gauge("state.nodes", () => server.Store.Current.NodeCount, label);
         registry.Gauge("state.service_instances", () => server.Store.Current.ServiceInstanceCount, label);
-        registry.Gauge("state.services", () => CountServices(server.Store.Current), label);
+        registry.Gauge("state.services", () => Usage().Services, label);
+        foreach (string kind in counted.Usage.ConnectServiceInstances.Keys)
+        {
+            registry.Gauge("state.connect_instances", () => Usage().ConnectServiceInstances[kind], label, new("kind", kind));
+        }
+
+        foreach (string kind in ConfigEntryKinds.Names)
+        {
+            registry.Gauge(
+                "state.config_entries", () => server.Store.Current.ConfigEntries(kind).Entries.Count(), label, new("kind", kind));
+        }
 
         // Counting visits every instance, so the result is kept for its index. The registry polls gauges under its lock.
-        int CountServices(StateSnapshot state)
+        ServiceUsage Usage()
         {
-            var (index, instances) = state.ServiceList();
-            if (index != services.Index)
+            StateSnapshot state = server.Store.Current;
+            ulong index = state.ServiceList().Index;
+            if (index != counted.Index)
             {
-                services = (index, instances.Select(static instance => instance.Service).Distinct(StringComparer.Ordinal).Count());
+                counted = (index, UsageEndpoints.Count(state));
             }
 
-            return services.Count;
+            return counted.Usage;
         }
     }
 }

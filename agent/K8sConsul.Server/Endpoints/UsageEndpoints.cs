@@ -52,20 +52,14 @@ public sealed class UsageEndpoints(StateReader reader, IClusterApi cluster, IDat
         return ApiResponse.Json(request, json => Write(json, usage, meta)).WithMeta(meta);
     }
 
-    internal static ServiceUsage Count(StateSnapshot state)
+    public static ServiceUsage Count(StateSnapshot state)
     {
         Dictionary<string, int> mesh = _meshKinds.Append(Native).Order(StringComparer.Ordinal).ToDictionary(static kind => kind, static _ => 0, StringComparer.Ordinal);
         var usage = new ServiceUsage { Nodes = state.NodeCount, ServiceInstances = state.ServiceInstanceCount, ConnectServiceInstances = mesh };
-        string? last = null;
+        var names = new HashSet<string>(StringComparer.Ordinal);
         foreach (ServiceRecord instance in state.ServiceList().Services)
         {
-            // They come in the order of their names.
-            if (!string.Equals(instance.Service, last, StringComparison.Ordinal))
-            {
-                usage.Services++;
-                last = instance.Service;
-            }
-
+            usage.Services += names.Add(instance.Service) ? 1 : 0;
             string kind = instance.ConnectNative ? Native : instance.Kind;
             if (mesh.TryGetValue(kind, out int count))
             {
