@@ -17,8 +17,10 @@ internal sealed class ConfigEntryModule
     private readonly ExportEndpoints _exports;
     private readonly IntentionReadEndpoints _intentionReads;
     private readonly IntentionWriteEndpoints _intentionWrites;
+    private readonly DiscoveryChainEndpoint _chains;
+    private readonly TopologyEndpoints _topology;
 
-    public ConfigEntryModule(ServerContext server, PeerGrants grants)
+    public ConfigEntryModule(ServerContext server, PeerGrants grants, Func<CancellationToken, Task> ensureCa)
     {
         _server = server;
         _writer = new ConfigEntryWriter(server.Store, server.Log);
@@ -27,10 +29,12 @@ internal sealed class ConfigEntryModule
         _exports = new ExportEndpoints(server.Reader, grants, server.Options.Datacenter);
         _intentionReads = new IntentionReadEndpoints(server.Reader, server.Options.Mesh.AllowsByDefault);
         _intentionWrites = new IntentionWriteEndpoints(_writer, server.Time);
+        _chains = new DiscoveryChainEndpoint(server.Reader, server.Options.Datacenter, ensureCa);
+        _topology = new TopologyEndpoints(server.Reader, server.Options.Datacenter, server.Options.Mesh);
     }
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<ConfigEntryModule> bind) =>
-        [.. EntryRoutes(bind), .. IntentionRoutes(bind)];
+        [.. EntryRoutes(bind), .. IntentionRoutes(bind), .. ServiceRoutes(bind)];
 
     public IEnumerable<Func<CancellationToken, Task>> LeaderDuties()
     {
@@ -99,6 +103,24 @@ internal sealed class ConfigEntryModule
 
         static ApiRoute Route(string path, params ApiOperation[] operations) =>
             new("/v1/connect/intentions" + path, operations) { BodyBytesMax = BodyBytesMax, Primary = PrimaryShare.Writes };
+    }
+
+    private static ApiRoute[] ServiceRoutes(RouteBinder<ConfigEntryModule> bind)
+    {
+        Permission read = Permission.To(AclAccess.Read, AclResource.Service, static request => request.Argument);
+        return
+        [
+            new(
+                "/v1/discovery-chain/",
+                bind.Get(ApiScope.Read, read, static m => m.WithMesh(m._chains.ReadAsync)),
+                bind.Post(ApiScope.Read, read, static m => m.WithMesh(m._chains.ReadAsync)))
+            {
+                BodyBytesMax = BodyBytesMax,
+            },
+            new("/v1/internal/ui/service-topology/", bind.Get(ApiScope.Read, read, static m => m._topology.TopologyAsync)),
+            new("/v1/internal/ui/gateway-services-nodes/", bind.Get(ApiScope.Read, read, static m => m._topology.GatewayServicesAsync)),
+            new("/v1/internal/ui/gateway-intentions/", bind.Get(ApiScope.Read, read, static m => m._topology.GatewayIntentionsAsync)),
+        ];
     }
 
     private ApiHandler WithMesh(ApiHandler handler) => _server.Options.Mesh.IsEnabled

@@ -13,7 +13,11 @@ namespace K8sConsul.Server.ConfigEntries;
 /// <summary>The duty of a secondary datacenter's leader: keeps a copy of the primary's config entries.</summary>
 /// <param name="readPage">Sends a query to the primary's <see cref="ConfigEntryReplicaEndpoint"/>.</param>
 internal sealed partial class ConfigEntryReplicator(
-    Func<ApiQuery, CancellationToken, ValueTask<ApiResponse>> readPage, StateStore store, ICommandLog log, TimeProvider time, ILogger logger)
+    Func<ApiQuery, CancellationToken, ValueTask<ApiResponse>> readPage,
+    StateStore store,
+    ICommandLog log,
+    TimeProvider time,
+    ILogger logger)
 {
     /// <summary>Bounds how long a local restore goes unnoticed.</summary>
     private const string Wait = "60s";

@@ -40,6 +40,12 @@ internal sealed class ConfigEntryWriter(StateStore store, ICommandLog log)
                     return false;
                 }
 
+                // The first mesh record shuts out older servers for good, which deleting nothing must not do.
+                if (!state.KnowsMesh && changes.All(change => change.IsDeletion && Stored(state, change) is null))
+                {
+                    return true;
+                }
+
                 if ((await log.ApplyAsync(RequireDecodable(CommandFor(state, changes))).ConfigureAwait(false)).Result.Succeeded)
                 {
                     return true;

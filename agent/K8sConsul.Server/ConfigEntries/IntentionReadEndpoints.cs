@@ -76,7 +76,7 @@ internal sealed class IntentionReadEndpoints(StateReader reader, bool allowsByDe
             (state, watches) => (state.Whole.ConfigEntriesIndex, Array.ConvertAll(services, service =>
                 (bySource ? state.Whole.IntentionsFrom(service, watches) : state.Whole.IntentionsTo(service, watches)).Intentions)),
             matches => MeshResponses.Of(request, names.Zip(matches).ToDictionary(
-                static match => match.First, static object? (match) => match.Second.Count > 0 ? match.Second : null, StringComparer.Ordinal)),
+                static pair => pair.First, static object? (pair) => pair.Second.Count > 0 ? pair.Second : null, StringComparer.Ordinal)),
             tellConsistency: false,
             cancellationToken);
     }
@@ -97,6 +97,12 @@ internal sealed class IntentionReadEndpoints(StateReader reader, bool allowsByDe
             json.BeginObject();
             json.Name("Allowed"u8);
             json.Bool(intentions.For(key.Source, key.Peer).Connection.Allowed);
+            if (request.Query.Has("explain"))
+            {
+                json.Name("DefaultAllow"u8);
+                json.Bool(allowsByDefault);
+            }
+
             json.EndObject();
         }));
     }

@@ -79,7 +79,17 @@ internal sealed class IntentionWriteEndpoints(ConfigEntryWriter writer, TimeProv
     {
         try
         {
-            return MeshJson.Parse<Intention>(request.Body.Span);
+            // Consul ignores unknown fields here. In a permission, a misspelt condition would allow more than was meant.
+            object? tree = MeshJson.ParseTree(request.Body.Span);
+            if (tree is IReadOnlyDictionary<string, object?> fields)
+            {
+                Dictionary<string, object?> permissions = fields
+                    .Where(static pair => pair.Key.Equals(nameof(Intention.Permissions), StringComparison.OrdinalIgnoreCase))
+                    .ToDictionary(StringComparer.Ordinal);
+                _ = MeshTree.Decode<Intention>(permissions, strict: true);
+            }
+
+            return MeshTree.Decode<Intention>(tree);
         }
         catch (MeshFormatException failure)
         {

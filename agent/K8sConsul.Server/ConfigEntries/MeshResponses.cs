@@ -8,7 +8,8 @@ namespace K8sConsul.Server.ConfigEntries;
 internal static class MeshResponses
 {
     /// <param name="value">A record, or a list or map of records.</param>
-    public static ApiResponse Of(ApiRequest request, object value) => ApiResponse.Json(request, json => Write(json, MeshTree.Encode(value)));
+    public static ApiResponse Of(ApiRequest request, object value) =>
+        ApiResponse.Json(request, json => Write(json, MeshTree.Encode(value)));
 
     /// <remarks>ACLs apply before the filter, or the header would reveal whether a hidden record matches.</remarks>
     public static ApiResponse ListOf<T>(ApiRequest request, IEnumerable<T> records, Func<T, bool> mayRead, Predicate<T>? filter)

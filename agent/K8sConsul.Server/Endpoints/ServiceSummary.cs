@@ -1,3 +1,5 @@
+using K8sConsul.Mesh;
+using K8sConsul.Server.ConfigEntries;
 using K8sConsul.State;
 using K8sConsul.State.Records;
 
@@ -29,19 +31,33 @@ internal sealed class ServiceSummary(string name)
 
     public IReadOnlyList<string> ExternalSources => _externalSources ?? [];
 
-    /// <summary>Checks of a node count once for each instance on it.</summary>
+    /// <summary>Checks of a node count once for each instance on it. Those of the sidecars count too.</summary>
     public int Passing { get; private set; }
 
     public int Warning { get; private set; }
 
     public int Critical { get; private set; }
 
+    public bool IsConnectNative { get; private set; }
+
+    public bool HasProxy { get; private set; }
+
+    /// <summary>All its sidecars are transparent.</summary>
+    public bool HasTransparentProxy { get; private set; }
+
+    /// <summary>A terminating gateway represents it.</summary>
+    public bool HasGateway { get; private set; }
+
+    /// <summary>Of a gateway: how many services it serves.</summary>
+    public int LinkedServiceCount { get; private set; }
+
     /// <summary>0 for what needs somebody at once.</summary>
     public int Urgency => Critical > 0 ? 0 : Warning > 0 ? 1 : 2;
 
     /// <summary>One for each name, in the order of their bytes.</summary>
-    public static IReadOnlyList<ServiceSummary> Of(IEnumerable<HealthRecord> instances)
+    public static IReadOnlyList<ServiceSummary> Of(IEnumerable<HealthRecord> instances, StateSnapshot state)
     {
+        var sidecars = new List<HealthRecord>();
         var services = new Dictionary<string, ServiceSummary>(StringComparer.Ordinal);
         foreach (HealthRecord instance in instances)
         {
@@ -52,11 +68,44 @@ internal sealed class ServiceSummary(string name)
             }
 
             service.Add(instance);
+            if (instance.Service is { Kind: ProxyKind, Proxy: not null })
+            {
+                sidecars.Add(instance);
+            }
         }
 
+        IConfigEntries entries = state.ConfigEntryView();
+        foreach (HealthRecord sidecar in sidecars)
+        {
+            services.GetValueOrDefault(sidecar.Service.Proxy!.DestinationServiceName)?.AddSidecar(sidecar, entries);
+        }
+
+        AddGateways(services, state);
         ServiceSummary[] sorted = [.. services.Values];
         Array.Sort(sorted, static (left, right) => string.CompareOrdinal(left.Name, right.Name));
         return sorted;
+    }
+
+    private static void AddGateways(Dictionary<string, ServiceSummary> services, StateSnapshot state)
+    {
+        IConfigEntries entries = state.ConfigEntryView();
+        IEnumerable<ConfigEntry> ingresses = entries.OfKind(ConfigEntryKinds.IngressGateway);
+        foreach (ConfigEntry gateway in ingresses.Concat(entries.OfKind(ConfigEntryKinds.TerminatingGateway)))
+        {
+            var linked = state.GatewayServices(gateway.Name).Services.Select(static link => link.Service).ToHashSet(StringComparer.Ordinal);
+            services.GetValueOrDefault(gateway.Name)?.LinkedServiceCount = linked.Count;
+            foreach (string service in gateway is TerminatingGatewayEntry ? linked : [])
+            {
+                services.GetValueOrDefault(service)?.HasGateway = true;
+            }
+        }
+    }
+
+    private void AddSidecar(HealthRecord sidecar, IConfigEntries entries)
+    {
+        HasTransparentProxy = (HasTransparentProxy || !HasProxy) && ServiceTopology.IsTransparent(sidecar.Service.Proxy!, entries);
+        HasProxy = true;
+        Count(sidecar.Checks.Where(static check => check.ServiceId.Length > 0));
     }
 
     private void Add(HealthRecord instance)
@@ -83,7 +132,13 @@ internal sealed class ServiceSummary(string name)
             AddOnce(ref _externalSources, source);
         }
 
-        foreach (CheckRecord check in instance.Checks)
+        IsConnectNative |= service.ConnectNative;
+        Count(instance.Checks);
+    }
+
+    private void Count(IEnumerable<CheckRecord> checks)
+    {
+        foreach (CheckRecord check in checks)
         {
             switch (check.Status)
             {

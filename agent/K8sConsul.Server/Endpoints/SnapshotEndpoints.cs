@@ -5,6 +5,7 @@ using K8sConsul.MessagePack;
 using K8sConsul.Raft;
 using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Reading;
+using K8sConsul.Server.ConfigEntries;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State.Snapshots;
@@ -14,13 +15,10 @@ using SnapshotRaftServer = K8sConsul.Contracts.Model.SnapshotRaftServer;
 namespace K8sConsul.Server.Endpoints;
 
 /// <summary><c>/v1/snapshot</c>: the whole state as an archive, out and in.</summary>
-public sealed class SnapshotEndpoints(RaftHost raft, IConsistencyGate gate, TimeProvider time, RaftMetrics metrics)
+public sealed class SnapshotEndpoints(RaftHost raft, ReadableLog log, IConsistencyGate gate, TimeProvider time, RaftMetrics metrics)
 {
     /// <summary>Largest archive that is taken, and largest state that it may unpack to.</summary>
     internal const long StateBytesMax = 16L * 1024 * 1024 * 1024;
-
-    /// <summary>Checks that all servers can read what a snapshot contains. Null skips the check.</summary>
-    public ReadableLog? Readers { get; init; }
 
     /// <summary>GET: an archive of a state that holds everything acknowledged before; of whatever is here with <c>?stale</c>.</summary>
     internal async ValueTask<ApiResponse> SaveAsync(ApiRequest request, CancellationToken cancellationToken)
@@ -106,6 +104,7 @@ public sealed class SnapshotEndpoints(RaftHost raft, IConsistencyGate gate, Time
                 return ApiResponse.Text(500, error);
             }
 
+            await MeshRestore.RequireReadersAsync(log, state, cancellationToken).ConfigureAwait(false);
             state.Position = 0;
             long started = time.GetTimestamp();
             metrics.Restore.Increment();
@@ -116,9 +115,13 @@ public sealed class SnapshotEndpoints(RaftHost raft, IConsistencyGate gate, Time
             }
 
             metrics.RestoreUserSnapshot.Since(started);
-            return outcome.Skipped is { } skipped
-                ? ApiResponse.Text(200, $"Warning: these records of the snapshot are not supported and were not restored: {skipped}")
-                : ApiResponse.Empty();
+            List<string> warnings = [.. MeshRestore.Warnings(raft.State)];
+            if (outcome.Skipped is { } skipped)
+            {
+                warnings.Add($"Warning: these records of the snapshot are not supported and were not restored: {skipped}");
+            }
+
+            return warnings.Count > 0 ? ApiResponse.Text(200, string.Join('\n', warnings)) : ApiResponse.Empty();
         }
         finally
         {

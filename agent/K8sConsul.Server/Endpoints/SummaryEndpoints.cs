@@ -25,7 +25,9 @@ public sealed class SummaryEndpoints(StateReader reader)
             (state, watches) =>
             {
                 (ulong index, IReadOnlyList<HealthRecord> instances) = state.AllHealth(watches);
-                IReadOnlyList<ServiceSummary> services = ServiceSummary.Of(keep is null ? instances : instances.Where(instance => keep(instance)));
+                index = Math.Max(index, state.Whole.ConfigEntries(string.Empty, watches).Index);
+                IReadOnlyList<ServiceSummary> services =
+                    ServiceSummary.Of(keep is null ? instances : instances.Where(instance => keep(instance)), state.Whole);
                 return (index, first is { } count ? [.. services.OrderBy(static service => service.Urgency).Take(count)] : services);
             },
             services => ApiResponse.Json(request, json => CatalogEndpoints.WriteList(json, services, Write)),
@@ -80,6 +82,13 @@ public sealed class SummaryEndpoints(StateReader reader)
     private static void Write(GoJsonWriter json, ServiceSummary service)
     {
         json.BeginObject();
+        WriteFields(json, service, gatewayAddresses: []);
+        json.EndObject();
+    }
+
+    /// <param name="gatewayAddresses">Where an ingress gateway offers the service.</param>
+    internal static void WriteFields(GoJsonWriter json, ServiceSummary service, IReadOnlyList<string> gatewayAddresses)
+    {
         if (service.Kind.Length > 0)
         {
             json.Name("Kind"u8);
@@ -108,11 +117,34 @@ public sealed class SummaryEndpoints(StateReader reader)
         json.Number(service.Critical);
         json.Name("ExternalSources"u8);
         RecordJson.WriteTags(json, service.ExternalSources, nullable: true);
-
-        // Of gateways that config entries describe, which no part of this program reads.
         json.Name("GatewayConfig"u8);
         json.BeginObject();
+        if (service.LinkedServiceCount > 0)
+        {
+            json.Name("AssociatedServiceCount"u8);
+            json.Number(service.LinkedServiceCount);
+        }
+
+        if (gatewayAddresses.Count > 0)
+        {
+            json.Name("Addresses"u8);
+            RecordJson.WriteTexts(json, gatewayAddresses);
+        }
+
         json.EndObject();
-        json.EndObject();
+        WriteIfTrue(json, "TransparentProxy"u8, service.HasTransparentProxy);
+        WriteIfTrue(json, "ConnectNative"u8, service.IsConnectNative);
+        WriteIfTrue(json, "ConnectedWithProxy"u8, service.HasProxy);
+        WriteIfTrue(json, "ConnectedWithGateway"u8, service.HasGateway);
+    }
+
+    /// <summary>Keeps the list of a catalog without a mesh short.</summary>
+    private static void WriteIfTrue(GoJsonWriter json, ReadOnlySpan<byte> name, bool value)
+    {
+        if (value)
+        {
+            json.Name(name);
+            json.Bool(value);
+        }
     }
 }

@@ -185,9 +185,9 @@ public sealed class RaftHostTests
     {
         const byte EmptyMap = 0x80;
         await using TestPeer peer = await TestPeer.AloneAsync();
-        using var state = new MemoryStream([.. Archive("restored", "yes"), 12, EmptyMap, 12, EmptyMap, 29, EmptyMap, 77, EmptyMap]);
+        using var state = new MemoryStream([.. Archive("restored", "yes"), 35, EmptyMap, 35, EmptyMap, 29, EmptyMap, 77, EmptyMap]);
         RestoreOutcome outcome = await peer.Host.RestoreAsync(state, default).InTimeAsync();
-        Assert.Equal(new RestoreOutcome(Refused: null, "intentions (2), records of type 77 (1)"), outcome);
+        Assert.Equal(new RestoreOutcome(Refused: null, "peerings (2), records of type 77 (1)"), outcome);
         Assert.Equal("yes", peer.Value("restored"));
     }
 

@@ -18,7 +18,8 @@ internal static class UnenforcedSettings
         {
             ({ } own, _) when MayFilter(own.EnvoyExtensions) => "EnvoyExtensions of its service-defaults",
             (_, { } global) when MayFilter(global.EnvoyExtensions) => "EnvoyExtensions of proxy-defaults",
-            (_, { } global) when global.Config.GetValueOrDefault(PublicListener) is not (null or "") => $"{PublicListener} of proxy-defaults",
+            (_, { } global) when global.Config.GetValueOrDefault(PublicListener) is not (null or "") =>
+                $"{PublicListener} of proxy-defaults",
             _ => null,
         };
         if (setting is null)

@@ -131,7 +131,9 @@ internal static class Schema
     /// <summary>The destination is part of the key, because an ID can move from one entry to another.</summary>
     public static readonly Lookup<ConfigEntry> IntentionsById = DeclareMany(
         ConfigEntries,
-        static entry => SourcesOf(entry).Where(static s => s.LegacyId.Length > 0).Select(s => new TableKey(s.LegacyId) { Text = entry.Name }));
+        static entry => SourcesOf(entry)
+            .Where(static source => source.LegacyId.Length > 0)
+            .Select(source => new TableKey(source.LegacyId) { Text = entry.Name }));
 
     /// <summary>By the name of a table, or of a part of one.</summary>
     public static readonly Table<IndexRecord> Indexes = Declare<IndexRecord>(
