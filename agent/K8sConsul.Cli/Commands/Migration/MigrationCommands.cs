@@ -1,9 +1,33 @@
 namespace K8sConsul.Cli.Commands.Migration;
 
-/// <summary>The commands below <c>migrate</c>, for <see cref="CommandTable"/>.</summary>
+/// <summary>The part of the <see cref="CommandTable"/> below <c>consul migrate</c>.</summary>
 internal static class MigrationCommands
 {
-    public static IReadOnlyList<KeyValuePair<string, string>> Entries => [];
+    private const string Usage = """
+        Usage: consul migrate <subcommand> [options]
 
-    public static Command? Create(string name, Terminal terminal) => null;
+          Moves a datacenter from HashiCorp's Consul to K8sConsul, or back. Agents of
+          the two products cannot form one datacenter, so the state is copied to new
+          servers. The steps are "check", "run" and "finish".
+
+        """;
+
+    public static IReadOnlyList<KeyValuePair<string, string>> Entries =>
+    [
+        new("migrate", "Move a datacenter from or to HashiCorp's Consul"),
+        new("migrate check", "List what would not carry over"),
+        new("migrate export", "Save a snapshot that Consul 1.8.7 can restore"),
+        new("migrate finish", "List or remove nodes whose agents have not moved"),
+        new("migrate run", "Copy the state to new servers and compare both sides"),
+    ];
+
+    public static Command? Create(string name, Terminal terminal) => name switch
+    {
+        "migrate" => new CommandGroup(terminal, Usage),
+        "migrate check" => new MigrateCheckCommand(terminal),
+        "migrate export" => new MigrateExportCommand(terminal),
+        "migrate finish" => new MigrateFinishCommand(terminal),
+        "migrate run" => new MigrateRunCommand(terminal),
+        _ => null,
+    };
 }

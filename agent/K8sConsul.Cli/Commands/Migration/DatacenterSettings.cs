@@ -1,0 +1,69 @@
+using System.Text.Json;
+using K8sConsul.Contracts.Model;
+using K8sConsul.Go;
+
+namespace K8sConsul.Cli.Commands.Migration;
+
+/// <summary>The settings of a server that decide what its state means. No snapshot contains them.</summary>
+/// <param name="AclDefault"><c>allow</c> or <c>deny</c>; <c>allow</c> without ACLs.</param>
+/// <param name="IntentionDefault">What holds where no intention matches.</param>
+internal sealed record DatacenterSettings(string Name, bool HasAcls, string AclDefault, string IntentionDefault)
+{
+    public string Version { get; init; } = string.Empty;
+
+    public string NodeId { get; init; } = string.Empty;
+
+    public bool IsK8sConsul { get; init; }
+
+    public bool HasMesh { get; init; }
+
+    public bool HasKeyListPolicy { get; init; }
+
+    public static DatacenterSettings Of(AgentSelf self, bool isK8sConsul)
+    {
+        // Later releases of Consul have the ACL settings in a section.
+        string Setting(string name) =>
+            (Find(self.DebugConfig, name) ?? Find(Find(self.DebugConfig, "ACLResolverSettings"), name))?.ToString() ?? string.Empty;
+        bool hasAcls = Setting("ACLsEnabled") == bool.TrueString;
+        string aclDefault = !hasAcls || Setting("ACLDefaultPolicy") == "allow" ? "allow" : "deny";
+        string intentionDefault = Setting("DefaultIntentionPolicy") is { Length: > 0 } own ? own : aclDefault;
+        return new DatacenterSettings(self.Config.Datacenter, hasAcls, aclDefault, intentionDefault)
+        {
+            Version = self.Config.Version,
+            NodeId = self.Config.NodeID,
+            IsK8sConsul = isK8sConsul,
+            HasMesh = Setting("ConnectEnabled") == bool.TrueString,
+            HasKeyListPolicy = hasAcls && Setting("ACLEnableKeyListPolicy") == bool.TrueString,
+        };
+    }
+
+    public void CheckTarget(DatacenterSettings target, Findings findings)
+    {
+        (string Key, bool Differs)[] keys =
+        [
+            ("datacenter", Name != target.Name),
+            ("acl.enabled", HasAcls != target.HasAcls),
+            ("acl.default_policy", AclDefault != target.AclDefault),
+            ("acl.enable_key_list_policy", HasKeyListPolicy != target.HasKeyListPolicy),
+
+            // An export carries the default as an intention.
+            ("default_intention_policy", AclDefault == target.AclDefault
+                && target.IntentionDefault != IntentionDefault
+                && (target.IsK8sConsul || target.IntentionDefault != AclDefault)),
+        ];
+        foreach ((string key, _) in keys.Where(static key => key.Differs))
+        {
+            findings.Add(Severity.Blocker, $"{key} differs between source and target; configure the target like the source");
+        }
+
+        if (HasMesh && !target.HasMesh)
+        {
+            findings.Add(Severity.Note, "the service mesh is off on the target; set connect.enabled if you use it");
+        }
+    }
+
+    public override string ToString() => $"datacenter {GoText.Quote(Name)} ({(IsK8sConsul ? "K8sConsul" : "Consul " + Version)})";
+
+    private static JsonElement? Find(JsonElement? section, string name) =>
+        section is { ValueKind: JsonValueKind.Object } map && map.TryGetProperty(name, out JsonElement value) ? value : null;
+}

@@ -1,0 +1,78 @@
+using K8sConsul.State.Commands;
+using K8sConsul.State.Records;
+
+namespace K8sConsul.Cli.Commands.Migration;
+
+/// <summary>Prepares the catalog of a snapshot for servers that none of its agents has joined yet.</summary>
+/// <remarks>
+/// The leaders of both products remove a node that has <c>serfHealth</c> and is not a member, and with it its services, sessions and
+/// locks. So that check is replaced by <see cref="PendingCheck"/>. When the agent joins, the leader adds <c>serfHealth</c> again, and the
+/// agent's anti-entropy removes the check that it does not know.
+/// </remarks>
+internal static class Handover
+{
+    public const string PendingCheck = "_migration";
+
+    public static StateArchive Prepare(StateArchive source, Findings findings)
+    {
+        List<StateRecord> catalog = [];
+        foreach (StateRecord record in source.Records.Where(static record => record.Type == CommandType.Register))
+        {
+            if (record.Decode().Text("PeerName") is { Length: > 0 } peer)
+            {
+                // Otherwise they would become local instances.
+                findings.Add(Severity.Loss, new ItemId(ItemId.Peering, peer), "imported nodes and services are not copied");
+            }
+            else
+            {
+                catalog.Add(record);
+            }
+        }
+
+        var inventory = new Inventory(source with { Records = catalog });
+        HashSet<string> inUse = NodesInUse(source, inventory, findings);
+        List<StateRecord> records = [];
+        foreach (StateRecord record in catalog)
+        {
+            Fields registration = record.Decode();
+            (ItemId id, Fields part) = ItemId.OfRegistration(registration).Last();
+            if (inventory.IsServer(id.Node) && (!inUse.Contains(id.Node) || IsOfConsulService(id, part)))
+            {
+                continue;
+            }
+
+            if (id is { Kind: ItemId.Check, Name: CheckRecord.SerfHealthId })
+            {
+                part["CheckID"] = PendingCheck;
+                part["Name"] = "Migration";
+                part["Output"] = "The agent has not joined the new servers yet";
+            }
+
+            records.Add(StateRecord.Of(CommandType.Register, registration));
+        }
+
+        return source with { Records = [.. records, .. source.Records.Where(static record => record.Type != CommandType.Register)] };
+    }
+
+    private static bool IsOfConsulService(ItemId id, Fields part) =>
+        id is { Kind: ItemId.Service, Name: "consul" } || part.Text("ServiceID") == "consul";
+
+    /// <summary>Nodes that have more than what every server has.</summary>
+    private static HashSet<string> NodesInUse(StateArchive source, Inventory catalog, Findings findings)
+    {
+        HashSet<string> nodes = catalog.Ids
+            .Where(static id => id.Kind != ItemId.NodeKind && id.Name is not ("consul" or CheckRecord.SerfHealthId))
+            .Select(static id => id.Node)
+            .Concat(source.All(CommandType.Session).Select(static session => session.Text("Node")))
+            .ToHashSet(StringComparer.OrdinalIgnoreCase);
+        foreach (string server in nodes.Where(catalog.IsServer))
+        {
+            findings.Add(
+                Severity.Note,
+                new ItemId(ItemId.NodeKind, server),
+                "this server has services, checks or sessions; to keep them, restart it as a client");
+        }
+
+        return nodes;
+    }
+}

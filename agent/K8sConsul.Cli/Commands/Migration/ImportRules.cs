@@ -1,0 +1,110 @@
+using K8sConsul.Acl;
+using K8sConsul.Go;
+using K8sConsul.Mesh;
+using K8sConsul.MessagePack;
+using K8sConsul.State.Commands;
+
+namespace K8sConsul.Cli.Commands.Migration;
+
+/// <summary>Finds what a datacenter of HashiCorp's Consul would lose in K8sConsul.</summary>
+internal static class ImportRules
+{
+    private const string NoXds = "K8sConsul has no xDS server";
+
+    private static readonly string[] _tenancyFields = ["Namespace", "Partition"];
+    private static readonly string[] _envoyFields = ["EnvoyExtensions", "JWT"];
+
+    /// <returns>The state as our servers will have it.</returns>
+    public static Inventory Check(StateArchive archive, Findings findings)
+    {
+        // A trial restore finds every record and field that is dropped, also those of releases that this code does not know.
+        var before = new Inventory(archive);
+        var after = new Inventory(archive.AsRestored());
+        foreach ((ItemId id, string what) in before.NotIn(after))
+        {
+            findings.Add(Severity.Loss, id, id.Kind == ItemId.Peering ? "not copied; establish it again" : $"not stored: {what}");
+        }
+
+        // Record by record, because items of the same name in two namespaces replace each other in an inventory.
+        foreach (StateRecord record in archive.Records)
+        {
+            var single = new Inventory(archive with { Records = [record] });
+            foreach (ItemId id in single.Ids)
+            {
+                CheckItem(id, single[id], findings);
+            }
+
+            // A restore keeps entries that a write would refuse, such as those of API gateways.
+            var reader = new MsgPackReader(record.Body.Span);
+            if (record.Type == CommandType.ConfigEntry && MeshPack.ReadEntry(ref reader).Normalize().Validate() is { } refusal)
+            {
+                findings.Add(Severity.Loss, ItemId.OfEntry(record.Decode()), refusal);
+            }
+        }
+
+        CheckSessions(archive, before, findings);
+        return after;
+    }
+
+    private static void CheckItem(ItemId id, Fields item, Findings findings)
+    {
+        foreach (string field in _tenancyFields.Where(field => item.Text(field) is not ("" or "default")))
+        {
+            findings.Add(Severity.Blocker, $"{field} {GoText.Quote(item.Text(field))} has data, which needs Consul Enterprise");
+        }
+
+        foreach (string loss in LossesOf(id.Kind, item))
+        {
+            findings.Add(Severity.Loss, id, loss);
+        }
+
+        if (id.Kind == ItemId.Service && item.Text("Kind") is "connect-proxy" or "ingress-gateway")
+        {
+            findings.Add(Severity.Note, id, $"if Envoy runs this proxy, replace it with 'consul connect proxy': {NoXds}");
+        }
+    }
+
+    /// <summary>What is stored, but has no effect.</summary>
+    private static IEnumerable<string> LossesOf(string kind, Fields item) => kind switch
+    {
+        ItemId.Service when item.Text("Kind") is not ("" or "connect-proxy" or "ingress-gateway") =>
+            [$"Envoy cannot run this {GoText.Quote(item.Text("Kind"))}: {NoXds}"],
+        ItemId.Service => item.Map("Proxy").Maps("Upstreams").Prepend(item.Map("Proxy")).SelectMany(EnvoySettings),
+        ItemId.ConfigEntry => EnvoySettings(item),
+        ItemId.Intention => item.Maps("Permissions").SelectMany(EnvoySettings),
+        ItemId.CaConfig when item.Text("Provider") is not ("" or "consul") =>
+            [$"the provider {GoText.Quote(item.Text("Provider"))} is not supported; rotate to the built-in provider first"],
+        ItemId.AuthMethod when item.Text("Type") is not ("kubernetes" or "jwt") =>
+            [$"logins of type {GoText.Quote(item.Text("Type"))} are not supported"],
+        ItemId.Policy => RuleText.Read(item.Text("Rules")).Problems.Select(static problem => problem.Message),
+        ItemId.Token when !item.Has("AccessorID") => ["a legacy token has no accessor yet; let the source finish its ACL upgrade"],
+        ItemId.Token or ItemId.Role => item.Maps("TemplatedPolicies").SelectMany(static link => UnknownTemplate(link.Text("TemplateName"))),
+        ItemId.BindingRule when item.Text("BindType") == "templated-policy" => UnknownTemplate(item.Text("BindName")),
+        ItemId.Autopilot when item.Has("RedundancyZoneTag") || item.Has("UpgradeVersionTag") =>
+            ["redundancy zones and automated upgrades need Consul Enterprise"],
+        _ => [],
+    };
+
+    private static IEnumerable<string> UnknownTemplate(string name) =>
+        PolicyTemplate.Find(name) is null ? [$"the templated policy {GoText.Quote(name)} grants nothing in K8sConsul"] : [];
+
+    private static IEnumerable<string> EnvoySettings(Fields item) => item.Map("Config").Names
+        .Where(static name => name.StartsWith("envoy_", StringComparison.Ordinal) && name != "envoy_prometheus_bind_addr")
+        .Concat(_envoyFields.Where(item.Has))
+        .Select(static name => $"{GoText.Quote(name)} needs Envoy; where it may restrict access, traffic is denied until it is removed");
+
+    /// <summary>After an agent's restart only TTL checks keep their status. The others are critical until they have run.</summary>
+    private static void CheckSessions(StateArchive archive, Inventory inventory, Findings findings)
+    {
+        HashSet<ItemId> probed = [.. inventory.Ids.Where(id => id.Kind == ItemId.Check && inventory[id].Text("Type") is not ("" or "ttl"))];
+        foreach (Fields session in archive.All(CommandType.Session))
+        {
+            IEnumerable<string> checks =
+                [.. session.Texts("Checks"), .. session.Texts("NodeChecks"), .. session.Maps("ServiceChecks").Select(c => c.Text("ID"))];
+            foreach (ItemId check in checks.Select(id => new ItemId(ItemId.Check, id, session.Text("Node"))).Where(probed.Contains))
+            {
+                findings.Add(Severity.Note, new ItemId(ItemId.Session, session.Text("ID")), $"may end when the agent restarts its {check}");
+            }
+        }
+    }
+}

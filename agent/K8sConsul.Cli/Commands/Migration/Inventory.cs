@@ -1,0 +1,160 @@
+using System.Globalization;
+using K8sConsul.Go;
+using K8sConsul.State.Commands;
+using K8sConsul.State.Records;
+
+namespace K8sConsul.Cli.Commands.Migration;
+
+/// <summary>The contents of a snapshot in a form that is the same for both products and all their releases.</summary>
+internal sealed class Inventory
+{
+    /// <summary>The start of the IDs of built-in policies and of the anonymous token.</summary>
+    public const string BuiltinIdPrefix = "00000000-0000-0000-0000-0000000000";
+
+    private readonly Dictionary<ItemId, ReadOnlyMemory<byte>> _items = [];
+
+    public Inventory(StateArchive archive)
+    {
+        foreach (StateRecord record in archive.Records.Where(static record => !IsDerived(record.Type)))
+        {
+            Add(record);
+        }
+    }
+
+    public IEnumerable<ItemId> Ids => _items.Keys;
+
+    public Fields this[ItemId id] => Fields.Decode(_items[id].Span);
+
+    /// <summary>Tombstones, coordinates, indexes, chunks, federation states, system metadata, virtual IPs and service kinds.</summary>
+    public static bool IsDerived(CommandType type) => (int)type is 5 or 6 or 16 or (>= 29 and <= 34);
+
+    public static ItemId IdOfOther(CommandType type) => (int)type switch
+    {
+        4 => new("ACL tokens of Consul before 1.4", string.Empty),
+        10 => new("network areas (Consul Enterprise)", string.Empty),
+        38 or 40 => new("trust bundles and secrets of peerings", string.Empty),
+        42 => new("resources of the v2 API", string.Empty),
+        (int)CommandType.ExportedServices => new(ItemId.ConfigEntry, "exported-services/default"),
+        _ => new(string.Create(CultureInfo.InvariantCulture, $"records of unknown type {(int)type}"), string.Empty),
+    };
+
+    public bool HasAgent(string node) => _items.ContainsKey(new ItemId(ItemId.Check, CheckRecord.SerfHealthId, node));
+
+    public bool IsServer(string node) => HasAgent(node) && _items.ContainsKey(new ItemId(ItemId.Service, "consul", node));
+
+    /// <summary>What is here, but missing or different in the other. It names fields, never their values.</summary>
+    public IEnumerable<(ItemId Id, string What)> NotIn(Inventory other)
+    {
+        foreach ((ItemId id, ReadOnlyMemory<byte> body) in _items)
+        {
+            if (!other._items.TryGetValue(id, out ReadOnlyMemory<byte> theirs))
+            {
+                yield return (id, "the whole record");
+            }
+            else if (!body.Span.SequenceEqual(theirs.Span)
+                && Leaves(this[id], string.Empty).Except(Leaves(other[id], string.Empty)).ToList() is { Count: > 0 } differing)
+            {
+                yield return (id, string.Join(", ", differing.Select(static leaf => GoText.Quote(leaf.Path[1..]))));
+            }
+        }
+    }
+
+    private void Add(StateRecord record)
+    {
+        switch (record.Type)
+        {
+            case CommandType.Kv:
+                // With their indexes: clients hold them for check-and-set.
+                _items[new ItemId(ItemId.Key, record.Decode().Text("Key"))] = record.Body;
+                break;
+            case CommandType.Register:
+                (ItemId id, Fields part) = ItemId.OfRegistration(record.Decode()).Last();
+                Add(id, part.Remove("Node", "Datacenter", "ServiceName", "ServiceTags", "LocallyRegisteredAsSidecar"));
+                break;
+            case CommandType.LegacyIntention:
+                AddLegacyIntention(record.Decode());
+                break;
+            case CommandType.ConfigEntry:
+                AddEntry(record.Decode());
+                break;
+            case CommandType.ExportedServices:
+                AddExports(record.Decode());
+                break;
+            case var type when ItemId.FormOf(type) is (string kind, string nameField):
+                // Each leader writes its own release's rules into the built-in policies.
+                Fields fields = record.Decode();
+                bool isBuiltin = kind == ItemId.Policy && fields.Text("ID").StartsWith(BuiltinIdPrefix, StringComparison.Ordinal);
+                Add(new ItemId(kind, fields.Text(nameField)), isBuiltin ? fields.Remove("Rules") : fields);
+                break;
+            default:
+                Add(IdOfOther(record.Type), new Fields());
+                break;
+        }
+    }
+
+    private void Add(ItemId id, Fields fields) => _items[id] = fields.Remove("CreateIndex", "ModifyIndex", "Hash").Encode();
+
+    private void AddLegacyIntention(Fields intention)
+    {
+        string NameOf(string side) =>
+            (intention.Text(side + "NS") is not ("" or "default") and var space ? space + "/" : null) + intention.Text(side + "Name");
+        Add(new ItemId(ItemId.Intention, $"{NameOf("Source")} => {NameOf("Destination")}"), new Fields
+        {
+            ["Action"] = intention["Action"],
+            ["Description"] = intention["Description"],
+            ["LegacyID"] = intention["ID"],
+            ["LegacyMeta"] = intention["Meta"],
+        });
+    }
+
+    private void AddEntry(Fields entry)
+    {
+        ItemId id = ItemId.OfEntry(entry);
+        if (entry.Text("Kind") == "service-intentions")
+        {
+            foreach (Fields source in entry.Maps("Sources"))
+            {
+                Add(ItemId.OfSource(entry, source), source.Remove("Name", "Precedence", "Type", "LegacyCreateTime", "LegacyUpdateTime"));
+            }
+
+            if (Fields.IsZero(entry.Remove("Kind", "Name", "Sources", "CreateIndex", "ModifyIndex", "Hash")))
+            {
+                return;
+            }
+        }
+
+        Add(id, entry.Remove("Kind", "Name"));
+    }
+
+    /// <summary>Our record of exported services, in the form of Consul's config entry.</summary>
+    private void AddExports(Fields exports)
+    {
+        foreach (Fields service in exports.Maps("Services"))
+        {
+            service["Consumers"] = service.Texts("Peers").Select(static object? (peer) => new Fields { ["Peer"] = peer }).ToList();
+            service.Remove("Peers");
+        }
+
+        Add(IdOfOther(CommandType.ExportedServices), exports);
+    }
+
+    private static IEnumerable<(string Path, string? Value)> Leaves(object? value, string path) => value switch
+    {
+        Fields map => map.Names.Where(name => !IsImplied(map, name)).SelectMany(name => Leaves(map[name], $"{path}.{name}")),
+        List<object?> list => list.SelectMany((item, i) => Leaves(item, string.Create(CultureInfo.InvariantCulture, $"{path}[{i}]"))),
+        _ when Fields.IsZero(value) => [],
+
+        // Go's binary time, to the second: the products differ in resolution and zone.
+        byte[] { Length: 15 } time and [1, 0, 0, 0, ..] when path != ".Value" =>
+            time.AsSpan(1, 8).ContainsAnyExcept((byte)0) ? [(path, Convert.ToHexString(time, 1, 8))] : [],
+        byte[] bytes => [(path, Convert.ToBase64String(bytes))],
+
+        // Consul has the weight of a split in 32 bits.
+        double weight when path.EndsWith(".Weight", StringComparison.Ordinal) =>
+            [(path, ((float)weight).ToString(CultureInfo.InvariantCulture))],
+        _ => [(path, Convert.ToString(value, CultureInfo.InvariantCulture))],
+    };
+
+    private static bool IsImplied(Fields map, string name) => name == "TemplateID"
+        || (name is "Namespace" or "Partition" or "DestinationNamespace" or "DestinationPartition" && map.Text(name) == "default");
+}

@@ -1,0 +1,79 @@
+using K8sConsul.Go;
+using K8sConsul.State.Commands;
+
+namespace K8sConsul.Cli.Commands.Migration;
+
+/// <summary>Names one thing that users store, in whichever record form it comes.</summary>
+/// <param name="Kind">As reports show it.</param>
+/// <param name="Node">Set for the catalog only.</param>
+internal readonly record struct ItemId(string Kind, string Name, string Node = "")
+{
+    public const string NodeKind = "node";
+    public const string Service = "service";
+    public const string Check = "check";
+    public const string Key = "key";
+    public const string Session = "session";
+    public const string Query = "prepared query";
+    public const string Token = "ACL token";
+    public const string Policy = "ACL policy";
+    public const string Role = "ACL role";
+    public const string AuthMethod = "auth method";
+    public const string BindingRule = "binding rule";
+    public const string Intention = "intention";
+    public const string ConfigEntry = "config entry";
+    public const string Peering = "peering";
+    public const string Autopilot = "autopilot configuration";
+    public const string CaRoot = "CA root";
+    public const string CaKey = "CA key";
+    public const string CaConfig = "CA configuration";
+
+    private const CommandType HashiCorpPeering = (CommandType)35;
+
+    /// <returns>For records that hold one item: its kind, and the field that names it.</returns>
+    public static (string Kind, string NameField)? FormOf(CommandType type) => type switch
+    {
+        CommandType.Kv => (Key, "Key"),
+        CommandType.Session => (Session, "ID"),
+        CommandType.PreparedQuery => (Query, "ID"),
+        CommandType.AclTokenSet => (Token, "AccessorID"),
+        CommandType.AclPolicySet => (Policy, "Name"),
+        CommandType.AclRoleSet => (Role, "Name"),
+        CommandType.AclAuthMethodSet => (AuthMethod, "Name"),
+        CommandType.AclBindingRuleSet => (BindingRule, "ID"),
+        CommandType.Autopilot => (Autopilot, string.Empty),
+        CommandType.ConnectCa => (CaRoot, "ID"),
+        CommandType.AgentCa => (CaKey, "ID"),
+        CommandType.ConnectCaConfig => (CaConfig, string.Empty),
+        CommandType.Peering or HashiCorpPeering => (Peering, "Name"),
+        _ => null,
+    };
+
+    public static ItemId OfEntry(Fields entry) => new(ConfigEntry, $"{entry.Text("Kind")}/{entry.Text("Name")}");
+
+    public static ItemId OfSource(Fields entry, Fields source) =>
+        new(Intention, $"{(source.Has("Peer") ? $"peer:{source.Text("Peer")}/" : null)}{source.Text("Name")} => {entry.Text("Name")}");
+
+    /// <summary>The items of a catalog record, each with its part of the record. The last one is what the record adds.</summary>
+    public static IEnumerable<(ItemId Id, Fields Fields)> OfRegistration(Fields registration)
+    {
+        string node = registration.Text("Node");
+        yield return (new ItemId(NodeKind, node, node), registration);
+        if (registration["Service"] is Fields service)
+        {
+            yield return (new ItemId(Service, service.Text("ID"), node), service);
+        }
+
+        foreach (Fields check in registration["Check"] is Fields single ? [single] : registration.Maps("Checks"))
+        {
+            yield return (new ItemId(Check, check.Text("CheckID"), node), check);
+        }
+    }
+
+    /// <summary>The ID of a session or query grants access to it, and old IDs of CA keys contain the key. Only their start is shown.</summary>
+    public override string ToString() => Kind switch
+    {
+        Session or Query or CaKey => $"{Kind} {GoText.Quote(Name[..Math.Min(Name.Length, 8)] + "...")}",
+        Service or Check => $"{Kind} {GoText.Quote(Name)} on node {GoText.Quote(Node)}",
+        _ => Name.Length == 0 ? Kind : $"{Kind} {GoText.Quote(Name)}",
+    };
+}

@@ -1,0 +1,89 @@
+using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Lifecycle;
+using K8sConsul.Cli.GoFlags;
+
+namespace K8sConsul.Cli.Commands.Migration;
+
+internal sealed class MigrateCheckCommand : MigrateCommand
+{
+    private readonly Flag<bool> _configOnly;
+    private readonly Flag<string> _format;
+    private readonly ListFlag<string> _hcl;
+
+    public MigrateCheckCommand(Terminal terminal)
+        : base(terminal)
+    {
+        _configOnly = Flags.Bool("config-only", "Check the configuration files without contacting the datacenter.");
+        _format = Flags.String("config-format", "Read all files as 'hcl' or 'json', whatever their extension.");
+        _hcl = Flags.Strings("hcl", "A configuration fragment, for settings that the agent gets as flags. May be repeated.");
+    }
+
+    protected override string UsageText => """
+        Usage: consul migrate check [options] [FILE_OR_DIRECTORY...]
+
+          Lists what a datacenter of HashiCorp's Consul would lose in K8sConsul, and
+          changes nothing. It needs the address of a server and a management token.
+          The arguments are the complete configuration of one agent.
+
+          The exit code is 0 if everything carries over, 2 if not, and 1 on errors.
+
+            $ consul migrate check -http-addr=10.0.0.1:8500 /etc/consul.d
+
+        """;
+
+    protected override int Migrate(IReadOnlyList<string> arguments)
+    {
+        if (arguments.Count > 0 || _hcl.IsSet)
+        {
+            CheckConfiguration(arguments);
+        }
+        else if (_configOnly.Value)
+        {
+            return Fail("-config-only needs at least one file or directory");
+        }
+        else
+        {
+            Findings.Add(Severity.Note, "no configuration files were given, so none were checked");
+        }
+
+        if (!_configOnly.Value)
+        {
+            using var source = new DatacenterClient("source", Http.ToOptions(Terminal));
+            DatacenterSettings settings = source.ReadSettings();
+            Terminal.Print($"Checking {settings}");
+            source.CheckTopology(settings, Findings);
+            PrintCounts(ImportRules.Check(Handover.Prepare(source.Save(), Findings), Findings).Ids);
+        }
+
+        if (!Report(acceptsLosses: false))
+        {
+            return Stop("Not everything carries over.");
+        }
+
+        Terminal.Print("No blockers and no losses.");
+        return ExitCode.Success;
+    }
+
+    private void CheckConfiguration(IReadOnlyList<string> paths)
+    {
+        if (_format.Value.Length == 0 && NamedFiles.FirstPassedOver(paths) is { } unread)
+        {
+            throw new MigrationException($"{unread} is not read: its name must end in .hcl or .json, or -config-format be given");
+        }
+
+        var inputs = new ConfigInputs { Paths = paths, Format = _format.Value, HclFragments = _hcl.Values };
+        ConfigOutcome outcome = new ConfigLoader(ConfigHost.System()).Load(inputs);
+        string errors = outcome.Config is null ? outcome.Error : StartRules.MistakeIn(outcome.Config) ?? string.Empty;
+        if (errors.Length > 0)
+        {
+            Findings.Add(Severity.Blocker, "configuration: " + errors.Trim().ReplaceLineEndings("\n    "));
+        }
+
+        foreach (string warning in outcome.Warnings)
+        {
+            bool isMissingFeature = warning.Contains("does not implement", StringComparison.Ordinal)
+                || warning.Contains("Consul Enterprise", StringComparison.Ordinal);
+            Findings.Add(isMissingFeature ? Severity.Loss : Severity.Note, "configuration: " + warning);
+        }
+    }
+}

@@ -1,0 +1,62 @@
+using K8sConsul.MessagePack;
+
+namespace K8sConsul.Cli.Commands.Migration;
+
+/// <summary>What the subcommands of <c>consul migrate</c> share.</summary>
+internal abstract class MigrateCommand(Terminal terminal) : ClientCommand(terminal, ClientFlagSets.Client)
+{
+    /// <summary>The exit code when the command worked, and found something that the user must resolve.</summary>
+    protected const int Unresolved = 2;
+
+    protected const string AcceptLossesUsage = "Go ahead although the items listed as 'Loss' do not carry over.";
+
+    protected Findings Findings { get; } = new();
+
+    protected sealed override int Execute(IReadOnlyList<string> arguments)
+    {
+        try
+        {
+            return Migrate(arguments);
+        }
+        catch (MigrationException failure)
+        {
+            return Fail(failure.Message);
+        }
+        catch (MsgPackFormatException failure)
+        {
+            return Fail($"Error decoding the snapshot: {failure.Message}");
+        }
+    }
+
+    protected abstract int Migrate(IReadOnlyList<string> arguments);
+
+    /// <summary>Prints the findings.</summary>
+    /// <returns>Whether they let the migration go ahead.</returns>
+    protected bool Report(bool acceptsLosses)
+    {
+        foreach (string line in Findings.Lines)
+        {
+            Terminal.Print(line);
+        }
+
+        return !Findings.Has(Severity.Blocker) && (acceptsLosses || !Findings.Has(Severity.Loss));
+    }
+
+    protected int Stop(string message)
+    {
+        Terminal.Error(message);
+        return Unresolved;
+    }
+
+    protected int StopForFindings() => Stop(Findings.Has(Severity.Blocker)
+        ? "Nothing was changed. Resolve the blockers first."
+        : "Nothing was changed. Resolve the losses, or accept them with -accept-losses.");
+
+    protected void PrintCounts(IEnumerable<ItemId> items)
+    {
+        foreach ((string kind, int count) in items.CountBy(static id => id.Kind, StringComparer.Ordinal))
+        {
+            Terminal.Print(FormattableString.Invariant($"{count,9}  {kind}"));
+        }
+    }
+}

@@ -1,0 +1,69 @@
+using K8sConsul.Cli.GoFlags;
+using K8sConsul.Contracts.Api;
+using K8sConsul.Contracts.Model;
+
+namespace K8sConsul.Cli.Commands.Migration;
+
+internal sealed class MigrateFinishCommand : MigrateCommand
+{
+    private readonly Flag<bool> _removeMissing;
+
+    public MigrateFinishCommand(Terminal terminal)
+        : base(terminal)
+    {
+        _removeMissing = Flags.Bool("remove-missing", "Deregister those nodes. This removes their services and releases their locks.");
+    }
+
+    protected override string UsageText => """
+        Usage: consul migrate finish [options]
+
+          Lists the nodes whose agents have not joined the new servers. Such a node
+          keeps its services, last health status and locks until it is removed.
+
+          It needs the address of a new server and a management token. The exit code is
+          2 while nodes are missing.
+
+            $ consul migrate finish -http-addr=10.0.1.1:8500
+
+        """;
+
+    protected override int Migrate(IReadOnlyList<string> arguments)
+    {
+        if (HasTooMany(arguments, 0))
+        {
+            return ExitCode.Failure;
+        }
+
+        // From a snapshot, because the health endpoints would hide nodes from a weaker token without an error.
+        using var target = new DatacenterClient("target", Http.ToOptions(Terminal));
+        var state = new Inventory(target.Save());
+        bool isComplete = true;
+        foreach (ItemId check in state.Ids.Where(static id => id is { Kind: ItemId.Check, Name: Handover.PendingCheck }))
+        {
+            var node = new ItemId(ItemId.NodeKind, check.Node);
+            if (state.HasAgent(check.Node))
+            {
+                Terminal.Print($"Not synced: {node} is a member; check that its agent runs the servers' product and has a valid token");
+                isComplete = false;
+            }
+            else if (_removeMissing.Value)
+            {
+                target.Send($"removing {node} from", CatalogApi.Deregister(new CatalogDeregistration { Node = check.Node }));
+                Terminal.Print($"Removed: {node}");
+            }
+            else
+            {
+                Terminal.Print($"Missing: {node}");
+                isComplete = false;
+            }
+        }
+
+        if (!isComplete)
+        {
+            return Stop("The migration is not finished.");
+        }
+
+        Terminal.Print("No node is waiting for its agent.");
+        return ExitCode.Success;
+    }
+}

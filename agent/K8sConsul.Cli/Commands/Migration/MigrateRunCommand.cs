@@ -1,0 +1,138 @@
+using K8sConsul.Cli.GoFlags;
+using K8sConsul.Contracts.Api;
+using K8sConsul.Contracts.Client;
+
+namespace K8sConsul.Cli.Commands.Migration;
+
+internal sealed class MigrateRunCommand : MigrateCommand
+{
+    private const int ListedItemsMax = 50;
+
+    private readonly TargetFlags _target;
+    private readonly Flag<bool> _acceptLosses;
+    private readonly Flag<bool> _overwrite;
+    private readonly long _started;
+
+    public MigrateRunCommand(Terminal terminal)
+        : base(terminal)
+    {
+        _target = new TargetFlags(Flags);
+        _acceptLosses = Flags.Bool("accept-losses", AcceptLossesUsage);
+        _overwrite = Flags.Bool("overwrite", "Replace the target's state even if it has data. That data is lost.");
+        _started = terminal.Clock.GetTimestamp();
+    }
+
+    protected override string UsageText => """
+        Usage: consul migrate run [options] -target-http-addr=ADDRESS
+
+          Copies a datacenter to new, empty servers and compares both sides. The source
+          is only read; pause its writers first. If the target runs HashiCorp's Consul,
+          the state is converted as by "consul migrate export".
+
+          The HTTP API options are for the source, the -target options for the target.
+          The copy replaces the target's ACL tokens with those of the source.
+
+          The exit code is 0 if both sides match, 2 if the copy was refused or they
+          differ, and 1 on errors.
+
+            $ consul migrate run -http-addr=10.0.0.1:8500 -target-http-addr=10.0.1.1:8500
+
+        """;
+
+    protected override int Migrate(IReadOnlyList<string> arguments)
+    {
+        if (HasTooMany(arguments, 0))
+        {
+            return ExitCode.Failure;
+        }
+
+        ConsulClientOptions sourceOptions = Http.ToOptions(Terminal);
+        ConsulClientOptions targetOptions = _target.ToOptions(Terminal);
+        using var source = new DatacenterClient("source", sourceOptions);
+        using var target = new DatacenterClient("target", targetOptions);
+        (DatacenterSettings from, DatacenterSettings to) = CheckSides(source, target);
+
+        Progress($"Saving a snapshot of {from}");
+        StateArchive original = source.Save();
+        StateArchive copy = Handover.Prepare(original, Findings);
+        copy = to.IsK8sConsul ? copy : new LegacyExport(copy, from, Findings).Convert();
+        Inventory expected = to.IsK8sConsul ? ImportRules.Check(copy, Findings) : new Inventory(copy);
+        if (!Report(_acceptLosses.Value))
+        {
+            return StopForFindings();
+        }
+
+        Progress("Checking the target for data");
+        var present = new Inventory(target.Save());
+        if (!_overwrite.Value && PrintItems(Comparison.DataOf(present, expected).Select(static id => $"On the target: {id}")))
+        {
+            return Stop("The target has data. Nothing was changed. Use empty servers, or discard that data with -overwrite.");
+        }
+
+        Progress($"Restoring it on {to}");
+        target.Restore(copy, Terminal.Clock.GetUtcNow());
+
+        // The target now has the source's tokens only. Agents that are already its members update their own nodes.
+        Progress("Comparing the target with the snapshot");
+        using var restored = new DatacenterClient(
+            "restored target", targetOptions with { Token = sourceOptions.Token, TokenFile = sourceOptions.TokenFile });
+        if (PrintItems(expected.NotIn(new Inventory(restored.Save()))
+            .Where(difference => !present.HasAgent(difference.Id.Node))
+            .Select(static difference => $"Differs on the target: {difference.Id}: {difference.What}")))
+        {
+            return Stop("The target differs from the snapshot. Keep using the source, which is unchanged.");
+        }
+
+        Progress("Checking the source for writes since the snapshot");
+        if (PrintItems(Comparison.Writes(new Inventory(original), new Inventory(source.Save())).Select(static id => $"Written: {id}")))
+        {
+            return Stop("The target lacks these writes. Stop the writers, then run again with -overwrite and the source's token for both.");
+        }
+
+        PrintCounts(expected.Ids);
+        Progress("Both sides match. Stop the old servers, restart the clients, then run 'consul migrate finish'.");
+        return ExitCode.Success;
+    }
+
+    private (DatacenterSettings From, DatacenterSettings To) CheckSides(DatacenterClient source, DatacenterClient target)
+    {
+        DatacenterSettings from = source.ReadSettings();
+        DatacenterSettings to = target.ReadSettings();
+        if (!from.IsK8sConsul && !to.IsK8sConsul)
+        {
+            throw new MigrationException("Neither side runs K8sConsul 2.0 or later.");
+        }
+
+        if (from.IsK8sConsul != to.IsK8sConsul)
+        {
+            source.CheckTopology(from, Findings);
+        }
+        else if (source.Send("listing the servers of", OperatorApi.RaftConfiguration()).Servers.Exists(server => server.ID == to.NodeId))
+        {
+            throw new MigrationException("Source and target are the same cluster.");
+        }
+
+        from.CheckTarget(to, Findings);
+        return (from, to);
+    }
+
+    /// <returns>Whether there were any.</returns>
+    private bool PrintItems(IEnumerable<string> lines)
+    {
+        List<string> all = [.. lines];
+        foreach (string line in all.Take(ListedItemsMax))
+        {
+            Terminal.Print(line);
+        }
+
+        if (all.Count > ListedItemsMax)
+        {
+            Terminal.Print(FormattableString.Invariant($"... and {all.Count - ListedItemsMax} more"));
+        }
+
+        return all.Count > 0;
+    }
+
+    private void Progress(string step) =>
+        Terminal.Print(FormattableString.Invariant($"[{Terminal.Clock.GetElapsedTime(_started).TotalSeconds,5:0.0}s] {step}"));
+}

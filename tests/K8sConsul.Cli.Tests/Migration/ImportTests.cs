@@ -1,0 +1,80 @@
+using K8sConsul.Cli.Commands.Migration;
+using K8sConsul.MessagePack;
+
+namespace K8sConsul.Cli.Tests.Migration;
+
+public sealed class ImportTests
+{
+    [Theory]
+    [InlineData("77 {'A':'secret'}", "Loss: records of unknown type 77")]
+    [InlineData("10 {'ID':'a'}", "Loss: network areas")]
+    [InlineData("35 {'Name':'east'}", "Loss: peering \"east\"")]
+    [InlineData("0 {'Node':'n','PeerName':'east'}", "Loss: peering \"east\": imported")]
+    [InlineData("2 {'Key':'k','Later':'secret'}", "Loss: key \"k\": not stored: \"Later\"")]
+    [InlineData("2 {'Key':'k','Namespace':'team'}", "Blocker: Namespace \"team\"")]
+    [InlineData("3 {'ID':'12345678-secret','Node':'n','Later':1}", "Loss: session \"12345678...\"")]
+    [InlineData("0 {'Node':'n','Service':{'ID':'g','Service':'g','Kind':'api-gateway'}}", "Envoy cannot run this \"api-gateway\"")]
+    [InlineData("0 {'Node':'n','Service':{'ID':'p','Service':'p','Kind':'connect-proxy'}}", "Note: service \"p\"")]
+    [InlineData("22 {'Kind':'proxy-defaults','Name':'global','Config':{'envoy_tracing_json':'secret'}}", "\"envoy_tracing_json\" needs")]
+    [InlineData("22 {'Kind':'inline-certificate','Name':'c','PrivateKey':'secret'}", "Loss: config entry \"inline-certificate/c\"")]
+    [InlineData("15 {'Provider':'vault','Config':{'Token':'secret'}}", "the provider \"vault\"")]
+    [InlineData("27 {'Name':'m','Type':'oidc'}", "logins of type \"oidc\"")]
+    [InlineData("17 {'AccessorID':'a','SecretID':'secret','TemplatedPolicies':[{'TemplateName':'later'}]}", "\"later\" grants nothing")]
+    [InlineData(@"19 {'ID':'p','Name':'p','Rules':'namespace \'a\' { policy = \'deny\' }'}", "its deny has no effect")]
+    public void What_does_not_carry_over_is_named_without_its_values(string record, string expected)
+    {
+        string report = Check(record);
+
+        Assert.Contains(expected, report, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", report, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("2 {'Key':'k','Value':'v','Namespace':'default','Later':{'A':0}}")]
+    [InlineData("31 {'Key':'intention-format','Value':'config-entry'}")]
+    [InlineData("12 {'ID':'i','SourceNS':'default','SourceName':'a','DestinationNS':'default','DestinationName':'b','Action':'deny'}")]
+    [InlineData("22 {'Kind':'service-intentions','Name':'b','Hash':7,'Sources':[{'Name':'a','Action':'deny','LegacyID':'i'}]}")]
+    [InlineData("22 {'Kind':'exported-services','Name':'default','Services':[{'Name':'a','Consumers':[{'Peer':'east'}]}]}")]
+    [InlineData("22 {'Kind':'mesh','TransparentProxy':{'MeshDestinationsOnly':true}}")]
+    public void Other_forms_of_the_same_data_are_no_loss(string record) => Assert.Empty(Check(record));
+
+    [Fact]
+    public void Nodes_wait_for_their_agents_and_bare_servers_are_left_behind()
+    {
+        StateArchive source = Archives.Of(
+            "0 {'Node':'bare','Service':{'ID':'consul'}}", "0 {'Node':'bare','Check':{'CheckID':'serfHealth'}}",
+            "0 {'Node':'holder','Service':{'ID':'consul'}}", "0 {'Node':'holder','Check':{'CheckID':'serfHealth','Status':'passing'}}",
+            "0 {'Node':'failed','Checks':[{'CheckID':'serfHealth','Status':'critical'}]}", "3 {'ID':'s','Node':'holder'}");
+
+        var prepared = new Inventory(Handover.Prepare(source, new Findings()));
+
+        Assert.Equal(
+            ["holder _migration passing", "failed _migration critical"],
+            prepared.Ids.Where(id => id.Node.Length > 0).Select(id => $"{id.Node} {id.Name} {prepared[id].Text("Status")}"));
+    }
+
+    [Fact]
+    public void Damaged_records_are_format_errors()
+    {
+        var random = new Random(1);
+        IReadOnlyList<StateRecord> records = Archives.Of(
+            "22 {'Kind':'proxy-defaults','Name':'global','Config':{'a':[1,true]}}", "0 {'Node':'n','Checks':[{'CheckID':'c'}]}").Records;
+        for (int round = 0; round < 1000; round++)
+        {
+            StateRecord record = records[round % records.Count];
+            byte[] body = record.Body.ToArray();
+            body[random.Next(body.Length)] = (byte)random.Next(256);
+
+            Exception? failure = Record.Exception(() => new Inventory(new StateArchive(1, [record with { Body = body }])));
+
+            Assert.True(failure is null or MsgPackFormatException, failure?.ToString());
+        }
+    }
+
+    private static string Check(string record)
+    {
+        var findings = new Findings();
+        ImportRules.Check(Handover.Prepare(Archives.Of(record), findings), findings);
+        return string.Join('\n', findings.Lines);
+    }
+}
