@@ -26,6 +26,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
     private readonly ILogger _logger;
     private readonly ClusterReader _reader;
     private readonly ClusterFinalizer _finalizer;
+    private readonly MeshReconciler _mesh;
     private readonly ISubReconciler[] _reconcilers;
     private readonly ExpiringCache _warnings;
 
@@ -44,11 +45,13 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         var forwarder = new DnsForwarder(api, time);
         _reader = new ClusterReader(api, consul, time);
         _finalizer = new ClusterFinalizer(api, forwarder);
+        _mesh = new MeshReconciler(api, consul, objects, time);
         _warnings = new ExpiringCache(TimeSpan.FromMinutes(1), time);
         _reconcilers =
         [
             // What the pod templates depend on.
             new SpecValidator(),
+            new MeshStageReconciler(api),
             new ObjectsReconciler("ServiceAccounts", objects, ClusterObjects.ServiceAccounts, Workloads.All),
             new ObjectsReconciler("RegistratorRbac", objects, ClusterObjects.RegistratorRbac),
             new WanServiceReconciler(api, objects),
@@ -68,6 +71,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
             // Nothing above depends on these.
             new ObjectsReconciler("Services", objects, ClusterObjects.Services),
             new DisruptionBudgetReconciler(objects),
+            _mesh,
             new DnsReconciler(forwarder),
             new FederationReconciler(consul, time),
             new DeletedNodeReconciler(consul, time),
@@ -105,7 +109,9 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
 
     public async Task<TimeSpan?> FinalizeAsync(ConsulCluster entity, CancellationToken cancellation)
     {
-        await _finalizer.FinalizeAsync(new ClusterLayout(entity, entity.Metadata.Name) { Platform = Platform }, cancellation);
+        var layout = new ClusterLayout(entity, entity.Metadata.Name) { Platform = Platform };
+        await _mesh.FinalizeAsync(layout, cancellation);
+        await _finalizer.FinalizeAsync(layout, cancellation);
         return null;
     }
 

@@ -2,6 +2,7 @@ using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Election;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Operator.ConfigEntries;
+using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Snapshots;
 using K8sConsul.Tracing;
@@ -14,7 +15,10 @@ namespace K8sConsul.Operator;
 /// <param name="Namespace">Null: of all namespaces.</param>
 /// <param name="WatchNamespaces">The only namespaces in which the operator has permissions. Null: they are cluster-wide.</param>
 public sealed record OperatorOptions(
-    string Listen, string Image, string? Namespace, string? Kubeconfig, IReadOnlyList<string>? WatchNamespaces = null);
+    string Listen, string Image, string? Namespace, string? Kubeconfig, IReadOnlyList<string>? WatchNamespaces = null)
+{
+    public WebhookEndpoint? Webhook { get; init; }
+}
 
 /// <summary>The operator's process: one of its copies works, all answer probes.</summary>
 public static class OperatorRun
@@ -44,12 +48,16 @@ public static class OperatorRun
             context.Response.StatusCode = isReady ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
             return context.Response.WriteAsync(isReady ? "ok" : "the clusters are not listed yet");
         });
+        Platform platform = Platform.Detect(options.WatchNamespaces) with { Webhook = options.Webhook };
+        var admission = new PodAdmission(api, () => scopes.SelectMany(scope => scope.OwnClusters), platform, options.Image);
+        await using WebApplication? webhook = options.Webhook is { } endpoint
+            ? await new WebhookServer(api, admission, time).StartAsync(endpoint, ending.Token).ConfigureAwait(false)
+            : null;
         await web.StartAsync(ending.Token).ConfigureAwait(false);
 
         Task caching = Task.WhenAll(scopes.Select(scope => scope.Clusters.RunAsync(ending.Token)));
         string identity = $"{Environment.MachineName}-{Guid.NewGuid().ToString("N")[..8]}";
         var election = new LeaderElection(api, api.Namespace, Name, identity, time, loggers.CreateLogger("election"));
-        var platform = Platform.Detect(options.WatchNamespaces);
         var entries = new ConfigEntryController(
             api, [.. namespaces], () => scopes.SelectMany(scope => scope.Clusters.Objects.Values), time, loggers);
         Task LeadAsync(CancellationToken leading) =>
@@ -57,6 +65,7 @@ public static class OperatorRun
         bool isOrderly = await election.RunAsync(LeadAsync, ending.Token).ConfigureAwait(false);
         await ending.CancelAsync().ConfigureAwait(false);
         await caching.ConfigureAwait(false);
+        await (webhook?.StopAsync(CancellationToken.None) ?? Task.CompletedTask).ConfigureAwait(false);
         await web.StopAsync(CancellationToken.None).ConfigureAwait(false);
         return isOrderly ? 0 : 1;
     }

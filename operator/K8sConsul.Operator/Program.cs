@@ -1,6 +1,8 @@
 using System.CommandLine;
+using System.Net;
 using K8sConsul.Entities;
 using K8sConsul.Operator;
+using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Snapshots;
 
 EntityJson.Register();
@@ -30,9 +32,28 @@ var watchNamespaces = new Option<string[]>("--watch-namespaces")
         return [.. names.Distinct(StringComparer.Ordinal)];
     },
 };
+var webhookService = new Option<string?>("--webhook-service")
+{
+    Description = $"Serve the webhook of the service mesh at port {WebhookEndpoint.Port}, behind port 443 of this Service.",
+    DefaultValueFactory = _ => Environment.GetEnvironmentVariable("OPERATOR_WEBHOOK_SERVICE"),
+};
+var webhookAddress = new Option<IPEndPoint?>("--webhook-address")
+{
+    Description = "Outside of a cluster: serve the webhook at this IP:PORT, which the API server calls directly.",
+    CustomParser = result =>
+    {
+        if (!IPEndPoint.TryParse(result.Tokens[0].Value, out IPEndPoint? address) || address.Port == 0
+            || result.GetValue(webhookService) is not null)
+        {
+            result.AddError("--webhook-address takes IP:PORT, and cannot be combined with --webhook-service.");
+        }
+
+        return address;
+    },
+};
 var command = new RootCommand("Turns each ConsulCluster into a running cluster, and keeps it running.")
 {
-    listen, image, inNamespace, watchNamespaces, kubeconfig, SnapshotCommand.Create(),
+    listen, image, inNamespace, watchNamespaces, kubeconfig, webhookService, webhookAddress, SnapshotCommand.Create(),
 };
 command.SetAction((arguments, stop) => OperatorRun.RunAsync(
     new OperatorOptions(
@@ -40,6 +61,12 @@ command.SetAction((arguments, stop) => OperatorRun.RunAsync(
         arguments.GetValue(image)!,
         arguments.GetValue(inNamespace),
         arguments.GetValue(kubeconfig),
-        arguments.GetValue(watchNamespaces) is { Length: > 0 } watched ? watched : null),
+        arguments.GetValue(watchNamespaces) is { Length: > 0 } watched ? watched : null)
+    {
+        Webhook = arguments.GetValue(webhookService) is { Length: > 0 } service
+            ? new WebhookEndpoint(service) { Owner = Environment.GetEnvironmentVariable("OPERATOR_WEBHOOK_OWNER") }
+            : arguments.GetValue(webhookAddress) is { } address ? new WebhookEndpoint(Service: null, address)
+            : null,
+    },
     stop));
 return await command.Parse(args).InvokeAsync();

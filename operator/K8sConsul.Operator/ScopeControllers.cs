@@ -35,6 +35,8 @@ public sealed class ScopeControllers
     /// <summary>Every replica runs this informer, because its first list decides readiness.</summary>
     public Informer<ConsulCluster> Clusters { get; }
 
+    public IEnumerable<ConsulCluster> OwnClusters => Owned(Clusters);
+
     /// <summary>The backups of this installation; none in a replica that does not lead.</summary>
     public IEnumerable<ConsulBackup> Backups => Owned(_backups);
 
@@ -47,7 +49,7 @@ public sealed class ScopeControllers
         {
             Platform = platform,
         };
-        var deletions = new NamespaceDeletionWatcher(_api, () => Owned(Clusters), _time, _loggers.CreateLogger("namespaces"));
+        var deletions = new NamespaceDeletionWatcher(_api, () => OwnClusters, _time, _loggers.CreateLogger("namespaces"));
         Informer<ConsulRestore> restores = InformerOf(ConsulRestore.Resource);
         using EntityHost<ConsulCluster> clusterHost = HostOf(ConsulCluster.Resource, Clusters, controller, controller);
         using EntityHost<ConsulBackup> backupHost =

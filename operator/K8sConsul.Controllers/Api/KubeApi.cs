@@ -23,6 +23,8 @@ public sealed class KubeApi : IDisposable
     /// <summary>How much of an answer that is no Status (a proxy's page, say) goes into an error.</summary>
     private const int ErrorTextCharactersMax = 1024;
 
+    private const string KeySetPath = "openid/v1/jwks";
+
     /// <summary>The API server itself gives up after a minute.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(60);
 
@@ -266,6 +268,9 @@ public sealed class KubeApi : IDisposable
         return Text(version.RootElement, "gitVersion");
     }
 
+    /// <summary>The JWKS that verifies service account tokens. By default every service account may read it.</summary>
+    public Task<JsonNode> ServiceAccountKeysAsync(CancellationToken cancellation) => GetJsonAsync(KeySetPath, cancellation);
+
     public void Dispose() => _http.Dispose();
 
     internal async Task<JsonNode> GetJsonAsync(string path, CancellationToken cancellation)
@@ -336,7 +341,8 @@ public sealed class KubeApi : IDisposable
     {
         using var request = new HttpRequestMessage(method, new Uri(path, UriKind.Relative));
         request.Version = HttpVersion.Version20;
-        request.Headers.Accept.Add(new MediaTypeWithQualityHeaderValue("application/json"));
+        request.Headers.Accept.Add(
+            new MediaTypeWithQualityHeaderValue(path == KeySetPath ? "application/jwk-set+json" : "application/json"));
         request.Headers.UserAgent.Add(new ProductInfoHeaderValue(FieldManager, null));
         if (body is not null)
         {

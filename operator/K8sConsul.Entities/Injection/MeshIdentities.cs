@@ -30,13 +30,14 @@ public sealed record MeshIdentities(
     {
         MeshSpec mesh = cluster.Spec.Mesh ?? new MeshSpec();
         IEnumerable<IdentityGrant> grants = (mesh.Identities ?? []).SelectMany(
-            identity => identity.Services, (identity, name) => new IdentityGrant(name, identity.Namespace, identity.ServiceAccount ?? name));
+            identity => identity.Services,
+            (identity, name) => new IdentityGrant(name, identity.Namespace, identity.ServiceAccount ?? name));
         return new MeshIdentities(
             $"{cluster.Metadata.NamespaceProperty}/{cluster.Metadata.Name}",
             mesh.DefaultNamespace,
-            [.. grants.Distinct()],
+            [.. grants.Where(grant => IsPlainName(grant.Service)).Distinct()],
             cluster.Spec.Acl.Enabled || cluster.Status?.AccessControl == true,
-            mesh.Namespaces?.ToArray());
+            mesh.Namespaces?.Where(IsDnsLabel).ToArray());
     }
 
     /// <exception cref="JsonException">The text is not a result of <see cref="ToJson"/>.</exception>
@@ -56,7 +57,8 @@ public sealed record MeshIdentities(
 
     public string ToJson() => JsonSerializer.Serialize(this, IdentitiesJson.Default.MeshIdentities);
 
-    public bool Covers(string inNamespace) => !MeshSpec.SystemNamespaces.Contains(inNamespace) && Namespaces?.Contains(inNamespace) != false;
+    public bool Covers(string inNamespace) =>
+        !MeshSpec.SystemNamespaces.Contains(inNamespace) && Namespaces?.Contains(inNamespace) != false;
 
     /// <summary>The namespace that a name belongs to; that of the first grant if it has several. Empty for none.</summary>
     public string NamespaceOf(string service) =>
@@ -68,7 +70,8 @@ public sealed record MeshIdentities(
 
     /// <summary>The service of a pod that names none.</summary>
     public string NameOf(string inNamespace, string account) =>
-        Grants.FirstOrDefault(grant => grant.Namespace == inNamespace && grant.Account == account)?.Service ?? Qualify(inNamespace, account);
+        Grants.FirstOrDefault(grant => grant.Namespace == inNamespace && grant.Account == account)?.Service
+            ?? Qualify(inNamespace, account);
 
     /// <returns>The cause and the remedy, or null if the account may be this service.</returns>
     public string? WhyDenied(string inNamespace, string account, string service)

@@ -1,3 +1,4 @@
+using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
@@ -9,6 +10,8 @@ public interface IConsulGateway
 {
     /// <summary>Sets the credentials for later requests to this address.</summary>
     void Use(string address, AgentAccess access);
+
+    Task<T> SendAsync<T>(string address, ConsulRequest<T> request, CancellationToken cancellation);
 
     /// <returns>No view if no server knows a leader or responds. IsDenied: a server rejected the token.</returns>
     Task<(ConsensusView? View, bool IsDenied)> ConsensusAsync(

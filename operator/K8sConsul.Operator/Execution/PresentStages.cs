@@ -1,5 +1,6 @@
 using k8s.Models;
 using K8sConsul.Entities;
+using K8sConsul.Entities.Injection;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
 
@@ -29,6 +30,9 @@ internal static class PresentStages
             Access = AclStageOf(state, servers),
             Tls = Highest(status?.Tls?.Stage, tls, ClusterCertificates.Wanted(state.Cluster.Spec.Tls)),
             Gossip = (gossip is { Stage: not GossipStage.Off } ? gossip : layout.Gossip) with { Stage = gossipStage },
+            Mesh = state.Agents?.Spec.Template.Metadata.Annotation(MeshObjects.IdentitiesAnnotation) is { } mesh
+                ? MeshIdentities.Parse(mesh)
+                : null,
             IsHttpClosed = all.Any(pod => PodParts.AgentOf(pod.Spec).Ports?.Any(port => port.Name == "http") == false),
         };
     }

@@ -107,6 +107,11 @@ public static class AgentConfiguration
             file["acl"] = acl;
         }
 
+        if (layout.Mesh is not null)
+        {
+            file["connect"] = new JsonObject { ["enabled"] = true };
+        }
+
         if (spec.Metrics.Enabled)
         {
             file["telemetry"] = new JsonObject { ["prometheus_retention_time"] = spec.Metrics.RetentionTime };

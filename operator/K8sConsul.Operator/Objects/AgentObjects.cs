@@ -182,6 +182,11 @@ public static class AgentObjects
             arguments.Add($"-rules=[{string.Join(',', rules.Select(rule => KubernetesJson.Serialize(rule)))}]");
         }
 
+        if (layout.Mesh is { } mesh)
+        {
+            arguments.Add("-mesh=" + mesh.ToJson());
+        }
+
         return [.. arguments, .. registrator.Args ?? []];
     }
 

@@ -1,5 +1,6 @@
 using k8s.Models;
 using K8sConsul.Entities;
+using K8sConsul.Entities.Injection;
 using K8sConsul.Operator.Planning;
 
 namespace K8sConsul.Operator.Objects;
@@ -39,6 +40,9 @@ public sealed record ClusterLayout(ConsulCluster Cluster, string Instance)
 
     /// <summary>How far pods have access control at the moment.</summary>
     public AccessStage Access { get; init; }
+
+    /// <summary>The identities of the mesh that servers and agents run. Null: they run none.</summary>
+    public MeshIdentities? Mesh { get; init; }
 
     /// <summary>What servers announce to other datacenters. Null: the addresses of their pods.</summary>
     public ServersWan? Wan { get; init; }

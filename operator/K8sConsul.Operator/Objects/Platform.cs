@@ -1,3 +1,5 @@
+using K8sConsul.Operator.Injection;
+
 namespace K8sConsul.Operator.Objects;
 
 /// <summary>Properties of the Kubernetes cluster and of the operator's installation that affect the rendered objects.</summary>
@@ -14,6 +16,9 @@ public sealed record Platform
 
     /// <summary>The only namespaces in which the operator has permissions. Null: it has cluster-wide permissions.</summary>
     public IReadOnlyList<string>? Namespaces { get; init; }
+
+    /// <summary>Null: the operator serves no webhook, and no cluster can have a mesh.</summary>
+    public WebhookEndpoint? Webhook { get; init; }
 
     /// <summary>Reads the environment of the operator's pod. Outside of a pod, the defaults apply.</summary>
     public static Platform Detect(IReadOnlyList<string>? namespaces)

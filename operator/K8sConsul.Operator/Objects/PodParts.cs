@@ -92,6 +92,11 @@ internal static class PodParts
             annotations[ClusterCertificates.TrustAnnotation] = trust;
         }
 
+        if (component == "client" && layout.Mesh is { } mesh)
+        {
+            annotations[MeshObjects.IdentitiesAnnotation] = mesh.ToJson();
+        }
+
         if (layout.Cluster.Spec.Metrics.Enabled)
         {
             annotations["prometheus.io/scrape"] = "true";

@@ -55,6 +55,7 @@ public static class SharedObjects
             [
                 new V1PolicyRule { ApiGroups = [""], Resources = ["pods"], Verbs = ["get", "list", "watch"] },
                 new V1PolicyRule { ApiGroups = [""], Resources = ["namespaces"], Verbs = ["get"] },
+                .. MeshRules(layout),
                 new V1PolicyRule { ApiGroups = [""], Resources = ["events"], Verbs = ["create", "patch"] },
             ],
         });
@@ -76,6 +77,7 @@ public static class SharedObjects
             [
                 new V1PolicyRule { ApiGroups = [""], Resources = ["pods", "namespaces"], Verbs = ["get", "list", "watch"] },
                 new V1PolicyRule { ApiGroups = [""], Resources = ["nodes"], Verbs = ["get"] },
+                .. MeshRules(layout),
                 new V1PolicyRule { ApiGroups = [""], Resources = ["events"], Verbs = ["create", "patch"] },
             ],
         });
@@ -86,6 +88,10 @@ public static class SharedObjects
             Subjects = [Subject(layout, layout.AgentsName)],
         });
     }
+
+    /// <summary>Cluster IPs become the virtual addresses of proxies.</summary>
+    private static IEnumerable<V1PolicyRule> MeshRules(ClusterLayout layout) =>
+        layout.Mesh is null ? [] : [new V1PolicyRule { ApiGroups = [""], Resources = ["services"], Verbs = ["list", "watch"] }];
 
     /// <summary>Port 53 for names below the domain. Every agent answers for the whole datacenter, be it server or client.</summary>
     public static DesiredObject Dns(ClusterLayout layout)

@@ -80,6 +80,8 @@ internal sealed class ReconcileContext(ClusterState state, string image)
 
     public ForwardingState? Forwarding { get; set; }
 
+    public MeshReport? Mesh { get; set; }
+
     public void Block(Workloads workloads) => _blocked |= workloads;
 
     public bool IsBlocked(Workloads workload) => (_blocked & workload) != Workloads.None;

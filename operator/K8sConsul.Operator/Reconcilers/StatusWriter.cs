@@ -133,6 +133,11 @@ internal static class StatusWriter
             conditions.Set("DnsForwarding", false, "Off", "DNS forwarding is turned off");
         }
 
+        if (context.Mesh is { } mesh)
+        {
+            conditions.Set(MeshReport.Condition, mesh.IsReady, mesh.Reason, mesh.Message);
+        }
+
         if (context.Federation?.Report is { } federation)
         {
             conditions.Set("Federated", federation.IsTrue, federation.Reason, federation.Message);

@@ -27,8 +27,8 @@ public sealed class RealCoreDnsTests : IDisposable
     public async Task The_domain_is_forwarded_with_its_TTL_of_zero(string corefile)
     {
         const string Upstream = ". {\n bind 127.0.0.1\n template IN A {\n answer \"{{ .Name }} 0 IN A 192.0.2.7\"\n }\n}";
-        await using BackgroundProcess upstream = Start(Dns(Upstream), _upstreamPort);
-        await using BackgroundProcess coredns = Start(Plan(Dns(corefile), Block).Desired, _port);
+        await using BackgroundProcess upstream = Start(ForwardingPlanTests.Dns(Upstream), _upstreamPort);
+        await using BackgroundProcess coredns = Start(Plan(ForwardingPlanTests.Dns(corefile), Block).Desired, _port);
         await Task.WhenAll(StartedAsync(upstream), StartedAsync(coredns));
 
         using var client = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
@@ -47,7 +47,8 @@ public sealed class RealCoreDnsTests : IDisposable
     public async Task A_stored_block_on_which_CoreDNS_exits_is_removed(string domain, string address, string custom)
     {
         CorefileBlock block = (Block with { Domain = domain, Address = address }).ListeningLike(Corefile.Parse(Main));
-        ClusterDns broken = Dns(block.AddTo(Main) + "import custom/*.server").With(new(ClusterDns.Custom, "mine.server"), custom + "\n");
+        ClusterDns broken = ForwardingPlanTests.Dns(block.AddTo(Main) + "import custom/*.server")
+            .With(new(ClusterDns.Custom, "mine.server"), custom + "\n");
         await using BackgroundProcess before = Start(broken, _port);
         Assert.Equal(1, await before.WaitForExitAsync());
         await using BackgroundProcess after = Start(Plan(broken, block).Desired, _port);

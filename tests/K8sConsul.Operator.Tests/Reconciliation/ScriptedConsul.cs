@@ -38,6 +38,12 @@ internal sealed class ScriptedConsul : IConsulGateway
 
     public Func<string, Task> OnReload { get; set; } = _ => Task.CompletedTask;
 
+    /// <summary>A real server, for the requests that are not scripted.</summary>
+    public ConsulClient? Server { get; set; }
+
+    public async Task<T> SendAsync<T>(string address, ConsulRequest<T> request, CancellationToken cancellation) =>
+        (await Server!.SendAsync(request, cancellation)).Value;
+
     public void Use(string address, AgentAccess access) => _token = access.Token;
 
     public Task<(ConsensusView? View, bool IsDenied)> ConsensusAsync(

@@ -1,0 +1,148 @@
+using System.Text.Json;
+using k8s.Models;
+
+namespace K8sConsul.Entities.Injection;
+
+/// <param name="Port">The application's; 0 for a pod that only makes requests.</param>
+/// <param name="ProxyPort">Where the proxy accepts connections for it.</param>
+public sealed record MeshService(string Name, int Port, int ProxyPort);
+
+/// <param name="Port">Where the proxy listens on loopback.</param>
+public sealed record MeshUpstream(string Name, int Port, string? Datacenter = null, bool IsQuery = false);
+
+/// <summary>What a pod is in the mesh. The webhook reads it to inject the proxy, and the registrator to register it. Pure.</summary>
+public sealed record MeshPod(
+    IReadOnlyList<MeshService> Services, IReadOnlyList<MeshUpstream> Upstreams, Dictionary<string, JsonElement>? Config, bool IsGateway)
+{
+    public const string ProxyContainer = "consul-dataplane";
+    public const string GatewayKind = "ingress-gateway";
+    public const int PublicPort = 20000;
+    public const int AdminPort = 20600;
+
+    /// <summary>The webhook records its decisions in these annotations.</summary>
+    public const string ServiceAnnotation = "connect-service";
+    public const string PortAnnotation = "connect-service-port";
+    public const string TransparentAnnotation = "transparent-proxy-status";
+
+    private const string UpstreamsAnnotation = "connect-service-upstreams";
+    private const int ServicesMax = 32;
+
+    /// <returns>NAMESPACE/NAME of the ConsulCluster whose proxy the pod has, or null.</returns>
+    public static string? ClusterOf(V1Pod pod) =>
+        pod.GetAnnotation(MeshAnnotations.Status) == MeshAnnotations.Injected && ContainersOf(pod).Any(it => it.Name == ProxyContainer)
+            ? pod.GetAnnotation(MeshAnnotations.Cluster)
+            : null;
+
+    public static IEnumerable<V1Container> ContainersOf(V1Pod pod) => pod.Spec.Containers.Concat(pod.Spec.InitContainers ?? []);
+
+    public static IEnumerable<V1ContainerPort> TcpPortsOf(V1Pod pod) =>
+        ContainersOf(pod).Where(container => container.Name != ProxyContainer)
+            .SelectMany(container => container.Ports ?? []).Where(port => port.Protocol is null or "TCP");
+
+    public static string AccountOf(V1Pod pod) =>
+        string.IsNullOrEmpty(pod.Spec.ServiceAccountName) ? MeshIdentities.DefaultAccount : pod.Spec.ServiceAccountName;
+
+    /// <exception cref="InjectionException">An annotation is invalid, or names a service that the pod's account cannot be.</exception>
+    public static MeshPod Read(V1Pod pod, MeshAnnotations annotations, MeshIdentities identities)
+    {
+        bool isGateway = annotations.Text("gateway-kind") switch
+        {
+            null => false,
+            GatewayKind => true,
+            _ => throw MeshAnnotations.Invalid("gateway-kind", $"only {GatewayKind} is supported"),
+        };
+        string[] names = annotations.List(ServiceAnnotation) is [_, ..] listed ? listed : [NameOf(pod, annotations, identities)];
+        if (names.Length > (isGateway ? 1 : ServicesMax) || names.Distinct(StringComparer.Ordinal).Count() < names.Length)
+        {
+            throw MeshAnnotations.Invalid(ServiceAnnotation, $"a gateway has one name, and another pod up to {ServicesMax} different ones");
+        }
+
+        if (names.Select(name => identities.WhyDenied(pod.Namespace(), AccountOf(pod), name)).OfType<string>().FirstOrDefault() is { } why)
+        {
+            throw new InjectionException(why);
+        }
+
+        if (isGateway)
+        {
+            return new MeshPod([new MeshService(names[0], 0, AdminPort)], [], ConfigOf(annotations), IsGateway: true);
+        }
+
+        MeshUpstream[] upstreams = [.. annotations.List(UpstreamsAnnotation).Select(text => UpstreamOf(text, annotations))];
+        if (upstreams.CountBy(upstream => upstream with { Port = 0 }).FirstOrDefault(group => group.Value > 1).Key is { } repeated)
+        {
+            throw MeshAnnotations.Invalid(UpstreamsAnnotation, $"{repeated.Name} is listed twice");
+        }
+
+        // A port that an upstream refers to by name is not the application's.
+        string[] upstreamParts = [.. annotations.List(UpstreamsAnnotation).SelectMany(text => text.Split(':').Skip(1))];
+        int[] ports = annotations.Ports(PortAnnotation) is [_, ..] given
+            ? given
+            : [TcpPortsOf(pod).FirstOrDefault(port => !upstreamParts.Contains(port.Name))?.ContainerPort ?? 0];
+        if (ports.Length != names.Length)
+        {
+            throw MeshAnnotations.Invalid(PortAnnotation, "list one port for each service");
+        }
+
+        MeshService[] services = [.. names.Select((name, index) => new MeshService(name, ports[index], PublicPort + index))];
+        return new MeshPod(services, upstreams, ConfigOf(annotations), IsGateway: false);
+    }
+
+    /// <summary>The name under which the proxy of a service is registered. Its ID is the pod's ID prefix and this name.</summary>
+    public string ProxyNameOf(MeshService service) => IsGateway ? service.Name : service.Name + MeshIdentities.ProxySuffix;
+
+    private static string NameOf(V1Pod pod, MeshAnnotations annotations, MeshIdentities identities)
+    {
+        string account = AccountOf(pod);
+        if (!identities.HasAcls && account == MeshIdentities.DefaultAccount
+            && !identities.Grants.Any(grant => grant.Namespace == pod.Namespace() && grant.Account == account))
+        {
+            account = pod.GetLabel("app.kubernetes.io/name") ?? pod.GetLabel("app") ?? pod.Spec.Containers[0].Name;
+        }
+
+        return pod.GetAnnotation("SERVICE_NAME") ?? annotations.Text("service-name") ?? identities.NameOf(pod.Namespace(), account);
+    }
+
+    private static MeshUpstream UpstreamOf(string text, MeshAnnotations annotations)
+    {
+        int Port(string port) => annotations.ParsePort(UpstreamsAnnotation, port);
+        MeshUpstream? upstream = text.Split(':', StringSplitOptions.TrimEntries) switch
+        {
+            ["prepared_query", var query, var port] => new MeshUpstream(query, Port(port), IsQuery: true),
+            [var name, var port, var datacenter] => new MeshUpstream(name, Port(port), datacenter),
+            [var target, var port] => target.Split('.') switch
+            {
+                [var name] => new MeshUpstream(name, Port(port)),
+                [var name, "svc"] => new MeshUpstream(name, Port(port)),
+                [var name, "svc", var datacenter, "dc"] => new MeshUpstream(name, Port(port), datacenter),
+                [_, "svc", _, "peer"] => throw MeshAnnotations.Invalid(UpstreamsAnnotation, "upstreams in a peer are not supported"),
+                _ => null,
+            },
+            _ => null,
+        };
+        return upstream is not null && new[] { upstream.Name, upstream.Datacenter }.OfType<string>().All(IsName)
+            ? upstream
+            : throw MeshAnnotations.Invalid(
+                UpstreamsAnnotation, $"\"{text}\" is not NAME:PORT[:DC], NAME.svc[.DC.dc]:PORT or prepared_query:NAME:PORT");
+
+        static bool IsName(string name) => name.Length > 0 && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
+    }
+
+    private static Dictionary<string, JsonElement>? ConfigOf(MeshAnnotations annotations)
+    {
+        const string Name = "proxy-config-map";
+        if (annotations.Text(Name) is not { } json)
+        {
+            return null;
+        }
+
+        try
+        {
+            using var document = JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = 16, AllowDuplicateProperties = false });
+            return document.RootElement.EnumerateObject().ToDictionary(it => it.Name, it => it.Value.Clone(), StringComparer.Ordinal);
+        }
+        catch (Exception invalid) when (invalid is JsonException or InvalidOperationException)
+        {
+            throw MeshAnnotations.Invalid(Name, "not a JSON object: " + invalid.Message);
+        }
+    }
+}

@@ -1,0 +1,45 @@
+using System.Net;
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Objects;
+
+namespace K8sConsul.Operator.Injection;
+
+/// <summary>Copies the CAs of the agents' certificates to each namespace of the mesh: a pod mounts only from its own.</summary>
+internal sealed class CaBundlePublisher(KubeApi api, TimeProvider time)
+{
+    private readonly ExpiringCache _written = new(TimeSpan.FromMinutes(5), time);
+
+    /// <param name="bundle">Null deletes all copies.</param>
+    /// <returns>Why some namespaces refused, for example because of a quota. They block no others.</returns>
+    public async Task<List<string>> PublishAsync(ClusterLayout layout, string? bundle, CancellationToken cancellation)
+    {
+        List<string> refusals = [];
+        IEnumerable<V1ObjectMeta> namespaces = layout.Platform.Namespaces?.Select(name => new V1ObjectMeta { Name = name })
+            ?? (await api.ListAsync(KubeResources.Namespaces, null, Selection.All, cancellation)).Items.Select(found => found.Metadata);
+        foreach (V1ObjectMeta target in namespaces.Where(target => target.DeletionTimestamp is null))
+        {
+            string key = $"{layout.Cluster.Uid()}/{target.Name}/{target.Uid}";
+            string content = layout.Mesh?.Covers(target.Name) == true ? bundle ?? "" : "";
+            if (_written.Has(key, content))
+            {
+                continue;
+            }
+
+            try
+            {
+                _written.Remove(key);
+                DesiredObject copy = MeshObjects.CaBundle(layout, target.Name, content);
+                await (content.Length > 0 ? copy.ApplyAsync(api, cancellation) : copy.DeleteAsync(api, cancellation));
+                _written.Set(key, content);
+            }
+            catch (Exception refused) when (refused is ReconcileException or KubeApiException { Code: < HttpStatusCode.TooManyRequests })
+            {
+                refusals.Add($"the CA bundle for the proxies in {target.Name} cannot be updated: {refused.Message}");
+            }
+        }
+
+        return refusals;
+    }
+}

@@ -1,0 +1,68 @@
+using System.Text.Json.Nodes;
+using K8sConsul.Contracts.Api;
+using K8sConsul.Contracts.Model;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Entities.Injection;
+using K8sConsul.Operator.Execution;
+
+namespace K8sConsul.Operator.Injection;
+
+/// <summary>Keeps <see cref="MeshLogin"/> in Consul. Binding rules that users added are left alone.</summary>
+internal sealed class MeshLoginWriter(KubeApi api, IConsulGateway consul)
+{
+    public async Task EnsureAsync(string server, MeshIdentities identities, CancellationToken cancellation)
+    {
+        AclAuthMethod method = MeshLogin.Method(identities, await KeySetAsync(cancellation));
+        AclAuthMethod? stored = await consul.SendAsync(server, AclApi.AuthMethod(method.Name), cancellation);
+        if (stored is { Description: not MeshLogin.Description })
+        {
+            throw new ReconcileException("NameConflict", $"the auth method {method.Name} exists and is not the operator's: delete it");
+        }
+
+        if (stored is null || stored.MaxTokenTTL != method.MaxTokenTTL || !JsonNode.DeepEquals(stored.Config, method.Config))
+        {
+            await consul.SendAsync(
+                server, stored is null ? AclApi.CreateAuthMethod(method) : AclApi.UpdateAuthMethod(method), cancellation);
+        }
+
+        // New rules first, so that no valid login fails in between.
+        AclBindingRule[] wanted = [.. MeshLogin.Rules(identities)];
+        List<AclBindingRule> present = await consul.SendAsync(server, AclApi.BindingRules(method.Name), cancellation);
+        foreach (AclBindingRule rule in wanted.ExceptBy(present.Select(KeyOf), KeyOf))
+        {
+            await consul.SendAsync(server, AclApi.CreateBindingRule(rule), cancellation);
+        }
+
+        var kept = wanted.Select(KeyOf).ToHashSet();
+        foreach (AclBindingRule rule in present.Where(rule => rule.Description == MeshLogin.Description && !kept.Contains(KeyOf(rule))))
+        {
+            await consul.SendAsync(server, AclApi.DeleteBindingRule(rule.ID), cancellation);
+        }
+
+        static (string, string, string) KeyOf(AclBindingRule rule) => (rule.BindType, rule.BindName, rule.Selector);
+    }
+
+    /// <summary>Consul deletes the rules and the tokens with the method.</summary>
+    public async Task RemoveAsync(string server, CancellationToken cancellation)
+    {
+        if (await consul.SendAsync(server, AclApi.AuthMethod(MeshLogin.MethodName), cancellation) is { Description: MeshLogin.Description })
+        {
+            await consul.SendAsync(server, AclApi.DeleteAuthMethod(MeshLogin.MethodName), cancellation);
+        }
+    }
+
+    private async Task<JsonNode> KeySetAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            return await api.ServiceAccountKeysAsync(cancellation);
+        }
+        catch (KubeApiException refused) when (refused.IsForbidden || refused.IsNotFound)
+        {
+            throw new ReconcileException(
+                "NoServiceAccountKeys",
+                "the API server needs an https --service-account-issuer, and the operator needs the ClusterRole "
+                + "system:service-account-issuer-discovery: " + refused.Message);
+        }
+    }
+}

@@ -1,0 +1,179 @@
+using k8s.Models;
+using K8sConsul.Entities;
+using K8sConsul.Entities.Injection;
+using K8sConsul.Operator.Objects;
+
+namespace K8sConsul.Operator.Injection;
+
+/// <summary>The containers and the volume that a pod gets. Only the init container of a transparent proxy has privileges.</summary>
+internal sealed class ProxyContainers(InjectionContext context, MeshPod mesh, SidecarOptions options, ForwardedProbes probes)
+{
+    public const string InitName = "consul-connect-inject-init";
+    public const string VolumeName = "consul-connect-inject-data";
+    public const int ProxyUser = 5995;
+    public const int OutboundPort = 15001;
+
+    private const string Folder = "/consul/connect-inject";
+
+    /// <summary>The shortest lifetime that Kubernetes allows. The kubelet renews the token.</summary>
+    private const int TokenSeconds = 600;
+
+    public static V1VolumeMount Mount => new() { Name = VolumeName, MountPath = Folder, ReadOnlyProperty = true };
+
+    /// <summary>The proxy's ports that take connections without mutual TLS.</summary>
+    public IEnumerable<int> PlainPorts =>
+        probes.Ports.Concat(options.Metrics is { } metrics ? [metrics.Port] : []).Append(MeshPod.AdminPort);
+
+    private ConsulClusterSpec Spec => context.Layout.Cluster.Spec;
+
+    private bool UsesTls => Spec.Tls.Mode != "off";
+
+    public V1Volume Volume()
+    {
+        // With this audience the API server and other Consul clusters reject the token.
+        var token = new V1ServiceAccountTokenProjection
+        {
+            Audience = MeshLogin.AudienceOf(context.Identities),
+            ExpirationSeconds = TokenSeconds,
+            Path = "jwt",
+        };
+        List<V1VolumeProjection> sources = [new() { ServiceAccountToken = token }];
+        if (UsesTls)
+        {
+            sources.Add(new V1VolumeProjection { ConfigMap = new() { Name = MeshObjects.CaBundleName(context.Layout) } });
+        }
+
+        return new V1Volume { Name = VolumeName, Projected = new V1ProjectedVolumeSource { Sources = sources } };
+    }
+
+    public V1Container Proxy()
+    {
+        var ready = new V1HTTPGetAction { Path = "/ready", Port = MeshPod.AdminPort };
+
+        // The kubelet starts the next container when this hook returns. After the timeout the application starts without its proxy.
+        string wait =
+            $"for _ in `seq {options.StartupSeconds}`; do curl -sf -m 1 localhost:{MeshPod.AdminPort}/ready && break; sleep 1; done";
+        return Container(MeshPod.ProxyContainer, ["consul", "connect", "proxy", .. ProxyFlags()]) with
+        {
+            RestartPolicy = options.IsNative ? "Always" : null,
+            Env = [.. Variables()],
+            VolumeMounts = [Mount],
+            Ports = options.Metrics is { } metrics ? [PodParts.Port("consul-metrics", metrics.Port)] : [],
+            StartupProbe = new V1Probe { HttpGet = ready, PeriodSeconds = 1, TimeoutSeconds = 5, FailureThreshold = 300 },
+            ReadinessProbe = new V1Probe { HttpGet = ready, PeriodSeconds = 5, TimeoutSeconds = 5 },
+            Lifecycle = options.StartupSeconds == 0 ? null : new() { PostStart = new() { Exec = new() { Command = ["sh", "-c", wait] } } },
+        };
+    }
+
+    public IEnumerable<V1Container> InitContainers()
+    {
+        if (options.IsTransparent)
+        {
+            string[] command =
+            [
+                "consul", "connect", "redirect-traffic", $"-proxy-uid={ProxyUser}", $"-proxy-inbound-port={MeshPod.PublicPort}",
+                $"-proxy-outbound-port={OutboundPort}", .. PlainPorts.Select(port => $"-exclude-inbound-port={port}"),
+                .. options.Exclusions,
+            ];
+            V1Container redirect = Container(InitName, command);
+            redirect.SecurityContext = redirect.SecurityContext with
+            {
+                RunAsUser = 0,
+                RunAsGroup = 0,
+                RunAsNonRoot = false,
+                Capabilities = new V1Capabilities { Drop = ["ALL"], Add = ["NET_ADMIN", "NET_RAW"] },
+            };
+            yield return redirect;
+        }
+        else if (options.StartupSeconds > 0)
+        {
+            // The registration needs the pod's IP. The kubelet reports it after an init container, but not during a postStart hook.
+            yield return Container(InitName, ["true"]);
+        }
+    }
+
+    private V1Container Container(string name, string[] command)
+    {
+        // The redirection exempts the proxy by its user ID, so OpenShift cannot choose that one.
+        long? user = Spec.OpenShift == true && !options.IsTransparent ? null : ProxyUser;
+        return new V1Container
+        {
+            Name = name,
+            Image = context.Image,
+            ImagePullPolicy = Spec.ImagePullPolicy,
+            Command = command,
+            Resources = options.Resources,
+            SecurityContext = PodParts.ContainerSecurity with
+            {
+                RunAsNonRoot = true,
+                RunAsUser = user,
+                RunAsGroup = user,
+                SeccompProfile = new V1SeccompProfile { Type = "RuntimeDefault" },
+            },
+        };
+    }
+
+    private List<string> ProxyFlags()
+    {
+        List<string> flags =
+        [
+            .. mesh.Services.Select(service => "-proxy-id=$(NODE_NAME):$(POD_NAMESPACE).$(POD_NAME):" + mesh.ProxyNameOf(service)),
+            "-wait-for-registration", $"-admin-addr=:{MeshPod.AdminPort}", "-log-level=" + Spec.LogLevel, .. probes.Flags.Select(Literal),
+        ];
+        if (context.Identities.HasAcls)
+        {
+            flags.AddRange("-login-method=" + MeshLogin.MethodName, $"-login-bearer-token-file={Folder}/jwt");
+            flags.AddRange("-login-meta=pod=$(POD_NAMESPACE)/$(POD_NAME)", "-login-meta=pod-uid=$(POD_UID)");
+        }
+
+        // Both get SIGTERM as soon as the pod is deleted, before their callers know.
+        if (mesh.IsGateway || options.ShutdownSeconds > 0)
+        {
+            flags.AddRange("-shutdown-delay=5s", $"-shutdown-grace-period={options.ShutdownSeconds}s");
+        }
+
+        if (options.Metrics is { } metrics)
+        {
+            flags.AddRange($"-metrics-addr=:{metrics.Port}", Literal("-metrics-path=" + metrics.Path));
+        }
+
+        if (options.MergedMetricsUrl is { } url)
+        {
+            flags.Add(Literal("-merge-metrics-url=" + url));
+        }
+
+        if (Spec.LogJson)
+        {
+            flags.Add("-log-json");
+        }
+
+        return flags;
+
+        // Kubernetes expands $(NAME) in a command.
+        static string Literal(string text) => text.Replace("$", "$$", StringComparison.Ordinal);
+    }
+
+    private IEnumerable<V1EnvVar> Variables()
+    {
+        ClusterLayout layout = context.Layout;
+        string agent = $"{MeshObjects.LocalAgentName(layout)}.{layout.Namespace}.svc.{layout.ClusterDomain}";
+        V1EnvVar[] tls =
+        [
+            PodParts.Variable("CONSUL_CACERT", $"{Folder}/{ClusterCertificates.AuthoritiesEntry}"),
+            PodParts.Variable("CONSUL_TLS_SERVER_NAME", ClusterCertificates.RoleName(Spec, isServer: false)),
+        ];
+        return
+        [
+            PodParts.FromField("NODE_NAME", "spec.nodeName"),
+            PodParts.FromField("POD_NAMESPACE", "metadata.namespace"),
+            PodParts.FromField("POD_NAME", "metadata.name"),
+            PodParts.FromField("POD_UID", "metadata.uid"),
+            PodParts.Variable("CONSUL_HTTP_ADDR", ClusterCertificates.ApiAddress(agent, UsesTls)),
+
+            // 4 MiB, in hexadecimal. The default grows with the CPU's cache, and every pod would pay for it.
+            PodParts.Variable("DOTNET_GCgen0size", "400000"),
+            .. UsesTls ? tls : [],
+            .. PodParts.Tracing(layout),
+        ];
+    }
+}

@@ -1,0 +1,139 @@
+using System.Net;
+using k8s.Models;
+using K8sConsul.Entities.Injection;
+
+namespace K8sConsul.Operator.Injection;
+
+/// <summary>The annotations that concern only the injected containers. Those that cannot take effect are left unread.</summary>
+internal sealed class SidecarOptions
+{
+    private const int DefaultMetricsPort = 20200;
+    private const int SecondsMax = 86_400;
+    private const string Exclude = "transparent-proxy-exclude-";
+
+    private readonly MeshAnnotations _annotations;
+
+    /// <exception cref="InjectionException">An annotation is invalid.</exception>
+    public SidecarOptions(MeshAnnotations annotations, MeshPod mesh, InjectionContext context)
+    {
+        const string Native = "enable-consul-dataplane-as-sidecar";
+        const string Transparent = "transparent-proxy";
+        _annotations = annotations;
+        Resources = ResourcesOf(context.Mesh.Resources);
+        ReadMetrics(mesh, context);
+        if (mesh.IsGateway)
+        {
+            return;
+        }
+
+        IsNative = annotations.Bool(Native) ?? context.HasNativeSidecars;
+        if (IsNative && !context.HasNativeSidecars)
+        {
+            throw MeshAnnotations.Invalid(Native, "native sidecars need Kubernetes 1.29");
+        }
+
+        if (!IsNative && annotations.Bool("enable-sidecar-proxy-lifecycle") != false)
+        {
+            ShutdownSeconds = annotations.Number("sidecar-proxy-lifecycle-shutdown-grace-period-seconds", SecondsMax) ?? 30;
+            StartupSeconds = annotations.Number("sidecar-proxy-lifecycle-startup-grace-period-seconds", SecondsMax) ?? 300;
+        }
+
+        IsTransparent = annotations.Bool(Transparent)
+            ?? MeshAnnotations.ParseBool(Transparent, context.Namespace?.GetLabel(MeshAnnotations.Prefix + Transparent))
+            ?? context.Mesh.TransparentProxy;
+        if (IsTransparent && mesh.Services.Count > 1)
+        {
+            throw MeshAnnotations.Invalid(Transparent, "set it to false for a pod with several services");
+        }
+
+        if (IsTransparent)
+        {
+            RewritesProbes = annotations.Bool("transparent-proxy-overwrite-probes") ?? true;
+            Exclusions =
+            [
+                .. annotations.Ports(Exclude + "inbound-ports").Select(port => $"-exclude-inbound-port={port}"),
+                .. annotations.Ports(Exclude + "outbound-ports").Select(port => $"-exclude-outbound-port={port}"),
+                .. annotations.List(Exclude + "outbound-cidrs").Select(cidr => "-exclude-outbound-cidr=" + ParseCidr(cidr)),
+                .. annotations.List(Exclude + "uids")
+                    .Select(uid => $"-exclude-uid={MeshAnnotations.ParseNumber(Exclude + "uids", uid, 0, int.MaxValue)}"),
+            ];
+        }
+    }
+
+    /// <summary>An init container that keeps running: it starts before the application and stops after it.</summary>
+    public bool IsNative { get; }
+
+    public bool IsTransparent { get; }
+
+    public bool RewritesProbes { get; }
+
+    /// <summary>Flags of redirect-traffic.</summary>
+    public IReadOnlyList<string> Exclusions { get; } = [];
+
+    /// <summary>How long the application waits for a sidecar that is not native.</summary>
+    public int StartupSeconds { get; }
+
+    /// <summary>How long a sidecar that is not native waits for the application to stop.</summary>
+    public int ShutdownSeconds { get; }
+
+    public V1ResourceRequirements Resources { get; }
+
+    public (int Port, string Path)? Metrics { get; private set; }
+
+    public string? MergedMetricsUrl { get; private set; }
+
+    private static string ParseCidr(string text) =>
+        IPNetwork.TryParse(text, out IPNetwork network) ? network.ToString()
+        : IPAddress.TryParse(text, out IPAddress? address) && address.ToString() == text ? text
+        : throw MeshAnnotations.Invalid(Exclude + "outbound-cidrs", $"\"{text}\" is not an IP address or a CIDR");
+
+    private void ReadMetrics(MeshPod mesh, InjectionContext context)
+    {
+        if (!(_annotations.Bool("enable-metrics") ?? context.Layout.Cluster.Spec.Metrics.Enabled))
+        {
+            return;
+        }
+
+        Metrics = (_annotations.Port("prometheus-scrape-port") ?? DefaultMetricsPort, PathOf("prometheus-scrape-path"));
+        if (_annotations.Bool("enable-metrics-merging") == true)
+        {
+            int port = _annotations.Port("service-metrics-port") ?? mesh.Services[0].Port;
+            MergedMetricsUrl = port > 0
+                ? $"http://127.0.0.1:{port}{PathOf("service-metrics-path")}"
+                : throw MeshAnnotations.Invalid("service-metrics-port", "set it to merge the metrics of a pod without a port");
+        }
+    }
+
+    private string PathOf(string name) =>
+        (_annotations.Text(name) ?? "/metrics") is ['/', ..] path ? path : throw MeshAnnotations.Invalid(name, "a path starts with /");
+
+    private V1ResourceRequirements ResourcesOf(V1ResourceRequirements defaults)
+    {
+        Dictionary<string, ResourceQuantity> requests = defaults.Requests?.ToDictionary(StringComparer.Ordinal) ?? [];
+        Dictionary<string, ResourceQuantity> limits = defaults.Limits?.ToDictionary(StringComparer.Ordinal) ?? [];
+        foreach (string resource in (string[])["cpu", "memory"])
+        {
+            Override(requests, resource, $"sidecar-proxy-{resource}-request");
+            Override(limits, resource, $"sidecar-proxy-{resource}-limit");
+        }
+
+        return new V1ResourceRequirements { Requests = requests, Limits = limits };
+    }
+
+    private void Override(Dictionary<string, ResourceQuantity> quantities, string resource, string name)
+    {
+        if (_annotations.Text(name) is not { } text)
+        {
+            return;
+        }
+
+        // No exponents: the parser would compute 1e999999999.
+        string number = text.TrimEnd('m', 'k', 'K', 'M', 'G', 'T', 'i');
+        bool isValid = number.Length <= 18 && number.Split('.') is { Length: <= 2 } parts
+            && parts.All(part => part.Length > 0 && part.All(char.IsAsciiDigit))
+            && text[number.Length..] is "" or "m" or "k" or "M" or "G" or "T" or "Ki" or "Mi" or "Gi" or "Ti";
+        quantities[resource] = isValid
+            ? new ResourceQuantity(text)
+            : throw MeshAnnotations.Invalid(name, $"\"{text}\" is not a quantity such as 100m or 64Mi");
+    }
+}

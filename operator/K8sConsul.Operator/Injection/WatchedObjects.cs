@@ -1,0 +1,30 @@
+using k8s;
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Operator.Objects;
+
+namespace K8sConsul.Operator.Injection;
+
+internal static class WatchedObjects
+{
+    /// <summary>Lists the readable objects of all namespaces that the operator watches.</summary>
+    public static async Task<List<T>> ListWatchedAsync<T>(
+        this KubeApi api, KubeResource<T> resource, Platform platform, Selection selection, CancellationToken cancellation)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        List<T> found = [];
+        foreach (string? inNamespace in (platform.Namespaces ?? []).DefaultIfEmpty())
+        {
+            try
+            {
+                found.AddRange((await api.ListWithUnreadableAsync(resource, inNamespace, selection, cancellation)).Items);
+            }
+            catch (KubeApiException refused) when (refused.IsForbidden && inNamespace is not null)
+            {
+                // A watched namespace was deleted, and with it both its objects and the operator's permissions there.
+            }
+        }
+
+        return found;
+    }
+}

@@ -1,0 +1,71 @@
+using k8s;
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Controllers.Election;
+using K8sConsul.Entities;
+using K8sConsul.Entities.Injection;
+using K8sConsul.Operator.Objects;
+
+namespace K8sConsul.Operator.Injection;
+
+/// <summary>Registers the webhook for all meshes of this installation, renews its certificate, and removes it with the last mesh.</summary>
+internal sealed class WebhookRegistration(KubeApi api, TimeProvider time)
+{
+    /// <summary>Clusters are reconciled in parallel. A write from an older list must not overtake one from a newer list.</summary>
+    private static readonly SemaphoreSlim Gate = new(1);
+
+    /// <returns>False: RBAC does not allow it.</returns>
+    public async Task<bool> TrySyncAsync(Platform platform, CancellationToken cancellation)
+    {
+        if (platform.Webhook is not { } endpoint)
+        {
+            return true;
+        }
+
+        await Gate.WaitAsync(cancellation);
+        try
+        {
+            IReadOnlyList<string>? namespaces = WebhookConfiguration.NamespacesOf(await MeshesAsync(platform, cancellation), platform);
+            await (namespaces is []
+                ? api.DeleteAsync(WebhookConfiguration.Resource, null, WebhookConfiguration.NameOf(api.Namespace), cancellation)
+                : ApplyAsync(endpoint, namespaces, cancellation));
+            return true;
+        }
+        catch (KubeApiException refused) when (refused.IsForbidden)
+        {
+            return false;
+        }
+        finally
+        {
+            Gate.Release();
+        }
+    }
+
+    private async Task ApplyAsync(WebhookEndpoint endpoint, IReadOnlyList<string>? namespaces, CancellationToken cancellation)
+    {
+        V1Secret? stored = await api.GetAsync(KubeResources.Secrets, api.Namespace, WebhookCertificate.SecretName, cancellation);
+        WebhookCertificate certificate = WebhookCertificate.Of(stored).Renewed(endpoint, api.Namespace, time.GetUtcNow().UtcDateTime);
+        KubernetesVersion version = await KubernetesVersion.ReadAsync(api, cancellation);
+        V1MutatingWebhookConfiguration webhook = WebhookConfiguration.Of(endpoint, api.Namespace, namespaces, certificate.Bundle, version);
+        if (endpoint.Owner is { Length: > 0 } name && await api.GetAsync(KubeResources.ClusterRoles, null, name, cancellation) is { } role)
+        {
+            webhook.Metadata.OwnerReferences = [ReferenceTo(role)];
+        }
+
+        // The API server must trust a certificate before a replica can load it.
+        webhook = await api.ApplyAsync(WebhookConfiguration.Resource, webhook, cancellation);
+        V1Secret secret = certificate.ToSecret(api.Namespace);
+        secret.Metadata.OwnerReferences = [ReferenceTo(webhook)];
+        await api.ApplyAsync(KubeResources.Secrets, secret, cancellation);
+
+        static V1OwnerReference ReferenceTo(IKubernetesObject<V1ObjectMeta> owner) =>
+            new() { ApiVersion = owner.ApiVersion, Kind = owner.Kind, Name = owner.Name(), Uid = owner.Uid() };
+    }
+
+    private async Task<MeshIdentities[]> MeshesAsync(Platform platform, CancellationToken cancellation) =>
+    [
+        .. (await api.ListWatchedAsync(ConsulCluster.Resource, platform, Selection.All, cancellation))
+            .Where(cluster => WebhookConfiguration.Injects(cluster) && EntityClaims.OwnerOf(cluster.Metadata) == api.Namespace)
+            .Select(MeshIdentities.Of),
+    ];
+}

@@ -1,0 +1,59 @@
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Entities;
+using K8sConsul.Entities.Injection;
+using K8sConsul.Operator.Injection;
+
+namespace K8sConsul.Operator.Reconcilers;
+
+/// <summary>Decides whether servers and agents run the mesh. They keep running it until the last injected pod is gone.</summary>
+internal sealed class MeshStageReconciler(KubeApi api) : ISubReconciler
+{
+    public string Name => "Mesh";
+
+    public async Task ReconcileAsync(ReconcileContext context, CancellationToken cancellation)
+    {
+        if (context.Cluster.Spec.Mesh is { Enabled: true } mesh)
+        {
+            if (await MissingPrerequisiteAsync(context, cancellation) is { } missing)
+            {
+                context.Mesh = new MeshReport("MeshUnavailable", "mesh.enabled needs " + missing);
+                throw new ReconcileException(context.Mesh.Reason, context.Mesh.Message);
+            }
+
+            context.Refusals.AddRange(InvalidNames(mesh).Take(1).Select(message => new Problem("InvalidSpec", message)));
+            context.Layout = context.Layout with { Mesh = MeshIdentities.Of(context.Cluster) };
+        }
+        else if (context.Layout.Mesh is { } running)
+        {
+            var injected = new Selection($"{MeshAnnotations.Status}={MeshAnnotations.Injected}");
+            List<V1Pod> pods = await api.ListWatchedAsync(KubeResources.Pods, context.Layout.Platform, injected, cancellation);
+            pods.RemoveAll(pod => MeshPod.ClusterOf(pod) != running.Cluster || pod.Status?.Phase is "Succeeded" or "Failed");
+            if (pods is [var first, ..])
+            {
+                context.Mesh = new MeshReport(
+                    "Draining", $"the mesh runs until its {pods.Count} pods are gone: restart them, for example {ObjectKey.Of(first)}");
+            }
+            else
+            {
+                context.Layout = context.Layout with { Mesh = null };
+            }
+        }
+    }
+
+    /// <summary><see cref="MeshIdentities.Of"/> skips these.</summary>
+    private static IEnumerable<string> InvalidNames(MeshSpec mesh) =>
+    [
+        .. (mesh.Namespaces ?? []).Where(name => !MeshIdentities.IsDnsLabel(name) || !mesh.Covers(name))
+            .Select(name => $"mesh.namespaces: \"{name}\" is invalid or a system namespace: remove it"),
+        .. (mesh.Identities ?? []).SelectMany(identity => identity.Services).Where(name => !MeshIdentities.IsPlainName(name))
+            .Select(name => $"mesh.identities: \"{name}\" is not granted: use a DNS label without -- or -sidecar-proxy, other than consul"),
+    ];
+
+    private async Task<string?> MissingPrerequisiteAsync(ReconcileContext context, CancellationToken cancellation) =>
+        context.Cluster.Spec is not { Agents: { Enabled: true, Join: null or [] }, Registrator.Enabled: true }
+            ? "agents.enabled and registrator.enabled, without agents.join"
+        : context.Layout.Platform.Webhook is null ? "an operator with --webhook-service: upgrade the chart, with connectInject.enabled=true"
+        : context.Layout.Mesh is null && !(await KubernetesVersion.ReadAsync(api, cancellation)).HasLocalServices ? "Kubernetes 1.22"
+        : null;
+}

@@ -1,0 +1,187 @@
+using System.Text.Json.Nodes;
+using k8s;
+using k8s.Models;
+using K8sConsul.Entities;
+using K8sConsul.Entities.Injection;
+using K8sConsul.Operator.Injection;
+using K8sConsul.Operator.Objects;
+using K8sConsul.Operator.Tests.Reconciliation;
+
+namespace K8sConsul.Operator.Tests.Injection;
+
+public sealed class PodInjectorTests
+{
+    private const string Grants =
+        "identities: [{namespace: shop, services: [cart]}, {namespace: shop, serviceAccount: x, services: [a, b]}]";
+
+    [Theory]
+    [InlineData("default/web", "", true, "web")]
+    [InlineData("other/web", "", true, "web--other")]
+    [InlineData("shop/cart", "", true, "cart")]
+    [InlineData("other/cart", "", true, "cart--other")]
+    [InlineData("shop/x", "connect-service=a, b;connect-service-port=http,81", true, "a,b")]
+    [InlineData("default/default", "", false, "main")]
+    [InlineData("other/default", "", false, "main--other")]
+    [InlineData("default/web", "connect-service=api", false, "api")]
+    public void A_service_is_named_after_namespace_and_account(string account, string annotations, bool hasAcls, string expected) =>
+        Assert.Equal(
+            expected, Injected(Pod(annotations, account), Context(hasAcls)).GetAnnotation(MeshAnnotations.Prefix + "connect-service"));
+
+    [Theory]
+    [InlineData("other/web", "connect-service=web", "the name is web--other")]
+    [InlineData("other/web", "service-name=web", "the name is web--other")]
+    [InlineData("default/web", "connect-service=api", "named after its account")]
+    [InlineData("default/web", "connect-service=web,api;connect-service-port=80,81", "named after its account")]
+    [InlineData("default/web--other", "", "named after its account")]
+    [InlineData("default/web", "connect-service=WEB", "not a valid name")]
+    [InlineData("default/web-sidecar-proxy", "", "not a valid name")]
+    [InlineData("default/cart", "", "reserved")]
+    [InlineData("default/default", "", "account of its own")]
+    [InlineData("shop/x", "connect-service=a,b", "one port for each")]
+    [InlineData("shop/x", "connect-service=a,b;connect-service-port=80,81;transparent-proxy=true", "several services")]
+    [InlineData("default/web", "connect-service-port=grpc", "no container has")]
+    [InlineData("default/web", "connect-service-port=20000", "port 20000 is used twice")]
+    [InlineData("default/web", "connect-service-upstreams=a:1,b:1", "port 1 is used twice")]
+    [InlineData("default/web", "connect-service-upstreams=a:8080", "port 8080 is used twice")]
+    [InlineData("default/web", "connect-service-upstreams=a:1,a.svc:2", "listed twice")]
+    [InlineData("default/web", "connect-service-upstreams=a:65536", "not a number")]
+    [InlineData("default/web", "connect-service-upstreams=a.svc.b.ns:1", "is not NAME:PORT")]
+    [InlineData("default/web", "connect-service-upstreams=a.svc.b.peer:1", "not supported")]
+    [InlineData("default/web", "transparent-proxy=maybe", "neither true nor false")]
+    [InlineData("default/web", "transparent-proxy=true;transparent-proxy-exclude-outbound-cidrs=10.0.0.0/8 -j X", "CIDR")]
+    [InlineData("default/web", "sidecar-proxy-cpu-limit=1e999999999", "quantity")]
+    [InlineData("default/web", "proxy-config-map=[]", "JSON object")]
+    [InlineData("default/web", "gateway-kind=mesh-gateway", "only ingress-gateway")]
+    [InlineData("default/web", "gateway-kind=ingress-gateway", "image auto")]
+    public void A_refusal_names_its_cause(string account, string annotations, string cause) =>
+        Assert.Contains(cause, Assert.Throws<InjectionException>(() => Injected(Pod(annotations, account))).Message);
+
+    [Theory]
+    [InlineData("", "-login-meta=pod-uid=$(POD_UID)")]
+    [InlineData("", "https://consul-local-agent.east.svc.cluster.local:8501")]
+    [InlineData("connect-service-upstreams=my-db:5432:dc2", """{"name":"MY_DB_CONNECT_SERVICE_PORT","value":"5432"}""")]
+    [InlineData("sidecar-proxy-memory-limit=96Mi", """{"memory":"96Mi"}""")]
+    [InlineData("enable-metrics=true;prometheus-scrape-port=9102", "\"prometheus.io/port\":\"9102\"")]
+    [InlineData("enable-metrics=true;enable-metrics-merging=true;service-metrics-path=/$(X)", "url=http://127.0.0.1:8080/$$(X)")]
+    [InlineData("transparent-proxy=true;transparent-proxy-exclude-uids=7, 8", "\"-exclude-uid=7\",\"-exclude-uid=8\"")]
+    public void Annotations_take_effect(string annotations, string expected)
+    {
+        V1Pod pod = Injected(Pod(annotations));
+        Assert.Contains(expected, KubernetesJson.Serialize(pod));
+        Assert.Null(pod.GetAnnotation(MeshAnnotations.Ignored));
+        Assert.False(PodInjector.IsWanted(pod));
+    }
+
+    [Theory]
+    [InlineData("envoy-extra-args")]
+    [InlineData("consul-dns")]
+    [InlineData("connect-service-upstream")]
+    [InlineData("transparent-proxy-exclude-uids")]
+    public void An_annotation_without_effect_gives_a_warning(string name) =>
+        Assert.Contains(name, Assert.Single(PodInjector.Inject(Pod(name + "=1;service-meta-a=b"), Context()).Warnings));
+
+    [Theory]
+    [InlineData(true, "consul-connect-inject-init consul-dataplane setup | main")]
+    [InlineData(false, "setup consul-connect-inject-init | consul-dataplane main")]
+    public void No_container_is_redirected_before_the_proxy_runs(bool hasNativeSidecars, string order)
+    {
+        V1Pod pod = Injected(Pod("transparent-proxy=true"), Context() with { HasNativeSidecars = hasNativeSidecars });
+        V1Container proxy = MeshPod.ContainersOf(pod).Single(container => container.Name == MeshPod.ProxyContainer);
+        V1Container main = pod.Spec.Containers[^1];
+
+        Assert.Equal(order, $"{Names(pod.Spec.InitContainers)} | {Names(pod.Spec.Containers)}");
+        Assert.Equal(!hasNativeSidecars, proxy.Command.Contains("-shutdown-grace-period=30s") && proxy.Lifecycle is not null);
+        Assert.Equal(
+            ["-probe=tcp:20300:8080", "-probe=https:20301:8080:/ok", "-probe=grpc:20302:9"],
+            proxy.Command.Where(it => it.Contains("-probe")));
+        Assert.Equal(
+            ("20300", "20301", 20302),
+            (main.LivenessProbe.HttpGet.Port.Value, main.ReadinessProbe.HttpGet.Port.Value, main.StartupProbe.Grpc.Port));
+
+        static string Names(IList<V1Container> containers) => string.Join(' ', containers.Select(container => container.Name));
+    }
+
+    [Fact]
+    public void A_pod_in_two_meshes_must_choose()
+    {
+        ConsulCluster[] clusters = [Cluster("a", ""), Cluster("b", "namespaces: [shop]")];
+        V1Pod pod = Pod("", "shop/web");
+
+        Assert.Same(clusters[0], PodInjector.ClusterFor(Pod(""), clusters));
+        Assert.Contains("east/a or east/b", Assert.Throws<InjectionException>(() => PodInjector.ClusterFor(pod, clusters)).Message);
+        pod.SetAnnotation(MeshAnnotations.Cluster, "east/b");
+        Assert.Same(clusters[1], PodInjector.ClusterFor(pod, clusters));
+    }
+
+    [Fact]
+    public void Any_annotation_is_injected_or_refused()
+    {
+        string[] names =
+        [
+            "connect-service", "connect-service-port", "connect-service-upstreams", "proxy-config-map", "sidecar-proxy-cpu-limit",
+            "transparent-proxy-exclude-outbound-cidrs", "transparent-proxy-exclude-inbound-ports", "connect-inject-mount-volume",
+        ];
+        string[] parts = ["web", ":", ",", ".", "svc", "1", "0", "99999999999", "/", "{", "}", "\"", "-", " ", "m", "Ti", "é", "http"];
+        var random = new Random(1);
+        InjectionContext context = Context();
+        V1Pod pod = Pod("transparent-proxy=true");
+        for (int round = 0; round < 2000; round++)
+        {
+            string name = MeshAnnotations.Prefix + names[round % names.Length];
+            pod.SetAnnotation(name, string.Concat(random.GetItems(parts, random.Next(5))));
+            Exception? failure = Record.Exception(() => PodInjector.Inject(pod, context));
+            Assert.True(failure is null or InjectionException, $"{name}={pod.GetAnnotation(name)}: {failure}");
+            pod.Metadata.Annotations.Remove(name);
+        }
+    }
+
+    private static ConsulCluster Cluster(string name, string mesh) =>
+        Yaml.To<ConsulCluster>($"{{metadata: {{name: {name}, namespace: east}}, spec: {{mesh: {{enabled: true, {mesh}}} }} }}");
+
+    private static InjectionContext Context(bool hasAcls = true)
+    {
+        ConsulCluster cluster = Cluster("consul", Grants);
+        (cluster.Spec.Acl.Enabled, cluster.Spec.Tls.Mode) = (hasAcls, "auto");
+        return new InjectionContext(new ClusterLayout(cluster, "consul"), "image", HasNativeSidecars: true);
+    }
+
+    private static V1Pod Pod(string annotations, string account = "default/web")
+    {
+        V1Pod pod = Yaml.To<V1Pod>($$"""
+            metadata: {namespace: {{account.Split('/')[0]}} }
+            spec:
+              serviceAccountName: {{account.Split('/')[1]}}
+              initContainers: [{name: setup}]
+              containers:
+                - name: main
+                  ports: [{name: http, containerPort: 8080}]
+                  livenessProbe: {tcpSocket: {port: 8080} }
+                  readinessProbe: {httpGet: {port: http, path: "ok?full", scheme: HTTPS} }
+                  startupProbe: {grpc: {port: 9} }
+            """);
+        pod.Metadata.Annotations = ("connect-inject=true;" + annotations).Split(';', StringSplitOptions.RemoveEmptyEntries)
+            .Select(pair => pair.Split('=', 2)).ToDictionary(pair => MeshAnnotations.Prefix + pair[0], pair => pair[1]);
+        return pod;
+    }
+
+    /// <summary>Applies the patch, which has only "add" operations. In <see cref="WebhookTests"/> the API server does that.</summary>
+    private static V1Pod Injected(V1Pod pod, InjectionContext? context = null)
+    {
+        JsonNode root = PodPatch.ToNode(pod);
+        foreach (JsonNode? operation in JsonNode.Parse(PodInjector.Inject(pod, context ?? Context()).Patch)!.AsArray())
+        {
+            string[] path = ((string)operation!["path"]!).Split('/');
+            JsonNode parent = path[1..^1].Aggregate(root, (node, step) => int.TryParse(step, out int index) ? node[index]! : node[step]!);
+            if (parent is JsonArray list)
+            {
+                list.Insert(path[^1] == "-" ? list.Count : 0, operation["value"]!.DeepClone());
+            }
+            else
+            {
+                parent[path[^1].Replace("~1", "/")] = operation["value"]?.DeepClone();
+            }
+        }
+
+        return KubernetesJson.Deserialize<V1Pod>(root.ToJsonString());
+    }
+}

@@ -1,0 +1,50 @@
+using k8s;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Operator.Injection;
+using K8sConsul.Operator.Objects;
+
+namespace K8sConsul.Operator.Tests.Reconciliation;
+
+[Tier(Tier.Ci)]
+public sealed class MeshStageTests
+{
+    [Fact]
+    public async Task A_mesh_that_is_turned_off_serves_its_last_pod_and_leaves_the_templates_as_before()
+    {
+        using TestCluster cluster = await TestCluster.RunningAsync("servers: {replicas: 1}, mesh: {enabled: false}");
+        async Task<string> TemplatesAsync() => KubernetesJson.Serialize(await cluster.ServerTemplateAsync())
+            + KubernetesJson.Serialize((await cluster.GetAsync(KubeResources.DaemonSets, "consul-client")).Spec.Template);
+        string without = await TemplatesAsync();
+        Assert.DoesNotContain("mesh", without);
+
+        await cluster.ChangeAsync("mesh: {enabled: true, identities: [{namespace: shop, services: [cart, 'a|b']}]}");
+        await cluster.ReconcileAsync();
+        await cluster.AssertReportsAsync("MeshUnavailable", "--webhook-service");
+        Assert.Equal(without, await TemplatesAsync());
+
+        cluster.RestartOperator(platform: new Platform { Webhook = new WebhookEndpoint("webhook") });
+        await cluster.RunAsync(2);
+        await cluster.SettleAsync();
+        await cluster.AssertReportsAsync("InvalidSpec", "\"a|b\" is not granted");
+        Assert.Equal(("True", "IdentitiesNotEnforced"), (cluster.Condition("MeshReady").Status, cluster.Condition("MeshReady").Reason));
+        string with = await TemplatesAsync();
+        Assert.Contains("cart", with);
+
+        await cluster.CreateAsync(KubeResources.Pods, $$"""
+            metadata:
+              name: web
+              labels: {consul.hashicorp.com/connect-inject-status: injected}
+              annotations: {consul.hashicorp.com/connect-inject-status: injected, k8sconsul.io/mesh-cluster: {{cluster.Namespace}}/consul}
+            spec: {containers: [{name: consul-dataplane, image: image}]}
+            """);
+        await cluster.ChangeAsync("mesh: null");
+        await cluster.ReconcileAsync();
+        Assert.Equal(("Draining", with), (cluster.Condition("MeshReady").Reason, await TemplatesAsync()));
+        Assert.Equal("Local", (await cluster.GetAsync(KubeResources.Services, "consul-local-agent")).Spec.InternalTrafficPolicy);
+
+        await cluster.DeleteAsync(KubeResources.Pods, "web");
+        await cluster.ReconcileAsync();
+        Assert.Equal(("Off", without), (cluster.Condition("MeshReady").Reason, await TemplatesAsync()));
+        Assert.Null(await cluster.FindAsync(KubeResources.Services, "consul-local-agent"));
+    }
+}
