@@ -1,10 +1,12 @@
 using System.Net;
+using System.Text.Json;
 using k8s.Exceptions;
 using k8s.Models;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Reconciliation;
+using K8sConsul.Entities.Injection;
 using K8sConsul.Go;
 using K8sConsul.Registrator.Reconciliation;
 using K8sConsul.Registrator.Pods;
@@ -33,6 +35,7 @@ internal sealed partial class PodCommand(Surroundings surroundings)
     private string _tags = string.Empty;
     private string[] _namespaces = [];
     private RegistrationRules? _rules;
+    private MeshIdentities? _mesh;
     private TimeSpan _shutdownDelay;
     private TimeSpan _registratorWait;
 
@@ -95,6 +98,7 @@ internal sealed partial class PodCommand(Surroundings surroundings)
             Tags = TagList.Split(_tags),
             Namespaces = _namespaces,
             Rules = _rules,
+            Mesh = _mesh,
         };
         TimeProvider time = surroundings.Time;
         var agent = new HttpAgent(client, time);
@@ -174,6 +178,7 @@ internal sealed partial class PodCommand(Surroundings surroundings)
         flags.Text("kubeconfig", "Outside of a cluster: the file that says how it is reached (default: as kubectl)", string.Empty, value => _kubeconfig = value);
         flags.CheckedText("listen", "Address for /metrics, /livez and /readyz, such as \":8504\"", value =>
             StatusServer.TryParse(value, out _listen) ? string.Empty : "no address:port");
+        flags.CheckedText("mesh", "JSON: register the proxies of injected pods, with these identities", ParseMesh);
         flags.CheckedText("namespaces", "Comma list of the namespaces whose pods are registered (default: all)", value =>
         {
             _namespaces = [.. value.Split(',', StringSplitOptions.TrimEntries).Distinct(StringComparer.Ordinal)];
@@ -190,6 +195,19 @@ internal sealed partial class PodCommand(Surroundings surroundings)
         flags.Bool("suffix-all-ports", "Call the services of a pod with several ports NAME-PORT, the first one too", value => _suffixAllPorts = value);
         flags.Text("tags", "Comma list of tags for all services", string.Empty, value => _tags = value);
         return flags;
+    }
+
+    private string ParseMesh(string json)
+    {
+        try
+        {
+            _mesh = MeshIdentities.Parse(json);
+            return string.Empty;
+        }
+        catch (JsonException invalid)
+        {
+            return invalid.Message;
+        }
     }
 
     [LoggerMessage(31, LogLevel.Warning, "waiting for the Kubernetes API server: {Trouble}")]

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.Json;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
@@ -27,7 +28,6 @@ internal sealed class CatalogAgent(HttpAgent local, string node) : IAgent
         List<TxnOperation> operations = write switch
         {
             Deregister => [Operation("delete", new NodeService { ID = write.ServiceId, Service = _services[write.ServiceId].Service })],
-            Register { Registration.Kind.Length: > 0 } => throw new ConsulException("only its own agent can register a proxy or gateway"),
             Register { Registration: var service } => [Operation("set", AsOfCatalog(service)), .. NewChecks(service)],
             DropCheck drop => [Operation("delete", _checks[drop.CheckId])],
             Report report => [Operation("set", Updated(report.Check))],
@@ -80,6 +80,12 @@ internal sealed class CatalogAgent(HttpAgent local, string node) : IAgent
 
     private static NodeService AsOfCatalog(ServiceRegistration service) => new()
     {
+        Kind = service.Kind,
+
+        // The two types have the same JSON form.
+        Proxy = JsonSerializer.SerializeToElement(service.Proxy ?? new ServiceProxy(), ConsulJsonContext.Default.ServiceProxy)
+            .Deserialize(ConsulJsonContext.Default.CatalogProxy)!,
+        Connect = new ServiceConnect { Native = service.Connect?.Native == true },
         ID = service.ID!,
         Service = service.Name!,
         Tags = service.Tags,

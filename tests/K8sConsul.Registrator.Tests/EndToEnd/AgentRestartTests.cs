@@ -27,7 +27,7 @@ public sealed class AgentRestartTests : IAsyncDisposable
         kind: Role
         metadata: {name: registrator}
         rules:
-          - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
+          - {apiGroups: [""], resources: [pods, services], verbs: [get, list, watch]}
           - {apiGroups: [""], resources: [events], verbs: [create, patch]}
         ---
         apiVersion: rbac.authorization.k8s.io/v1
@@ -141,6 +141,7 @@ public sealed class AgentRestartTests : IAsyncDisposable
             .. Variables, $"CONSUL_HTTP_ADDR={agent.Address}:{agent.HttpPort}", "CONSUL_HTTP_TOKEN=" + RegistratorToken,
             Path.Combine(AppContext.BaseDirectory, "consul-registrator"), "pods",
             "-node=" + agent.Name, "-kubeconfig=" + _kubeconfig, "-namespaces=" + _namespace, "-cluster-id=test",
+            $$"""-mesh={"cluster": "a/b", "defaultNamespace": "{{_namespace}}", "grants": [], "hasAcls": true}""",
         ]));
         return _registrators[^1];
     }
@@ -150,8 +151,13 @@ public sealed class AgentRestartTests : IAsyncDisposable
         await _kube.ApplyAsync(_namespace, $$"""
             apiVersion: v1
             kind: Pod
-            metadata: {name: {{name}}, annotations: {SERVICE_NAME: web} }
-            spec: {nodeName: n1, containers: [{name: main, image: web, ports: [{containerPort: 80}]}]}
+            metadata:
+              name: {{name}}
+              annotations: {SERVICE_NAME: web, consul.hashicorp.com/connect-inject-status: injected, k8sconsul.io/mesh-cluster: a/b}
+            spec:
+              nodeName: n1
+              serviceAccountName: web
+              containers: [{name: main, image: web, ports: [{containerPort: 80}]}, {name: consul-dataplane, image: proxy}]
             """);
         await SetReadyAsync(name, isReady: true);
     }
@@ -164,19 +170,21 @@ public sealed class AgentRestartTests : IAsyncDisposable
         $"the probe gets {expected}", async () => (await agent.Http.GetAsync("/v1/status/leader?ready")).StatusCode == expected);
 
     private Task HealthyAsync(string pods, TimeSpan? timeout = null) => Eventually.TrueAsync(
-        $"the healthy pods are [{pods}]",
-        async () => string.Join(' ', (await InstancesAsync()).Select(PodOf).Order(StringComparer.Ordinal)) == pods,
+        $"the healthy pods and their sidecars are [{pods}]",
+        async () => (await Task.WhenAll(InstancesAsync("service"), InstancesAsync("connect")))
+            .All(instances => string.Join(' ', instances.Select(PodOf).Order(StringComparer.Ordinal)) == pods),
         patience: timeout);
 
     /// <summary>These would change if the pod's service had been removed, or its node had failed, however briefly.</summary>
     private async Task<string> IndexesAsync()
     {
-        JsonNode instance = (await InstancesAsync()).Single(found => PodOf(found) == "stays")!;
+        JsonNode instance = (await InstancesAsync("service")).Single(found => PodOf(found) == "stays")!;
         JsonNode serfHealth = instance["Checks"]!.AsArray().Single(check => (string?)check!["CheckID"] == "serfHealth")!;
         return $"{instance["Service"]!["CreateIndex"]} {serfHealth["ModifyIndex"]}";
     }
 
-    private async Task<JsonArray> InstancesAsync() => (await Server.Http.GetFromJsonAsync<JsonArray>("/v1/health/service/web?passing"))!;
+    private async Task<JsonArray> InstancesAsync(string kind) =>
+        (await Server.Http.GetFromJsonAsync<JsonArray>($"/v1/health/{kind}/web?passing"))!;
 
     private static string PodOf(JsonNode? instance) => (string)instance!["Service"]!["Meta"]!["pod-name"]!;
 
