@@ -1,3 +1,4 @@
+using K8sConsul.Cli.Commands.Proxy;
 using K8sConsul.Cli.Commands.Template;
 using K8sConsul.Posix;
 
@@ -7,6 +8,11 @@ internal static class Program
 {
     private static int Main(string[] arguments)
     {
+        if (arguments is ["connect", "proxy", ..])
+        {
+            ProxyProcess.Prepare(arguments);
+        }
+
         using OrphanReaper? reaper = OrphanReaper.StartIfFirst();
         try
         {

@@ -3,7 +3,18 @@ namespace K8sConsul.Cli.Commands.Proxy;
 /// <summary>The commands that run and set up the proxy, for <see cref="CommandTable"/>.</summary>
 internal static class ProxyCommands
 {
-    public static IReadOnlyList<KeyValuePair<string, string>> Entries => [];
+    public static IReadOnlyList<KeyValuePair<string, string>> Entries =>
+    [
+        new("connect envoy", "Not supported: use connect proxy"),
+        new("connect proxy", "Runs a sidecar proxy or an ingress gateway"),
+        new("connect redirect-traffic", "Redirects traffic through a transparent proxy"),
+    ];
 
-    public static Command? Create(string name, Terminal terminal) => null;
+    public static Command? Create(string name, Terminal terminal) => name switch
+    {
+        "connect envoy" => new EnvoyCommand(terminal),
+        "connect proxy" => new ProxyCommand(terminal),
+        "connect redirect-traffic" => new RedirectTrafficCommand(terminal),
+        _ => null,
+    };
 }

@@ -1,0 +1,62 @@
+using K8sConsul.Cli.GoFlags;
+using K8sConsul.Proxy;
+using K8sConsul.Proxy.Transport;
+
+namespace K8sConsul.Cli.Commands.Proxy;
+
+/// <summary>The flags of <c>connect proxy</c> that Consul lacks: login, probes, metrics and shutdown.</summary>
+internal sealed class PodFlags(FlagSet flags)
+{
+    private readonly Flag<bool> _waits = flags.Bool("wait-for-registration", "Wait for the agent and the registration, and do not fail.");
+    private readonly Flag<string> _method = flags.String("login-method", "The auth method to get the ACL token from.");
+    private readonly Flag<string> _bearer = flags.String("login-bearer-token-file", "The credentials, read at each login.");
+    private readonly ListFlag<KeyValuePair<string, string>> _meta = flags.Pairs("login-meta", "A key=value for the token. Repeatable.");
+    private readonly Flag<string> _admin = flags.String("admin-addr", "Serves /ready, /graceful_startup, /drain and /graceful_shutdown.");
+    private readonly Flag<string> _metrics = flags.String("metrics-addr", "Serves Prometheus metrics, for example on :20200.");
+    private readonly Flag<string> _metricsPath = flags.String("metrics-path", "The path of the metrics.", "/metrics");
+    private readonly Flag<string> _merge = flags.String("merge-metrics-url", "The application's metrics, to append to the proxy's.");
+    private readonly ListFlag<string> _probes = flags.Strings(
+        "probe", "Passes a probe to the application: http[s]:PORT:APP_PORT:/PATH, grpc:PORT:APP_PORT or tcp:PORT:APP_PORT. Repeatable.");
+
+    private readonly Flag<TimeSpan> _delay = flags.Duration("shutdown-delay", "How long to keep accepting after SIGTERM.");
+    private readonly Flag<TimeSpan> _grace = flags.Duration(
+        "shutdown-grace-period", "How long to keep serving upstreams after that, while the application's port is open.");
+
+    private readonly Flag<TimeSpan> _drain = flags.Duration(
+        "drain-timeout", "How long a shutdown waits for inbound connections, and then for outbound ones.", TimeSpan.FromSeconds(5));
+
+    /// <exception cref="FormatException">A flag is invalid, or lacks another.</exception>
+    public ProxyOptions ApplyTo(ProxyOptions options)
+    {
+        if ((_merge.IsSet || _metricsPath.IsSet) && _metrics.Value.Length == 0)
+        {
+            throw new FormatException("-metrics-path and -merge-metrics-url need -metrics-addr");
+        }
+
+        return options with
+        {
+            WaitsForRegistration = _waits.Value,
+            Login = (_method.Value, _bearer.Value) switch
+            {
+                ("", "") when !_meta.IsSet => null,
+                ("", _) or (_, "") => throw new FormatException("a login needs -login-method and -login-bearer-token-file"),
+                var (method, file) => new LoginOptions(
+                    method, file,
+                        _meta.Values.Reverse().DistinctBy(pair => pair.Key, StringComparer.Ordinal).ToDictionary(StringComparer.Ordinal)),
+            },
+            AdminAddress = _admin.Value.Length == 0 ? null : EndPoints.Bind(_admin.Value),
+            MetricsAddress = _metrics.Value.Length == 0 ? null : EndPoints.Bind(_metrics.Value),
+            MetricsPath = _metricsPath.Value is ['/', ..] path ? path : throw new FormatException("-metrics-path must begin with /"),
+            MergedMetrics = _merge.Value.Length == 0 ? null
+                : Uri.TryCreate(_merge.Value, UriKind.Absolute, out Uri? url) && url.Scheme is "http" or "https" ? url
+                : throw new FormatException("-merge-metrics-url must be an HTTP URL"),
+            Probes = [.. _probes.Values.Select(Probe.Parse)],
+            ShutdownDelay = Bounded(_delay),
+            ShutdownGracePeriod = Bounded(_grace),
+            DrainTimeout = Bounded(_drain),
+        };
+    }
+
+    private static TimeSpan Bounded(Flag<TimeSpan> flag) =>
+        flag.Value.TotalHours is >= 0 and <= 720 ? flag.Value : throw new FormatException($"-{flag.Name} must be between 0s and 720h");
+}

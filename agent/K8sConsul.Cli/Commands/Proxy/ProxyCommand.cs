@@ -1,0 +1,200 @@
+using System.Text;
+using System.Text.Json;
+using K8sConsul.Cli.Commands.Handlers;
+using K8sConsul.Cli.GoFlags;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Logging;
+using K8sConsul.Mesh;
+using K8sConsul.Proxy;
+using K8sConsul.Proxy.Control;
+using K8sConsul.Tracing;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Cli.Commands.Proxy;
+
+internal sealed class ProxyCommand : ClientCommand
+{
+    private readonly ListFlag<string> _sidecarFor;
+    private readonly ListFlag<string> _proxyIds;
+    private readonly Flag<string> _service;
+    private readonly Flag<string> _serviceAddress;
+    private readonly Flag<string> _listen;
+    private readonly ListFlag<string> _upstreams;
+    private readonly Flag<bool> _register;
+    private readonly Flag<string> _registerId;
+    private readonly Flag<string> _logLevel;
+    private readonly Flag<bool> _logJson;
+    private readonly Flag<string> _pprof;
+    private readonly PodFlags _pod;
+    private readonly StringBuilder _banner = new("==> Consul Connect proxy starting...\n");
+
+    public ProxyCommand(Terminal terminal)
+        : base(terminal, ClientFlagSets.Server)
+    {
+        _sidecarFor = Flags.Strings("sidecar-for", "A service ID whose sidecar to run. Repeatable. CONNECT_SIDECAR_FOR sets it too.");
+        _proxyIds = Flags.Strings("proxy-id", "The ID of a sidecar or ingress gateway to run. Repeatable. CONNECT_PROXY_ID sets it too.");
+        _service = Flags.String("service", "The service to act as, for a proxy without a registration.");
+        _serviceAddress = Flags.String("service-addr", "The address of the application. Needs -service and -listen.");
+        _listen = Flags.String("listen", "The address for inbound mesh connections. Needs -service and -service-addr.");
+        _upstreams = Flags.Strings("upstream", "An upstream as NAME[.query]:[ADDRESS:]PORT, such as db:8181. Repeatable. Needs -service.");
+        _register = Flags.Bool("register", "Register the proxy with the agent while it runs. Needs -listen.");
+        _registerId = Flags.String("register-id", "A suffix for the ID of -register, to tell several proxies apart.");
+        _logLevel = Flags.String("log-level", "The log level.", "INFO");
+        _logJson = Flags.Bool("log-json", "Write the log as JSON.");
+        _pprof = Flags.String("pprof-addr", "Has no effect: pprof profiles only Go programs.");
+        _pod = new PodFlags(Flags);
+    }
+
+    protected override string UsageText => """
+        Usage: consul connect proxy [options]
+
+          Runs a proxy of the service mesh until it is interrupted. The token needs
+          service:write on the service that the proxy acts as.
+
+          Run the registered sidecar of the service instance "web":
+
+              $ consul connect proxy -sidecar-for web
+
+          Reach "db" on local port 8181 as "web", without a registration:
+
+              $ consul connect proxy -service web -upstream db:8181
+
+        """;
+
+    protected override int Execute(IReadOnlyList<string> arguments)
+    {
+        if (arguments.Count > 0)
+        {
+            return Fail("==> Should have no non-flag arguments.");
+        }
+
+        if (!LogLevels.TryParse(_logLevel.Value, out LogLevel level))
+        {
+            return Fail("==> " + LogLevels.Unknown(_logLevel.Value));
+        }
+
+        if (_pprof.IsSet)
+        {
+            Terminal.Error("==> -pprof-addr has no effect: use -metrics-addr, or a native profiler such as perf");
+        }
+
+        using var signals = new StopSignals();
+        try
+        {
+            RunAsync(level, signals.Token).GetAwaiter().GetResult();
+            return ExitCode.Success;
+        }
+        catch (OperationCanceledException)
+        {
+            return signals.Token.IsCancellationRequested ? ExitCode.Success : Fail("==> Error preparing configuration: timed out");
+        }
+        catch (Exception failure)
+            when (failure is ConsulException or FormatException or IOException or JsonException or MeshFormatException)
+        {
+            return Fail($"==> Error preparing configuration: {failure.Message}");
+        }
+    }
+
+    private async Task RunAsync(LogLevel level, CancellationToken stop)
+    {
+        ProxyOptions options =
+            _pod.ApplyTo(new(Http.ToOptions(Terminal), []) { Output = Terminal.Output, ErrorOutput = Terminal.ErrorOutput });
+        options = options with { Sources = _service.Value.Length > 0 ? [Standalone()] : await RegisteredAsync(options, stop) };
+        using IDisposable? tracing = TraceExport.Start("consul-proxy", Environment.MachineName, ProxyHost.TraceSource);
+        var output = new StreamSink(Terminal.Output);
+        output.WriteRaw(_logJson.Value ? string.Empty : $"{_banner}\n==> Log data will now stream in as it occurs:\n\n");
+
+        // A subscription is a bounded queue, so an output that nobody reads cannot stall traffic.
+        using var hub = new LogHub(level, _logJson.Value, Terminal.Clock);
+        LogSubscription log = hub.Subscribe(level, _logJson.Value);
+        Task printing = PrintAsync(log, output);
+        try
+        {
+            await using var host = new ProxyHost(options, hub.CreateLogger("proxy"), Terminal.Clock);
+            await host.RunAsync(stop);
+        }
+        finally
+        {
+            log.Dispose();
+            await printing;
+        }
+
+        output.WriteRaw(_logJson.Value ? string.Empty : "==> Consul Connect proxy shutdown\n");
+    }
+
+    private async Task PrintAsync(LogSubscription log, StreamSink output)
+    {
+        await foreach (string line in log.Lines.ReadAllAsync())
+        {
+            output.WriteRaw(_logJson.Value ? line : "    " + line);
+        }
+    }
+
+    private async Task<List<ProxySource>> RegisteredAsync(ProxyOptions options, CancellationToken stop)
+    {
+        (IReadOnlyList<string> ids, IReadOnlyList<string> services) = (_proxyIds.Values, _sidecarFor.Values);
+        if (ids.Count + services.Count == 0)
+        {
+            ids = Terminal.Environment("CONNECT_PROXY_ID") is { Length: > 0 } id ? [id] : [];
+            services = ids.Count == 0 && Terminal.Environment("CONNECT_SIDECAR_FOR") is { Length: > 0 } service ? [service] : [];
+        }
+
+        Require(ids.Count + services.Count > 0, "-service, -sidecar-for or -proxy-id must be specified");
+        Require(
+            !(_listen.IsSet || _serviceAddress.IsSet || _upstreams.IsSet || _register.Value || _registerId.IsSet),
+            "-listen, -service-addr, -upstream and -register need -service");
+        using ConsulClient client = ConsulClient.TryCreate(options.Agent, out string error) ?? throw new ConsulException(error);
+        Describe("Configuration mode", "Agent API");
+        List<ProxySource> sources = [];
+        foreach (string service in services)
+        {
+            var sidecar = new SidecarOf(service);
+            sources.Add(sidecar);
+            Describe("Sidecar for ID", service);
+            if (options is { WaitsForRegistration: false, Login: null })
+            {
+                Describe("Proxy ID", await sidecar.FindProxyIdAsync(client, stop));
+            }
+        }
+
+        foreach (string id in ids)
+        {
+            sources.Add(new RegisteredProxy(id));
+            Describe("Proxy ID", id);
+        }
+
+        return sources;
+    }
+
+    private StandaloneProxy Standalone()
+    {
+        bool listens = _listen.Value.Length > 0;
+        Require(!_proxyIds.IsSet && !_sidecarFor.IsSet, "-service cannot be combined with -sidecar-for or -proxy-id");
+        Require(listens == (_serviceAddress.Value.Length > 0), "-service-addr and -listen must be specified together");
+        Require(listens || !_register.Value, "-register may only be specified with -listen");
+        Require(_register.Value || !_registerId.IsSet, "-register-id may only be specified with -register");
+        var proxy = new StandaloneProxy(_service.Value, _listen.Value, _serviceAddress.Value, _upstreams.Values)
+        {
+            RegisterId = _register.Value ? _registerId.Value : null,
+        };
+        Describe("Configuration mode", "Flags");
+        Describe("Service", _service.Value);
+        foreach (string upstream in proxy.UpstreamDescriptions)
+        {
+            Describe("Upstream", upstream);
+        }
+
+        Describe("Public listener", listens ? $"{_listen.Value} => {_serviceAddress.Value}" : "Disabled");
+        return proxy;
+    }
+
+    private void Describe(string label, string value) => _banner.Append(label.PadLeft(22)).Append(": ").Append(value).Append('\n');
+
+    private static void Require(bool condition, string message)
+    {
+        if (!condition)
+        {
+            throw new FormatException(message);
+        }
+    }
+}

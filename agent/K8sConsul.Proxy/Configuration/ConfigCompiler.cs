@@ -1,0 +1,235 @@
+using System.Net;
+using System.Net.Sockets;
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Http;
+using K8sConsul.Proxy.Redirection;
+using K8sConsul.Proxy.Security;
+using K8sConsul.Proxy.Telemetry;
+using K8sConsul.Proxy.Transport;
+
+namespace K8sConsul.Proxy.Configuration;
+
+/// <summary>Compiles the agent's feed into a <see cref="ProxyConfig"/>.</summary>
+/// <remarks>An invalid listener is left out with a warning. Refusing the whole feed would also hold back its intentions.</remarks>
+internal sealed class ConfigCompiler
+{
+    /// <summary>With more implicit upstreams, watching them all from every pod would exhaust the agent's views.</summary>
+    private const int EagerQueriesMax = 32;
+
+    private readonly HashSet<InstanceQuery> _implicit = [];
+    private readonly ProxyFeed _feed;
+    private readonly FeedProxy _proxy;
+    private readonly MeshEntry _mesh;
+    private readonly ConfigMap _config;
+    private readonly RouteCompiler _routes;
+    private readonly string _bindHost;
+    private readonly Protocol _protocol;
+    private readonly List<string> _warnings = [];
+    private readonly List<ListenerConfig> _listeners = [];
+
+    private ConfigCompiler(ProxyFeed feed)
+    {
+        _feed = feed;
+        _proxy = feed.Service.Proxy;
+        _mesh = feed.Entries.OfType<MeshEntry>().FirstOrDefault() ?? new();
+        _config = new ConfigMap("Proxy.Config", _proxy.Config, _warnings);
+        _routes = new RouteCompiler(feed, _warnings);
+        _bindHost = _config.Text("bind_address") ?? (IsBindable(feed.Service.Address) ? feed.Service.Address : string.Empty);
+        _protocol = ConfigMap.ProtocolOf(_config.Text("protocol"));
+    }
+
+    /// <exception cref="FormatException">The service is neither a sidecar nor an ingress gateway.</exception>
+    public static ProxyConfig Compile(ProxyFeed feed) => new ConfigCompiler(feed).Compile();
+
+    private static bool IsBindable(string host) => host == "localhost" || IPAddress.TryParse(host, out _);
+
+    private ProxyConfig Compile()
+    {
+        string service = _feed.Service.Kind switch
+        {
+            "connect-proxy" => AddSidecar(),
+            ConfigEntryKinds.IngressGateway => AddGateway(),
+            var kind => throw new FormatException($"only the kinds connect-proxy and ingress-gateway can be run, not \"{kind}\""),
+        };
+        if (_config.Text("envoy_prometheus_bind_addr") is { } metrics)
+        {
+            Add("envoy_prometheus_bind_addr", () => new MetricsListenerConfig(EndPoints.Bind(metrics)));
+        }
+
+        if (_mesh.ValidateClusters)
+        {
+            _warnings.Add("mesh: ValidateClusters has no effect, because every route has its clusters");
+        }
+
+        _config.WarnOfUnread();
+        return new ProxyConfig(service)
+        {
+            Listeners = _listeners,
+            Clusters = [.. _routes.Clusters],
+            OnDemand = _implicit.Count > EagerQueriesMax ? _implicit : [],
+            Normalization = _mesh.Http?.Incoming?.RequestNormalization,
+            OutgoingTls = TlsPolicy.Of(_mesh.Tls?.Outgoing, _warnings),
+            AccessLog = _proxy.AccessLogs.Enabled ? new AccessLogConfig(_proxy.AccessLogs, _warnings) : null,
+            Warnings = [.. _warnings.Distinct(StringComparer.Ordinal)],
+        };
+    }
+
+    private string AddSidecar()
+    {
+        TimeSpan connectTimeout = _config.Milliseconds("local_connect_timeout_ms") ?? RouteCompiler.DefaultConnectTimeout;
+        if ((_config.Positive("bind_port") ?? _feed.Service.Port) is > 0 and int port)
+        {
+            Add("the public listener", () => PublicListener(port, connectTimeout));
+        }
+
+        foreach (ExposePath path in _proxy.Expose.Paths)
+        {
+            Add($"exposed path {path.Path}", () => new ExposeListenerConfig(
+                EndPoints.Bind(_bindHost, path.ListenerPort),
+                path.Path.Split('?')[0],
+                ConfigMap.ProtocolOf(path.Protocol),
+                new ApplicationConfig(EndPoints.Dial(_proxy.LocalServiceAddress, path.LocalPathPort), connectTimeout)));
+        }
+
+        foreach (FeedUpstream upstream in _feed.Upstreams.Where(u => u.Upstream is not { LocalBindPort: 0, LocalBindSocketPath: "" }))
+        {
+            Add($"upstream {upstream.Upstream.DestinationName}", () => UpstreamListener(upstream));
+        }
+
+        if (_proxy.Mode == "transparent")
+        {
+            InstanceQuery[] declared = [.. _routes.Clusters.Select(static cluster => cluster.Query)];
+            Add("the transparent listener", TransparentListener);
+            _implicit.UnionWith(_routes.Clusters.Where(static c => !c.DialedDirectly).Select(static c => c.Query).Except(declared));
+            if (_listeners is [.., TransparentListenerConfig { Address: IPEndPoint address } transparent])
+            {
+                _listeners.Add(transparent with { Address = new IPEndPoint(IPAddress.IPv6Loopback, address.Port) });
+            }
+        }
+
+        return _proxy.DestinationServiceName;
+    }
+
+    private PublicListenerConfig PublicListener(int port, TimeSpan connectTimeout)
+    {
+        EndPoint? local = _proxy.LocalServiceSocketPath.Length > 0 ? new UnixDomainSocketEndPoint(_proxy.LocalServiceSocketPath)
+            : _proxy.LocalServicePort > 0 ? EndPoints.Dial(_proxy.LocalServiceAddress, _proxy.LocalServicePort)
+            : null;
+        Intention[] all = [.. _feed.Entries.OfType<ServiceIntentionsEntry>().SelectMany(static entry => entry.ToIntentions())];
+        var intentions = new IntentionSet(_proxy.DestinationServiceName, all, _feed.DefaultAllow);
+        int? headerKilobytes = _config.Positive("max_request_headers_kb");
+        if (headerKilobytes > HttpServer.HeaderKilobytesMax)
+        {
+            _warnings.Add($"max_request_headers_kb is limited to {HttpServer.HeaderKilobytesMax}");
+        }
+
+        if (_proxy is { MutualTlsMode: "permissive", Mode: not "transparent" })
+        {
+            _warnings.Add("MutualTLSMode permissive has no effect outside transparent mode");
+        }
+
+        var application = new ApplicationConfig(local, connectTimeout);
+        return new PublicListenerConfig(EndPoints.Bind(_bindHost, port), _protocol, application, intentions)
+        {
+            Tls = TlsPolicy.Of(_mesh.Tls?.Incoming, _warnings),
+            HandshakeTimeout = _config.Milliseconds("handshake_timeout_ms") ?? MeshTls.HandshakeTimeout,
+            Timeouts = new RequestTimeouts(_config.Milliseconds("local_request_timeout_ms"), _config.Milliseconds("local_idle_timeout_ms")),
+            ConnectionsMax = _config.Positive("max_inbound_connections"),
+            HeaderKilobytesMax = headerKilobytes,
+            PermissivePort = _proxy is { MutualTlsMode: "permissive", Mode: "transparent" } ? _proxy.LocalServicePort : null,
+            ForwardsClientCert = _mesh.Http?.SanitizeXForwardedClientCert != true,
+        };
+    }
+
+    private UpstreamListenerConfig UpstreamListener(FeedUpstream upstream)
+    {
+        UpstreamDefinition definition = upstream.Upstream;
+        EndPoint address = definition.LocalBindPort == 0
+            ? new UnixDomainSocketEndPoint(definition.LocalBindSocketPath)
+            : EndPoints.Bind(definition.LocalBindAddress.Length > 0 ? definition.LocalBindAddress : "localhost", definition.LocalBindPort);
+        UnixFileMode? mode =
+            definition.LocalBindSocketMode is { Length: > 0 } octal ? (UnixFileMode)(Convert.ToInt32(octal, 8) & 0x1FF) : null;
+        return new UpstreamListenerConfig(address, _routes.Compile(upstream), mode);
+    }
+
+    private TransparentListenerConfig TransparentListener()
+    {
+        Dictionary<IPAddress, RouteTable> byAddress = [];
+        foreach (FeedUpstream upstream in _feed.Upstreams)
+        {
+            RouteTable table = _routes.Compile(upstream);
+            foreach (string text in upstream.VirtualIps)
+            {
+                if (!IPAddress.TryParse(text, out IPAddress? ip) || (!byAddress.TryAdd(ip, table) && byAddress[ip].Name != table.Name))
+                {
+                    _warnings.Add($"upstream {table.Name}: the virtual address {text} is invalid or belongs to another upstream");
+                }
+            }
+        }
+
+        int port = _proxy.TransparentProxy.OutboundListenerPort is > 0 and int given ? given : RedirectRules.DefaultOutboundPort;
+        return new TransparentListenerConfig(EndPoints.Bind("localhost", port), byAddress, _mesh.TransparentProxy.MeshDestinationsOnly);
+    }
+
+    private string AddGateway()
+    {
+        IngressGatewayEntry gateway = _feed.Entries.OfType<IngressGatewayEntry>().FirstOrDefault() ?? new();
+        foreach (IngressListener listener in gateway.Listeners)
+        {
+            Add($"ingress listener {listener.Port}", () => new IngressListenerConfig(
+                EndPoints.Bind(_bindHost, listener.Port),
+                ConfigMap.ProtocolOf(listener.Protocol),
+                GatewayTls(gateway.Tls, listener),
+                [.. VirtualHosts(listener, gateway.Defaults ?? new()).OrderBy(host => host.Rank).ThenBy(host => -host.Pattern.Length)]));
+        }
+
+        return _feed.Service.Service;
+    }
+
+    private IEnumerable<VirtualHost> VirtualHosts(IngressListener listener, IngressServiceDefaults defaults) =>
+        from service in listener.Services
+        orderby service.Name == "*"
+        from upstream in _feed.Upstreams
+        where service.Name == "*" ? upstream.Chain?.Protocol == listener.Protocol : upstream.Upstream.DestinationName == service.Name
+        let table = _routes.Compile(upstream, service with
+        {
+            MaxConnections = service.MaxConnections > 0 ? service.MaxConnections : defaults.MaxConnections,
+            MaxPendingRequests = service.MaxPendingRequests > 0 ? service.MaxPendingRequests : defaults.MaxPendingRequests,
+            MaxConcurrentRequests = service.MaxConcurrentRequests > 0 ? service.MaxConcurrentRequests : defaults.MaxConcurrentRequests,
+            PassiveHealthCheck = service.PassiveHealthCheck ?? defaults.PassiveHealthCheck,
+        })
+        from host in service.Hosts.DefaultIfEmpty($"{table.Name}.ingress.*")
+        select new VirtualHost(host, table);
+
+    private TlsPolicy? GatewayTls(GatewayTlsConfig shared, IngressListener listener)
+    {
+        GatewayTlsConfig own = listener.Tls ?? shared;
+        if ((own.Sds ?? shared.Sds) is not null || listener.Services.Any(static service => service.Tls?.Sds is not null))
+        {
+            throw new FormatException("certificates from SDS are not supported");
+        }
+
+        var merged = new DirectionalTlsConfig
+        {
+            TlsMinVersion = own.TlsMinVersion.Length > 0 ? own.TlsMinVersion : shared.TlsMinVersion,
+            TlsMaxVersion = own.TlsMaxVersion.Length > 0 ? own.TlsMaxVersion : shared.TlsMaxVersion,
+            CipherSuites = own.CipherSuites.Count > 0 ? own.CipherSuites : shared.CipherSuites,
+        };
+        return own.Enabled || shared.Enabled ? TlsPolicy.Of(merged, _warnings) : null;
+    }
+
+    private void Add(string name, Func<ListenerConfig> compile)
+    {
+        try
+        {
+            ListenerConfig listener = compile();
+            _listeners.Add(_listeners.Exists(other => other.Address.Equals(listener.Address))
+                ? throw new FormatException($"another listener has the address {listener.Address}")
+                : listener);
+        }
+        catch (Exception failure) when (failure is FormatException or ArgumentException or OverflowException)
+        {
+            _warnings.Add($"{name} is not served: {failure.Message}");
+        }
+    }
+}

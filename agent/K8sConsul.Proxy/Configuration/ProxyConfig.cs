@@ -1,0 +1,92 @@
+using System.Net;
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Security;
+using K8sConsul.Proxy.Telemetry;
+
+namespace K8sConsul.Proxy.Configuration;
+
+internal enum Protocol
+{
+    Tcp,
+    Http,
+
+    /// <summary>Also gRPC.</summary>
+    Http2,
+}
+
+/// <summary>All that one service's proxy does, except for certificates and instances, which change on their own. Immutable.</summary>
+internal sealed record ProxyConfig(string Service)
+{
+    public IReadOnlyList<ListenerConfig> Listeners { get; init; } = [];
+
+    public IReadOnlyList<ClusterConfig> Clusters { get; init; } = [];
+
+    /// <summary>Queries that are watched only from their first use.</summary>
+    public IReadOnlySet<InstanceQuery> OnDemand { get; init; } = new HashSet<InstanceQuery>();
+
+    public RequestNormalization? Normalization { get; init; }
+
+    public required TlsPolicy OutgoingTls { get; init; }
+
+    public AccessLogConfig? AccessLog { get; init; }
+
+    /// <summary>Settings that have no effect.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+}
+
+internal abstract record ListenerConfig(EndPoint Address)
+{
+    /// <summary>Takes other hosts' traffic, so it closes first in a shutdown.</summary>
+    public bool IsInbound => this is PublicListenerConfig or IngressListenerConfig;
+}
+
+/// <param name="Address">Null if the service has no port.</param>
+internal sealed record ApplicationConfig(EndPoint? Address, TimeSpan ConnectTimeout, bool UsesTls = false);
+
+internal sealed record PublicListenerConfig(EndPoint Address, Protocol Protocol, ApplicationConfig Application, IntentionSet Intentions)
+    : ListenerConfig(Address)
+{
+    public required TlsPolicy Tls { get; init; }
+
+    public required TimeSpan HandshakeTimeout { get; init; }
+
+    public required RequestTimeouts Timeouts { get; init; }
+
+    public int? ConnectionsMax { get; init; }
+
+    public int? HeaderKilobytesMax { get; init; }
+
+    /// <summary>Connections that were redirected from this port pass without TLS and intentions.</summary>
+    public int? PermissivePort { get; init; }
+
+    public bool ForwardsClientCert { get; init; }
+}
+
+internal sealed record ExposeListenerConfig(EndPoint Address, string Path, Protocol Protocol, ApplicationConfig Application)
+    : ListenerConfig(Address);
+
+internal sealed record UpstreamListenerConfig(EndPoint Address, RouteTable Upstream, UnixFileMode? Mode) : ListenerConfig(Address);
+
+internal sealed record TransparentListenerConfig(EndPoint Address, IReadOnlyDictionary<IPAddress, RouteTable> Upstreams, bool MeshOnly)
+    : ListenerConfig(Address);
+
+/// <param name="Tls">Null for plaintext.</param>
+/// <param name="Hosts">The most specific first.</param>
+internal sealed record IngressListenerConfig(EndPoint Address, Protocol Protocol, TlsPolicy? Tls, VirtualHost[] Hosts)
+    : ListenerConfig(Address);
+
+internal sealed record MetricsListenerConfig(EndPoint Address) : ListenerConfig(Address);
+
+/// <param name="Pattern">A host, optionally with a port, that may begin or end with <c>*</c>.</param>
+internal sealed record VirtualHost(string Pattern, RouteTable Upstream)
+{
+    /// <summary>Exact names, then suffixes, then prefixes, then <c>*</c>.</summary>
+    public int Rank => Pattern switch { "*" => 3, [.., '*'] => 2, ['*', ..] => 1, _ => 0 };
+
+    public bool Matches(ReadOnlySpan<char> host) => Pattern switch
+    {
+        ['*', ..] => host.EndsWith(Pattern.AsSpan(1), StringComparison.OrdinalIgnoreCase),
+        [.., '*'] => host.StartsWith(Pattern.AsSpan()[..^1], StringComparison.OrdinalIgnoreCase),
+        _ => host.Equals(Pattern, StringComparison.OrdinalIgnoreCase),
+    };
+}

@@ -1,0 +1,150 @@
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Upstreams;
+
+namespace K8sConsul.Proxy.Configuration;
+
+/// <summary>Turns upstreams into route tables, and collects the clusters that they use.</summary>
+internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings)
+{
+    public static readonly TimeSpan DefaultConnectTimeout = TimeSpan.FromSeconds(5);
+
+    public HashSet<ClusterConfig> Clusters { get; } = [];
+
+    /// <param name="ingress">A gateway's settings for this upstream.</param>
+    public RouteTable Compile(FeedUpstream upstream, IngressService? ingress = null)
+    {
+        UpstreamDefinition definition = upstream.Upstream;
+        string name = definition.DestinationName;
+        ClusterConfig template = ReadSettings(upstream, ingress);
+        if (definition.DestinationType == UpstreamDefinition.PreparedQuery)
+        {
+            string datacenter = definition.Datacenter.Length > 0 ? definition.Datacenter : feed.Datacenter;
+            ClusterConfig cluster = template with
+            {
+                Query = new InstanceQuery(name, datacenter, IsPreparedQuery: true),
+                Sni = SniNames.Query(name, datacenter, feed.TrustDomain),
+            };
+            Clusters.Add(cluster);
+            return SingleRoute(name, template.Protocol, cluster);
+        }
+
+        if (upstream.Chain is not { } chain || definition.DestinationPeer.Length > 0)
+        {
+            warnings.Add($"upstream {name} has no instances: {(upstream.Error.Length > 0 ? upstream.Error : "peers are not supported")}");
+            return SingleRoute(name, template.Protocol);
+        }
+
+        IEnumerable<ChainRoute> routes = chain.Nodes[chain.StartNode].Routes.DefaultIfEmpty(new ChainRoute { NextNode = chain.StartNode });
+        return new RouteTable(name, template.Protocol, [.. routes.Select(route => CompileRoute(chain, route, template, ingress))]);
+    }
+
+    private static RouteTable SingleRoute(string name, Protocol protocol, params ClusterConfig[] clusters) =>
+        new(name, protocol, [new Route(new HttpMatcher(null), [new Split(100, clusters)])]);
+
+    private static HeaderModifiers[] Present(params HeaderModifiers?[] modifiers) => [.. modifiers.OfType<HeaderModifiers>()];
+
+    private static int? Positive(int? value) => value > 0 ? value : null;
+
+    private ClusterConfig ReadSettings(FeedUpstream upstream, IngressService? ingress)
+    {
+        string name = upstream.Upstream.DestinationName;
+        var config = new ConfigMap($"upstream {name}", upstream.Upstream.Config, warnings);
+        string? configured = config.Text("protocol");
+        Protocol protocol = ConfigMap.ProtocolOf(upstream.Chain?.Protocol ?? configured);
+        ConfigMap limits = config.Section("limits");
+        int? connections = Positive(ingress?.MaxConnections) ?? limits.Positive("max_connections");
+        int? requests = Positive(ingress?.MaxConcurrentRequests) ?? limits.Positive("max_concurrent_requests");
+        ConfigMap health = ingress?.PassiveHealthCheck is { } check
+            ? new ConfigMap($"ingress service {name}", (IReadOnlyDictionary<string, object?>)MeshTree.Encode(check)!, warnings)
+            : config.Section("passive_health_check");
+        var defaults = new OutlierPolicy();
+        TimeSpan timeout = config.Milliseconds("connect_timeout_ms") ?? DefaultConnectTimeout;
+        var template = new ClusterConfig(new InstanceQuery(name, feed.Datacenter), protocol, string.Empty, timeout)
+        {
+            // An HTTP/1.1 request occupies one of the application's connections, however it travels between the proxies.
+            ActiveMax = protocol switch
+            {
+                Protocol.Tcp => connections,
+                Protocol.Http => new[] { connections, requests }.Min(),
+                _ => requests,
+            },
+            PendingMax = Positive(ingress?.MaxPendingRequests) ?? limits.Number("max_pending_requests") ?? 0,
+            Outliers = new OutlierPolicy
+            {
+                FailuresMax = health.Positive("max_failures") ?? defaults.FailuresMax,
+                EnforcingPercent = health.Number("enforcing_consecutive_5xx") ?? defaults.EnforcingPercent,
+                EjectedPercentMax = health.Number("max_ejection_percent") ?? defaults.EjectedPercentMax,
+                BaseEjectionTime = health.Duration("base_ejection_time") ?? defaults.BaseEjectionTime,
+                Interval = health.Duration("interval") ?? defaults.Interval,
+            },
+        };
+        if ((protocol, connections, requests) is (Protocol.Http2, not null, _) or (Protocol.Tcp, _, not null))
+        {
+            warnings.Add($"upstream {name}: max_connections has no effect on HTTP/2, and max_concurrent_requests none on TCP");
+        }
+
+        config.WarnOfUnread();
+        return template;
+    }
+
+    private Route CompileRoute(DiscoveryChain chain, ChainRoute route, ClusterConfig template, IngressService? ingress)
+    {
+        HttpMatch? match = route.Definition.Match?.Http;
+        ServiceRouteDestination destination = route.Definition.Destination ?? new();
+        List<Split> splits = [];
+        foreach (ChainSplit split in chain.Nodes[route.NextNode].Splits.DefaultIfEmpty(new() { Weight = 100, NextNode = route.NextNode }))
+        {
+            ChainNode node = chain.Nodes[split.NextNode];
+            ChainResolver resolver = node.Resolver ?? throw new FormatException($"{split.NextNode} is not a resolver");
+            if (node.LoadBalancer?.RingHashConfig is not null)
+            {
+                warnings.Add($"{node.Name}: RingHashConfig has no effect, because rendezvous hashing needs no ring");
+            }
+
+            string[] targets = [resolver.Target, .. resolver.Failover?.Targets ?? []];
+            ClusterConfig[] clusters =
+            [
+                .. targets.Select(id => chain.Targets[id]).Where(IsReachable).Select(target => template with
+                {
+                    Query = new InstanceQuery(target.Service, target.Datacenter, target.Subset.Filter),
+                    OnlyPassing = target.Subset.OnlyPassing,
+                    DialedDirectly = target.TransparentProxy.DialedDirectly,
+                    Sni = target.Sni,
+                    ConnectTimeout = ConfigMap.Timeout(resolver.ConnectTimeout) ?? template.ConnectTimeout,
+                }),
+            ];
+            Clusters.UnionWith(clusters);
+            TimeSpan total = destination.RequestTimeout == TimeSpan.Zero ? resolver.RequestTimeout : destination.RequestTimeout;
+            splits.Add(new Split(split.Weight, clusters)
+            {
+                Timeouts = new RequestTimeouts(ConfigMap.Timeout(total), ConfigMap.Timeout(destination.IdleTimeout)),
+                LoadBalancer = node.LoadBalancer,
+                RequestHeaders = Present(split.Definition.RequestHeaders, destination.RequestHeaders, ingress?.RequestHeaders),
+                ResponseHeaders = Present(split.Definition.ResponseHeaders, destination.ResponseHeaders, ingress?.ResponseHeaders),
+            });
+        }
+
+        return new Route(new HttpMatcher(match), [.. splits])
+        {
+            PrefixRewrite = destination.PrefixRewrite,
+            MatchedLength = match is null ? 0 : Math.Max(match.PathExact.Length, match.PathPrefix.Length),
+            Retry = new RetryPolicy(destination),
+        };
+    }
+
+    private bool IsReachable(ChainTarget target)
+    {
+        if (target.Peer.Length > 0 || target.External)
+        {
+            warnings.Add($"target {target.Id} is skipped: peers and ExternalSNI are not supported");
+            return false;
+        }
+
+        if (target.MeshGateway.Mode is "local" or "remote" && target.Datacenter != feed.Datacenter)
+        {
+            warnings.Add($"target {target.Id} is dialed directly: mesh gateways are not supported");
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,87 @@
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Upstreams;
+
+namespace K8sConsul.Proxy.Configuration;
+
+/// <summary>An upstream's discovery chain, flattened. The last route matches everything; for TCP it is the only one.</summary>
+internal sealed record RouteTable(string Name, Protocol Protocol, Route[] Routes);
+
+internal sealed record Route(HttpMatcher Matcher, Split[] Splits)
+{
+    /// <summary>Replaces the first <see cref="MatchedLength"/> characters of the path, unless it is empty.</summary>
+    public string PrefixRewrite { get; init; } = string.Empty;
+
+    public int MatchedLength { get; init; }
+
+    public RetryPolicy Retry { get; init; } = RetryPolicy.None;
+
+    public Split Choose(Random random)
+    {
+        if (Splits is [Split only])
+        {
+            return only;
+        }
+
+        double point = random.NextDouble() * Splits.Sum(static split => split.Weight);
+        foreach (Split split in Splits)
+        {
+            point -= split.Weight;
+            if (point < 0)
+            {
+                return split;
+            }
+        }
+
+        return Splits[^1];
+    }
+}
+
+/// <param name="Clusters">The target, then its failover targets.</param>
+internal sealed record Split(double Weight, ClusterConfig[] Clusters)
+{
+    public RequestTimeouts Timeouts { get; init; }
+
+    public LoadBalancerConfig? LoadBalancer { get; init; }
+
+    /// <summary>In the order in which they apply: the split's, the route's, the gateway's.</summary>
+    public HeaderModifiers[] RequestHeaders { get; init; } = [];
+
+    /// <inheritdoc cref="RequestHeaders"/>
+    public HeaderModifiers[] ResponseHeaders { get; init; } = [];
+}
+
+/// <summary>Null is no timeout.</summary>
+internal readonly record struct RequestTimeouts(TimeSpan? Total, TimeSpan? Idle);
+
+/// <summary>A set of instances and how they are called. Equal values share connections, limits and ejections.</summary>
+internal sealed record ClusterConfig(InstanceQuery Query, Protocol Protocol, string Sni, TimeSpan ConnectTimeout)
+{
+    public bool OnlyPassing { get; init; }
+
+    /// <summary>From the central configuration. An instance can also say so in its registration.</summary>
+    public bool DialedDirectly { get; init; }
+
+    /// <summary>Of connections for TCP, of requests for HTTP.</summary>
+    public int? ActiveMax { get; init; }
+
+    public int PendingMax { get; init; }
+
+    public OutlierPolicy Outliers { get; init; } = new();
+}
+
+internal sealed record InstanceQuery(string Name, string Datacenter, string Filter = "", bool IsPreparedQuery = false);
+
+/// <summary>Consul's <c>passive_health_check</c>.</summary>
+internal sealed record OutlierPolicy
+{
+    public int FailuresMax { get; init; } = 5;
+
+    public int EnforcingPercent { get; init; } = 100;
+
+    public int EjectedPercentMax { get; init; } = 10;
+
+    public TimeSpan BaseEjectionTime { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>Each interval in service shortens an instance's next ejection by one <see cref="BaseEjectionTime"/>.</summary>
+    public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(10);
+}

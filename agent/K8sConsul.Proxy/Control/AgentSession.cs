@@ -1,0 +1,132 @@
+using System.Globalization;
+using System.Text;
+using K8sConsul.Contracts.Api;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Contracts.Model;
+using K8sConsul.Proxy.Transport;
+
+namespace K8sConsul.Proxy.Control;
+
+/// <summary>How the agent is reached, and with which token. Logs in when a watch needs a token and there is no fresh one.</summary>
+internal sealed class AgentSession(ConsulClientOptions options, LoginOptions? login, ProxyRuntime runtime) : IAsyncDisposable
+{
+    private const int BearerTokenBytesMax = 1024 * 1024;
+
+    /// <summary>A new token may be unknown to a lagging server. This also bounds the rate at which tokens are created.</summary>
+    private static readonly TimeSpan _tokenAgeMin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan _loginTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan _logoutTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan _waitMax = TimeSpan.FromMinutes(1);
+
+    private readonly SemaphoreSlim _loggingIn = new(1);
+    private readonly ConsulClientOptions _options = (login is null ? options : options with { Token = "", TokenFile = "" }) with
+    {
+        ConnectTimeout = TimeSpan.FromSeconds(3),
+    };
+
+    private volatile LoginToken? _token;
+
+    public ProxyRuntime Runtime => runtime;
+
+    /// <summary>For blocking queries. Short enough that each returns, and takes a new token, before its own expires.</summary>
+    public TimeSpan WaitTime => _token?.Lifetime / 5 is { } fifth && fifth < _waitMax ? fifth : _waitMax;
+
+    /// <summary>Reads the files of the token and of TLS anew.</summary>
+    /// <param name="token">Null for the configured one.</param>
+    public ConsulClient Connect(string? token) =>
+        ConsulClient.TryCreate(token is null ? _options : _options with { Token = token }, out string error)
+            ?? throw new ConsulException(error);
+
+    /// <returns>Null without a login.</returns>
+    public async Task<string?> TokenAsync(CancellationToken cancellationToken)
+    {
+        if (login is null)
+        {
+            return null;
+        }
+
+        await _loggingIn.WaitAsync(cancellationToken);
+        try
+        {
+            if (_token is not { IsLost: false } token || Age(token) >= token.Lifetime * 0.6)
+            {
+                LoginToken? old = _token;
+                _token = await LoginAsync(login, cancellationToken);
+
+                // A renewed token is left to expire, because other watches still use it.
+                await LogoutAsync(old is { IsLost: true, Lifetime: null } ? old : null);
+            }
+        }
+        catch (ConsulException failure) when (_token is { IsLost: false } valid && Age(valid) < valid.Lifetime)
+        {
+            runtime.Logger.AgentCallFailed("login", failure.Message);
+        }
+        finally
+        {
+            _loggingIn.Release();
+        }
+
+        return _token.Secret;
+    }
+
+    public void ReportFailure(string? secret, Exception failure)
+    {
+        if (failure is ConsulException { StatusCode: 403 } refusal && refusal.Body.Contains("ACL not found", StringComparison.Ordinal)
+            && _token is { } token && token.Secret == secret && Age(token) >= _tokenAgeMin)
+        {
+            token.IsLost = true;
+        }
+    }
+
+    /// <summary>For cleaning up: one short attempt, whose failure is only logged.</summary>
+    public Task TrySendAsync(string what, ConsulRequest<Nothing> request) => TrySendAsync(what, request, _token);
+
+    public async ValueTask DisposeAsync()
+    {
+        await LogoutAsync(_token);
+        _loggingIn.Dispose();
+    }
+
+    private static DateTimeOffset? ParseTime(string? text) =>
+        DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out DateTimeOffset time) ? time : null;
+
+    private TimeSpan Age(LoginToken token) => runtime.Time.GetElapsedTime(token.Issued);
+
+    private async Task<LoginToken> LoginAsync(LoginOptions settings, CancellationToken cancellationToken)
+    {
+        // The kubelet replaces the file before its content expires.
+        byte[] bearer = GoFile.TryReadAll(settings.BearerTokenFile, BearerTokenBytesMax, out string error)
+            ?? throw new ConsulException(error);
+        var request =
+            new AclLogin { AuthMethod = settings.Method, BearerToken = Encoding.UTF8.GetString(bearer).Trim(), Meta = settings.Meta };
+        using var deadline = new Deadline(_loginTimeout, runtime.Time, cancellationToken);
+        using ConsulClient client = Connect(token: null);
+        AclToken token = (await client.SendAsync(AclApi.Login(request), deadline.Token)).Value;
+        runtime.Logger.LoggedIn(settings.Method, token.AccessorID);
+
+        // Both times are the server's, so a skewed local clock does not matter.
+        TimeSpan? lifetime = ParseTime(token.ExpirationTime) - ParseTime(token.CreateTime);
+        return new LoginToken(token.SecretID ?? string.Empty, runtime.Time.GetTimestamp(), lifetime > TimeSpan.Zero ? lifetime : null);
+    }
+
+    private Task LogoutAsync(LoginToken? token) => token is null ? Task.CompletedTask : TrySendAsync("logout", AclApi.Logout(), token);
+
+    private async Task TrySendAsync(string what, ConsulRequest<Nothing> request, LoginToken? token)
+    {
+        try
+        {
+            using var deadline = new Deadline(_logoutTimeout, runtime.Time, CancellationToken.None);
+            using ConsulClient client = Connect(token?.Secret);
+            await client.SendAsync(request, deadline.Token);
+        }
+        catch (Exception failure) when (failure is ConsulException or OperationCanceledException)
+        {
+            runtime.Logger.AgentCallFailed(what, failure.Message);
+        }
+    }
+
+    private sealed record LoginToken(string Secret, long Issued, TimeSpan? Lifetime)
+    {
+        public bool IsLost { get; set; }
+    }
+}

@@ -1,0 +1,47 @@
+using System.Text.Json;
+using K8sConsul.Proxy.Transport;
+using K8sConsul.Proxy.Upstreams;
+
+namespace K8sConsul.Proxy.Control;
+
+/// <summary>Takes the few fields that the proxy needs from a health response, which can be large and changes often.</summary>
+internal static class CatalogReader
+{
+    /// <param name="service">The identity that the instances must prove. It comes from the query, never from a registration.</param>
+    public static List<CatalogInstance> Instances(JsonElement entries, string service, string datacenter)
+    {
+        List<CatalogInstance> instances = [];
+        foreach (JsonElement entry in Items(entries))
+        {
+            JsonElement registration = entry.Member("Service");
+            if ((registration.Text("Address") ?? entry.Member("Node").Text("Address")) is not { } host
+                || registration.Number("Port") is not (> 0 and <= ushort.MaxValue and int port))
+            {
+                continue;
+            }
+
+            string?[] statuses = [.. Items(entry.Member("Checks")).Select(static check => check.Text("Status"))];
+            bool isPassing = statuses.All(static status => status == "passing");
+            int weight = statuses.All(static status => status is "passing" or "warning")
+                ? registration.Member("Weights").Number(isPassing ? "Passing" : "Warning") ?? 1
+                : 0;
+            bool direct = registration.Member("Proxy").Member("TransparentProxy").Member("DialedDirectly").ValueKind == JsonValueKind.True;
+            instances.Add(
+                new CatalogInstance(new InstanceAddress(EndPoints.Dial(host, port), service, datacenter), weight, isPassing, direct));
+        }
+
+        return instances;
+    }
+
+    public static JsonElement Member(this JsonElement parent, string name) =>
+        parent.ValueKind == JsonValueKind.Object && parent.TryGetProperty(name, out JsonElement member) ? member : default;
+
+    /// <returns>Null if absent or empty.</returns>
+    public static string? Text(this JsonElement parent, string name) =>
+        parent.Member(name) is { ValueKind: JsonValueKind.String } member && member.GetString() is { Length: > 0 } text ? text : null;
+
+    private static int? Number(this JsonElement parent, string name) =>
+        parent.Member(name) is { ValueKind: JsonValueKind.Number } member && member.TryGetInt32(out int number) ? number : null;
+
+    private static JsonElement[] Items(JsonElement list) => list.ValueKind == JsonValueKind.Array ? [.. list.EnumerateArray()] : [];
+}

@@ -1,0 +1,126 @@
+using System.Text.Json;
+using K8sConsul.Contracts.Api;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Upstreams;
+
+namespace K8sConsul.Proxy.Control;
+
+/// <summary>Watches all upstream services in one blocking query, and polls prepared queries, which cannot block.</summary>
+internal sealed class InstanceWatcher : IAsyncDisposable
+{
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(2);
+
+    private readonly AgentSession _session;
+    private readonly Action<InstanceQuery, IReadOnlyList<CatalogInstance>?> _publish;
+    private readonly KeyedTasks<InstanceQuery[]> _health;
+    private readonly KeyedTasks<InstanceQuery> _preparedQueries;
+    private InstanceQuery[] _services = [];
+
+    /// <param name="publish">Gets null for a query that the agent answered with an error.</param>
+    public InstanceWatcher(AgentSession session, Action<InstanceQuery, IReadOnlyList<CatalogInstance>?> publish)
+    {
+        _session = session;
+        _publish = publish;
+        _health = new(WatchHealthAsync);
+        _preparedQueries = new(PollAsync);
+    }
+
+    public async Task SetAsync(IReadOnlySet<InstanceQuery> queries)
+    {
+        HashSet<InstanceQuery> services = [.. queries.Where(static query => !query.IsPreparedQuery)];
+        if (!services.SetEquals(_services))
+        {
+            _services = [.. services];
+            await _health.SetAsync(_services.Length == 0 ? [] : [_services]);
+        }
+
+        await _preparedQueries.SetAsync([.. queries.Except(services)]);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _health.DisposeAsync();
+        await _preparedQueries.DisposeAsync();
+    }
+
+    private Task WatchHealthAsync(InstanceQuery[] queries, CancellationToken stop)
+    {
+        TimeProvider time = _session.Runtime.Time;
+        Target[] all = [];
+        return new AgentWatch("upstream instances", _session).RunAsync(
+            async (client, isFresh, cancellationToken) =>
+            {
+                all = isFresh ? [.. queries.Select(static query => new Target(query))] : all;
+
+                // A failing target would end every request at once, so it is left out for a while.
+                Target[] due = Array.FindAll(all, target => target.Error is null || time.GetElapsedTime(target.FailedAt) >= _pollInterval);
+                if (due.Length == 0)
+                {
+                    await Task.Delay(_pollInterval, time, cancellationToken);
+                    return;
+                }
+
+                ConsulRequest<byte[]> request = ProxyApi.Health(
+                    due.Select(static target => (target.Query.Name, target.Query.Datacenter, target.Query.Filter, target.Index)),
+                    due.Length < all.Length ? _pollInterval : _session.WaitTime);
+                using var results = JsonDocument.Parse((await client.SendAsync(request, cancellationToken)).Value);
+                foreach (JsonElement result in results.RootElement.EnumerateArray())
+                {
+                    Apply(due[result.GetProperty("Target").GetInt32()], result);
+                }
+            },
+            stop);
+    }
+
+    private void Apply(Target target, JsonElement result)
+    {
+        InstanceQuery query = target.Query;
+        if (result.GetProperty("Status").GetInt32() == 200)
+        {
+            (target.Index, target.Error) = (Math.Max(result.GetProperty("Index").GetUInt64(), 1), null);
+            _publish(query, CatalogReader.Instances(result.Member("Instances"), query.Name, query.Datacenter));
+            return;
+        }
+
+        string error = result.Text("Error") ?? string.Empty;
+        if (error != target.Error)
+        {
+            _session.Runtime.Logger.AgentCallFailed($"instances of {query.Name} in {query.Datacenter}", error);
+        }
+
+        (target.Index, target.Error, target.FailedAt) = (0, error, _session.Runtime.Time.GetTimestamp());
+        _publish(query, null);
+    }
+
+    private Task PollAsync(InstanceQuery query, CancellationToken stop) =>
+        new AgentWatch($"prepared query {query.Name}", _session) { Interval = _pollInterval }.RunAsync(
+            async (client, _, cancellationToken) =>
+            {
+                try
+                {
+                    byte[] body = (await client.SendAsync(ProxyApi.ExecuteQuery(query.Name, query.Datacenter), cancellationToken)).Value;
+                    using var result = JsonDocument.Parse(body);
+                    JsonElement root = result.RootElement;
+                    _publish(
+                        query, CatalogReader.Instances(root.Member("Nodes"), root.Text("Service") ?? "", root.Text("Datacenter") ?? ""));
+                }
+                catch (ConsulException failure) when (failure.StatusCode != 0)
+                {
+                    _publish(query, failure.StatusCode == 404 ? [] : null);
+                    throw;
+                }
+            },
+            stop);
+
+    private sealed class Target(InstanceQuery query)
+    {
+        public InstanceQuery Query => query;
+
+        public ulong Index { get; set; }
+
+        public string? Error { get; set; }
+
+        public long FailedAt { get; set; }
+    }
+}

@@ -1,0 +1,54 @@
+using System.Text.Json;
+using K8sConsul.Contracts.Api;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Configuration;
+
+namespace K8sConsul.Proxy.Control;
+
+/// <summary>Where one proxy's definition comes from.</summary>
+public abstract class ProxySource
+{
+    /// <param name="hash">Blocks while the feed has this hash; null returns at once.</param>
+    internal abstract Task<ProxyFeed> ReadAsync(ConsulClient client, string? hash, TimeSpan wait, CancellationToken cancellationToken);
+}
+
+/// <summary>A sidecar or an ingress gateway that is registered with the agent.</summary>
+public sealed class RegisteredProxy(string id) : ProxySource
+{
+    internal override async Task<ProxyFeed> ReadAsync(
+        ConsulClient client, string? hash, TimeSpan wait, CancellationToken cancellationToken) =>
+        MeshJson.Parse<ProxyFeed>((await client.SendAsync(ProxyApi.Config(id, hash, wait), cancellationToken)).Value);
+}
+
+/// <summary>The only sidecar of a service instance.</summary>
+public sealed class SidecarOf(string serviceId) : ProxySource
+{
+    private string? _proxyId;
+
+    /// <exception cref="ConsulException">The agent does not respond, or has not exactly one such sidecar.</exception>
+    public async Task<string> FindProxyIdAsync(ConsulClient client, CancellationToken cancellationToken)
+    {
+        using var services = JsonDocument.Parse((await client.SendAsync(AgentApi.Raw("services"), cancellationToken)).Value);
+        string[] ids =
+        [
+            .. from service in services.RootElement.EnumerateObject()
+               where service.Value.Text("Kind") == "connect-proxy"
+                   && string.Equals(
+                       service.Value.Member("Proxy").Text("DestinationServiceID"), serviceId, StringComparison.OrdinalIgnoreCase)
+               select service.Name,
+        ];
+        return _proxyId = ids switch
+        {
+            [string id] => id,
+            [] => throw new ConsulException($"No sidecar proxy registered for {serviceId}"),
+            _ => throw new ConsulException($"More than one sidecar proxy registered for {serviceId}.\n"
+                + $"    Start proxy with -proxy-id and one of the following IDs: {string.Join(", ", ids)}"),
+        };
+    }
+
+    internal override async Task<ProxyFeed> ReadAsync(
+        ConsulClient client, string? hash, TimeSpan wait, CancellationToken cancellationToken) =>
+        await new RegisteredProxy(_proxyId ?? await FindProxyIdAsync(client, cancellationToken))
+            .ReadAsync(client, hash, wait, cancellationToken);
+}

@@ -1,0 +1,171 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Threading.Channels;
+using K8sConsul.Contracts.Api;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Contracts.Model;
+using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Security;
+using K8sConsul.Proxy.Upstreams;
+
+namespace K8sConsul.Proxy.Control;
+
+/// <summary>Watches one proxy's configuration, certificates and upstream instances, and publishes them as snapshots.</summary>
+internal sealed class ServiceWatcher
+{
+    private readonly ProxySource _source;
+    private readonly AgentSession _session;
+    private readonly Action<ProxySnapshot> _publish;
+    private readonly AgentWatch _configWatch;
+    private readonly AgentWatch _rootsWatch;
+    private readonly AgentWatch _leafWatch;
+    private readonly ConcurrentDictionary<InstanceQuery, bool> _demanded = new();
+    private readonly Channel<bool> _queriesChanged = Channel.CreateBounded<bool>(1);
+
+    // Guards the fields below, and keeps snapshots in order.
+    private readonly Lock _lock = new();
+    private volatile ProxyConfig? _config;
+    private ConnectRoots? _roots;
+    private ConnectLeaf? _leaf;
+    private Credentials? _credentials;
+    private ImmutableDictionary<InstanceQuery, IReadOnlyList<CatalogInstance>> _instances = [];
+
+    /// <param name="waits">Whether the first read of the configuration is repeated if it fails. Later ones always are.</param>
+    public ServiceWatcher(ProxySource source, AgentSession session, bool waits, Action<ProxySnapshot> publish)
+    {
+        _source = source;
+        _session = session;
+        _publish = publish;
+        _configWatch = new AgentWatch("configuration", session)
+        {
+            Attempted = ReportAgent,
+            IsFatal = failure => !waits && _config is null && failure is not ConsulException { StatusCode: >= 500 },
+        };
+        _rootsWatch = new AgentWatch("roots", session) { Attempted = ReportAgent };
+        _leafWatch = new AgentWatch("leaf", session) { Attempted = ReportAgent };
+    }
+
+    public string? Error => _configWatch.Error ?? _rootsWatch.Error ?? _leafWatch.Error;
+
+    public async Task RunAsync(CancellationToken stop)
+    {
+        await using var certificates = new KeyedTasks<string>(WatchCertificatesAsync);
+        Task instances = WatchInstancesAsync();
+        string? hash = null;
+        try
+        {
+            await _configWatch.RunAsync(ReadConfigAsync, stop);
+        }
+        finally
+        {
+            _queriesChanged.Writer.Complete();
+            await instances;
+        }
+
+        async Task ReadConfigAsync(ConsulClient client, bool isFresh, CancellationToken cancellationToken)
+        {
+            ProxyFeed feed = await _source.ReadAsync(client, isFresh ? null : hash, _session.WaitTime, cancellationToken);
+            if (feed.Hash != hash)
+            {
+                ProxyConfig config = ConfigCompiler.Compile(feed);
+                Change(() => _config = config);
+                _queriesChanged.Writer.TryWrite(true);
+                await certificates.SetAsync([config.Service]);
+                hash = feed.Hash;
+            }
+        }
+    }
+
+    private async Task WatchInstancesAsync()
+    {
+        await using var watcher = new InstanceWatcher(_session, SetInstances);
+        HashSet<InstanceQuery> watched = [];
+        await foreach (bool changed in _queriesChanged.Reader.ReadAllAsync())
+        {
+            // A query stays watched while a route has it: its cluster is loaded, and would not ask again.
+            ProxyConfig config = _config!;
+            watched =
+            [
+                .. config.Clusters.Select(static cluster => cluster.Query)
+                    .Where(query => _demanded.TryRemove(query, out _) || watched.Contains(query) || !config.OnDemand.Contains(query)),
+            ];
+            await watcher.SetAsync(watched);
+            lock (_lock)
+            {
+                _instances = _instances.RemoveRange(_instances.Keys.Except(watched));
+            }
+        }
+    }
+
+    /// <summary>Takes no lock, because requests call it.</summary>
+    private void Demand(InstanceQuery query)
+    {
+        _demanded[query] = true;
+        _queriesChanged.Writer.TryWrite(true);
+    }
+
+    private Task WatchCertificatesAsync(string service, CancellationToken stop) => Task.WhenAll(
+        WatchAsync(_rootsWatch, ConnectApi.Roots, roots => SetCertificates(roots, _leaf), stop),
+        WatchAsync(_leafWatch, options => ConnectApi.Leaf(service, options), leaf => SetCertificates(_roots, leaf), stop));
+
+    private Task WatchAsync<T>(AgentWatch watch, Func<QueryOptions, ConsulRequest<T>> request, Action<T> apply, CancellationToken stop)
+    {
+        ulong index = 0;
+        return watch.RunAsync(
+            async (client, isFresh, cancellationToken) =>
+            {
+                var options = new QueryOptions { WaitIndex = isFresh ? 0 : Math.Max(index, 1), WaitTime = _session.WaitTime };
+                (T value, QueryMeta meta) = await client.SendAsync(request(options), cancellationToken);
+                if (isFresh || meta.LastIndex != index)
+                {
+                    Change(() => apply(value));
+                }
+
+                index = meta.LastIndex;
+            },
+            stop);
+    }
+
+    private void SetCertificates(ConnectRoots? roots, ConnectLeaf? leaf)
+    {
+        if (roots is { Roots: null or [] })
+        {
+            throw new ConsulException("the CA has no root yet");
+        }
+
+        if (roots is not null && leaf is not null)
+        {
+            _credentials = new Credentials(roots, leaf);
+            _session.Runtime.Logger.CertificatesLoaded(leaf.Service, leaf.SerialNumber, leaf.ValidBefore, roots.Roots.Count);
+        }
+
+        (_roots, _leaf) = (roots, leaf);
+    }
+
+    /// <summary>A failed query keeps its instances. Without any it counts as empty, so that failover and readiness proceed.</summary>
+    private void SetInstances(InstanceQuery query, IReadOnlyList<CatalogInstance>? instances) =>
+        Change(() => _instances = _instances.SetItem(query, instances ?? _instances.GetValueOrDefault(query) ?? []));
+
+    private void Change(Action change)
+    {
+        lock (_lock)
+        {
+            change();
+            if (_config is not null && _credentials is not null && _leaf?.Service == _config.Service)
+            {
+                _publish(new ProxySnapshot(_config, _credentials, _instances) { Demand = Demand });
+            }
+        }
+    }
+
+    private void ReportAgent()
+    {
+        lock (_lock)
+        {
+            if (_config is not null)
+            {
+                _session.Runtime.Metrics.AgentUp.WithLabels(_config.Service).Set(Error is null ? 1 : 0);
+            }
+        }
+    }
+}

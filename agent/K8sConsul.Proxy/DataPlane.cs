@@ -1,0 +1,130 @@
+using System.Diagnostics;
+using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Listeners;
+using K8sConsul.Proxy.Telemetry;
+using K8sConsul.Proxy.Upstreams;
+
+namespace K8sConsul.Proxy;
+
+/// <summary>Serves the traffic of one service from the last snapshot that it was given. It never calls the agent.</summary>
+internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
+{
+    private readonly Lock _lock = new();
+    private readonly ListenerSet _listeners = new(runtime);
+    private Dictionary<ClusterConfig, Cluster> _clusters = [];
+    private Dictionary<ApplicationConfig, Application> _applications = [];
+    private ServiceContext? _service;
+
+    public ProxyConfig? Config => _service?.Config;
+
+    /// <summary>What keeps the proxy from serving; null when it is ready.</summary>
+    public string? NotReady()
+    {
+        lock (_lock)
+        {
+            return _service is null ? "waiting for the configuration and the certificates"
+                : _service.Credentials.Expires <= runtime.Time.GetUtcNow() ? "the certificate has expired"
+                : _clusters.Values.FirstOrDefault(IsAwaited) is { } late ? $"waiting for {late.Config.Query.Name}"
+                : _listeners.Error;
+        }
+    }
+
+    /// <summary>When this returns, what the new intentions deny has been aborted.</summary>
+    public void Apply(ProxySnapshot snapshot)
+    {
+        lock (_lock)
+        {
+            ProxyConfig? previous = Config;
+            if (_service is null || _service.Config.Service != snapshot.Config.Service)
+            {
+                // No connection may outlive the identity that it was authenticated with.
+                _listeners.Update([]);
+                RetirePools();
+                _service = new ServiceContext(runtime, snapshot);
+            }
+            else if (_service.Config.OutgoingTls != snapshot.Config.OutgoingTls)
+            {
+                RetirePools();
+            }
+
+            _service.Update(snapshot);
+            if (!ReferenceEquals(previous, snapshot.Config))
+            {
+                Configure(_service, previous);
+            }
+
+            foreach (Cluster cluster in _clusters.Values)
+            {
+                if (snapshot.Instances.TryGetValue(cluster.Config.Query, out IReadOnlyList<CatalogInstance>? instances))
+                {
+                    cluster.Update(instances);
+                }
+            }
+
+            runtime.Metrics.CertificateExpiry.WithLabels(snapshot.Config.Service).Set(snapshot.Credentials.Expires.ToUnixTimeSeconds());
+        }
+    }
+
+    /// <inheritdoc cref="ListenerSet.DrainAsync"/>
+    public Task DrainAsync(bool inboundOnly) => _listeners.DrainAsync(inboundOnly);
+
+    public async ValueTask DisposeAsync()
+    {
+        await _listeners.DisposeAsync();
+        lock (_lock)
+        {
+            RetirePools();
+        }
+    }
+
+    /// <summary>Keeps the values of the keys that stay, so that a change does not close unrelated connections.</summary>
+    private static Dictionary<TKey, T> Reconcile<TKey, T>(
+        Dictionary<TKey, T> old, IEnumerable<TKey> keys, Func<TKey, T> create, Action<T> retire)
+        where TKey : notnull
+    {
+        Dictionary<TKey, T> next = keys.Distinct().ToDictionary(static key => key, key => old.GetValueOrDefault(key) ?? create(key));
+        foreach (TKey key in old.Keys.Where(key => !next.ContainsKey(key)))
+        {
+            retire(old[key]);
+        }
+
+        return next;
+    }
+
+    private bool IsAwaited(Cluster cluster) => !cluster.IsLoaded && !Config!.OnDemand.Contains(cluster.Config.Query);
+
+    private void Configure(ServiceContext service, ProxyConfig? previous)
+    {
+        ProxyConfig config = service.Config;
+        foreach (string warning in config.Warnings.Except(previous?.Warnings ?? [], StringComparer.Ordinal))
+        {
+            runtime.Logger.ConfigWarning(config.Service, warning);
+        }
+
+        IEnumerable<ApplicationConfig> ports = config.Listeners
+            .OfType<PublicListenerConfig>().Select(static listener => listener.Application)
+            .Concat(config.Listeners.OfType<ExposeListenerConfig>().Select(static listener => listener.Application));
+        _applications = Reconcile(_applications, ports, port => new Application(port, runtime.Time), static old => old.Retire());
+        _clusters = Reconcile(_clusters, config.Clusters, cluster => new Cluster(cluster, service), static old => old.RetirePools());
+        var router = new Router(service, _clusters);
+        _listeners.Update([.. config.Listeners.Select(listener => (listener, HandlerOf(listener, router, service)))]);
+    }
+
+    private ListenerHandler HandlerOf(ListenerConfig listener, Router router, ServiceContext service) => listener switch
+    {
+        PublicListenerConfig config => new PublicHandler(config, _applications[config.Application], service),
+        ExposeListenerConfig config => new ExposeHandler(config, _applications[config.Application], runtime),
+        UpstreamListenerConfig config => new UpstreamHandler(config.Upstream, router),
+        TransparentListenerConfig config => new TransparentHandler(config, router, service),
+        IngressListenerConfig config => new IngressHandler(config, router, service),
+        MetricsListenerConfig => MetricsEndpoint.Create(runtime),
+        _ => throw new UnreachableException(),
+    };
+
+    private void RetirePools()
+    {
+        _clusters.Values.ToList().ForEach(static cluster => cluster.RetirePools());
+        _applications.Values.ToList().ForEach(static application => application.Retire());
+        (_clusters, _applications) = ([], []);
+    }
+}

@@ -1,0 +1,143 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using K8sConsul.Proxy.Listeners;
+using K8sConsul.Proxy.Transport;
+using Microsoft.AspNetCore.Connections;
+
+namespace K8sConsul.Proxy.Http;
+
+/// <summary>Presents an accepted connection, after TLS, to Kestrel.</summary>
+internal sealed class HttpTransport : DefaultConnectionContext, IDuplexPipe
+{
+    private const int SegmentBytes = 16 * 1024;
+
+    /// <summary>Must exceed the largest request head, which Kestrel consumes only in whole lines.</summary>
+    private const int BufferedBytesMax = 256 * 1024;
+
+    private static readonly TimeSpan _linger = TimeSpan.FromSeconds(1);
+    private static readonly PipeOptions _inline = Options(PipeScheduler.Inline);
+
+    // The sender queues behind the streams that are ready, so their frames share one TLS record and one system call.
+    private static readonly PipeOptions _coalescing = Options(PipeScheduler.ThreadPool);
+
+    private readonly ProxyRuntime _runtime;
+    private readonly Pipe _input = new(_inline);
+    private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Pipe? _output;
+
+    public HttpTransport(Connection connection, ProxyRuntime runtime)
+    {
+        _runtime = runtime;
+        Connection = connection;
+        Transport = this;
+        Features.Set(connection);
+    }
+
+    public Connection Connection { get; }
+
+    public PipeReader Input => _input.Reader;
+
+    public PipeWriter Output => _output!.Writer;
+
+    /// <summary>The start of the HTTP/2 preface. No HTTP/1 method has this name (RFC 9113 §3.4).</summary>
+    private static ReadOnlySpan<byte> Http2Preface => "PRI "u8;
+
+    public async Task RunAsync(ChannelListener http1, ChannelListener http2)
+    {
+        using var closed = new CancellationTokenSource();
+        ConnectionClosed = closed.Token;
+        Task receiving = ReceiveAsync(closed);
+        try
+        {
+            bool isHttp2 = await StartsWithPrefaceAsync();
+            _output = new Pipe(isHttp2 ? _coalescing : _inline);
+            (isHttp2 ? http2 : http1).Add(this);
+            await Task.WhenAll(SendAsync(_output.Reader), _released.Task);
+
+            // Closing with unread input sends a reset, which can overtake the last response or GOAWAY.
+            await receiving.WaitAsync(_linger, _runtime.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        finally
+        {
+            Connection.Link.Socket.Dispose();
+            await Input.CompleteAsync();
+            await receiving;
+        }
+    }
+
+    public override void Abort(ConnectionAbortedException abortReason) => Connection.Link.Reset();
+
+    /// <summary>Called by Kestrel when it has finished with the connection.</summary>
+    public override async ValueTask DisposeAsync()
+    {
+        await Output.CompleteAsync();
+        await Input.CompleteAsync();
+        await base.DisposeAsync();
+        _released.TrySetResult();
+    }
+
+    private static PipeOptions Options(PipeScheduler reader) =>
+        new(pool: null, reader, PipeScheduler.Inline, BufferedBytesMax, BufferedBytesMax / 2, SegmentBytes,
+            useSynchronizationContext: false);
+
+    private async Task<bool> StartsWithPrefaceAsync()
+    {
+        using var deadline = new Deadline(HttpServer.IdleTimeout, _runtime.Time, CancellationToken.None);
+        ReadResult first = await Input.ReadAtLeastAsync(Http2Preface.Length, deadline.Token);
+        bool matches = new SequenceReader<byte>(first.Buffer).IsNext(Http2Preface);
+        Input.AdvanceTo(first.Buffer.Start);
+        return matches;
+    }
+
+    private async Task ReceiveAsync(CancellationTokenSource closed)
+    {
+        Stream stream = Connection.Link.Stream;
+        Exception? error = null;
+        try
+        {
+            for (bool discard = false; ;)
+            {
+                _ = await stream.ReadAsync(Memory<byte>.Empty, CancellationToken.None);
+                int count = await stream.ReadAsync(_input.Writer.GetMemory(SegmentBytes / 2), CancellationToken.None);
+                if (count == 0)
+                {
+                    break;
+                }
+
+                if (!discard)
+                {
+                    _input.Writer.Advance(count);
+                    discard = (await _input.Writer.FlushAsync(CancellationToken.None)).IsCompleted;
+                }
+            }
+        }
+        catch (Exception failure) when (Link.IsFailure(failure))
+        {
+            error = new ConnectionResetException(failure.Message, failure);
+        }
+        finally
+        {
+            await _input.Writer.CompleteAsync(error);
+            await closed.CancelAsync();
+        }
+    }
+
+    private async Task SendAsync(PipeReader output)
+    {
+        // An abort must also reach a receiver that waits for the application to take buffered input.
+        await using CancellationTokenRegistration abort = Connection.Aborted.Register(_input.Writer.CancelPendingFlush);
+        try
+        {
+            await output.CopyToAsync(Connection.Link.Stream, CancellationToken.None);
+            await Connection.Link.CloseWriteAsync();
+        }
+        catch (Exception failure) when (Link.IsFailure(failure))
+        {
+            Connection.Abort();
+        }
+        finally
+        {
+            await output.CompleteAsync();
+        }
+    }
+}

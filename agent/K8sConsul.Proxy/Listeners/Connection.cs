@@ -1,0 +1,55 @@
+using System.Net;
+using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Http;
+using K8sConsul.Proxy.Security;
+using K8sConsul.Proxy.Transport;
+
+namespace K8sConsul.Proxy.Listeners;
+
+/// <summary>An accepted connection.</summary>
+internal sealed class Connection(Listener listener, Link link)
+{
+    // Never disposed: they have no timers, and a review may cancel them after the connection has ended.
+    private readonly CancellationTokenSource _abort = new();
+    private readonly CancellationTokenSource _drain = new();
+
+    public Listener Listener => listener;
+
+    public Link Link => link;
+
+    /// <summary>Null on a Unix socket.</summary>
+    public IPEndPoint? Remote { get; } = link.Socket.RemoteEndPoint is IPEndPoint remote ? EndPoints.Unmap(remote) : null;
+
+    public Protocol Protocol { get; set; }
+
+    /// <summary>Set on the public listener after the handshake.</summary>
+    public Caller? Caller { get; set; }
+
+    /// <summary>Set if the connection is served by the address that the caller dialed.</summary>
+    public IPEndPoint? OriginalDestination { get; set; }
+
+    /// <summary>Passed through to an address that is no upstream.</summary>
+    public bool LeavesMesh { get; set; }
+
+    /// <summary>
+    /// Orders admission and review: either the review sees a connection or request, or its admission sees the new configuration.
+    /// It also keeps Kestrel from reusing a request that is under review.
+    /// </summary>
+    public Lock ReviewLock { get; } = new();
+
+    /// <summary>Authorized requests in progress. Guarded by <see cref="ReviewLock"/>.</summary>
+    public HashSet<Exchange> Requests => field ??= [];
+
+    public CancellationToken Aborted => _abort.Token;
+
+    public CancellationToken Draining => _drain.Token;
+
+    public void Abort()
+    {
+        link.Reset();
+        _abort.Cancel();
+    }
+
+    /// <summary>Closes an HTTP connection once its requests are complete. TCP has no way to ask for that.</summary>
+    public void Drain() => _drain.Cancel();
+}

@@ -1,0 +1,148 @@
+using System.Net;
+using System.Net.Sockets;
+using K8sConsul.Proxy.Transport;
+
+namespace K8sConsul.Proxy.Listeners;
+
+/// <summary>A listening socket and the connections that it accepted.</summary>
+internal sealed class Listener : IAsyncDisposable
+{
+    private static readonly TimeSpan _acceptBackoff = TimeSpan.FromMilliseconds(100);
+
+    private readonly EndPoint _address;
+    private readonly Socket _socket;
+    private readonly ProxyRuntime _runtime;
+    private readonly HashSet<Connection> _connections = [];
+    private readonly Lock _lock = new();
+    private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Task _accepting;
+    private volatile ListenerHandler _handler;
+    private volatile bool _closed;
+
+    /// <exception cref="IOException">The address cannot be bound.</exception>
+    public Listener(EndPoint address, ListenerHandler handler, ProxyRuntime runtime, UnixFileMode? mode = null)
+    {
+        _address = address;
+        _handler = handler;
+        _runtime = runtime;
+        _socket = ListenSocket.Open(address, mode);
+        _accepting = Task.Run(AcceptAsync);
+    }
+
+    public ListenerHandler Handler => _handler;
+
+    /// <summary>Completes when the listener is closed and its last connection has ended.</summary>
+    public Task Drained => _drained.Task;
+
+    public int ConnectionCount => _connections.Count;
+
+    public void Update(ListenerHandler handler)
+    {
+        _handler = handler;
+        Array.ForEach(Connections(), handler.Review);
+    }
+
+    /// <summary>Stops accepting, and asks HTTP clients to finish.</summary>
+    public void Drain()
+    {
+        _closed = true;
+        _socket.Dispose();
+        Connection[] open = Connections();
+        Array.ForEach(open, static connection => connection.Drain());
+        if (open.Length == 0)
+        {
+            _drained.TrySetResult();
+        }
+    }
+
+    public void Abort()
+    {
+        Drain();
+        Array.ForEach(Connections(), static connection => connection.Abort());
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Abort();
+        await _accepting;
+        await Drained;
+    }
+
+    private Connection[] Connections()
+    {
+        lock (_lock)
+        {
+            return [.. _connections];
+        }
+    }
+
+    private async Task AcceptAsync()
+    {
+        while (!_closed)
+        {
+            try
+            {
+                // Drained waits for these tasks.
+                _ = ServeAsync(await _socket.AcceptAsync());
+            }
+            catch (Exception failure) when (Link.IsFailure(failure))
+            {
+                if (!_closed)
+                {
+                    _runtime.Logger.AcceptFailed(_address, failure.Message);
+                    await Task.Delay(_acceptBackoff, _runtime.Time);
+                }
+            }
+        }
+    }
+
+    private async Task ServeAsync(Socket socket)
+    {
+        Connection? connection = null;
+        try
+        {
+            using var link = new Link(socket);
+            connection = new Connection(this, link);
+            if (TryAdd(connection))
+            {
+                await _handler.ServeAsync(connection);
+            }
+        }
+        catch (ConnectException failure)
+        {
+            _runtime.Logger.ConnectFailed(_address, failure.Message);
+        }
+        catch (Exception failure) when (Link.IsFailure(failure))
+        {
+            _runtime.Logger.ConnectionLost(failure.Message);
+        }
+        catch (Exception failure)
+        {
+            _runtime.ReportBug(failure);
+        }
+        finally
+        {
+            socket.Dispose();
+            Remove(connection);
+        }
+    }
+
+    private bool TryAdd(Connection connection)
+    {
+        lock (_lock)
+        {
+            return !_closed && _connections.Add(connection);
+        }
+    }
+
+    private void Remove(Connection? connection)
+    {
+        lock (_lock)
+        {
+            if (connection is not null && _connections.Remove(connection) && _closed && _connections.Count == 0)
+            {
+                _drained.TrySetResult();
+            }
+        }
+    }
+}

@@ -1,0 +1,121 @@
+using System.Net;
+using System.Net.Sockets;
+using K8sConsul.Proxy.Configuration;
+
+namespace K8sConsul.Proxy.Listeners;
+
+/// <summary>Keeps the open listeners equal to the configured ones. An address that cannot be bound is tried again.</summary>
+internal sealed class ListenerSet(ProxyRuntime runtime) : IAsyncDisposable
+{
+    private static readonly TimeSpan _bindInterval = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<EndPoint, Listener> _open = [];
+    private readonly List<Task> _closing = [];
+    private readonly HashSet<string> _reported = new(StringComparer.Ordinal);
+    private (ListenerConfig Config, ListenerHandler Handler)[] _wanted = [];
+    private ITimer? _retry;
+    private bool _inboundClosed;
+    private bool _allClosed;
+
+    /// <summary>Why a listener for traffic is not open; null if all are.</summary>
+    public string? Error { get; private set; }
+
+    public void Update((ListenerConfig Config, ListenerHandler Handler)[] wanted)
+    {
+        lock (_lock)
+        {
+            _wanted = wanted;
+            _closing.RemoveAll(static task => task.IsCompletedSuccessfully);
+            foreach ((EndPoint address, Listener listener) in _open.ToArray())
+            {
+                ListenerHandler? handler = Array.Find(wanted, next => next.Config.Address.Equals(address)).Handler;
+                if (handler?.GetType() == listener.Handler.GetType())
+                {
+                    listener.Update(handler);
+                }
+                else
+                {
+                    // Its connections end too: later intentions would not reach them.
+                    _open.Remove(address);
+                    _closing.Add(listener.DisposeAsync().AsTask());
+                }
+            }
+
+            BindMissing();
+        }
+    }
+
+    /// <summary>Stops accepting for good, and completes when the connections have ended. Intentions still apply to them.</summary>
+    public Task DrainAsync(bool inboundOnly)
+    {
+        lock (_lock)
+        {
+            _inboundClosed = true;
+            _allClosed |= !inboundOnly;
+            Listener[] draining =
+                [.. _wanted.Where(pair => IsClosed(pair.Config))
+                    .Select(pair => _open.GetValueOrDefault(pair.Config.Address)).OfType<Listener>()];
+            Array.ForEach(draining, static listener => listener.Drain());
+            return Task.WhenAll(draining.Select(static listener => listener.Drained));
+        }
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        lock (_lock)
+        {
+            _allClosed = true;
+            Update([]);
+            return new ValueTask(Task.WhenAll(_closing));
+        }
+    }
+
+    private bool IsClosed(ListenerConfig config) => _allClosed || (_inboundClosed && config.IsInbound);
+
+    private void BindMissing()
+    {
+        lock (_lock)
+        {
+            _retry?.Dispose();
+            _retry = null;
+            string? error = null;
+            foreach ((ListenerConfig config, ListenerHandler handler) in _wanted)
+            {
+                if (!IsClosed(config) && !_open.ContainsKey(config.Address) && Bind(config, handler) is { } failure)
+                {
+                    // The services of a pod share a central metrics address, and one listener serves them all.
+                    error ??= config is MetricsListenerConfig ? null : failure;
+                    _retry ??= runtime.Time.CreateTimer(_ => BindMissing(), state: null, _bindInterval, Timeout.InfiniteTimeSpan);
+                }
+            }
+
+            Error = error;
+        }
+    }
+
+    private string? Bind(ListenerConfig config, ListenerHandler handler)
+    {
+        try
+        {
+            _open.Add(config.Address, new Listener(config.Address, handler, runtime, (config as UpstreamListenerConfig)?.Mode));
+            runtime.Logger.Listening(config.Address);
+            return null;
+        }
+        catch (IOException failure) when (config is TransparentListenerConfig { Address.AddressFamily: AddressFamily.InterNetworkV6 }
+            && failure.InnerException is SocketException { SocketErrorCode: not SocketError.AddressAlreadyInUse })
+        {
+            // The host has no IPv6.
+            return null;
+        }
+        catch (IOException failure)
+        {
+            if (_reported.Add(failure.Message))
+            {
+                runtime.Logger.ListenFailed(failure.Message);
+            }
+
+            return failure.Message;
+        }
+    }
+}

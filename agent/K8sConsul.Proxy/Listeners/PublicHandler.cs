@@ -1,0 +1,220 @@
+using System.Runtime.CompilerServices;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Http;
+using K8sConsul.Proxy.Security;
+using K8sConsul.Proxy.Transport;
+using Microsoft.AspNetCore.Http;
+
+namespace K8sConsul.Proxy.Listeners;
+
+/// <summary>The public listener: mutual TLS, then intentions, then the application.</summary>
+internal sealed class PublicHandler(PublicListenerConfig config, Application application, ServiceContext service) : HttpListenerHandler
+{
+    private readonly ProxyRuntime _runtime = service.Runtime;
+    private readonly string _name = service.Config.Service;
+
+    public override async Task ServeAsync(Connection connection)
+    {
+        if (connection.Listener.ConnectionCount > config.ConnectionsMax)
+        {
+            _runtime.Metrics.Inbound(string.Empty, _name).Overflows.Inc();
+            service.LogRefusal(connection, "max_inbound_connections is reached");
+        }
+        else if (config.PermissivePort is { } port
+            && _runtime.OriginalDestination(connection.Link.Socket) is { } dialed && dialed.Port == port)
+        {
+            connection.OriginalDestination = dialed;
+            Current(connection).Review(connection);
+            using Link local = await application.ConnectAsync(connection.Aborted);
+            await service.RelayAsync(connection, local, _runtime.Metrics.Inbound(string.Empty, _name));
+        }
+        else if (await AuthenticateAsync(connection) is { } caller)
+        {
+            PublicHandler current;
+            bool isAdmitted;
+            lock (connection.ReviewLock)
+            {
+                current = Current(connection);
+                isAdmitted = current.Admit(connection, caller);
+            }
+
+            await (isAdmitted ? current.ServeAsync(connection, caller) : GreetAsync(connection, caller, Greeting.Denied));
+        }
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    public override async ValueTask HandleAsync(Exchange exchange)
+    {
+        Connection connection = exchange.Connection;
+        Caller caller = connection.Caller!;
+        exchange.Observe(service, caller.Metrics);
+        LocalReply? reply = CheckSize(exchange.Context.Request.Headers)
+            ?? exchange.Normalize(service.Config.Normalization)
+            ?? Authorize(exchange, caller);
+        if (reply is null)
+        {
+            try
+            {
+                exchange.StartTimeouts(config.Timeouts);
+                Outcome outcome =
+                    await application.SendAsync(exchange, config.Protocol == Protocol.Tcp ? connection.Protocol : config.Protocol);
+                reply = exchange.ReplyTo(outcome);
+                if (outcome == Outcome.Unprocessed && caller.IsOwnProxy)
+                {
+                    exchange.Context.Response.Headers[LocalReply.UnprocessedHeader] = "1";
+                }
+            }
+            finally
+            {
+                lock (connection.ReviewLock)
+                {
+                    connection.Requests.Remove(exchange);
+                }
+            }
+        }
+
+        await exchange.ReplyAsync(reply);
+    }
+
+    public override void Review(Connection connection)
+    {
+        lock (connection.ReviewLock)
+        {
+            if (connection is { Caller: { } caller, Protocol: not Protocol.Tcp })
+            {
+                ReviewRequests(connection, caller);
+            }
+            else if (connection.Caller is { } relayed
+                ? !Allows(relayed, request: null)
+                : connection.OriginalDestination is { } dialed && dialed.Port != config.PermissivePort)
+            {
+                connection.Abort();
+            }
+        }
+    }
+
+    private static PublicHandler Current(Connection connection) => (PublicHandler)connection.Listener.Handler;
+
+    private static Task GreetAsync(Connection connection, Caller caller, Greeting greeting) =>
+        caller.IsOwnProxy ? connection.Link.Stream.WriteAsync(new[] { (byte)greeting }, connection.Aborted).AsTask() : Task.CompletedTask;
+
+    private async Task<Caller?> AuthenticateAsync(Connection connection)
+    {
+        Credentials credentials = service.Credentials;
+        try
+        {
+            if (await MeshTls.AcceptAsync(connection.Link, config, credentials, _runtime.Time) is not var (tls, peer))
+            {
+                return null;
+            }
+
+            string hash = Convert.ToHexStringLower(tls.RemoteCertificate!.GetCertHash(HashAlgorithmName.SHA256));
+            return new Caller(
+                peer.Name,
+                $"By={Quote(credentials.Uri)};Hash={hash};URI={Quote(peer.ToString())}",
+                tls.NegotiatedApplicationProtocol == MeshTls.OwnProtocol,
+                _runtime.Metrics.Inbound(peer.Name, _name));
+        }
+        catch (AuthenticationException failure)
+        {
+            _runtime.Metrics.HandshakeFailures.WithLabels(_name).Inc();
+            service.LogRefusal(connection, $"TLS handshake failed: {failure.GetBaseException().Message}");
+            return null;
+        }
+
+        static string Quote(string uri) => uri.AsSpan().ContainsAny(",;=") ? $"\"{uri}\"" : uri;
+    }
+
+    /// <summary>HTTP callers are always admitted, so that each denied request gets a 403.</summary>
+    private bool Admit(Connection connection, Caller caller)
+    {
+        (connection.Protocol, connection.Caller) = (config.Protocol, caller);
+        return config.Protocol != Protocol.Tcp || Allows(caller, request: null);
+    }
+
+    private async Task ServeAsync(Connection connection, Caller caller)
+    {
+        if (config.Protocol != Protocol.Tcp)
+        {
+            await GreetAsync(connection, caller, Greeting.Http);
+            await _runtime.Http.ServeAsync(connection);
+            return;
+        }
+
+        try
+        {
+            using Link local = await application.ConnectAsync(connection.Aborted);
+            await GreetAsync(connection, caller, Greeting.Opaque);
+            await service.RelayAsync(connection, local, caller.Metrics);
+        }
+        catch (ConnectException)
+        {
+            caller.Metrics.ConnectFailures.Inc();
+            await GreetAsync(connection, caller, Greeting.Unavailable);
+            throw;
+        }
+    }
+
+    private LocalReply? CheckSize(IHeaderDictionary headers) =>
+        config.HeaderKilobytesMax is { } limit
+            && headers.Sum(static header => header.Key.Length + header.Value.ToString().Length) > limit * 1024L
+            ? LocalReply.HeadersTooLarge
+            : null;
+
+    private LocalReply? Authorize(Exchange exchange, Caller caller)
+    {
+        if (config.ForwardsClientCert)
+        {
+            exchange.Context.Request.Headers[Exchange.ClientCertHeader] = caller.ClientCertHeader;
+        }
+
+        lock (exchange.Connection.ReviewLock)
+        {
+            if (!Current(exchange.Connection).Allows(caller, exchange))
+            {
+                return LocalReply.Denied;
+            }
+
+            exchange.Connection.Requests.Add(exchange);
+            return null;
+        }
+    }
+
+    private void ReviewRequests(Connection connection, Caller caller)
+    {
+        // A copy, because an abort can complete requests on this thread.
+        foreach (Exchange request in connection.Requests.ToArray())
+        {
+            if (connection.Requests.Contains(request) && !Allows(caller, request))
+            {
+                request.Context.Abort();
+            }
+        }
+
+        if (config.Protocol == Protocol.Tcp
+            || config.Intentions.For(caller.Service) is { HasPermissions: false, Connection.Allowed: false })
+        {
+            connection.Drain();
+        }
+    }
+
+    /// <summary>Decides a request, or else a whole connection, and reports a denial.</summary>
+    private bool Allows(Caller caller, Exchange? request)
+    {
+        SourceRules rules = config.Intentions.For(caller.Service);
+        IntentionDecision decision = request is null ? rules.Connection : rules.Decide(request.View);
+        if (!decision.Allowed)
+        {
+            string rule = decision.Intention is { } intention ? $"{intention.SourceName} => {intention.DestinationName}" : "default";
+            rule += decision.PermissionIndex >= 0 ? $" Permissions[{decision.PermissionIndex}]" : string.Empty;
+            _runtime.Metrics.Denied.WithLabels(caller.Service, _name, rule).Inc();
+            _runtime.Logger.Denied(
+                caller.Service, _name, request is null ? "TCP" : $"{request.View.Method} {request.View.Path}", decision.Reason);
+        }
+
+        return decision.Allowed;
+    }
+}

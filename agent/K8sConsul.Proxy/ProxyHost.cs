@@ -1,0 +1,205 @@
+using System.Net;
+using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Control;
+using K8sConsul.Proxy.Listeners;
+using K8sConsul.Proxy.Telemetry;
+using K8sConsul.Proxy.Transport;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Proxy;
+
+/// <summary>A proxy process: a watcher and a data plane for each service, the endpoints for the kubelet, and the shutdown.</summary>
+public sealed class ProxyHost : IAsyncDisposable
+{
+    public const string TraceSource = "K8sConsul.Proxy";
+
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly ProxyOptions _options;
+    private readonly ProxyRuntime _runtime;
+    private readonly AgentSession _session;
+    private readonly List<(ServiceWatcher Watcher, DataPlane Plane)> _services = [];
+    private readonly List<Listener> _endpoints = [];
+    private readonly List<Application> _probed = [];
+    private readonly TaskCompletionSource _applicationEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _isDraining;
+
+    /// <param name="logger">Must not block: it is called on the threads that serve sockets.</param>
+    public ProxyHost(ProxyOptions options, ILogger logger, TimeProvider time)
+    {
+        _options = options;
+        _runtime = new ProxyRuntime(logger, time) { Output = options.Output, ErrorOutput = options.ErrorOutput };
+        _session = new AgentSession(options.Agent, options.Login, _runtime);
+        foreach (ProxySource source in options.Sources)
+        {
+            var plane = new DataPlane(_runtime);
+            _services.Add((new ServiceWatcher(source, _session, options.WaitsForRegistration, plane.Apply), plane));
+        }
+    }
+
+    /// <summary>Serves until it is stopped, and then drains.</summary>
+    /// <exception cref="IOException">The admin, metrics or a probe address cannot be bound.</exception>
+    /// <exception cref="Contracts.Client.ConsulException">The first read of a registration failed, and the proxy does not wait.</exception>
+    /// <exception cref="FormatException">The registration is of a kind that cannot be run.</exception>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        OpenEndpoints();
+
+        // The watches outlive the signal: a draining proxy still needs intentions and instances.
+        using var watching = new CancellationTokenSource();
+        using var serving = new CancellationTokenSource();
+        Task[] watchers = [.. _services.Select(service => service.Watcher.RunAsync(watching.Token))];
+        Task announcing = AnnounceAsync(serving.Token);
+        try
+        {
+            Task first = await Task.WhenAny([.. watchers, _applicationEnded.Task.WaitAsync(stop)]);
+            await serving.CancelAsync();
+            await announcing;
+            if (!first.IsFaulted)
+            {
+                await ShutDownAsync();
+            }
+        }
+        finally
+        {
+            await watching.CancelAsync();
+            await Task.WhenAll(watchers);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (IAsyncDisposable part in (IAsyncDisposable[])[.. _endpoints, .. _services.Select(static s => s.Plane), _session, _runtime])
+        {
+            await part.DisposeAsync();
+        }
+
+        _probed.ForEach(static application => application.Retire());
+    }
+
+    private void OpenEndpoints()
+    {
+        if (_options.AdminAddress is { } admin)
+        {
+            _endpoints.Add(new Listener(admin, new StatusHandler(AdminAsync, _runtime.Time), _runtime));
+        }
+
+        if (_options.MetricsAddress is { } metrics)
+        {
+            _endpoints.Add(new Listener(metrics, MetricsEndpoint.Create(_runtime, _options.MetricsPath, _options.MergedMetrics), _runtime));
+        }
+
+        foreach (Probe probe in _options.Probes)
+        {
+            _endpoints.Add(new Listener(probe.Address, ProbeHandler(probe), _runtime));
+        }
+    }
+
+    private ListenerHandler ProbeHandler(Probe probe)
+    {
+        var address = new IPEndPoint(IPAddress.Loopback, probe.ApplicationPort);
+        var config = new ApplicationConfig(address, RouteCompiler.DefaultConnectTimeout, UsesTls: probe.Kind == "https");
+        var application = new Application(config, _runtime.Time);
+        _probed.Add(application);
+        Protocol protocol = probe.Kind == "grpc" ? Protocol.Http2 : Protocol.Http;
+        var closed = new StatusResponse(HttpStatusCode.ServiceUnavailable, $"{address} does not accept connections");
+        return probe.Kind == "tcp"
+            ? new StatusHandler(
+                async (_, _, cancel) => await application.IsListeningAsync(cancel) ? StatusResponse.Ok : closed, _runtime.Time)
+            : new ExposeHandler(new ExposeListenerConfig(probe.Address, probe.Path, protocol, config), application, _runtime);
+    }
+
+    private async Task<StatusResponse> AdminAsync(string path, Connection connection, CancellationToken cancellationToken)
+    {
+        switch (path)
+        {
+            case "/graceful_startup":
+                await WaitUntilReadyAsync(cancellationToken);
+                return Readiness();
+            case "/ready":
+                return Readiness();
+            case "/drain" or "/graceful_shutdown" when connection.Remote is not { } remote || !IPAddress.IsLoopback(remote.Address):
+                return new StatusResponse(HttpStatusCode.Forbidden, "allowed only from loopback");
+            case "/drain":
+                await WaitAtMostAsync(DrainAsync(inboundOnly: true), _options.DrainTimeout);
+                return StatusResponse.Ok;
+            case "/graceful_shutdown":
+                _applicationEnded.TrySetResult();
+                return StatusResponse.Ok;
+            default:
+                return StatusResponse.NotFound;
+        }
+    }
+
+    private StatusResponse Readiness()
+    {
+        foreach ((ServiceWatcher watcher, DataPlane plane) in _services)
+        {
+            if ((_isDraining ? "draining" : plane.NotReady()) is { } reason)
+            {
+                return new StatusResponse(HttpStatusCode.ServiceUnavailable, watcher.Error is null ? reason : $"{reason}; see the log");
+            }
+        }
+
+        return StatusResponse.Ok;
+    }
+
+    private async Task WaitUntilReadyAsync(CancellationToken cancellationToken)
+    {
+        while (Readiness().Status != HttpStatusCode.OK && !_isDraining && !cancellationToken.IsCancellationRequested)
+        {
+            await Task.Delay(_pollInterval, _runtime.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task AnnounceAsync(CancellationToken stop)
+    {
+        await WaitUntilReadyAsync(stop);
+        if (!stop.IsCancellationRequested && !_isDraining)
+        {
+            _runtime.Logger.Ready();
+            await Task.WhenAll(_options.Sources.OfType<StandaloneProxy>()
+                .Where(static source => source.RegisterId is not null)
+                .Select(source => source.RegisterAsync(_session, stop)));
+        }
+    }
+
+    private async Task ShutDownAsync()
+    {
+        _runtime.Logger.ShuttingDown();
+        await WaitAtMostAsync(_applicationEnded.Task, _options.ShutdownDelay);
+
+        // Requests in progress may still call upstreams, so those close last.
+        await Task.WhenAll(WaitAtMostAsync(DrainAsync(inboundOnly: true), _options.DrainTimeout), WaitForApplicationAsync());
+        _endpoints.ForEach(static endpoint => endpoint.Drain());
+        await WaitAtMostAsync(
+            Task.WhenAll([DrainAsync(inboundOnly: false), .. _endpoints.Select(static e => e.Drained)]), _options.DrainTimeout);
+    }
+
+    private Task DrainAsync(bool inboundOnly)
+    {
+        _isDraining = true;
+        return Task.WhenAll(_services.Select(service => service.Plane.DrainAsync(inboundOnly)));
+    }
+
+    /// <summary>An application without a port shows no sign of its end, and gets the whole grace period.</summary>
+    private async Task WaitForApplicationAsync()
+    {
+        Application[] ports =
+        [
+            .. from service in _services
+               from listener in service.Plane.Config?.Listeners.OfType<PublicListenerConfig>() ?? []
+               where listener.Application.Address is not null
+               select new Application(listener.Application, _runtime.Time),
+        ];
+        using var grace = new Deadline(_options.ShutdownGracePeriod, _runtime.Time, CancellationToken.None);
+        while (!grace.Token.IsCancellationRequested && !_applicationEnded.Task.IsCompleted
+            && (ports.Length == 0 || (await Task.WhenAll(ports.Select(port => port.IsListeningAsync(default)))).Contains(true)))
+        {
+            await WaitAtMostAsync(_applicationEnded.Task, _pollInterval * 5);
+        }
+    }
+
+    private async Task WaitAtMostAsync(Task task, TimeSpan timeout) =>
+        await task.WaitAsync(timeout, _runtime.Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+}

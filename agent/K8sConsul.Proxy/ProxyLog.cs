@@ -1,0 +1,64 @@
+using System.Net;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Proxy;
+
+internal static partial class ProxyLog
+{
+    [LoggerMessage(9800, LogLevel.Information, "Proxy loaded config and ready to serve")]
+    public static partial void Ready(this ILogger logger);
+
+    [LoggerMessage(9801, LogLevel.Information, "Shutting down")]
+    public static partial void ShuttingDown(this ILogger logger);
+
+    [LoggerMessage(9802, LogLevel.Information, "Listening: address={Address}")]
+    public static partial void Listening(this ILogger logger, EndPoint address);
+
+    [LoggerMessage(9803, LogLevel.Error, "Cannot listen, retrying: error={Error}")]
+    public static partial void ListenFailed(this ILogger logger, string error);
+
+    [LoggerMessage(9804, LogLevel.Error, "Cannot accept: address={Address} error={Error}")]
+    public static partial void AcceptFailed(this ILogger logger, EndPoint address, string error);
+
+    [LoggerMessage(9805, LogLevel.Warning, "Configuration: service={Service} warning={Warning}")]
+    public static partial void ConfigWarning(this ILogger logger, string service, string warning);
+
+    [LoggerMessage(9806, LogLevel.Information, "Certificates loaded: service={Service} serial={Serial} expires={Expires} roots={Roots}")]
+    public static partial void CertificatesLoaded(this ILogger logger, string service, string serial, string expires, int roots);
+
+    [LoggerMessage(9807, LogLevel.Information, "Logged in: method={Method} accessor={Accessor}")]
+    public static partial void LoggedIn(this ILogger logger, string method, string? accessor);
+
+    [LoggerMessage(9808, LogLevel.Warning, "Call to the agent failed: call={Call} error={Error}")]
+    public static partial void AgentCallFailed(this ILogger logger, string call, string error);
+
+    [LoggerMessage(9809, LogLevel.Information, "Call to the agent works again: call={Call}")]
+    public static partial void AgentCallRecovered(this ILogger logger, string call);
+
+    [LoggerMessage(9810, LogLevel.Warning, "Denied: source={Source} destination={Destination} request={Request} rule={Rule}")]
+    public static partial void Denied(this ILogger logger, string source, string destination, string request, string rule);
+
+    [LoggerMessage(9811, LogLevel.Warning, "Connection refused: remote={Remote} reason={Reason}")]
+    public static partial void Refused(this ILogger logger, EndPoint? remote, string reason);
+
+    [LoggerMessage(9812, LogLevel.Warning, "Cannot forward a connection: listener={Listener} error={Error}")]
+    public static partial void ConnectFailed(this ILogger logger, EndPoint listener, string error);
+
+    [LoggerMessage(9813, LogLevel.Warning, "Cannot forward a request: peer={Peer} error={Error}")]
+    public static partial void RequestFailed(this ILogger logger, EndPoint? peer, string? error);
+
+    [LoggerMessage(9814, LogLevel.Debug, "Connection lost: error={Error}")]
+    public static partial void ConnectionLost(this ILogger logger, string error);
+
+    [LoggerMessage(9815, LogLevel.Warning, "Instance ejected: service={Service} address={Address}")]
+    public static partial void Ejected(this ILogger logger, string service, EndPoint address);
+
+    [LoggerMessage(9816, LogLevel.Error, "Cannot write the access log: error={Error}")]
+    public static partial void AccessLogFailed(this ILogger logger, string error);
+
+    [LoggerMessage(9817, LogLevel.Warning, "Cannot read the application's metrics: error={Error}")]
+    public static partial void MergeFailed(this ILogger logger, string error);
+
+    [LoggerMessage(9818, LogLevel.Error, "Internal error: error={Error}")]
+    public static partial void InternalError(this ILogger logger, string error);
+}

@@ -1,0 +1,58 @@
+using System.Net;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Proxy.Control;
+using K8sConsul.Proxy.Telemetry;
+using K8sConsul.Proxy.Transport;
+
+namespace K8sConsul.Proxy;
+
+/// <summary>The settings of a proxy process. docs/mesh-proxy.md describes them as flags.</summary>
+public sealed record ProxyOptions(ConsulClientOptions Agent, IReadOnlyList<ProxySource> Sources)
+{
+    public bool WaitsForRegistration { get; init; }
+
+    public LoginOptions? Login { get; init; }
+
+    public IPEndPoint? AdminAddress { get; init; }
+
+    public IPEndPoint? MetricsAddress { get; init; }
+
+    public string MetricsPath { get; init; } = MetricsEndpoint.DefaultPath;
+
+    public Uri? MergedMetrics { get; init; }
+
+    public IReadOnlyList<Probe> Probes { get; init; } = [];
+
+    public TimeSpan ShutdownDelay { get; init; }
+
+    public TimeSpan ShutdownGracePeriod { get; init; }
+
+    public TimeSpan DrainTimeout { get; init; }
+
+    /// <summary>For access logs.</summary>
+    public Stream Output { get; init; } = Stream.Null;
+
+    /// <inheritdoc cref="Output"/>
+    public Stream ErrorOutput { get; init; } = Stream.Null;
+}
+
+public sealed record LoginOptions(string Method, string BearerTokenFile, Dictionary<string, string> Meta);
+
+/// <summary>A listener that passes one of the kubelet's probes to the application.</summary>
+/// <param name="Kind"><c>http</c>, <c>https</c>, <c>grpc</c> or <c>tcp</c>.</param>
+public sealed record Probe(string Kind, IPEndPoint Address, int ApplicationPort, string Path)
+{
+    /// <exception cref="FormatException">The text is not <c>kind:port:application-port[:path]</c>.</exception>
+    public static Probe Parse(string text)
+    {
+        string[] parts = text.Split(':', 4);
+        string path = parts switch
+        {
+            ["http" or "https", _, _, ['/', ..] given] => given,
+            ["grpc", _, _] => "/grpc.health.v1.Health/Check",
+            ["tcp", _, _] => "/",
+            _ => throw new FormatException($"\"{text}\" is not http[s]:PORT:APP_PORT:/PATH, grpc:PORT:APP_PORT or tcp:PORT:APP_PORT"),
+        };
+        return new Probe(parts[0], EndPoints.Bind(":" + parts[1]), EndPoints.Port(parts[2]), path);
+    }
+}

@@ -1,0 +1,59 @@
+using System.Net;
+using System.Net.Sockets;
+using K8sConsul.Proxy.Http;
+using K8sConsul.Proxy.Telemetry;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Proxy;
+
+/// <summary>What all services of a process share. Parts that cost memory start at their first use.</summary>
+internal sealed class ProxyRuntime : IAsyncDisposable
+{
+    private readonly Lazy<HttpServer> _http;
+    private readonly Lazy<AccessLog> _accessLog;
+
+    public ProxyRuntime(ILogger logger, TimeProvider time)
+    {
+        Logger = logger;
+        Time = time;
+        _http = new(() => new HttpServer(this));
+        _accessLog = new(() => new AccessLog(this));
+    }
+
+    public ILogger Logger { get; }
+
+    public TimeProvider Time { get; }
+
+    public Random Random { get; init; } = Random.Shared;
+
+    public Func<Socket, IPEndPoint?> OriginalDestination { get; init; } = Transport.OriginalDestination.Of;
+
+    public Stream Output { get; init; } = Stream.Null;
+
+    public Stream ErrorOutput { get; init; } = Stream.Null;
+
+    public ProxyMetrics Metrics { get; } = new();
+
+    public HttpServer Http => _http.Value;
+
+    public AccessLog AccessLog => _accessLog.Value;
+
+    public void ReportBug(Exception failure)
+    {
+        Metrics.Bugs.Inc();
+        Logger.InternalError(failure.ToString());
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_http.IsValueCreated)
+        {
+            await Http.DisposeAsync();
+        }
+
+        if (_accessLog.IsValueCreated)
+        {
+            await AccessLog.DisposeAsync();
+        }
+    }
+}

@@ -1,0 +1,91 @@
+using System.Formats.Asn1;
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Contracts.Model;
+using K8sConsul.Mesh;
+
+namespace K8sConsul.Proxy.Security;
+
+/// <summary>A service's leaf and the roots that it trusts. Not disposed, because handshakes may still use a replaced one.</summary>
+internal sealed class Credentials
+{
+    private const string SubjectAlternativeName = "2.5.29.17";
+
+    private static readonly Asn1Tag _uriName = new(TagClass.ContextSpecific, 6);
+
+    private readonly X509Certificate2[] _roots;
+    private readonly string _trustDomain;
+
+    /// <exception cref="CryptographicException">A certificate or the key is malformed.</exception>
+    public Credentials(ConnectRoots roots, ConnectLeaf leaf)
+    {
+        _roots = [.. (roots.Roots ?? []).Select(static root => X509Certificate2.CreateFromPem(root.RootCert))];
+        _trustDomain = roots.TrustDomain;
+        var certificate = X509Certificate2.CreateFromPem(leaf.CertPEM, leaf.PrivateKeyPEM);
+
+        // Includes the cross-signed root during a rotation, for peers that know only the old root.
+        var intermediates = new X509Certificate2Collection();
+        intermediates.ImportFromPem(leaf.CertPEM);
+        intermediates.RemoveAt(0);
+        Certificate = SslStreamCertificateContext.Create(certificate, intermediates, offline: true);
+        Expires = certificate.NotAfter;
+        Uri = leaf.ServiceURI;
+    }
+
+    public SslStreamCertificateContext Certificate { get; }
+
+    public DateTimeOffset Expires { get; }
+
+    public string Uri { get; }
+
+    public X509ChainPolicy ChainPolicy(DateTimeOffset now)
+    {
+        var policy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+            DisableCertificateDownloads = true,
+            VerificationTime = now.UtcDateTime,
+            VerificationTimeIgnored = false,
+        };
+        policy.CustomTrustStore.AddRange(_roots);
+        return policy;
+    }
+
+    /// <summary>The service that a verified certificate names. Agents and servers have the same CA, and are no services.</summary>
+    /// <returns>Null unless the certificate has exactly one URI, of a service in this trust domain.</returns>
+    public SpiffeId? ServiceOf(X509Certificate2 certificate) =>
+        UrisOf(certificate) is [string uri]
+        && SpiffeId.TryParse(uri, out var id)
+        && id.Kind == SpiffeKind.Service
+        && string.Equals(id.TrustDomain, _trustDomain, StringComparison.OrdinalIgnoreCase)
+            ? id
+            : null;
+
+    private static List<string> UrisOf(X509Certificate2 certificate)
+    {
+        try
+        {
+            List<string> uris = [];
+            AsnReader names = new AsnReader(certificate.Extensions[SubjectAlternativeName]?.RawData, AsnEncodingRules.DER).ReadSequence();
+            while (names.HasData)
+            {
+                if (names.PeekTag().HasSameClassAndValue(_uriName))
+                {
+                    uris.Add(names.ReadCharacterString(UniversalTagNumber.IA5String, _uriName));
+                }
+                else
+                {
+                    names.ReadEncodedValue();
+                }
+            }
+
+            return uris;
+        }
+        catch (AsnContentException)
+        {
+            return [];
+        }
+    }
+}

@@ -1,0 +1,158 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Transport;
+using K8sConsul.Proxy.Upstreams;
+
+namespace K8sConsul.Proxy.Security;
+
+/// <summary>The first byte from a callee under <see cref="MeshTls.OwnProtocol"/>. The values are part of the wire format.</summary>
+internal enum Greeting : byte
+{
+    /// <summary>The bytes go to the application as they are. Also assumed of other proxies, which send no greeting.</summary>
+    Opaque = 0,
+
+    /// <summary>The proxy takes HTTP/1.1 and HTTP/2, whichever the application speaks.</summary>
+    Http = 1,
+    Denied = 2,
+    Unavailable = 3,
+}
+
+/// <summary>The TLS handshakes. Sessions are never resumed, so each connection verifies the peer against the current roots.</summary>
+internal static class MeshTls
+{
+    public static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Between our proxies. The caller sends nothing before the <see cref="Greeting"/>, so it can still go elsewhere.</summary>
+    public static readonly SslApplicationProtocol OwnProtocol = new("k8sconsul/1");
+
+    /// <returns>Null if the client closed before the handshake.</returns>
+    public static async Task<(SslStream Tls, SpiffeId Peer)?> AcceptAsync(
+        Link link, PublicListenerConfig listener, Credentials credentials, TimeProvider time)
+    {
+        using var deadline = new Deadline(listener.HandshakeTimeout, time, CancellationToken.None);
+        SslApplicationProtocol[] preferred = listener.Protocol switch
+        {
+            Protocol.Http => [OwnProtocol, SslApplicationProtocol.Http11],
+            Protocol.Http2 => [OwnProtocol, SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
+            _ => [OwnProtocol],
+        };
+        if (await ServerOptionsAsync(link, credentials, listener.Tls, preferred, deadline.Token) is not { } options)
+        {
+            return null;
+        }
+
+        SpiffeId? peer = null;
+        options.ClientCertificateRequired = true;
+        options.CertificateChainPolicy = credentials.ChainPolicy(time.GetUtcNow());
+        options.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+        {
+            peer = Verify(credentials, certificate, chain, errors);
+            return true;
+        };
+        SslStream tls = link.StartTls();
+        await tls.AuthenticateAsServerAsync(options, deadline.Token);
+        return (tls, peer ?? throw new AuthenticationException("the peer was not verified"));
+    }
+
+    /// <summary>For an ingress gateway, whose clients have no certificate.</summary>
+    /// <returns>False if the client closed before the handshake.</returns>
+    public static async Task<bool> AcceptAnonymousAsync(
+        Link link, Protocol protocol, TlsPolicy policy, Credentials credentials, TimeProvider time)
+    {
+        using var deadline = new Deadline(HandshakeTimeout, time, CancellationToken.None);
+        SslApplicationProtocol[] preferred = protocol == Protocol.Tcp ? [] : [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
+        if (await ServerOptionsAsync(link, credentials, policy, preferred, deadline.Token) is not { } options)
+        {
+            return false;
+        }
+
+        await link.StartTls().AuthenticateAsServerAsync(options, deadline.Token);
+        return true;
+    }
+
+    /// <exception cref="ConnectException">The instance is unreachable, has another identity, or cannot reach its application.</exception>
+    public static async Task<(Link Link, Greeting Greeting)> ConnectAsync(
+        InstanceAddress instance, ClusterConfig cluster, bool http2, ServiceContext service, CancellationToken cancellationToken)
+    {
+        (Credentials credentials, TimeProvider time) = (service.Credentials, service.Runtime.Time);
+        var options = new SslClientAuthenticationOptions
+        {
+            TargetHost = Uri.CheckHostName(cluster.Sni) == UriHostNameType.Dns ? cluster.Sni : string.Empty,
+            ClientCertificateContext = credentials.Certificate,
+            CertificateChainPolicy = credentials.ChainPolicy(time.GetUtcNow()),
+            EnabledSslProtocols = service.Config.OutgoingTls.Versions,
+            CipherSuitesPolicy = service.Config.OutgoingTls.CipherSuites(),
+            AllowTlsResume = false,
+            AllowRenegotiation = false,
+
+            // Also for TCP: a Go server that lists only h2 refuses every other offer unless it includes http/1.1.
+            ApplicationProtocols = [OwnProtocol, http2 ? SslApplicationProtocol.Http2 : SslApplicationProtocol.Http11],
+            RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+            {
+                SpiffeId peer = Verify(credentials, certificate, chain, errors);
+                if (peer.Name != instance.Service || peer.Datacenter != instance.Datacenter)
+                {
+                    throw new AuthenticationException($"expected {instance.Service} in {instance.Datacenter}, but the peer is {peer}");
+                }
+
+                return true;
+            },
+        };
+        using var deadline = new Deadline(cluster.ConnectTimeout, time, cancellationToken);
+        Link link = await Link.ConnectAsync(instance.EndPoint, cluster.ConnectTimeout, time, cancellationToken);
+        try
+        {
+            SslStream tls = link.StartTls();
+            await tls.AuthenticateAsClientAsync(options, deadline.Token);
+            byte[] greeting = [(byte)Greeting.Opaque];
+            if (tls.NegotiatedApplicationProtocol == OwnProtocol)
+            {
+                await tls.ReadExactlyAsync(greeting, deadline.Token);
+            }
+
+            return (Greeting)greeting[0] is Greeting.Opaque or Greeting.Http or Greeting.Denied
+                ? (link, (Greeting)greeting[0])
+                : throw new IOException("the proxy cannot reach its application");
+        }
+        catch (Exception failure) when (Link.IsFailure(failure))
+        {
+            link.Dispose();
+            cancellationToken.ThrowIfCancellationRequested();
+            throw new ConnectException(instance.EndPoint, failure);
+        }
+    }
+
+    private static async Task<SslServerAuthenticationOptions?> ServerOptionsAsync(
+        Link link, Credentials credentials, TlsPolicy policy, SslApplicationProtocol[] preferred, CancellationToken cancellationToken)
+    {
+        ReadOnlyMemory<byte> hello = await ClientHello.PeekAsync(link.Plain, cancellationToken);
+        return hello.IsEmpty ? null : new SslServerAuthenticationOptions
+        {
+            ServerCertificateContext = credentials.Certificate,
+            EnabledSslProtocols = policy.Versions,
+            CipherSuitesPolicy = policy.CipherSuites(),
+            AllowTlsResume = false,
+            ApplicationProtocols = [.. preferred.Where(name => ClientHello.Offers(hello.Span, name.Protocol.Span)).Take(1)],
+        };
+    }
+
+    /// <summary>Throws in place of returning false, so that the log has the reason. The URI replaces the check of the host name.</summary>
+    private static SpiffeId Verify(Credentials credentials, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+    {
+        if (certificate is not X509Certificate2 leaf || chain is null)
+        {
+            throw new AuthenticationException("the peer sent no certificate");
+        }
+
+        if (errors is not (SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateNameMismatch))
+        {
+            string reasons = string.Join(", ", chain.ChainStatus.Select(static status => status.StatusInformation));
+            throw new AuthenticationException($"the peer's certificate is not trusted: {reasons}");
+        }
+
+        return credentials.ServiceOf(leaf) ?? throw new AuthenticationException("the peer's certificate names no service of this mesh");
+    }
+}

@@ -1,0 +1,59 @@
+using System.Collections.Immutable;
+using System.Net;
+using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Listeners;
+using K8sConsul.Proxy.Security;
+using K8sConsul.Proxy.Telemetry;
+using K8sConsul.Proxy.Transport;
+using K8sConsul.Proxy.Upstreams;
+
+namespace K8sConsul.Proxy;
+
+/// <summary>The whole input of a <see cref="DataPlane"/>.</summary>
+/// <param name="Instances">Lacks the queries that have no response yet.</param>
+internal sealed record ProxySnapshot(
+    ProxyConfig Config, Credentials Credentials, ImmutableDictionary<InstanceQuery, IReadOnlyList<CatalogInstance>> Instances)
+{
+    /// <summary>Asks for a later snapshot with a query of <see cref="ProxyConfig.OnDemand"/>.</summary>
+    public Action<InstanceQuery>? Demand { get; init; }
+}
+
+/// <summary>Gives connections and pools, which outlive a snapshot, the current one of their service.</summary>
+internal sealed class ServiceContext(ProxyRuntime runtime, ProxySnapshot first)
+{
+    private volatile ProxySnapshot _snapshot = first;
+
+    public ProxyRuntime Runtime => runtime;
+
+    public ProxyConfig Config => _snapshot.Config;
+
+    public Credentials Credentials => _snapshot.Credentials;
+
+    public void Demand(InstanceQuery query) => _snapshot.Demand?.Invoke(query);
+
+    public void Update(ProxySnapshot snapshot) => _snapshot = snapshot;
+
+    /// <summary>Relays a connection to its end, and writes its access log.</summary>
+    public async Task RelayAsync(Connection connection, Link callee, TrafficMetrics metrics)
+    {
+        (DateTimeOffset start, long started) = (runtime.Time.GetUtcNow(), runtime.Time.GetTimestamp());
+        EndPoint? upstream = callee.Socket.RemoteEndPoint;
+        (long received, long sent) = await Relay.RunAsync(connection.Link, callee, metrics, connection.Aborted);
+        if (Config.AccessLog is { } log)
+        {
+            var record = new AccessRecord(start, runtime.Time.GetElapsedTime(started), connection.Remote, metrics);
+            runtime.AccessLog.Write(log, record with { Upstream = upstream, Received = received, Sent = sent });
+        }
+    }
+
+    /// <summary>Reports a connection that is closed before it has a destination.</summary>
+    public void LogRefusal(Connection connection, string reason)
+    {
+        runtime.Logger.Refused(connection.Remote, reason);
+        if (Config.AccessLog is { Settings.DisableListenerLogs: false } log)
+        {
+            var record = new AccessRecord(runtime.Time.GetUtcNow(), TimeSpan.Zero, connection.Remote, Traffic: null);
+            runtime.AccessLog.Write(log, record with { Flag = "NR", Details = reason });
+        }
+    }
+}

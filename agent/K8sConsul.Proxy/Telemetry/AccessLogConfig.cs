@@ -1,0 +1,108 @@
+using System.Globalization;
+using System.Net;
+using System.Text.Encodings.Web;
+using System.Text.RegularExpressions;
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Http;
+
+namespace K8sConsul.Proxy.Telemetry;
+
+/// <summary>A request or connection that has ended.</summary>
+internal sealed record AccessRecord(DateTimeOffset Start, TimeSpan Duration, IPEndPoint? Remote, TrafficMetrics? Traffic)
+{
+    public Exchange? Request { get; init; }
+
+    public int? Status { get; init; }
+
+    public EndPoint? Upstream { get; init; }
+
+    public string? Flag { get; init; }
+
+    public string? Details { get; init; }
+
+    public long? Received { get; init; }
+
+    public long? Sent { get; init; }
+}
+
+/// <summary>Where access logs go, and their format, which uses Envoy's command operators.</summary>
+internal sealed partial class AccessLogConfig
+{
+    // Without the query, which may hold secrets.
+    private const string DefaultFormat = """
+        {"start_time":"%START_TIME%","direction":"%DIRECTION%","source":"%SOURCE%","upstream_cluster":"%UPSTREAM_CLUSTER%",
+        "method":"%REQ(:METHOD)%","path":"%PATH(NQ)%","protocol":"%PROTOCOL%","authority":"%REQ(:AUTHORITY)%",
+        "response_code":"%RESPONSE_CODE%","response_flags":"%RESPONSE_FLAGS%","response_code_details":"%RESPONSE_CODE_DETAILS%",
+        "bytes_received":"%BYTES_RECEIVED%","bytes_sent":"%BYTES_SENT%","duration":"%DURATION%","upstream_host":"%UPSTREAM_HOST%",
+        "downstream_remote_address":"%DOWNSTREAM_REMOTE_ADDRESS%","user_agent":"%REQ(USER-AGENT)%","request_id":"%REQ(X-REQUEST-ID)%"}
+        """;
+
+    private readonly List<Func<AccessRecord, string>> _parts = [];
+
+    public AccessLogConfig(AccessLogsConfig settings, ICollection<string> warnings)
+    {
+        Settings = settings;
+        bool isJson = settings.TextFormat.Length == 0;
+        string format = isJson
+            ? (settings.JsonFormat.Length > 0 ? settings.JsonFormat : DefaultFormat).ReplaceLineEndings(string.Empty)
+            : settings.TextFormat.TrimEnd('\n');
+        int position = 0;
+        foreach (Match match in Operator().Matches(format))
+        {
+            // In JSON an operator that is a whole string keeps its type.
+            int end = match.Index + match.Length;
+            bool isTyped = isJson && format.AsSpan(position..match.Index) is [.., not '\\', '"'] && format.AsSpan(end) is ['"', ..];
+            string literal = format[position..(isTyped ? match.Index - 1 : match.Index)];
+            position = isTyped ? end + 1 : end;
+            Func<AccessRecord, object?>? field = Field(match.Groups["name"].Value, match.Groups["argument"].Value);
+            if (field is null)
+            {
+                warnings.Add($"AccessLogs: {match.Value} is not supported and stays empty");
+            }
+
+            _parts.Add(record => literal + Render(field?.Invoke(record), isTyped));
+        }
+
+        string rest = format[position..] + "\n";
+        _parts.Add(_ => rest);
+    }
+
+    public AccessLogsConfig Settings { get; }
+
+    public string Format(AccessRecord record) => string.Concat(_parts.Select(part => part(record)));
+
+    /// <summary>Text is escaped in every format, so a request cannot forge a line or a field.</summary>
+    private static string Render(object? value, bool isTyped)
+    {
+        string text = JavaScriptEncoder.UnsafeRelaxedJsonEscaping.Encode(Convert.ToString(value ?? "-", CultureInfo.InvariantCulture)!);
+        return !isTyped || value is int or long ? text : value is null ? "null" : $"\"{text}\"";
+    }
+
+    private static Func<AccessRecord, object?>? Field(string name, string argument) => (name, argument) switch
+    {
+        ("START_TIME", "") => record => record.Start.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture),
+        ("DURATION", "") => record => (long)record.Duration.TotalMilliseconds,
+        ("DIRECTION", "") => record => record.Traffic?.Direction,
+        ("SOURCE", "") => record => record.Traffic?.Source,
+        ("UPSTREAM_CLUSTER", "") => record => record.Traffic?.Destination,
+        ("UPSTREAM_HOST", "") => record => record.Upstream,
+        ("DOWNSTREAM_REMOTE_ADDRESS", "") => record => record.Remote,
+        ("DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT", "") => record => record.Remote?.Address,
+        ("PROTOCOL", "") => record => record.Request?.Context.Request.Protocol,
+        ("PATH", "NQ") => record => record.Request?.View.Path.ToString(),
+        ("RESPONSE_CODE", "") => record => record.Status,
+        ("RESPONSE_FLAGS", "") => record => record.Flag,
+        ("RESPONSE_CODE_DETAILS", "") => record => record.Details,
+        ("BYTES_RECEIVED", "") => record => record.Received,
+        ("BYTES_SENT", "") => record => record.Sent,
+        ("REQ", not "") => record => FirstOf(argument, header => record.Request?.View.Header(header)),
+        ("RESP", not "") => record => FirstOf(argument, header => record.Request?.Context.Response.Headers[header]),
+        _ => null,
+    };
+
+    private static string? FirstOf(string headers, Func<string, string?> find) =>
+        headers.Split('?').Select(find).FirstOrDefault(static value => value is not null);
+
+    [GeneratedRegex(@"%(?<name>[A-Z_]+)(\((?<argument>[^)]{0,256})\))?%", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
+    private static partial Regex Operator();
+}

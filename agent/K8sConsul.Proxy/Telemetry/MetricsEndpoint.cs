@@ -1,0 +1,49 @@
+using System.Net;
+using K8sConsul.Proxy.Listeners;
+
+namespace K8sConsul.Proxy.Telemetry;
+
+/// <summary>Serves the proxy's metrics, followed by those of the application if it has a URL for them.</summary>
+internal static class MetricsEndpoint
+{
+    public const string DefaultPath = "/metrics";
+
+    private const int MergedBytesMax = 16 * 1024 * 1024;
+
+    private static readonly TimeSpan _mergeTimeout = TimeSpan.FromSeconds(5);
+
+    public static StatusHandler Create(ProxyRuntime runtime, string path = DefaultPath, Uri? application = null) => new(
+        async (requested, _, cancellationToken) =>
+        {
+            if (requested != path)
+            {
+                return StatusResponse.NotFound;
+            }
+
+            byte[] merged = application is null ? [] : await ScrapeAsync(runtime, application, cancellationToken);
+            using var body = new MemoryStream();
+            await runtime.Metrics.WriteAsync(body, cancellationToken);
+            await body.WriteAsync(merged, cancellationToken);
+            return new StatusResponse(HttpStatusCode.OK, body.GetBuffer().AsMemory(0, (int)body.Length));
+        },
+        runtime.Time);
+
+    private static async Task<byte[]> ScrapeAsync(ProxyRuntime runtime, Uri application, CancellationToken cancellationToken)
+    {
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false });
+        (client.Timeout, client.MaxResponseContentBufferSize) = (_mergeTimeout, MergedBytesMax);
+        client.DefaultRequestHeaders.Add("Accept", "text/plain; version=0.0.4");
+        try
+        {
+            byte[] text = await client.GetByteArrayAsync(application, cancellationToken);
+            runtime.Metrics.MergeUp.Set(1);
+            return text is [] or [.., (byte)'\n'] ? text : [.. text, (byte)'\n'];
+        }
+        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
+        {
+            runtime.Metrics.MergeUp.Set(0);
+            runtime.Logger.MergeFailed(failure.Message);
+            return [];
+        }
+    }
+}

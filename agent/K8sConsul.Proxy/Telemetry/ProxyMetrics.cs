@@ -1,0 +1,50 @@
+using System.Collections.Concurrent;
+using Prometheus;
+
+namespace K8sConsul.Proxy.Telemetry;
+
+/// <summary>The metrics of a process. Label values come from certificates and configuration, never from requests.</summary>
+internal sealed class ProxyMetrics
+{
+    public const string Prefix = "consul_proxy_";
+
+    private readonly CollectorRegistry _registry = Metrics.NewCustomRegistry();
+    private readonly ConcurrentDictionary<(string, string, string), TrafficMetrics> _traffic = new();
+    private readonly MetricFactory _factory;
+
+    public ProxyMetrics()
+    {
+        _factory = Metrics.WithCustomRegistry(_registry);
+        _factory.ExemplarBehavior = ExemplarBehavior.NoExemplars();
+        Denied = _factory.CreateCounter(Prefix + "denied_total", "Connections and requests denied.", "source", "destination", "rule");
+        HandshakeFailures = _factory.CreateCounter(Prefix + "handshake_failures_total", "Failed inbound TLS handshakes.", "service");
+        Bugs = _factory.CreateCounter(Prefix + "internal_errors_total", "Unexpected exceptions.");
+        DroppedAccessLogs = _factory.CreateCounter(Prefix + "access_logs_dropped_total", "Access log lines that were not written.");
+        CertificateExpiry = _factory.CreateGauge(Prefix + "certificate_expiry_timestamp_seconds", "When the leaf expires.", "service");
+        AgentUp = _factory.CreateGauge(Prefix + "agent_up", "1 if configuration, roots and leaf are being watched.", "service");
+    }
+
+    public Counter Denied { get; }
+
+    public Counter HandshakeFailures { get; }
+
+    public Counter Bugs { get; }
+
+    public Counter DroppedAccessLogs { get; }
+
+    public Gauge CertificateExpiry { get; }
+
+    public Gauge AgentUp { get; }
+
+    public Gauge MergeUp => field ??= _factory.CreateGauge(Prefix + "merged_metrics_up", "1 if the application's metrics were read.");
+
+    public TrafficMetrics Inbound(string source, string destination) => Traffic("inbound", source, destination);
+
+    public TrafficMetrics Outbound(string source, string destination) => Traffic("outbound", source, destination);
+
+    public Task WriteAsync(Stream output, CancellationToken cancellationToken) =>
+        _registry.CollectAndExportAsTextAsync(output, cancellationToken);
+
+    private TrafficMetrics Traffic(string direction, string source, string destination) => _traffic.GetOrAdd(
+        (direction, source, destination), static (key, factory) => new TrafficMetrics(factory, key.Item1, key.Item2, key.Item3), _factory);
+}

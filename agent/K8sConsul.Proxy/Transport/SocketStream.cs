@@ -1,0 +1,63 @@
+using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+
+namespace K8sConsul.Proxy.Transport;
+
+/// <summary>A socket with a small read-ahead buffer.</summary>
+/// <remarks>
+/// Readers wait with an empty buffer, so that an idle connection holds no large one. A socket spends a system call on such a read.
+/// Here that call already fetches the data.
+/// </remarks>
+internal sealed class SocketStream(Socket socket) : AsyncStream
+{
+    public const int ReadAheadBytes = 2048;
+
+    private readonly NetworkStream _network = new(socket, ownsSocket: true);
+    private byte[] _ahead = new byte[ReadAheadBytes];
+    private int _start;
+    private int _end;
+
+    public override bool CanWrite => true;
+
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        if (_start == _end)
+        {
+            return buffer.IsEmpty ? ReadAheadAsync(cancellationToken) : _network.ReadAsync(buffer, cancellationToken);
+        }
+
+        int count = Math.Min(buffer.Length, _end - _start);
+        _ahead.AsSpan(_start, count).CopyTo(buffer.Span);
+        _start += count;
+        return new ValueTask<int>(count);
+    }
+
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+        _network.WriteAsync(buffer, cancellationToken);
+
+    /// <summary>Returns the first bytes of the connection without consuming them; none if it ends sooner. Call before any read.</summary>
+    public async ValueTask<ReadOnlyMemory<byte>> PeekAsync(int count, CancellationToken cancellationToken)
+    {
+        if (_end < count)
+        {
+            Array.Resize(ref _ahead, Math.Max(count, _ahead.Length));
+            _end += await _network.ReadAtLeastAsync(_ahead.AsMemory(_end), count - _end, throwOnEndOfStream: false, cancellationToken);
+        }
+
+        return _ahead.AsMemory(0, _end < count ? 0 : count);
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        _network.Dispose();
+        base.Dispose(disposing);
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<int> ReadAheadAsync(CancellationToken cancellationToken)
+    {
+        _end = await _network.ReadAsync(_ahead, cancellationToken);
+        _start = 0;
+        return 0;
+    }
+}

@@ -1,0 +1,74 @@
+using System.Threading.RateLimiting;
+using K8sConsul.Mesh;
+
+namespace K8sConsul.Proxy.Upstreams;
+
+/// <summary>Yields the instances to try for one request or connection, none of them twice, and counts the current one as active.</summary>
+/// <param name="clusters">In failover order.</param>
+internal sealed class InstancePicker(Cluster[] clusters, LoadBalancerConfig? balancing, ulong? hash) : IDisposable
+{
+    /// <summary>Bounds the time that one request spends on a large cluster that is down.</summary>
+    private const int AttemptsPerClusterMax = 8;
+
+    private (Cluster Cluster, Instance Instance)? _current;
+    private List<Instance>? _tried;
+    private int[]? _attempts;
+    private RateLimitLease? _permit;
+
+    /// <summary>Waits for room under the upstream's limit.</summary>
+    /// <returns>False if its queue is full too.</returns>
+    public async ValueTask<bool> AdmitAsync(CancellationToken cancellationToken)
+    {
+        _permit = clusters is [{ Limiter: { } limiter }, ..] ? await limiter.AcquireAsync(1, cancellationToken) : null;
+        if (_permit is { IsAcquired: false })
+        {
+            clusters[0].Metrics.Overflows.Inc();
+            return false;
+        }
+
+        return true;
+    }
+
+    /// <param name="startOver">When all instances were tried, begin again.</param>
+    public async ValueTask<(Cluster Cluster, Instance Instance)?> NextAsync(bool startOver, CancellationToken cancellationToken)
+    {
+        if (_current is var (previous, instance))
+        {
+            (_tried ??= []).Add(instance);
+            (_attempts ??= new int[clusters.Length])[Array.IndexOf(clusters, previous)]++;
+            Release();
+        }
+
+        // The second pass takes ejected instances: they are better than none.
+        for (int i = 0; i < 2 * clusters.Length; i++)
+        {
+            (int pass, int index) = Math.DivRem(i, clusters.Length);
+            Cluster cluster = clusters[index];
+            if (pass == 0 && !cluster.IsLoaded)
+            {
+                await cluster.LoadAsync(cancellationToken);
+            }
+
+            if ((_attempts?[index] ?? 0) < AttemptsPerClusterMax
+                && cluster.Balancer.Pick(balancing, hash, _tried, includeEjected: pass == 1) is { } picked)
+            {
+                return _current = (cluster, picked);
+            }
+        }
+
+        (_tried, _attempts) = (null, null);
+        return startOver ? await NextAsync(startOver: false, cancellationToken) : null;
+    }
+
+    public void Dispose()
+    {
+        Release();
+        _permit?.Dispose();
+    }
+
+    private void Release()
+    {
+        _current?.Cluster.Balancer.Release(_current.Value.Instance);
+        _current = null;
+    }
+}

@@ -1,0 +1,63 @@
+using System.Net;
+using System.Security.Cryptography;
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Http;
+
+namespace K8sConsul.Proxy.Upstreams;
+
+/// <summary>The key of hash-based load balancing. It is the same in every process, unlike the hash code of a string.</summary>
+internal static class RequestHash
+{
+    /// <param name="request">Null for a TCP connection.</param>
+    /// <returns>Null if no policy yields a value.</returns>
+    public static ulong? Of(LoadBalancerConfig? config, IPEndPoint? source, Exchange? request)
+    {
+        ulong? hash = null;
+        foreach (HashPolicy policy in config?.HashPolicies ?? [])
+        {
+            string? value = policy.SourceIp ? source?.Address.ToString() : request is null ? null : FieldOf(policy, request);
+            hash = value is null ? hash : Mix(hash ?? 0) ^ Of(value);
+            if (hash is not null && policy.Terminal)
+            {
+                break;
+            }
+        }
+
+        return hash;
+    }
+
+    /// <summary>FNV-1a.</summary>
+    public static ulong Of(string text) => Mix(text.Aggregate(0xCBF29CE484222325, static (hash, next) => (hash ^ next) * 0x100000001B3));
+
+    /// <summary>The finalizer of SplitMix64.</summary>
+    public static ulong Mix(ulong value)
+    {
+        value = (value ^ (value >> 30)) * 0xBF58476D1CE4E5B9;
+        value = (value ^ (value >> 27)) * 0x94D049BB133111EB;
+        return value ^ (value >> 31);
+    }
+
+    private static string? FieldOf(HashPolicy policy, Exchange request) => policy.Field switch
+    {
+        "header" => request.View.Header(policy.FieldValue),
+        "query_parameter" => (string?)request.Context.Request.Query[policy.FieldValue],
+        "cookie" => request.Context.Request.Cookies[policy.FieldValue] ?? IssueCookie(policy, request),
+        _ => null,
+    };
+
+    private static string? IssueCookie(HashPolicy policy, Exchange request)
+    {
+        if (policy.CookieConfig is not { } cookie || (!cookie.Session && cookie.Ttl <= TimeSpan.Zero))
+        {
+            return null;
+        }
+
+        string value = RandomNumberGenerator.GetHexString(16, lowercase: true);
+        string age = cookie.Session ? string.Empty : $"; Max-Age={(long)cookie.Ttl.TotalSeconds}";
+        string path = cookie.Path.Length == 0 ? string.Empty : $"; Path={cookie.Path}";
+        var header =
+            new Dictionary<string, string>(StringComparer.Ordinal) { ["Set-Cookie"] = $"{policy.FieldValue}={value}{age}{path}; HttpOnly" };
+        request.ResponseHeaders = [.. request.ResponseHeaders, new HeaderModifiers { Add = header }];
+        return value;
+    }
+}

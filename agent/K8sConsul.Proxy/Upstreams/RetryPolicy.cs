@@ -1,0 +1,44 @@
+using K8sConsul.Mesh;
+
+namespace K8sConsul.Proxy.Upstreams;
+
+/// <summary>When a route repeats a request that the application may have received. The conditions have Envoy's names.</summary>
+internal sealed class RetryPolicy(ServiceRouteDestination route)
+{
+    public static RetryPolicy None { get; } = new(new ServiceRouteDestination());
+
+    /// <summary>A condition without a number means one retry.</summary>
+    public int Count { get; } =
+        Math.Max(route.NumRetries, route.RetryOnConnectFailure || route.RetryOn.Count + route.RetryOnStatusCodes.Count > 0 ? 1 : 0);
+
+    /// <summary>The connection broke before the response began.</summary>
+    public bool OnReset => Has("reset") || Has("5xx") || Has("gateway-error");
+
+    /// <summary>Every instance has refused once.</summary>
+    public bool OnConnectFailure => route.RetryOnConnectFailure || Has("connect-failure") || Has("refused-stream") || OnReset;
+
+    /// <summary>Exponential from 25 ms to 250 ms, with full jitter.</summary>
+    public static TimeSpan Backoff(int retry, Random random) =>
+        TimeSpan.FromMilliseconds(random.NextDouble() * Math.Min(25 * Math.Pow(2, retry), 250));
+
+    public bool On(HttpResponseMessage response)
+    {
+        int status = (int)response.StatusCode;
+        return route.RetryOnStatusCodes.Contains(status)
+            || (status >= 500 && Has("5xx"))
+            || (status is >= 502 and <= 504 && Has("gateway-error"))
+            || (status == 409 && Has("retriable-4xx"))
+            || (Has("envoy-ratelimited") && response.Headers.NonValidated.Contains("x-envoy-ratelimited"))
+            || (response.Headers.NonValidated.TryGetValues("grpc-status", out var code) && code.ToString() switch
+            {
+                "1" => Has("cancelled"),
+                "4" => Has("deadline-exceeded"),
+                "8" => Has("resource-exhausted"),
+                "13" => Has("internal"),
+                "14" => Has("unavailable"),
+                _ => false,
+            });
+    }
+
+    private bool Has(string condition) => route.RetryOn.Contains(condition, StringComparer.Ordinal);
+}

@@ -1,0 +1,38 @@
+using K8sConsul.Contracts.Client;
+using K8sConsul.Go;
+
+namespace K8sConsul.Contracts.Api;
+
+/// <summary>What the mesh proxy reads from its agent, as JSON. HashiCorp's Consul has only <see cref="ExecuteQuery"/>.</summary>
+public static class ProxyApi
+{
+    /// <summary>A registered proxy's merged settings, intentions and discovery chains.</summary>
+    /// <param name="hash">Blocks while the response has this hash; null returns at once.</param>
+    public static ConsulRequest<byte[]> Config(string proxyId, string? hash, TimeSpan wait) =>
+        Get("/v1/agent/connect/proxy-config/" + proxyId).With("hash", hash).With(new QueryOptions { WaitTime = wait });
+
+    /// <summary>The same for a proxy without a registration.</summary>
+    public static ConsulRequest<byte[]> Config(string service, IEnumerable<string> upstreams, string? hash, TimeSpan wait) =>
+        upstreams.Aggregate(
+            Config(string.Empty, hash, wait).With("service", service), static (request, name) => request.With("upstream", name));
+
+    /// <summary>Blocks until one of the targets has passed its index, and returns the instances of those that have.</summary>
+    public static ConsulRequest<byte[]> Health(
+        IEnumerable<(string Service, string Datacenter, string Filter, ulong Index)> targets, TimeSpan wait)
+    {
+        ConsulRequest<byte[]> request = Get("/v1/agent/connect/proxy-health").With(new QueryOptions { WaitTime = wait });
+        foreach ((string service, string datacenter, string filter, ulong index) in targets)
+        {
+            string place = $"service={GoUrlEscape.Query(service)}&dc={GoUrlEscape.Query(datacenter)}";
+            request.With("target", $"{place}&filter={GoUrlEscape.Query(filter)}&index={index}");
+        }
+
+        return request;
+    }
+
+    /// <summary>The mesh instances that a prepared query selects.</summary>
+    public static ConsulRequest<byte[]> ExecuteQuery(string nameOrId, string datacenter) =>
+        Get($"/v1/query/{nameOrId}/execute").With("connect", "true").With(new QueryOptions { Datacenter = datacenter, AllowStale = true });
+
+    private static ConsulRequest<byte[]> Get(string path) => new("GET", path, static answer => answer.RequireOk().Body);
+}

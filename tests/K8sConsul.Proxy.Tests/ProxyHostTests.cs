@@ -1,0 +1,228 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text.Json;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Control;
+using K8sConsul.Proxy.Tests.Support;
+using Microsoft.AspNetCore.Http;
+
+namespace K8sConsul.Proxy.Tests;
+
+/// <summary>One process with the sidecars of web and db, against a scripted agent that never blocks.</summary>
+public sealed class ProxyHostTests : MeshTest
+{
+    private readonly int _admin = Ports.Take();
+    private readonly ConcurrentQueue<string> _logins = [];
+    private readonly ConcurrentQueue<string> _logouts = [];
+    private readonly Dictionary<string, Sidecar> _registered = [];
+    private volatile string[] _entries = [];
+    private volatile int _failWith;
+    private volatile string _deletedToken = "none";
+    private volatile string _lastToken = "";
+
+    [Fact]
+    public async Task It_waits_for_its_registration_and_keeps_serving_when_the_agent_forgets_it()
+    {
+        _failWith = 404;
+        await RunAsync(await OptionsAsync(), async () =>
+        {
+            Assert.StartsWith("503 waiting", await CallAsync(_admin, "GET /ready"));
+            _failWith = 0;
+            await ReadyAsync();
+            foreach (int status in new[] { 403, 500 })
+            {
+                _failWith = status;
+                await UntilAsync(() => Log.Lines.Any(line => line.Contains("configuration") && line.Contains($"code: {status}")));
+                Assert.Equal("200 db GET /", await CallAsync());
+                Assert.StartsWith("200", await CallAsync(_admin, "GET /ready"));
+            }
+
+            await using Stream open = await ConnectAsync(Web.UpstreamPort);
+            Assert.Equal("200 db GET /", await SendRawAsync(open));
+            (_entries, _failWith) = ([DenyWeb], 0);
+            await UntilAsync(() => Log.Lines.Any(line => line.Contains("Denied")));
+            Assert.Equal("closed", await CallAsync());
+        });
+    }
+
+    [Fact]
+    public async Task One_of_many_implicit_upstreams_is_watched_from_its_first_call()
+    {
+        ProxyOptions options = await OptionsAsync();
+        _registered["db"].Apply([], []);
+        Web.Proxy = Web.Proxy with { Mode = "transparent", TransparentProxy = new() { OutboundListenerPort = Web.UpstreamPort } };
+        Web.ImplicitUpstreams = 40;
+        Dialed = IPEndPoint.Parse($"127.0.0.240:{Ports.Take()}");
+        await using var session = new AgentSession(options.Agent, login: null, Runtime);
+        using var stop = new CancellationTokenSource();
+        ProxySnapshot? last = null;
+        Task watching = new ServiceWatcher(options.Sources[0], session, waits: true, next => Web.Plane.Apply(last = next))
+            .RunAsync(stop.Token);
+        await Eventually.TrueAsync(() => Web.Plane.NotReady() is null, "it is ready");
+
+        Assert.Equal("200 db GET /", await CallAsync());
+        Assert.Equal("db", Assert.Single(last!.Instances.Keys).Name);
+        await stop.EndAsync(watching);
+    }
+
+    [Fact]
+    public async Task Without_waiting_an_unknown_registration_is_an_error()
+    {
+        _failWith = 404;
+        await using var host = new ProxyHost(await OptionsAsync() with { WaitsForRegistration = false }, Log, Time);
+
+        await Assert.ThrowsAsync<ConsulException>(() => host.RunAsync(CancellationToken.None).InTimeAsync());
+    }
+
+    [Fact]
+    public async Task It_logs_in_again_before_expiry_and_after_losing_its_token_and_logs_out()
+    {
+        string file = Path.GetTempFileName();
+        await File.WriteAllTextAsync(file, "first\n");
+        await RunAsync(await OptionsAsync() with { Login = new LoginOptions("pods", file, []) }, async () =>
+        {
+            await ReadyAsync();
+            await File.WriteAllTextAsync(file, "second\n");
+            Time.Advance(TimeSpan.FromHours(20));
+            await UntilAsync(() => _lastToken == "token-2");
+
+            _deletedToken = "token-2";
+            Time.Advance(TimeSpan.FromSeconds(5));
+            await UntilAsync(() => _lastToken == "token-3");
+        });
+
+        File.Delete(file);
+        Assert.Equal(["first", "second", "second"], _logins);
+        Assert.Equal(["token-3"], _logouts);
+    }
+
+    [Fact]
+    public async Task Probes_and_merged_metrics_reach_the_application()
+    {
+        (int http, int grpc) = (await StartServerAsync(TestServer.Echo("app")), await StartServerAsync(TestServer.Echo("h2"), http2: true));
+        int[] ports = Ports.Take(6);
+        string[] probes =
+            [$"http:{ports[0]}:{http}:/a:b", $"grpc:{ports[1]}:{grpc}", $"tcp:{ports[2]}:{http}", $"tcp:{ports[3]}:{ports[5]}"];
+        ProxyOptions options = await OptionsAsync() with
+        {
+            Probes = [.. probes.Select(Probe.Parse).Select(probe => probe with { Address = new(IPAddress.Loopback, probe.Address.Port) })],
+            MetricsAddress = new IPEndPoint(IPAddress.Loopback, ports[4]),
+            MergedMetrics = new Uri($"http://127.0.0.1:{http}/own"),
+        };
+        await RunAsync(options, async () =>
+        {
+            await ReadyAsync();
+            Assert.Equal("200 app GET /a:b", await CallAsync(ports[0], "GET /a:b"));
+            Assert.StartsWith("200 h2", await CallAsync(ports[1], "GET /grpc.health.v1.Health/Check"));
+            Assert.StartsWith("404", await CallAsync(ports[1], "GET /Db/Drop"));
+            Assert.StartsWith("200", await CallAsync(ports[2]));
+            Assert.StartsWith("503", await CallAsync(ports[3]));
+            string metrics = await CallAsync(ports[4], "GET /metrics");
+            Assert.Contains("consul_proxy_certificate_expiry_timestamp_seconds{service=\"db\"}", metrics);
+            Assert.EndsWith("\napp GET /own\n", metrics);
+        });
+    }
+
+    [Fact]
+    public async Task After_the_signal_it_serves_upstreams_until_the_application_has_ended()
+    {
+        ProxyOptions options = await OptionsAsync();
+        _registered["db"].Apply([], []);
+        using var stop = new CancellationTokenSource();
+        await using var host =
+            new ProxyHost(options with { Sources = [options.Sources[0]], ShutdownGracePeriod = TimeSpan.FromHours(1) }, Log, Time);
+        Task running = host.RunAsync(stop.Token);
+        await ReadyAsync();
+
+        await stop.CancelAsync();
+        await Eventually.TrueAsync("it drains", async () => await CallAsync(_admin, "GET /ready") == "503 draining\n");
+
+        Assert.Equal("200 db GET /", await CallAsync());
+        Assert.StartsWith("200", await CallAsync(_admin, "POST /graceful_shutdown"));
+        await running.InTimeAsync();
+    }
+
+    private async Task<ProxyOptions> OptionsAsync()
+    {
+        (_registered["web"], _registered["db"]) = (Web, await AddServiceAsync());
+        var agent = new ConsulClientOptions { Address = $"127.0.0.1:{await StartServerAsync(AgentAsync)}" };
+        return new ProxyOptions(agent, [new RegisteredProxy("web"), new RegisteredProxy("db")])
+        {
+            WaitsForRegistration = true,
+            AdminAddress = new IPEndPoint(IPAddress.Loopback, _admin),
+        };
+    }
+
+    private async Task RunAsync(ProxyOptions options, Func<Task> test)
+    {
+        using var stop = new CancellationTokenSource();
+        await using var host = new ProxyHost(options, Log, Time);
+        Task running = host.RunAsync(stop.Token);
+        try
+        {
+            await test();
+        }
+        finally
+        {
+            await stop.EndAsync(running);
+        }
+    }
+
+    private async Task ReadyAsync()
+    {
+        Task<string> startup = CallAsync(_admin, "GET /graceful_startup");
+        await UntilAsync(() => startup.IsCompleted);
+        Assert.Equal("200 ok\n", await startup);
+    }
+
+    /// <summary>Lets the watches' pauses elapse about as fast as real time, so that their timeouts stay far away.</summary>
+    private Task UntilAsync(Func<bool> condition) => Eventually.TrueAsync(
+        () =>
+        {
+            Time.Advance(TimeSpan.FromMilliseconds(5));
+            return condition();
+        },
+        "the proxy follows the agent");
+
+    private async Task AgentAsync(HttpContext context)
+    {
+        string token = _lastToken = context.Request.Headers["X-Consul-Token"].ToString();
+        if ((token == _deletedToken ? 403 : _failWith) is > 0 and int status)
+        {
+            context.Response.StatusCode = status;
+            await context.Response.WriteAsync("ACL not found", context.RequestAborted);
+            return;
+        }
+
+        string[] entries = _entries;
+        var instance = new { Node = new { Address = "127.0.0.1" }, Service = new { _registered["db"].Port } };
+        object body = context.Request.Path.Value!.Split('/') switch
+        {
+            [.., "proxy-config", var id] => MeshJson.Serialize(_registered[id].Feed(Entries(entries)) with { Hash = $"{entries.Length}" }),
+            [.., "proxy-health"] => new[] { new { Target = 0, Status = 200, Index = 1, Instances = new[] { instance } } },
+            [.., "roots"] => TestCa.Roots(TestCa.Shared),
+            [.., "leaf", var service] => TestCa.Shared.Leaf([TestCa.UriOf(service)]),
+            [.., "login"] => Login(await JsonSerializer.DeserializeAsync<JsonElement>(context.Request.Body)),
+            _ => Logout(token),
+        };
+        await context.Response.Body.WriteAsync(body as byte[] ?? JsonSerializer.SerializeToUtf8Bytes(body), context.RequestAborted);
+    }
+
+    private object Login(JsonElement request)
+    {
+        _logins.Enqueue(request.GetProperty("BearerToken").ToString());
+        return new
+        {
+            SecretID = $"token-{_logins.Count}",
+            CreateTime = "2020-01-01T00:00:00.123456789Z",
+            ExpirationTime = "2020-01-02T00:00:00Z",
+        };
+    }
+
+    private bool Logout(string token)
+    {
+        _logouts.Enqueue(token);
+        return true;
+    }
+}

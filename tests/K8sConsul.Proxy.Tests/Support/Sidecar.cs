@@ -1,0 +1,77 @@
+using System.Collections.Immutable;
+using System.Net;
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Security;
+using K8sConsul.Proxy.Upstreams;
+
+namespace K8sConsul.Proxy.Tests.Support;
+
+/// <summary>A data plane with the registration that an agent would have. Its upstream is always <c>db</c>.</summary>
+internal sealed class Sidecar(string name, int applicationPort, ProxyRuntime runtime)
+{
+    public string Name => name;
+
+    public int Port { get; } = Ports.Take();
+
+    public int UpstreamPort { get; } = Ports.Take();
+
+    public DataPlane Plane { get; } = new(runtime);
+
+    public Credentials Credentials { get; set; } = TestCa.Shared.Credentials(name);
+
+    public string Kind { get; set; } = "connect-proxy";
+
+    public FeedProxy Proxy { get; set; } = new() { DestinationServiceName = name, LocalServicePort = applicationPort };
+
+    public Dictionary<string, object?> Config { get; } = [];
+
+    public Dictionary<string, object?> UpstreamConfig { get; } = [];
+
+    /// <summary>The subset filter that selects this instance.</summary>
+    public string Filter { get; set; } = "";
+
+    public bool IsHealthy { get; set; } = true;
+
+    /// <summary>How many more upstreams it has. With any, db is implicit too.</summary>
+    public int ImplicitUpstreams { get; set; }
+
+    public ProxyFeed Feed(ConfigEntry[] entries)
+    {
+        var set = new ConfigEntrySet(entries);
+        Dictionary<string, object?> config = new(Config);
+        config.TryAdd("protocol", set.ProtocolOf(name));
+        FeedProxy proxy = Proxy with { Config = config };
+        return new ProxyFeed
+        {
+            Datacenter = "dc1",
+            DefaultAllow = true,
+            Entries = entries,
+            Service = new FeedService { Kind = Kind, Service = name, Address = "127.0.0.1", Port = Port, Proxy = proxy },
+            Upstreams = [Upstream("db", "127.0.0.240"), .. Enumerable.Range(0, ImplicitUpstreams).Select(i => Upstream($"other-{i}"))],
+        };
+
+        FeedUpstream Upstream(string service, params string[] virtualIps)
+        {
+            Assert.True(ChainCompiler.TryCompile(set, new(service, "dc1", TestCa.TrustDomain), out var chain, out var error), error);
+            int port = ImplicitUpstreams > 0 ? 0 : UpstreamPort;
+            var definition = new UpstreamDefinition { DestinationName = service, LocalBindPort = port, Config = UpstreamConfig };
+            return new FeedUpstream { Upstream = definition, Chain = chain, VirtualIps = virtualIps };
+        }
+    }
+
+    public void Apply(ConfigEntry[] entries, IReadOnlyList<Sidecar> catalog)
+    {
+        IReadOnlyList<CatalogInstance> Instances(InstanceQuery query) =>
+        [
+            .. from other in catalog
+               where other.Name == query.Name && (query.Filter.Length == 0 || query.Filter == other.Filter)
+               let address = new InstanceAddress(new IPEndPoint(IPAddress.Loopback, other.Port), query.Name, query.Datacenter)
+               select new CatalogInstance(address, other.IsHealthy ? 1 : 0, DialedDirectly: other.Proxy.TransparentProxy.DialedDirectly),
+        ];
+
+        ProxyConfig config = ConfigCompiler.Compile(Feed(entries));
+        var instances = config.Clusters.Select(cluster => cluster.Query).Distinct().ToImmutableDictionary(query => query, Instances);
+        Plane.Apply(new ProxySnapshot(config, Credentials, instances));
+    }
+}
