@@ -30,6 +30,12 @@ internal sealed class AgentAuthorizers(
             return ApiResponse.Text(401, "ACL support disabled");
         }
 
+        // As at a server, an open route also serves a token that has expired. It then needs no server either.
+        if (operation.Permission == Permission.Open)
+        {
+            return await operation.RunAsync(request, cancellationToken).ConfigureAwait(false);
+        }
+
         request.Authorizer = await OfAsync(request.Token, cancellationToken).ConfigureAwait(false);
         return await RevocationGuard.RunAsync(operation, request, this, cancellationToken).ConfigureAwait(false);
     }
