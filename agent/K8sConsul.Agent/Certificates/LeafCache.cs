@@ -134,7 +134,9 @@ internal sealed partial class LeafCache(
         }
 
         Failure? failure = entry.Failure;
-        if (leaf is null && failure is not null && (failure.Status == TooManyRequests ? waited >= SigningTimeout : reader.HasAwaitedSigning))
+        if (leaf is null
+            && failure is not null
+            && (failure.Status == TooManyRequests ? waited >= SigningTimeout : reader.HasAwaitedSigning))
         {
             throw new ApiRefusedException(failure.Status, failure.Message);
         }
@@ -200,7 +202,8 @@ internal sealed partial class LeafCache(
         using var deadline = new Deadline(SigningTimeout, time, stopping);
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         byte[] csr = new CertificateRequest("CN=Consul service", key, HashAlgorithmName.SHA256).CreateSigningRequest();
-        SignedLeaf signed = await CaRpc.SignLeafAsync(send, source, reader.Service, csr, reader.Token, deadline.Token).ConfigureAwait(false);
+        SignedLeaf signed =
+            await CaRpc.SignLeafAsync(send, source, reader.Service, csr, reader.Token, deadline.Token).ConfigureAwait(false);
 
         // The index of a rebuilt cluster may be lower than the one that readers wait on.
         DateTimeOffset now = time.GetUtcNow();

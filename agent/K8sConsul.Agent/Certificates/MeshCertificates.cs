@@ -77,7 +77,8 @@ internal sealed class MeshCertificates : IAgentPart
             // Any change ends the wait: a restore can lower the index.
             using var deadline = new Deadline(WaitOf(options), _agent.Time, cancellationToken);
             CaStatus first = ca.Status;
-            while ((ca.Status.RootsIndex, ca.Status.ClusterId) == (first.RootsIndex, first.ClusterId) && !deadline.Token.IsCancellationRequested)
+            while ((ca.Status.RootsIndex, ca.Status.ClusterId) == (first.RootsIndex, first.ClusterId)
+                && !deadline.Token.IsCancellationRequested)
             {
                 await ca.Replaced.WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 ca = await _watch.GetAsync(cancellationToken).ConfigureAwait(false);
@@ -108,7 +109,8 @@ internal sealed class MeshCertificates : IAgentPart
         return WithCacheHeaders(response, isHit, _watch.Age);
     }
 
-    private bool IsForOtherDatacenter(ApiRequest request) => request.Query["dc"] is { Length: > 0 } name && name != _agent.Source.Datacenter;
+    private bool IsForOtherDatacenter(ApiRequest request) =>
+        request.Query["dc"] is { Length: > 0 } name && name != _agent.Source.Datacenter;
 
     private TimeSpan WaitOf(ReadOptions options) =>
         new ReadLimits(_agent.Config.Queries.DefaultQueryTime, _agent.Config.Queries.MaxQueryTime).WaitOf(options);

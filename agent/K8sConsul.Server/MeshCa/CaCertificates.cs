@@ -46,7 +46,8 @@ public static class CaCertificates
     public static bool HasIdentity(X509Certificate2 certificate, SpiffeKind kind) => IdentitiesOf(certificate).Any(id => id.Kind == kind);
 
     /// <summary>Consul's form of fingerprints, key IDs and serial numbers.</summary>
-    public static string Hex(ReadOnlySpan<byte> bytes) => string.Join(':', bytes.ToArray().Select(static b => Convert.ToHexStringLower([b])));
+    public static string Hex(ReadOnlySpan<byte> bytes) =>
+        string.Join(':', bytes.ToArray().Select(static b => Convert.ToHexStringLower([b])));
 
     /// <summary>The certificates in PEM texts; a text that cannot be read adds none.</summary>
     public static X509Certificate2Collection Parse(params IEnumerable<string> texts)

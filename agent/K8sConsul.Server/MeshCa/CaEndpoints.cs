@@ -81,7 +81,8 @@ internal sealed class CaEndpoints(
             request,
             (view, watches) => (view.Whole.CaIndex(watches), states.In(view.Whole)),
             ca => ca.Roots.Count == 0 ? throw ApiRefusedException.Failed(NotInitialized)
-                : asPem ? ApiResponse.Bytes(200, "application/pem-certificate-chain", Encoding.UTF8.GetBytes(CaCertificates.Bundle(ca.Roots)))
+                : asPem ? ApiResponse.Bytes(
+                    200, "application/pem-certificate-chain", Encoding.UTF8.GetBytes(CaCertificates.Bundle(ca.Roots)))
                 : ApiResponse.Json(request, json => CaRootsJson.Write(json, ca.ClusterId, ca.Roots)),
             tellConsistency: false,
             cancellationToken).ConfigureAwait(false);
@@ -129,7 +130,9 @@ internal sealed class CaEndpoints(
         (ulong gatewaysIndex, RadixRange<ConfigEntry> gateways) = state.ConfigEntries(ConfigEntryKinds.IngressGateway, watches);
         ulong index = Math.Max(1, Math.Max(state.CaIndex(watches), gatewaysIndex));
         var digests = gateways.OfType<IngressGatewayEntry>().ToDictionary(
-            static gateway => CaStatus.Digest([gateway.Name]), gateway => CaStatus.Digest(ingressNames.Of(gateway)), StringComparer.Ordinal);
+            static gateway => CaStatus.Digest([gateway.Name]),
+            gateway => CaStatus.Digest(ingressNames.Of(gateway)),
+            StringComparer.Ordinal);
         return (index, new CaStatus(index, ca.Index, ca.ClusterId, ca.IsInitialized ? ca.Roots : [], digests));
     }
 }

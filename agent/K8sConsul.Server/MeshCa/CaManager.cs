@@ -26,6 +26,9 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
     /// <summary>The last version that this leader has seen, for <see cref="CarryOverAsync"/>.</summary>
     private volatile CaState? _seen;
 
+    /// <summary>A version from an earlier term must not be carried over: it could bring back a root that was removed since.</summary>
+    private volatile bool _isLeading;
+
     private DateTimeOffset Now => server.Time.GetUtcNow();
 
     private MeshOptions Mesh => server.Options.Mesh;
@@ -47,6 +50,7 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         TimeSpan retry = RetryIntervalMin;
+        _seen = null;
         try
         {
             while (true)
@@ -63,7 +67,8 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
                 catch (Exception failure) when (failure is ApiRefusedException or ConsensusException)
                 {
                     cancellationToken.ThrowIfCancellationRequested();
-                    LogFailed(states.Current.IsInitialized || Mesh.CaConfig.Length > 0 ? LogLevel.Warning : LogLevel.Debug, failure.Message);
+                    LogFailed(
+                        states.Current.IsInitialized || Mesh.CaConfig.Length > 0 ? LogLevel.Warning : LogLevel.Debug, failure.Message);
                     await WaitAsync(watches, primary: null, retry, cancellationToken).ConfigureAwait(false);
                     retry = retry < RetryIntervalMax ? 2 * retry : retry;
                 }
@@ -71,7 +76,7 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
         }
         finally
         {
-            _seen = null;
+            _isLeading = false;
         }
     }
 
@@ -79,6 +84,7 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
     /// <returns>In a secondary datacenter, the status of the primary that was followed.</returns>
     public async Task<CaStatus?> ReconcileAsync(CancellationToken cancellationToken)
     {
+        _isLeading = true;
         try
         {
             if (_primary is null && Mesh is { IsEnabled: true, CaConfig.Length: > 0 })
@@ -206,7 +212,7 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
     private async Task<CaState> CarryOverAsync()
     {
         CaState ca = states.Current;
-        if (_seen is { } before && before.Restores != ca.Restores)
+        if (_isLeading && _seen is { } before && before.Restores != ca.Restores)
         {
             while (CaTransitions.CarryOver(before, ca, server.Options.SignsForClients, Now) is { } next
                 && !await TryStoreAsync(ca, next).ConfigureAwait(false))
@@ -216,7 +222,8 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
 
             if (!before.IsInitialized && !ca.IsInitialized)
             {
-                foreach (AgentCaRecord lost in before.Records.Keys.Where(key => key.IsAgentOnly && ca.Records.Keys.All(k => k.Id != key.Id)))
+                foreach (AgentCaRecord lost in before.Records.Keys
+                    .Where(key => key.IsAgentOnly && ca.Records.Keys.All(k => k.Id != key.Id)))
                 {
                     await server.Log.ApplyAsync(new AgentCaCommand(lost)).ConfigureAwait(false);
                 }
@@ -251,7 +258,7 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
         await first.ConfigureAwait(false);
     }
 
-    [LoggerMessage(1171, LogLevel.Information, "CA updated: cluster_id={ClusterId} active_root={Root} signing_key_id={KeyId} roots={Roots}")]
+    [LoggerMessage(1171, LogLevel.Information, "CA updated: cluster_id={ClusterId} root={Root} signing_key_id={KeyId} roots={Roots}")]
     private partial void LogChanged(string clusterId, string root, string keyId, int roots);
 
     [LoggerMessage(EventId = 1172, Message = "cannot update the CA, will retry: error={Error}")]

@@ -45,7 +45,9 @@ public static class CaRootsJson
         json.Name("RootCert"u8);
         json.String(root.RootCert);
         json.Name("IntermediateCerts"u8);
-        json.Value(root.IntermediateCerts is [] ? GoJsonValue.Null : GoJsonValue.Of(root.IntermediateCerts.Select(GoJsonValue.Of).ToList()));
+        json.Value(root.IntermediateCerts is []
+            ? GoJsonValue.Null
+            : GoJsonValue.Of(root.IntermediateCerts.Select(GoJsonValue.Of).ToList()));
         json.Name("Active"u8);
         json.Bool(root.Active);
         json.Name("PrivateKeyType"u8);

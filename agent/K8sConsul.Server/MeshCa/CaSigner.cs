@@ -134,7 +134,8 @@ internal sealed class CaSigner(X509Certificate2 certificate, CaKey key, string c
         return signed.ExportCertificatePem() + "\n";
     }
 
-    private static CertificateRequest CaRequest(X500DistinguishedName name, PublicKey key, byte[] keyId, string clusterId, int? pathLength) =>
+    private static CertificateRequest CaRequest(
+        X500DistinguishedName name, PublicKey key, byte[] keyId, string clusterId, int? pathLength) =>
         new(name, key, HashAlgorithmName.SHA256)
         {
             CertificateExtensions =

@@ -40,7 +40,8 @@ internal sealed class CaState
             if (Key is not null && config.Provider == CaSettings.BuiltInProvider)
             {
                 Signer = CaSigner.TryOpen(Key, ClusterId);
-                _chain = CaCertificates.Concat(CrossSignedOf(active).Prepend(Key.IntermediateCertificate).Where(static pem => pem.Length > 0));
+                _chain = CaCertificates.Concat(
+                    CrossSignedOf(active).Prepend(Key.IntermediateCertificate).Where(static pem => pem.Length > 0));
             }
         }
 
@@ -92,7 +93,8 @@ internal sealed class CaState
         + "change to the provider \"consul\" with ForceWithoutCrossSigning");
 
     /// <returns>The leaf and its chain, as PEM.</returns>
-    public string SignService(string datacenter, string service, PublicKey key, IReadOnlyList<string> names, ulong serial, DateTimeOffset now)
+    public string SignService(
+        string datacenter, string service, PublicKey key, IReadOnlyList<string> names, ulong serial, DateTimeOffset now)
     {
         CaSigner signer = RequireSigner();
         var id = SpiffeId.ForService(signer.TrustDomain, datacenter, service);
@@ -106,13 +108,16 @@ internal sealed class CaState
             ?? throw ApiRefusedException.Failed("no leader has made an authority for agents' certificates yet");
         var id = SpiffeId.ForAgent(signer.TrustDomain, request.Datacenter, request.Node);
         TimeSpan ttl = Settings.LeafTtl < AgentTtlMax ? Settings.LeafTtl : AgentTtlMax;
-        string leaf = signer.SignLeaf(new LeafProfile(id, request.Key, ttl) { DnsNames = request.Names, Addresses = request.Addresses }, now);
+        string leaf = signer.SignLeaf(
+            new LeafProfile(id, request.Key, ttl) { DnsNames = request.Names, Addresses = request.Addresses }, now);
         return signer == Signer ? leaf + _chain : leaf;
     }
 
-    /// <summary>The root of <see cref="SignAgent"/> as PEM, with the intermediate, which agents of earlier releases find only here.</summary>
+    /// <summary>The root of <see cref="SignAgent"/> as PEM, with the intermediate, which older agents find only here.</summary>
     public string AgentIssuers(DateTimeOffset now) =>
-        (CanSign(now) ? Key : AgentOnlyKey) is { } key ? CaCertificates.Concat([key.Certificate, key.IntermediateCertificate]) : string.Empty;
+        (CanSign(now) ? Key : AgentOnlyKey) is { } key
+            ? CaCertificates.Concat([key.Certificate, key.IntermediateCertificate])
+            : string.Empty;
 
     public bool CanSign(DateTimeOffset now) => now < Signer?.NotAfter;
 

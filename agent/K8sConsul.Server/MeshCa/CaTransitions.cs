@@ -146,7 +146,9 @@ internal static class CaTransitions
                 ],
             }),
         ];
-        return CaCertificates.Bundle(roots) == CaCertificates.Bundle(restored.Records.Roots) ? null : restored.Records with { Roots = roots };
+        return CaCertificates.Bundle(roots) == CaCertificates.Bundle(restored.Records.Roots)
+            ? null
+            : restored.Records with { Roots = roots };
     }
 
     private static CaRecords Rotate(CaState ca, CaConfigurationRecord config, bool mustCrossSign, DateTimeOffset now)
@@ -185,7 +187,8 @@ internal static class CaTransitions
         CaKey? key = settings.PrivateKey.Length == 0 ? CaKey.Generate(settings) : CaKey.TryImport(settings.PrivateKey);
         if (key is null || !CaKey.IsSupported(key.PublicKey))
         {
-            throw CaSettings.Invalid("PrivateKey must be an unencrypted PEM key: ECDSA on P-256, P-384 or P-521, or RSA of 2048 to 8192 bits");
+            throw CaSettings.Invalid(
+                "PrivateKey must be an unencrypted PEM key: ECDSA on P-256, P-384 or P-521, or RSA of 2048 to 8192 bits");
         }
 
         // Roots are public and all of them are trusted, so neither a key nor a parent CA may come along.
@@ -201,7 +204,7 @@ internal static class CaTransitions
             : throw CaSettings.Invalid("RootCert is not valid now, or may not sign certificates for " + signer.TrustDomain);
     }
 
-    /// <summary>All roots as rotated out. Each records when its last leaf expires, because the next configuration may lower the TTL.</summary>
+    /// <summary>All roots as rotated out. Each records when its last leaf expires, because the TTL may be lowered next.</summary>
     private static List<CaRootRecord> Retire(CaState ca, DateTimeOffset now) =>
     [
         .. ca.Roots.Select(root =>

@@ -59,7 +59,8 @@ internal sealed class SigningEndpoints(ServerContext server, CaStateCache states
         CaState ca = states.Current;
         return ca.HasIntermediate
             ? throw ApiRefusedException.Failed("this datacenter does not have the root's key, and cannot sign an intermediate")
-            : ApiResponse.Text(200, ca.RequireSigner().SignIntermediate(ReadKey(request), ca.Settings.IntermediateTtl, server.Time.GetUtcNow()));
+            : ApiResponse.Text(
+                200, ca.RequireSigner().SignIntermediate(ReadKey(request), ca.Settings.IntermediateTtl, server.Time.GetUtcNow()));
     }
 
     private static PublicKey ReadKey(ApiRequest request)

@@ -8,8 +8,6 @@ namespace K8sConsul.Cli.Commands.ConnectCa;
 
 internal sealed class CaSetConfigCommand : OperatorCommand
 {
-    private const string ForceField = "ForceWithoutCrossSigning";
-
     private readonly Flag<string> _file;
     private readonly Flag<bool> _force;
 
@@ -42,17 +40,13 @@ internal sealed class CaSetConfigCommand : OperatorCommand
             return Fail("Error reading config file: " + error);
         }
 
-        using var body = new PooledBuffer();
         try
         {
-            GoJsonValue config = GoJsonParser.ParseDocument(json);
-            if (_force.Value && config.Kind == GoJsonKind.Object)
+            // The last of two equal names wins, so the flag overrides the file.
+            if (GoJsonParser.ParseDocument(json).Members.Count > 0 && _force.Value)
             {
-                config = GoJsonValue.Of(
-                    config.Members.Where(static member => member.Key != ForceField).Append(new(ForceField, GoJsonValue.Of(true))).ToList());
+                json = [.. json.AsSpan(0, Array.LastIndexOf(json, (byte)'}')), .. ",\"ForceWithoutCrossSigning\":true}"u8];
             }
-
-            new GoJsonWriter(body, pretty: false).Value(config);
         }
         catch (GoJsonException failure)
         {
@@ -60,7 +54,7 @@ internal sealed class CaSetConfigCommand : OperatorCommand
         }
 
         using ConsulClient? client = TryConnect();
-        if (client is null || !TrySend(client, ConnectApi.SetCaConfiguration(body.Memory), "Error setting CA configuration", out _))
+        if (client is null || !TrySend(client, ConnectApi.SetCaConfiguration(json), "Error setting CA configuration", out _))
         {
             return ExitCode.Failure;
         }

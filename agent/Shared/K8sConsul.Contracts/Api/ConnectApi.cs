@@ -17,7 +17,8 @@ public static class ConnectApi
     /// <summary>The CA's provider and settings, as JSON.</summary>
     public static ConsulRequest<byte[]> CaConfiguration(QueryOptions? options = null)
     {
-        return new ConsulRequest<byte[]>("GET", "/v1/connect/ca/configuration", static answer => [.. answer.RequireOk().Body]).With(options);
+        return new ConsulRequest<byte[]>("GET", "/v1/connect/ca/configuration", static answer => [.. answer.RequireOk().Body])
+            .With(options);
     }
 
     /// <summary>Replaces the CA's configuration. Another key or root certificate starts a rotation.</summary>
