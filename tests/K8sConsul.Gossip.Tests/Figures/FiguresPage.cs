@@ -35,7 +35,7 @@ internal static class FiguresPage
 
         | what the papers say | here |
         |---|---|
-        | SWIM: some member finds that a dead one does not answer within 1.6 probe intervals on average, in pools of any size | 1 to 2 s in all pools, with an interval of 1 s |
+        | SWIM: some member finds that a dead one does not answer within 1.6 probe intervals on average, in pools of any size | 1 to 3 s in all pools, with an interval of 1 s |
         | SWIM: the load of each member does not depend on the size of the pool | so it is for packets: a probe and an answer each second, and more where some get lost. Bytes grow, because members also exchange all they know over TCP now and then |
         | SWIM: a suspect gets time to object, which delays the news of real deaths | most of the time until a death is known: 4 s up to 10 members, and with the logarithm of the size beyond: 8 s for 100, 12 s for 1,000, 15 s for 5,000 |
         | SWIM: news reaches all members in a time that grows with the logarithm of their number | so it does for joins |
@@ -44,7 +44,7 @@ internal static class FiguresPage
         The papers are Das, Gupta and Motivala, *SWIM* (2002), and Dadgar, Phillips and Currey, *Lifeguard* (2017).
 
         `K8SCONSUL_RECORD=1 K8SCONSUL_MEMBERS=100 dotnet test tests/K8sConsul.Gossip.Tests` measures pools of 100 members again and writes their rows. `K8SCONSUL_MEMBERS` can be
-        any size, or several such as `10,100,1000`. Each row of 5,000 members takes minutes, and up to 12 GB of memory.
+        any size, or several such as `10,100,1000`. Each row of 5,000 members takes minutes, and up to 12 GB of memory. The two with loss were simulated with release f23f0a2, which draws other random numbers.
 
         """).ToString();
 
