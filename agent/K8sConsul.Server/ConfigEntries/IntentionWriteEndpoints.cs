@@ -79,17 +79,14 @@ internal sealed class IntentionWriteEndpoints(ConfigEntryWriter writer, TimeProv
     {
         try
         {
-            // Consul ignores unknown fields here. In a permission, a misspelt condition would allow more than was meant.
             object? tree = MeshJson.ParseTree(request.Body.Span);
             if (tree is IReadOnlyDictionary<string, object?> fields)
             {
-                Dictionary<string, object?> permissions = fields
-                    .Where(static pair => pair.Key.Equals(nameof(Intention.Permissions), StringComparison.OrdinalIgnoreCase))
-                    .ToDictionary(StringComparer.Ordinal);
-                _ = MeshTree.Decode<Intention>(permissions, strict: true);
+                // Older clients always send these two, which never had an effect.
+                tree = fields.Where(static pair => pair.Key is not ("DefaultAddr" or "DefaultPort")).ToDictionary(StringComparer.Ordinal);
             }
 
-            return MeshTree.Decode<Intention>(tree);
+            return MeshTree.Decode<Intention>(tree, strict: true);
         }
         catch (MeshFormatException failure)
         {
