@@ -18,7 +18,7 @@ public sealed class PermissionTests
 
     private const string Settings = $$"""acl { enabled = true default_policy = "deny" tokens { initial_management = "{{Management}}" agent = "{{Management}}" } }""";
 
-    private static readonly string[] _resources = ["agent", "event", "key", "node", "query", "service", "session"];
+    private static readonly string[] _resources = ["agent", "event", "key", "node", "query", "session"];
 
     [Fact]
     public async Task Every_endpoint_asks_for_its_permission()
@@ -106,6 +106,7 @@ public sealed class PermissionTests
             ("/v1/kv/k", "v"),
             ("/v1/catalog/register", """{"Node":"m1","Address":"127.0.0.1","Service":{"Service":"s1","Connect":{"Native":true}}}"""),
             ("/v1/agent/service/register", """{"Name":"web","Check":{"CheckID":"c","TTL":"1h","Status":"passing"}}"""),
+            ("/v1/connect/intentions/exact?source=a&destination=s1", """{"Action":"deny"}"""),
             ("/v1/session/create", ""),
             ("/v1/event/fire/first", ""),
             ("/v1/acl/auth-method", """{"Name":"m","Type":"jwt","Config":{"JWKSURL":"https://127.0.0.1:1/"}}"""),
@@ -120,6 +121,7 @@ public sealed class PermissionTests
     private static async Task<string> TokenAsync(HttpClient http, string policy)
     {
         string rules = string.Concat(_resources.Select(r => $$"""{{r}}_prefix "" { policy = "{{policy}}" } """))
+            + $$"""service_prefix "" { policy = "{{policy}}" intentions = "{{policy}}" } """
             + string.Concat(new[] { "acl", "keyring", "operator" }.Select(r => $"{r} = \"{policy}\" "));
         await PutAsync(http, "/v1/acl/policy", JsonSerializer.Serialize(new Dictionary<string, string> { ["Name"] = policy, ["Rules"] = rules }));
         return Member(await PutAsync(http, "/v1/acl/token", $$"""{"Policies":[{"Name":"{{policy}}"}]}"""), "SecretID");
@@ -175,6 +177,8 @@ public sealed class PermissionTests
             "{policy}" => Member(await PutAsync(http, "/v1/acl/policy", $$"""{"Name":"{{fresh}}"}"""), "ID"),
             "{role}" => Member(await PutAsync(http, "/v1/acl/role", $$"""{"Name":"{{fresh}}"}"""), "ID"),
             "{query}" => Member(await SendAsync(http, HttpMethod.Post, "/v1/query", $$$"""{"Name":"{{{fresh}}}","Service":{"Service":"s1"}}"""), "ID"),
+            "{intention}" => Member(
+                await SendAsync(http, HttpMethod.Post, "/v1/connect/intentions", await FillAsync(http, RouteSamples.Intention)), "ID"),
             "{uuid}" => Guid.NewGuid().ToString(),
             "{service}" => await NamedAsync("/v1/agent/service/register", $$"""{"Name":"{{fresh}}"}"""),
             "{check}" => await NamedAsync("/v1/agent/check/register", $$"""{"Name":"{{fresh}}","TTL":"1h"}"""),

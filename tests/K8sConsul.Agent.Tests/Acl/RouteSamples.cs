@@ -7,9 +7,12 @@ internal sealed record RouteSample(string Method, string Path, string Rest = "",
 
 internal static class RouteSamples
 {
+    public const string Intention = """{"SourceName":"{new}","DestinationName":"s1","Action":"deny"}""";
+
     private const string Coordinate = """{"Node":"n1","Coord":{"Vec":[0,0,0,0,0,0,0,0],"Error":1.5,"Adjustment":0,"Height":0.00001}}""";
     private const string Autopilot = """{"CleanupDeadServers":true,"LastContactThreshold":"200ms","MaxTrailingLogs":250,"ServerStabilizationTime":"10s"}""";
     private const string Method = """{"Name":"m","Type":"jwt","Config":{"JWKSURL":"https://127.0.0.1:1/"}}""";
+    private const string Pair = "?source=a&destination=s1";
     private const string Rule = """{"AuthMethod":"m","BindType":"service","BindName":"x"}""";
 
     public static readonly RouteSample[] All =
@@ -31,6 +34,14 @@ internal static class RouteSamples
         new("GET", "/v1/query/*/execute", "q"), new("GET", "/v1/query/*/explain", "q"),
         new("GET", "/v1/connect/ca/roots"), new("GET", "/v1/agent/connect/ca/roots"), new("GET", "/v1/agent/connect/ca/leaf/", "web"),
         new("GET", "/v1/connect/ca/configuration"), new("PUT", "/v1/connect/ca/configuration", Body: """{"Provider":"consul"}"""),
+        new("GET", "/v1/connect/intentions"), new("POST", "/v1/connect/intentions", Body: Intention),
+        new("GET", "/v1/connect/intentions/", "{intention}"), new("PUT", "/v1/connect/intentions/", "{intention}", Intention),
+        new("DELETE", "/v1/connect/intentions/", "{intention}"), new("GET", "/v1/connect/intentions/exact", Pair),
+        new("PUT", "/v1/connect/intentions/exact", Pair, """{"Action":"deny"}"""), new("DELETE", "/v1/connect/intentions/exact", Pair),
+        new("GET", "/v1/connect/intentions/match", "?by=destination&name=s1"), new("GET", "/v1/connect/intentions/check", Pair),
+        new("GET", "/v1/discovery-chain/", "s1"), new("POST", "/v1/discovery-chain/", "s1", "{}"),
+        new("GET", "/v1/internal/ui/service-topology/", "s1?kind="), new("GET", "/v1/internal/ui/gateway-services-nodes/", "s1"),
+        new("GET", "/v1/internal/ui/gateway-intentions/", "s1"),
         new("GET", "/v1/status/leader"), new("GET", "/v1/status/peers"),
         new("GET", "/v1/operator/raft/configuration"), new("DELETE", "/v1/operator/raft/peer", "?id=none"), new("POST", "/v1/operator/raft/transfer-leader", "?id=none"),
         new("GET", "/v1/operator/autopilot/configuration"), new("PUT", "/v1/operator/autopilot/configuration", Body: Autopilot),
