@@ -93,6 +93,7 @@ internal static class DebugConfig
             values["DefaultIntentionPolicy"] = config.Mesh.DefaultIntentionPolicy;
         }
 
+        values["ConnectCAProvider"] = config.Mesh.CaProvider;
         values["ConnectEnabled"] = config.Mesh.Enabled;
         values["EnableCentralServiceConfig"] = config.Mesh.MergesCentralConfig;
         values["ConnectSidecarMaxPort"] = config.Ports.SidecarMax;
@@ -397,7 +398,7 @@ internal static class DebugConfig
         AddAll(
             values,
             string.Empty,
-            "AutopilotRedundancyZoneTag AutopilotUpgradeVersionTag ConnectCAProvider Revision SegmentName "
+            "AutopilotRedundancyZoneTag AutopilotUpgradeVersionTag Revision SegmentName "
             + "VersionPrerelease");
         AddAll(
             values,

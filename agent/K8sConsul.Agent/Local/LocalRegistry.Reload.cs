@@ -43,7 +43,7 @@ public sealed partial class LocalRegistry
                     }
                 }
 
-                RegisterConfiguredSidecars(parents);
+                RegisterConfiguredSidecars(parents, services);
                 foreach (CheckDefinition check in checks)
                 {
                     wantedChecks.Add(WithId(check).Id);

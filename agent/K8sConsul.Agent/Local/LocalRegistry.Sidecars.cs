@@ -43,7 +43,7 @@ public sealed partial class LocalRegistry
     /// <summary>
     /// Registers the sidecars of services from files. A refusal is only logged, because releases without a mesh started with such a file.
     /// </summary>
-    private void RegisterConfiguredSidecars(List<ServiceDefinition> parents)
+    private void RegisterConfiguredSidecars(List<ServiceDefinition> parents, IReadOnlyCollection<ServiceDefinition> configured)
     {
         if (parents.Count == 0)
         {
@@ -58,7 +58,11 @@ public sealed partial class LocalRegistry
         ];
         foreach (ServiceDefinition parent in parents)
         {
-            if ((PrepareSidecar(parent, RegistrationSource.Config, reserved, out ServiceDefinition? sidecar)
+            if (configured.Any(service => service.Id == Sidecars.IdOf(parent.Id)))
+            {
+                LogSidecarRefused(_logger, parent.Id, "another service definition has its ID");
+            }
+            else if ((PrepareSidecar(parent, RegistrationSource.Config, reserved, out ServiceDefinition? sidecar)
                 ?? RegisterService(sidecar!, RegistrationSource.Config)) is { } refusal)
             {
                 LogSidecarRefused(_logger, parent.Id, refusal.Text);

@@ -89,7 +89,7 @@ public sealed partial class LocalState : IDisposable
             }
 
             // The servers added this address. Without it, the same registration again would count as a change.
-            if (old?.Record.VirtualAddress is { } assigned && old.Record.MeshName == record.MeshName)
+            if (old?.Record is { MeshName: { } name, VirtualAddress: { } assigned } && name == record.MeshName)
             {
                 record = record.WithVirtualAddress(assigned);
             }

@@ -12,7 +12,7 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Proxies;
 
-/// <summary>The response of <c>/v1/agent/connect/proxy-config</c>: all that a proxy needs except certificates and instances. Pure.</summary>
+/// <summary>The response of <c>/v1/agent/connect/proxy-config</c>: all that a proxy needs except certificates and instances.</summary>
 internal sealed class ProxyConfig
 {
     private const int HashBytes = 12;
@@ -81,7 +81,8 @@ internal sealed class ProxyConfig
     /// <summary>An imported listener whose certificates come from SDS would otherwise serve plain text.</summary>
     private static IngressGatewayEntry WithoutSds(IngressGatewayEntry entry) => entry with
     {
-        Listeners = [.. entry.Listeners.Where(l => (entry.Tls.Sds ?? l.Tls?.Sds) is null && l.Services.All(static s => s.Tls?.Sds is null))],
+        Listeners = [.. entry.Listeners.Where(listener =>
+            (entry.Tls.Sds ?? listener.Tls?.Sds) is null && listener.Services.All(static service => service.Tls?.Sds is null))],
     };
 
     private bool IsLocalService(UpstreamRecord upstream) =>
@@ -97,7 +98,7 @@ internal sealed class ProxyConfig
 
         if (input is null)
         {
-            return new(upstream) { Error = $"{AclDenial.Denied}: the token lacks service:read on {GoText.Quote(upstream.DestinationName)}" };
+            return new(upstream) { Error = $"{AclDenial.Denied}: token lacks service:read on {GoText.Quote(upstream.DestinationName)}" };
         }
 
         GoJsonValue config = upstream.ConfigJson.Length > 0

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Contracts.GoJson;
@@ -19,7 +20,7 @@ internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluste
 
     private async ValueTask<ApiResponse> ReadAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        ApiRequest[] targets = [.. request.Query.All("target").Take(TargetsMax + 1).Select(target => Parse(request, target))];
+        ApiQuery[] targets = [.. request.Query.All("target").Take(TargetsMax + 1).Select(Parse)];
         if (targets.Length is 0 or > TargetsMax)
         {
             throw ApiRefusedException.BadRequest($"Expected 1 to {TargetsMax} targets");
@@ -27,7 +28,7 @@ internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluste
 
         using var deadline = new Deadline(LongPoll.WaitOf(request, agent.Config.Queries), agent.Time, cancellationToken);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
-        Task<Outcome?>[] reads = [.. targets.Select((target, position) => ReadAsync(target, position, stop.Token))];
+        Task<Outcome?>[] reads = [.. targets.Select((target, position) => WatchAsync(request, target, position, stop.Token))];
         await Task.WhenAny(reads).ConfigureAwait(false);
         await stop.CancelAsync().ConfigureAwait(false);
         Outcome?[] outcomes = await Task.WhenAll(reads).ConfigureAwait(false);
@@ -41,15 +42,21 @@ internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluste
     }
 
     /// <returns>Null if it had no result yet.</returns>
-    private async Task<Outcome?> ReadAsync(ApiRequest target, int position, CancellationToken stop)
+    private async Task<Outcome?> WatchAsync(ApiRequest request, ApiQuery target, int position, CancellationToken stop)
     {
         try
         {
-            using ApiResponse response = await cluster.InvokeAsync(target, stop).ConfigureAwait(false);
-            GoJsonValue body = response.Status == 200
-                ? GoJsonParser.Parse(response.Body.Span)
-                : GoJsonValue.Of(Encoding.UTF8.GetString(response.Body.Span));
-            return new Outcome(position, response.Status, LongPoll.IndexOf(response), body);
+            // A blocking read would miss that the index has gone back since the last request, as it may after a restore.
+            using (ApiResponse present = await cluster.InvokeAsync(ReadOf(request, target, index: ""), stop).ConfigureAwait(false))
+            {
+                if (present.Status != 200 || LongPoll.IndexOf(present).ToString(CultureInfo.InvariantCulture) != target["index"])
+                {
+                    return Outcome.Of(position, present);
+                }
+            }
+
+            using ApiResponse next = await cluster.InvokeAsync(ReadOf(request, target, target["index"]), stop).ConfigureAwait(false);
+            return Outcome.Of(position, next);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
@@ -57,28 +64,32 @@ internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluste
         }
     }
 
-    private static ApiRequest Parse(ApiRequest request, string text)
-    {
-        if (ApiQuery.Parse(text) is not { } target
-            || target["service"] is not { Length: > 0 } service
-            || target.Parameters.Any(static parameter => parameter.Key is not ("service" or "dc" or "filter" or "index")))
-        {
-            throw ApiRefusedException.BadRequest("A target must be a query string with service, and optionally dc, filter and index");
-        }
+    private static ApiQuery Parse(string text) =>
+        ApiQuery.Parse(text) is { } target
+        && target["service"].Length > 0
+        && target.Parameters.All(static parameter => parameter.Key is "service" or "dc" or "filter" or "index")
+            ? target
+            : throw ApiRefusedException.BadRequest("A target must be a query string with service, and optionally dc, filter and index");
 
-        return new ApiRequest
-        {
-            Method = "GET",
-            Path = "/v1/health/connect/" + service,
-            Argument = service,
-            Query = ApiQuery.Of([.. target.Parameters.Where(static p => p.Key != "service"), new("cached", ""), new("stale", "")]),
-            Token = request.Token,
-            Source = request.Source,
-        };
-    }
+    private static ApiRequest ReadOf(ApiRequest request, ApiQuery target, string index) => new()
+    {
+        Method = "GET",
+        Path = "/v1/health/connect/" + target["service"],
+        Argument = target["service"],
+        Query = ApiQuery.Of(
+            [.. target.Parameters.Where(static p => p.Key is "dc" or "filter"), new("index", index), new("cached", ""), new("stale", "")]),
+        Token = request.Token,
+        Source = request.Source,
+    };
 
     private sealed record Outcome(int Target, int Status, ulong Index, GoJsonValue Body)
     {
+        public static Outcome Of(int target, ApiResponse response) => new(
+            target,
+            response.Status,
+            LongPoll.IndexOf(response),
+            response.Status == 200 ? GoJsonParser.Parse(response.Body.Span) : GoJsonValue.Of(Encoding.UTF8.GetString(response.Body.Span)));
+
         public void Write(GoJsonWriter json)
         {
             json.BeginObject();

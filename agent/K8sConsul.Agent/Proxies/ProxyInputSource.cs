@@ -12,6 +12,9 @@ namespace K8sConsul.Agent.Proxies;
 /// <param name="views">Null on servers, and without streaming.</param>
 internal sealed class ProxyInputSource(ViewStore? views, IClusterApi cluster)
 {
+    /// <summary>Short, so that a waiting read returns to its view soon after the stream is back.</summary>
+    private const string ForwardedWait = "10s";
+
     /// <param name="known">If given, waits until the inputs may differ from these.</param>
     /// <exception cref="ApiRefusedException">There is no view, and no server provides the inputs.</exception>
     public async Task<ProxyInputs> ReadAsync(ApiRequest request, ProxyQuery query, ProxyInputs? known, CancellationToken cancellationToken)
@@ -36,14 +39,15 @@ internal sealed class ProxyInputSource(ViewStore? views, IClusterApi cluster)
         {
             Method = "GET",
             Path = MeshCatalogPaths.ProxyInputs,
-            Query = ApiQuery.Of([.. query.ToParameters().Parameters, new("index", index)]),
+            Query = ApiQuery.Of([.. query.ToParameters().Parameters, new("index", index), new("wait", views is null ? "" : ForwardedWait)]),
             Token = request.Token,
             Source = request.Source,
         };
         using ApiResponse response = await cluster.InvokeAsync(forwarded, cancellationToken).ConfigureAwait(false);
         return response.Status switch
         {
-            200 => new(query.Service, LongPoll.IndexOf(response), [.. GoJsonParser.Parse(response.Body.Span).Items.Select(ProxyInput.Read)]),
+            200 => new ProxyInputs(
+                query.Service, LongPoll.IndexOf(response), [.. GoJsonParser.Parse(response.Body.Span).Items.Select(ProxyInput.Read)]),
             404 => throw ApiRefusedException.Failed("The servers have no service mesh; upgrade all servers first"),
             _ => throw new ApiRefusedException(response.Status, Encoding.UTF8.GetString(response.Body.Span)),
         };

@@ -5,7 +5,7 @@ using K8sConsul.Server.MeshCatalog;
 
 namespace K8sConsul.Agent.Proxies;
 
-/// <summary>The result of a <see cref="ProxyQuery"/>. Members throw <see cref="ApiRefusedException"/> rather than assume a default.</summary>
+/// <summary>The result of a <see cref="ProxyQuery"/>. A part that ACLs hide is an error (403), never a default.</summary>
 internal sealed class ProxyInputs(string service, ulong index, IReadOnlyList<ProxyInput> parts)
 {
     public ulong Index => index;

@@ -26,10 +26,11 @@ internal sealed class ServiceConfigEndpoints(
         Route("/v1/agent/connect/proxy-config/", AclAccess.Write, ProxyConfigAsync),
     ];
 
-    private ApiRoute Route(string path, AclAccess access, Func<ApiRequest, CancellationToken, Task<Result>> read) => new(
-        path,
-        new ApiOperation(
-            "GET", ApiScope.Agent, Permission.AskedByHandler(access, AclResource.Service), (request, stop) => PollAsync(request, read, stop)));
+    private ApiRoute Route(string path, AclAccess access, Func<ApiRequest, CancellationToken, Task<Result>> read)
+    {
+        var permission = Permission.AskedByHandler(access, AclResource.Service);
+        return new ApiRoute(path, new ApiOperation("GET", ApiScope.Agent, permission, (request, stop) => PollAsync(request, read, stop)));
+    }
 
     private async ValueTask<ApiResponse> PollAsync(
         ApiRequest request, Func<ApiRequest, CancellationToken, Task<Result>> read, CancellationToken cancellationToken)
@@ -91,7 +92,7 @@ internal sealed class ServiceConfigEndpoints(
         request.Authorizer.Demand(AclAccess.Write, AclResource.Service, service);
         if (registered.Kind is not ("connect-proxy" or "ingress-gateway"))
         {
-            throw ApiRefusedException.BadRequest($"service {GoText.Quote(registered.Id)} is neither a connect-proxy nor an ingress-gateway");
+            throw ApiRefusedException.BadRequest($"{GoText.Quote(registered.Id)} is neither a connect-proxy nor an ingress-gateway");
         }
 
         string trustDomain = await certificates.TrustDomainAsync(cancellationToken).ConfigureAwait(false);
@@ -138,7 +139,7 @@ internal sealed class ServiceConfigEndpoints(
             {
                 DestinationServiceName = service,
                 Mode = "direct",
-                Upstreams = [.. upstreams.Select(static name => new UpstreamRecord { DestinationType = "service", DestinationName = name })],
+                Upstreams = [.. upstreams.Select(name => new UpstreamRecord { DestinationType = "service", DestinationName = name })],
             },
         };
     }

@@ -10,7 +10,7 @@ using K8sConsul.State.Watching;
 
 namespace K8sConsul.Server.MeshCatalog;
 
-/// <summary>The inputs of one proxy's configuration, all from one version of the state. The subject is a <see cref="ProxyQuery"/>.</summary>
+/// <summary>The inputs of one proxy's configuration, from one version of the state. The subject is a <see cref="ProxyQuery"/>.</summary>
 internal sealed class ProxyInputTopic(MeshOptions options) : Topic<ProxyInput>("proxy-inputs")
 {
     private static readonly string[] ChainKinds =

@@ -3,7 +3,7 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.MeshCatalog;
 
-/// <summary>Selects the <see cref="ProxyInput"/>s of a proxy. The instances of a service usually share one query, and so one feed.</summary>
+/// <summary>Selects the <see cref="ProxyInput"/>s of a proxy. The instances of a service usually share one feed.</summary>
 public sealed record ProxyQuery(string Service)
 {
     public bool IsIngress { get; init; }

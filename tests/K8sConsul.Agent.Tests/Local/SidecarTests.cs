@@ -85,6 +85,13 @@ public sealed class SidecarTests : IDisposable
     }
 
     [Fact]
+    public void A_definition_in_a_file_wins_over_a_sidecar_with_its_id()
+    {
+        Configure("""services { name = "web-sidecar-proxy" port = 7 } services { name = "web" connect { sidecar_service {} } }""");
+        Assert.Equal(7, Local.Services[Sidecar].Record.Port);
+    }
+
+    [Fact]
     public void A_reload_adds_changes_and_removes_a_sidecar()
     {
         Configure("""service { name = "web" connect { sidecar_service {} } }""");

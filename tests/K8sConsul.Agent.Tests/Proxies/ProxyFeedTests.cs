@@ -50,7 +50,8 @@ public sealed class ProxyFeedTests(MeshAgents agents) : IClassFixture<MeshAgents
     {
         OurAgent agent = agents[role];
         var upstream = new { DestinationName = _db, LocalBindPort = 1, Config = new { protocol = "grpc" } };
-        string token = await RegisterAsync(agent, _web, new { Config = new { local_connect_timeout_ms = 1 }, Upstreams = new[] { upstream } });
+        var proxy = new { Config = new { local_connect_timeout_ms = 1 }, Upstreams = new[] { upstream } };
+        string token = await RegisterAsync(agent, _web, proxy);
         await agent.JsonAsync(Config, token: token);
         JsonNode service = await ChangeAsync(agent, token, $"GET agent/service/{_web}-sidecar-proxy", $$"""
             { "Kind": "service-defaults", "Name": "{{_web}}", "Protocol": "http", "LocalConnectTimeoutMs": 2,
@@ -121,10 +122,14 @@ public sealed class ProxyFeedTests(MeshAgents agents) : IClassFixture<MeshAgents
     public async Task One_request_watches_the_instances_of_several_services(string role)
     {
         OurAgent agent = agents[role];
-        string token = await RegisterAsync(agent, _web, new { });
-        await InstanceAsync(agent, "health/connect/" + _web);
+        string token = await IdentityAsync(agent, _web);
+        var native = new { Service = _web, Connect = new { Native = true } };
+        await agent.JsonAsync("GET agent/connect/ca/leaf/" + _web, token: token);
+        await agent.JsonAsync("PUT catalog/register", new { Node = _web, Address = "127.0.0.4", Service = native });
         string db = $"service={_db}&dc=dc1&filter=&index={(await WatchAsync("service=" + _db))[0]!["Index"]}";
-        string quiet = $"service={_web}&index={ulong.MaxValue}";
+
+        // An index from before a restore does not block.
+        string quiet = $"service={_web}&index={(await WatchAsync($"service={_web}&index={ulong.MaxValue}"))[0]!["Index"]}";
         Assert.NotEqual(200, (int)(await WatchAsync(quiet, "service=x&filter=("))[0]!["Status"]!);
 
         await RegisterAsync(agent, _db, new { });
@@ -196,7 +201,8 @@ public sealed class ProxyFeedTests(MeshAgents agents) : IClassFixture<MeshAgents
     private static object Intention(string source, string destination, string action) =>
         new { Kind = "service-intentions", Name = destination, Sources = new[] { new { Name = source, Action = action } } };
 
-    private static object Redirect(string from, string to) => new { Kind = "service-resolver", Name = from, Redirect = new { Service = to } };
+    private static object Redirect(string from, string to) =>
+        new { Kind = "service-resolver", Name = from, Redirect = new { Service = to } };
 
     private static async Task<string> IdentityAsync(OurAgent agent, string service) =>
         (await agent.JsonAsync("PUT acl/token", new { ServiceIdentities = new[] { new { ServiceName = service } } })).Text("SecretID");

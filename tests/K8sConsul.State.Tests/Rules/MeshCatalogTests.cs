@@ -85,7 +85,8 @@ public sealed class MeshCatalogTests
     public void An_ingress_wildcard_covers_mesh_services_of_the_listeners_protocol()
     {
         Write(new ServiceDefaultsEntry { Name = "web", Protocol = "http" });
-        Write(new IngressGatewayEntry { Name = "in", Listeners = [new() { Port = 80, Protocol = "http", Services = [new() { Name = "*" }] }] });
+        var listener = new IngressListener { Port = 80, Protocol = "http", Services = [new() { Name = "*" }] };
+        Write(new IngressGatewayEntry { Name = "in", Listeners = [listener] });
         _store.Service("n", "in", like: ServiceRecord.Empty with { Kind = "ingress-gateway" });
         _store.Service("n", "in", id: "no-gateway");
         _store.Proxy("n", "p1", "db");

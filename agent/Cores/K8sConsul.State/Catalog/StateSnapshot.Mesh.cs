@@ -86,7 +86,8 @@ public sealed partial class StateSnapshot
         {
             (ulong own, IReadOnlyList<HealthRecord> instances) = ServiceHealth(gateway.Name, watches);
             index = Math.Max(index, own);
-            found.AddRange(instances.Where(i => (i.Service.Kind, i.Service.Service, i.Service.MeshName) == (gateway.Kind, gateway.Name, null)));
+            found.AddRange(instances.Where(health =>
+                health.Service is { MeshName: null } instance && instance.Kind == gateway.Kind && instance.Service == gateway.Name));
         }
 
         return (index, found);

@@ -86,7 +86,7 @@ internal sealed partial class StateTransaction
                 .Exists(other => !ReferenceEquals(other, instance) && other.ClusterAddress == instance.ClusterAddress);
     }
 
-    /// <summary>A released address is reused only when the range is exhausted, so an outdated DNS answer reaches no other service.</summary>
+    /// <summary>An address is reused only when the range is exhausted, so an outdated DNS answer reaches no other service.</summary>
     private IndexRecord EnsureVirtualIp(string name)
     {
         if (VirtualIpRow(name) is { } row)
