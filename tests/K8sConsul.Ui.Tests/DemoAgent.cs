@@ -23,6 +23,33 @@ public sealed class DemoAgent : IAsyncLifetime
         ("config/feature-flags", "{\"new-checkout\": true}"), ("notice", "Maintenance on Sunday, 06:00 to 07:00."),
     ];
 
+    /// <summary>Of the services in the mesh.</summary>
+    private static readonly Dictionary<string, string[]> _upstreams = new(StringComparer.Ordinal)
+    {
+        ["api"] = ["billing", "orders-db", "payments", "search", "users"],
+        ["checkout"] = ["api"], ["frontend"] = ["api"], ["mail"] = ["api"],
+        ["billing"] = [], ["orders-db"] = [], ["payments"] = [], ["search"] = [], ["users"] = [],
+    };
+
+    private static readonly string[] _configEntries =
+    [
+        """{"Kind":"service-defaults","Name":"api","Protocol":"http"}""",
+        """
+        {"Kind":"service-intentions","Name":"api","Sources":[{"Name":"checkout","Action":"allow"},
+          {"Name":"frontend","Description":"Customers get no admin pages","Permissions":[
+            {"Action":"deny","HTTP":{"PathPrefix":"/admin"}},
+            {"Action":"allow","HTTP":{"PathPrefix":"/","Methods":["GET","POST"],"Header":[{"Name":"x-tenant","Exact":"shop"}]}}]}]}
+        """,
+        """
+        {"Kind":"service-intentions","Name":"payments","Sources":[{"Name":"api","Action":"allow"},{"Name":"*","Action":"deny"}],
+          "Meta":{"external-source":"kubernetes","k8s-resource":"shop/payments"}}
+        """,
+        """{"Kind":"service-intentions","Name":"billing","Sources":[{"Name":"api","Action":"deny","Description":"Use payments"}]}""",
+        """{"Kind":"service-intentions","Name":"orders-db","Sources":[{"Name":"api","Action":"allow"}]}""",
+        """{"Kind":"service-intentions","Name":"search","Sources":[{"Name":"api","Action":"allow"}]}""",
+        """{"Kind":"service-intentions","Name":"users","Sources":[{"Name":"api","Action":"allow"}]}""",
+    ];
+
     private readonly string _folder = Directory.CreateTempSubdirectory("k8sconsul-ui-").FullName;
     private readonly AgentProcess _agent;
 
@@ -34,6 +61,7 @@ public sealed class DemoAgent : IAsyncLifetime
             "-server",
             "-bootstrap",
             "-ui",
+            "-hcl=connect { enabled = true }",
             $"-hcl=acl {{ enabled = true default_policy = \"deny\" tokens {{ initial_management = \"{Manager}\" agent = \"{Manager}\" }} }}");
         _agent.Http.DefaultRequestHeaders.Add("X-Consul-Token", Manager);
     }
@@ -51,8 +79,19 @@ public sealed class DemoAgent : IAsyncLifetime
         {
             for (int i = 1; i <= instances; i++)
             {
-                await RegisterAsync($"worker-{at++ % 9 + 1}", name, $"{name}-{i}", tags, name == "payments" && i == 1 ? "critical" : name == "search" && i == 2 ? "warning" : "passing");
+                string node = $"worker-{at++ % 9 + 1}";
+                string status = (name, i) switch { ("payments", 1) => "critical", ("search", 2) => "warning", _ => "passing" };
+                await RegisterAsync(node, name, $"{name}-{i}", tags, status);
+                if (_upstreams.TryGetValue(name, out string[]? upstreams))
+                {
+                    await RegisterSidecarAsync(node, name, $"{name}-{i}", upstreams, "passing");
+                }
             }
+        }
+
+        foreach (string entry in _configEntries)
+        {
+            await PutAsync("/v1/config", entry);
         }
 
         foreach ((string key, string value) in _keys)
@@ -90,6 +129,23 @@ public sealed class DemoAgent : IAsyncLifetime
             },
         },
     }));
+
+    public Task RegisterSidecarAsync(string node, string service, string id, string[] upstreams, string status) =>
+        PutAsync("/v1/catalog/register", JsonContent.Create(new
+        {
+            Node = node,
+            SkipNodeUpdate = true,
+            Service = new
+            {
+                Kind = "connect-proxy", ID = id + "-sidecar-proxy", Service = service + "-sidecar-proxy", Port = 20000,
+                Proxy = new
+                {
+                    DestinationServiceName = service, DestinationServiceID = id,
+                    Upstreams = upstreams.Select((name, at) => new { DestinationName = name, LocalBindPort = 9000 + at }),
+                },
+            },
+            Check = new { CheckID = id + "-sidecar", Name = "Sidecar listening", ServiceID = id + "-sidecar-proxy", Status = status },
+        }));
 
     public Task<string> PutAsync(string path, string body) => PutAsync(path, new ByteArrayContent(Encoding.UTF8.GetBytes(body)));
 

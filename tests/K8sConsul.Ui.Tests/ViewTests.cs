@@ -7,6 +7,9 @@ public sealed class ViewTests(Browser browser, DemoAgent agent)
     [
         ("services", "services", "orders-db"),
         ("service", "services/payments", "connection refused"),
+        ("topology", "services/api/topology", "orders-db"),
+        ("intentions", "intentions", "Managed in Kubernetes"),
+        ("intention", "intentions/frontend/api", "Permission 2"),
         ("nodes", "nodes", "worker-9"),
         ("node", "nodes/worker-1", "HTTP health"),
         ("keys", "kv/config/", "feature-flags"),

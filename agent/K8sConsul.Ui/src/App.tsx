@@ -9,6 +9,7 @@ import { hasUnsavedEdit } from './unsaved';
 import { AccessControl } from './views/AccessControl';
 import { ClusterView } from './views/Cluster';
 import { Keys } from './views/Keys';
+import { Intentions } from './views/mesh/Intentions';
 import { NodeView } from './views/Node';
 import { Nodes } from './views/Nodes';
 import { ServiceView } from './views/Service';
@@ -18,6 +19,7 @@ const sections: Record<string, string> = {
   services: 'Services',
   nodes: 'Nodes',
   kv: 'Key/Value',
+  intentions: 'Intentions',
   acls: 'Access control',
   cluster: 'Cluster',
 };
@@ -94,13 +96,15 @@ function View({ datacenter, section, parts }: ViewProps) {
       return parts[0] ? <NodeView datacenter={datacenter} name={parts[0]} /> : <Nodes datacenter={datacenter} />;
     case 'kv':
       return <Keys datacenter={datacenter} parts={parts} />;
+    case 'intentions':
+      return <Intentions datacenter={datacenter} parts={parts} />;
     case 'acls':
       return <AccessControl datacenter={datacenter} parts={parts.filter(Boolean)} />;
     case 'cluster':
       return <ClusterView datacenter={datacenter} />;
     default:
       return parts[0]
-        ? <ServiceView datacenter={datacenter} name={parts[0]} instance={parts[1] === 'instances' ? parts.slice(2, 4) : []} />
+        ? <ServiceView datacenter={datacenter} name={parts[0]} parts={parts.slice(1)} />
         : <Services datacenter={datacenter} />;
   }
 }

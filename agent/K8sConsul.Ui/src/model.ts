@@ -14,6 +14,9 @@ export interface ServiceSummary {
   ChecksWarning: number;
   ChecksCritical: number;
   ExternalSources: string[] | null;
+  ProxyFor?: string[];
+  ConnectedWithProxy?: boolean;
+  ConnectNative?: boolean;
 }
 
 export interface Check {
@@ -43,6 +46,7 @@ export interface Service {
   Tags: string[] | null;
   Address: string;
   Port: number;
+  Proxy?: { DestinationServiceID?: string };
   Meta: Record<string, string> | null;
 }
 

@@ -9,6 +9,7 @@ import { Loaded, Trouble } from '../parts/Notices';
 import { StatusIcon, StatusMark } from '../parts/Status';
 import { distancesFrom, type Coordinate, type Distance } from '../roundTrips';
 import { to } from '../router';
+import { groupSidecars } from '../sidecars';
 
 interface NodeServices {
   Node: Node;
@@ -54,11 +55,12 @@ function ServicesOfNode({ datacenter, services, checks }: { datacenter: string; 
       <table>
         <thead><tr><th scope="col">Service</th><th scope="col">ID</th><th scope="col">Port</th><th scope="col">Tags</th></tr></thead>
         <tbody>
-          {services.map((service) => (
+          {groupSidecars(services).map(({ service, sidecarIds }) => (
             <tr key={service.ID}>
               <td>
-                <StatusIcon status={statusOf(checks.filter((check) => check.ServiceID === service.ID || check.ServiceID === ''))} />{' '}
+                <StatusIcon status={statusOf(checks.filter((check) => ['', service.ID, ...sidecarIds].includes(check.ServiceID)))} />{' '}
                 <a href={to([datacenter, 'services', service.Service])}>{service.Service}</a>
+                {sidecarIds.length > 0 && <> <span class="tag l7">in mesh</span></>}
               </td>
               <td><code>{service.ID}</code></td>
               <td>{service.Port || ''}</td>

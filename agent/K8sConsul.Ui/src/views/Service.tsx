@@ -8,6 +8,11 @@ import { Loaded } from '../parts/Notices';
 import { Search, StatusFilter, countStatuses } from '../parts/Search';
 import { StatusMark } from '../parts/Status';
 import { to, useQueryValue } from '../router';
+import { withSidecars, type MeshInstance } from '../sidecars';
+import { IntentionList } from './mesh/Intentions';
+import { Topology } from './mesh/Topology';
+
+const tabs = { instances: 'Instances', topology: 'Topology', intentions: 'Intentions' };
 
 /** More of them are drawn when asked for: an instance has no fixed height. */
 const firstMost = 100;
@@ -15,33 +20,49 @@ const firstMost = 100;
 interface Props {
   datacenter: string;
   name: string;
-  /** Node and ID of one instance, when the address names it. */
-  instance: string[];
+  /** The rest of the address: a tab, and below "instances" the node and ID of one instance. */
+  parts: string[];
 }
 
-export function ServiceView({ datacenter, name, instance }: Props) {
+export function ServiceView({ datacenter, name, parts }: Props) {
   const live = useLive<Instance[]>(apiPath(datacenter, ['health', 'service', name]));
-  const [node, id] = instance;
+  const tab = Object.keys(tabs).find((known) => known === parts[0]) ?? 'instances';
+  const kindOf = (all: Instance[]) => (all[0]?.Service.Kind === 'ingress-gateway' ? 'ingress-gateway' : '');
   return (
     <>
       <p class="path"><a href={to([datacenter, 'services'])}>Services</a></p>
       <h1>{name}</h1>
-      <Loaded live={live} missing="">
-        {(all) =>
-          all.length === 0 ? <p class="empty">This service has no instance.</p>
-          : node === undefined ? <Instances datacenter={datacenter} instances={all} />
-          : (
-            <>
-              <p><a href={to([datacenter, 'services', name])}>All {count(all.length, 'instance')}</a></p>
-              <InstanceList datacenter={datacenter} instances={all.filter((one) => one.Node.Node === node && (id === undefined || one.Service.ID === id))} />
-            </>
-          )}
-      </Loaded>
+      <nav class="tabs" aria-label="Service">
+        {Object.entries(tabs).map(([key, title]) => (
+          <a key={key} href={to([datacenter, 'services', name, key])} aria-current={tab === key ? 'page' : undefined}>{title}</a>
+        ))}
+      </nav>
+      {tab === 'intentions' ? <IntentionList datacenter={datacenter} service={name} /> : (
+        <Loaded live={live} missing="">
+          {(all) => tab === 'topology'
+            ? <Topology datacenter={datacenter} name={name} kind={kindOf(all)} />
+            : <InstancesTab datacenter={datacenter} name={name} parts={parts} instances={all} />}
+        </Loaded>
+      )}
     </>
   );
 }
 
-function Instances({ datacenter, instances }: { datacenter: string; instances: Instance[] }) {
+function InstancesTab({ datacenter, name, parts: [, node, id], instances }: Props & { instances: Instance[] }) {
+  const proxies = useLive<Instance[]>(apiPath(datacenter, ['health', 'connect', name]));
+  const all = useMemo(() => withSidecars(instances, proxies.data ?? []), [instances, proxies.data]);
+  const isChosen = (one: Instance) => one.Node.Node === node && (id === undefined || one.Service.ID === id);
+  return all.length === 0 ? <p class="empty">This service has no instance.</p>
+    : node === undefined ? <Instances datacenter={datacenter} instances={all} />
+    : (
+      <>
+        <p><a href={to([datacenter, 'services', name])}>All {count(all.length, 'instance')}</a></p>
+        <InstanceList datacenter={datacenter} instances={all.filter(isChosen)} />
+      </>
+    );
+}
+
+function Instances({ datacenter, instances }: { datacenter: string; instances: MeshInstance[] }) {
   const [text, setText] = useQueryValue('filter');
   const [status, setStatus] = useQueryValue('status');
   const [all, setAll] = useQueryValue('all');
@@ -65,7 +86,7 @@ function Instances({ datacenter, instances }: { datacenter: string; instances: I
   );
 }
 
-function InstanceList({ datacenter, instances }: { datacenter: string; instances: Instance[] }) {
+function InstanceList({ datacenter, instances }: { datacenter: string; instances: MeshInstance[] }) {
   if (instances.length === 0) {
     return <p class="empty">No instance matches.</p>;
   }
@@ -82,6 +103,7 @@ function InstanceList({ datacenter, instances }: { datacenter: string; instances
             of={{
               Node: <a href={to([datacenter, 'nodes', instance.Node.Node])}>{instance.Node.Node}</a>,
               Address: <code>{addressOf(instance)}</code>,
+              Sidecar: instance.Sidecar && <a href={to([datacenter, 'services', instance.Sidecar.Service])}>{instance.Sidecar.ID}</a>,
               Tags: instance.Service.Tags?.length ? <Tags tags={instance.Service.Tags} /> : undefined,
               ...instance.Service.Meta,
             }}

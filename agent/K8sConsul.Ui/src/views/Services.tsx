@@ -9,6 +9,7 @@ import { Rows } from '../parts/Rows';
 import { Search, StatusFilter, countStatuses } from '../parts/Search';
 import { StatusIcon } from '../parts/Status';
 import { to, usePlace, useQueryValue } from '../router';
+import { withoutSidecars } from '../sidecars';
 
 /** A menu of more is no help; the search finds tags too. */
 const tagsMax = 200;
@@ -22,7 +23,7 @@ export function Services({ datacenter }: { datacenter: string }) {
     <>
       <h1>Services</h1>
       <Loaded live={live} missing="The servers are of a release that cannot list services here yet.">
-        {(services) => <ServiceList datacenter={datacenter} services={services} isWhole={services !== first?.services} />}
+        {(services) => <ServiceList datacenter={datacenter} all={services} isWhole={services !== first?.services} />}
       </Loaded>
     </>
   );
@@ -52,7 +53,8 @@ function useFirst(datacenter: string): First | undefined {
   return first?.datacenter === datacenter ? first : undefined;
 }
 
-function ServiceList({ datacenter, services, isWhole }: { datacenter: string; services: ServiceSummary[]; isWhole: boolean }) {
+function ServiceList({ datacenter, all, isWhole }: { datacenter: string; all: ServiceSummary[]; isWhole: boolean }) {
+  const services = useMemo(() => withoutSidecars(all), [all]);
   const [text, setText] = useQueryValue('filter');
   const [status, setStatus] = useQueryValue('status');
   const [tag, setTag] = useQueryValue('tag');
@@ -100,6 +102,7 @@ function ServiceRow({ datacenter, service }: { datacenter: string; service: Serv
       <a class="name" href={to([datacenter, 'services', service.Name])}>{service.Name}</a>
       <span class="more">
         {service.Kind && <span class="tag">{service.Kind}</span>}
+        {(service.ConnectedWithProxy || service.ConnectNative) && <span class="tag l7">in mesh</span>}
         {service.ExternalSources?.map((source) => <span key={source} class="muted">{source}</span>)}
         <Tags tags={service.Tags} most={4} />
       </span>

@@ -1,0 +1,38 @@
+// Lists show a sidecar proxy as a part of its service. A proxy whose service is not in the list keeps its own row.
+import type { Instance, Service, ServiceSummary } from './model';
+
+export interface MeshInstance extends Instance {
+  Sidecar?: Service;
+}
+
+/** The servers count a sidecar's checks for its service too. */
+export function withoutSidecars(services: ServiceSummary[]): ServiceSummary[] {
+  const names = new Set(services.filter((service) => service.ConnectedWithProxy).map((service) => service.Name));
+  return services.filter(({ Kind, Name, ProxyFor }) =>
+    Kind !== 'connect-proxy' || !(ProxyFor ?? [Name.replace(/(-sidecar)?-proxy$/, '')]).every((name) => names.has(name)));
+}
+
+/** Gives each instance its sidecar, and the sidecar's checks. */
+export function withSidecars(instances: Instance[], proxies: Instance[]): MeshInstance[] {
+  const sidecars = new Map(proxies.map((proxy) => [`${proxy.Node.Node}/${proxy.Service.Proxy?.DestinationServiceID ?? ''}`, proxy]));
+  return instances.map((instance) => {
+    const sidecar = sidecars.get(`${instance.Node.Node}/${instance.Service.ID}`);
+    return sidecar
+      ? { ...instance, Sidecar: sidecar.Service, Checks: [...instance.Checks, ...sidecar.Checks.filter((check) => check.ServiceID)] }
+      : instance;
+  });
+}
+
+/** The services of one node, each with the IDs of its sidecars. */
+export function groupSidecars(services: Service[]): { service: Service; sidecarIds: string[] }[] {
+  const groups = new Map(services.map((service) => [service.ID, { service, sidecarIds: [] as string[] }]));
+  for (const { ID, Proxy } of services) {
+    const group = groups.get(Proxy?.DestinationServiceID ?? '');
+    if (group && !group.service.Kind) {
+      group.sidecarIds.push(ID);
+      groups.delete(ID);
+    }
+  }
+
+  return [...groups.values()];
+}
