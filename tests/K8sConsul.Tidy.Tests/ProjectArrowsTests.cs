@@ -41,8 +41,8 @@ public sealed class ProjectArrowsTests
         ["K8sConsul.Kubernetes"] = [],
         ["K8sConsul.Controllers"] = [],
         ["K8sConsul.Entities"] = ["K8sConsul.Controllers"],
-        ["K8sConsul.Crds"] = ["K8sConsul.Entities"],
-        ["K8sConsul.Operator"] = ["K8sConsul.Controllers", "K8sConsul.Entities", "K8sConsul.Contracts", "K8sConsul.Tracing"],
+        ["K8sConsul.Crds"] = ["K8sConsul.Entities", "K8sConsul.Operator"],
+        ["K8sConsul.Operator"] = ["K8sConsul.Controllers", "K8sConsul.Entities", "K8sConsul.Contracts", "K8sConsul.Mesh", "K8sConsul.Tracing"],
         ["K8sConsul.Ui"] = [],
         ["K8sConsul.Agent"] =
         [
@@ -53,6 +53,7 @@ public sealed class ProjectArrowsTests
         ["K8sConsul.Registrator"] =
         [
             "K8sConsul.Controllers", "K8sConsul.Contracts", "K8sConsul.Go", "K8sConsul.Logging", "K8sConsul.Template", "K8sConsul.Tracing",
+            "K8sConsul.Entities",
         ],
     };
 
