@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Tests.Support;
 using Microsoft.AspNetCore.Http;
@@ -78,6 +79,22 @@ public sealed class RoutingTests : MeshTest
         using HttpResponseMessage response = await SkipPausesAsync(Client.PostAsync("/", new StringContent(body)));
 
         Assert.Equal($"{attempts} POST / {body}", await response.Content.ReadAsStringAsync());
+    }
+
+    [Fact]
+    public async Task One_connect_timeout_frees_all_requests_that_wait_for_a_silent_instance()
+    {
+        Sidecar silent = AddSidecar("db", 0);
+        await silent.Plane.DisposeAsync();
+        using var port = new TcpListener(IPAddress.Loopback, silent.Port);
+        port.Start();
+        Apply(Http);
+        Task<string[]> calls = Task.WhenAll(Enumerable.Range(0, 4).Select(_ => CallAsync()));
+        using Socket accepted = await port.AcceptSocketAsync().InTimeAsync();
+
+        Time.Advance(TimeSpan.FromSeconds(5));
+
+        Assert.Equal(["503 upstream connect error"], (await calls).Distinct());
     }
 
     [Fact]

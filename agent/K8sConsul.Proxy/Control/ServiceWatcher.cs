@@ -24,7 +24,8 @@ internal sealed class ServiceWatcher
 
     // Guards the fields below, and keeps snapshots in order.
     private readonly Lock _lock = new();
-    private volatile ProxyConfig? _config;
+    private ProxyConfig? _config;
+    private HashSet<InstanceQuery> _watched = [];
     private ConnectRoots? _roots;
     private ConnectLeaf? _leaf;
     private Credentials? _credentials;
@@ -79,21 +80,20 @@ internal sealed class ServiceWatcher
     private async Task WatchInstancesAsync()
     {
         await using var watcher = new InstanceWatcher(_session, SetInstances);
-        HashSet<InstanceQuery> watched = [];
-        await foreach (bool changed in _queriesChanged.Reader.ReadAllAsync())
+        while (await _queriesChanged.Reader.WaitToReadAsync() && _queriesChanged.Reader.TryRead(out _))
         {
-            // A query stays watched while a route has it: its cluster is loaded, and would not ask again.
-            ProxyConfig config = _config!;
-            watched =
-            [
-                .. config.Clusters.Select(static cluster => cluster.Query)
-                    .Where(query => _demanded.TryRemove(query, out _) || watched.Contains(query) || !config.OnDemand.Contains(query)),
-            ];
-            await watcher.SetAsync(watched);
             lock (_lock)
             {
-                _instances = _instances.RemoveRange(_instances.Keys.Except(watched));
+                // A query stays watched while a route has it: its cluster is loaded, and would not ask again.
+                _watched =
+                [
+                    .. _config!.Clusters.Select(static cluster => cluster.Query)
+                        .Where(query => _demanded.TryRemove(query, out _) || _watched.Contains(query) || !_config.OnDemand.Contains(query)),
+                ];
+                _instances = _instances.RemoveRange(_instances.Keys.Except(_watched));
             }
+
+            await watcher.SetAsync(_watched);
         }
     }
 
@@ -143,8 +143,13 @@ internal sealed class ServiceWatcher
     }
 
     /// <summary>A failed query keeps its instances. Without any it counts as empty, so that failover and readiness proceed.</summary>
-    private void SetInstances(InstanceQuery query, IReadOnlyList<CatalogInstance>? instances) =>
-        Change(() => _instances = _instances.SetItem(query, instances ?? _instances.GetValueOrDefault(query) ?? []));
+    private void SetInstances(InstanceQuery query, IReadOnlyList<CatalogInstance>? instances) => Change(() =>
+    {
+        if (_watched.Contains(query))
+        {
+            _instances = _instances.SetItem(query, instances ?? _instances.GetValueOrDefault(query) ?? []);
+        }
+    });
 
     private void Change(Action change)
     {

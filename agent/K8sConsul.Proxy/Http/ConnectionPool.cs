@@ -14,6 +14,9 @@ internal sealed class ConnectionPool(Func<bool, CancellationToken, Task<Stream>>
     private int _users;
     private bool _retired;
 
+    /// <summary>After this much silence an HTTP/2 connection with requests is pinged, and closed if no answer comes.</summary>
+    public TimeSpan PingDelay { get; init; } = Timeout.InfiniteTimeSpan;
+
     /// <summary>Each call needs one of <see cref="Release"/>.</summary>
     public HttpMessageInvoker Acquire()
     {
@@ -27,6 +30,8 @@ internal sealed class ConnectionPool(Func<bool, CancellationToken, Task<Stream>>
                 AllowAutoRedirect = false,
                 ActivityHeadersPropagator = null,
                 EnableMultipleHttp2Connections = true,
+                KeepAlivePingDelay = PingDelay,
+                KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
                 MaxResponseDrainSize = 0,
                 MaxResponseHeadersLength = HttpServer.HeaderKilobytesMax,
                 PooledConnectionIdleTimeout = idleTimeout,

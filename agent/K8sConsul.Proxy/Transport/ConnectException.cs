@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 
 namespace K8sConsul.Proxy.Transport;
 
@@ -13,7 +14,11 @@ internal sealed class ConnectException : IOException
     public ConnectException(EndPoint address, Exception cause)
         : base($"connect to {address}: {(cause is OperationCanceledException ? "timed out" : cause.GetBaseException().Message)}")
     {
+        TimedOut = cause is OperationCanceledException or SocketException { SocketErrorCode: SocketError.HostUnreachable };
     }
+
+    /// <summary>The attempt waited in vain, for the peer or for the resolution of its link address.</summary>
+    public bool TimedOut { get; }
 
     /// <summary>The peer is healthy, but needs HTTP/1.1 in place of HTTP/2.</summary>
     public bool NeedsHttp1 { get; init; }

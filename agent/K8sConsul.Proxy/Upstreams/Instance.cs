@@ -36,9 +36,12 @@ internal class Backend(string name)
 internal sealed class Instance : Backend
 {
     private static readonly TimeSpan _idleTimeout = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan _pingDelay = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan _timeoutMemory = TimeSpan.FromSeconds(1);
 
     private readonly ClusterConfig _cluster;
     private readonly ServiceContext _service;
+    private long _timedOutAt;
 
     public Instance(InstanceAddress address, ClusterConfig cluster, ServiceContext service)
         : base(address.EndPoint.ToString()!)
@@ -46,7 +49,11 @@ internal sealed class Instance : Backend
         _cluster = cluster;
         _service = service;
         Address = address;
-        Pool = new ConnectionPool(ConnectHttpAsync, _idleTimeout);
+        Pool = new ConnectionPool(ConnectHttpAsync, _idleTimeout)
+        {
+            // Only then is the peer of an HTTP/2 connection certain to be our proxy. A gRPC server disconnects clients that ping often.
+            PingDelay = cluster.Protocol == Protocol.Http ? _pingDelay : Timeout.InfiniteTimeSpan,
+        };
     }
 
     public InstanceAddress Address { get; }
@@ -58,8 +65,7 @@ internal sealed class Instance : Backend
 
     private async Task<Stream> ConnectHttpAsync(bool http2, CancellationToken cancellationToken)
     {
-        bool isNative = _cluster.Protocol == Protocol.Http2;
-        (Link link, Greeting greeting) = await MeshTls.ConnectAsync(Address, _cluster, http2 && isNative, _service, cancellationToken);
+        (Link link, Greeting greeting) = await ConnectAsync(http2 && _cluster.Protocol == Protocol.Http2, cancellationToken);
         Multiplexes = greeting == Greeting.Http;
         if (greeting == Greeting.Http || (greeting == Greeting.Opaque && (!http2 || _cluster.Protocol != Protocol.Http)))
         {
@@ -70,5 +76,28 @@ internal sealed class Instance : Backend
         throw greeting == Greeting.Denied
             ? new ConnectException($"an intention denies connections to {Address.Service}")
             : new ConnectException($"{Address.EndPoint} does not take HTTP/2") { NeedsHttp1 = true };
+    }
+
+    /// <summary>
+    /// The HTTP/2 client opens one connection at a time, and a failure ends only one of the waiting requests. The others must not
+    /// each wait for a timeout of their own.
+    /// </summary>
+    private async Task<(Link, Greeting)> ConnectAsync(bool offerHttp2, CancellationToken cancellationToken)
+    {
+        TimeProvider time = _service.Runtime.Time;
+        if (_timedOutAt != 0 && time.GetElapsedTime(_timedOutAt) < _timeoutMemory)
+        {
+            throw new ConnectException($"connect to {Address.EndPoint}: timed out");
+        }
+
+        try
+        {
+            return await MeshTls.ConnectAsync(Address, _cluster, offerHttp2, _service, cancellationToken);
+        }
+        catch (ConnectException failure) when (failure.TimedOut)
+        {
+            _timedOutAt = time.GetTimestamp();
+            throw;
+        }
     }
 }
