@@ -1,0 +1,54 @@
+namespace K8sConsul.EndToEnd.Tests.MeshProxy;
+
+public sealed class ProxyCommandTests
+{
+    /// <summary>The agent's own HTTP API serves as the application.</summary>
+    [Fact]
+    [Tier(Tier.Ci)]
+    public async Task Proxies_from_flags_register_serve_a_service_and_a_prepared_query_and_deregister()
+    {
+        using var shell = new Shell(AgentProcess.Program);
+        await using var agent = new AgentProcess("agent", shell.Directory, "-dev");
+        await agent.StartWithLeaderAsync();
+        using var query = new StringContent("""{"Name": "nearest", "Service": {"Service": "db"}}""");
+        (await agent.Http.PostAsync("/v1/query", query)).EnsureSuccessStatusCode();
+        (string api, int[] ports) = ($"{agent.Address}:{agent.HttpPort}", Ports.Take(3));
+        BackgroundProcess Start(string flags) => new(AgentProcess.Program, $"connect proxy -http-addr {api} {flags}".Split(' '));
+
+        await using BackgroundProcess db = Start($"-service db -listen 127.0.0.1:{ports[0]} -service-addr {api} -register");
+        await using BackgroundProcess web = Start($"-service web -upstream db:{ports[1]} -upstream nearest.query:{ports[2]}");
+
+        foreach (int port in ports[1..])
+        {
+            await web.WaitUntilAsync(
+                "the upstream responds",
+                async () => (await shell.RunAsync($"curl -s 127.0.0.1:{port}/v1/agent/services")).Output.Contains("db-proxy"));
+        }
+
+        await db.SignalAsync("TERM");
+        Assert.Equal(0, await db.WaitForExitAsync());
+        Assert.Contains("==> Consul Connect proxy shutdown", db.Log);
+        Assert.DoesNotContain("no effect", db.Log + web.Log);
+        Assert.DoesNotContain("db-proxy", await agent.Http.GetStringAsync("/v1/agent/services"));
+        Assert.Equal(
+            new ShellResult(1, "", "==> Error preparing configuration: No sidecar proxy registered for nope\n"),
+            await shell.RunAsync($"consul connect proxy -http-addr {api} -sidecar-for nope"));
+    }
+
+    [Fact]
+    [Tier(Tier.Full)]
+    public async Task Redirected_traffic_passes_the_proxy_over_IPv4_and_IPv6()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess && File.Exists("/proc/net/if_inet6"), "needs root and IPv6");
+        using var shell = new Shell(AgentProcess.Program);
+
+        ShellResult result = await shell.RunAsync(
+            "unshare --net --pid --fork --kill-child --mount-proc bash \"$SCRIPT\"",
+            ("SCRIPT", Checkout.File("tests/K8sConsul.EndToEnd.Tests/MeshProxy/transparent.sh")));
+
+        Assert.True(result.ExitCode == 0, result.Output + result.Error);
+        Assert.Equal(
+            "excluded: hello hello\nplaintext: refused refused\njumps: 4\npassthrough: hello hello\nmesh only: hello refused\n",
+            result.Output);
+    }
+}
