@@ -9,7 +9,7 @@ namespace K8sConsul.Agent.Membership;
 /// </summary>
 public sealed partial class GossipPool
 {
-    /// <summary>To HashiCorp's agents a member is no server if an <c>ft_</c> tag is not a number. All our releases ignore this one.</summary>
+    /// <summary>To HashiCorp's agents a member is no server if an <c>ft_</c> tag is not a number. Our releases ignore this one.</summary>
     private const string NotTheirServerTag = "ft_product";
 
     /// <inheritdoc cref="GossipPoolOptions.ForeignServers"/>

@@ -46,7 +46,8 @@ internal sealed partial class HashiCorpConnections(IRpcTls? tls, TimeProvider ti
 
     private async Task RejectAsync(ConnectionContext connection)
     {
-        CancellationToken stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default;
+        CancellationToken stopping =
+            connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default;
         using var lifetime = new CancellationTokenSource(ConnectionLifetime, time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(lifetime.Token, stopping);
         try
@@ -160,7 +161,8 @@ internal sealed partial class HashiCorpConnections(IRpcTls? tls, TimeProvider ti
         }
     }
 
-    [LoggerMessage(1146, LogLevel.Error, "rejected RPC from an agent that runs HashiCorp's Consul. " + HashiCorpRpc.Advice + ": from={From}")]
+    [LoggerMessage(
+        1146, LogLevel.Error, "rejected RPC from an agent that runs HashiCorp's Consul. " + HashiCorpRpc.Advice + ": from={From}")]
     private partial void LogRejected(IPAddress? from);
 
     [LoggerMessage(1147, LogLevel.Debug, "closed a connection in another RPC protocol: from={From} reason={Reason}")]

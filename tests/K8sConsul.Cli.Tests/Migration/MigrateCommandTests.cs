@@ -74,8 +74,8 @@ public sealed class MigrateCommandTests
         await using var target = new ScriptedServer(isOurs: true, state, state);
 
         await RunAsync("finish", 2, "Missing: node \"gone\"", "-http-addr=" + target.Address);
-        await RunAsync("finish", 2, "Removed: node \"gone\"\nNot synced: node \"slow\"", "-http-addr=" + target.Address, "-remove-missing");
-        Assert.Single(target.Requests, request => request.StartsWith("PUT", StringComparison.Ordinal));
+        await RunAsync("finish", 0, "Removed: node \"gone\"\nJoined: node \"slow\"", "-http-addr=" + target.Address, "-remove-missing");
+        Assert.Equal(["GET", "PUT", "GET", "PUT", "PUT"], target.Requests.Select(request => request[..3]));
     }
 
     [Theory]
@@ -90,7 +90,10 @@ public sealed class MigrateCommandTests
 
     private static Task CopyAsync(ScriptedServer source, ScriptedServer target, int exitCode, string expected, params string[] flags) =>
         RunAsync("run", exitCode, expected,
-            ["-http-addr=" + source.Address, "-token=of-source", "-target-http-addr=" + target.Address, "-target-token=of-target", .. flags]);
+        [
+            "-http-addr=" + source.Address, "-token=of-source",
+            "-target-http-addr=" + target.Address, "-target-token=of-target", .. flags,
+        ]);
 
     private static async Task RunAsync(string name, int exitCode, string expected, params string[] arguments)
     {

@@ -4,7 +4,7 @@ using K8sConsul.MessagePack;
 
 namespace K8sConsul.Cli.Commands.Migration;
 
-/// <summary>A MessagePack map with all its fields. The state's typed records would drop the unknown ones, which a migration must report.</summary>
+/// <summary>A MessagePack map with all its fields. Typed records drop the unknown ones, which a migration must report.</summary>
 /// <remarks>A value is null, a bool, a number, bytes (also for text), a list of values or a map. A string is stored as its bytes.</remarks>
 internal sealed class Fields
 {

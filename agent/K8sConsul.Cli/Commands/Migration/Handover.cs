@@ -7,7 +7,7 @@ namespace K8sConsul.Cli.Commands.Migration;
 /// <remarks>
 /// The leaders of both products remove a node that has <c>serfHealth</c> and is not a member, and with it its services, sessions and
 /// locks. So that check is replaced by <see cref="PendingCheck"/>. When the agent joins, the leader adds <c>serfHealth</c> again, and the
-/// agent's anti-entropy removes the check that it does not know.
+/// agent's anti-entropy or <see cref="MigrateFinishCommand"/> removes the placeholder.
 /// </remarks>
 internal static class Handover
 {

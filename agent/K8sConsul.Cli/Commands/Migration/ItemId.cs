@@ -69,7 +69,7 @@ internal readonly record struct ItemId(string Kind, string Name, string Node = "
         }
     }
 
-    /// <summary>The ID of a session or query grants access to it, and old IDs of CA keys contain the key. Only their start is shown.</summary>
+    /// <summary>Shortens IDs that are secrets: those of sessions and queries, and old IDs of CA keys.</summary>
     public override string ToString() => Kind switch
     {
         Session or Query or CaKey => $"{Kind} {GoText.Quote(Name[..Math.Min(Name.Length, 8)] + "...")}",

@@ -70,7 +70,8 @@ internal sealed class LegacyAcls(StateArchive archive, DatacenterSettings settin
             return;
         }
 
-        AclAccess inItsPlace = AccessOf(holders, AclResource.Operator) ?? (settings.AclDefault == "allow" ? AclAccess.Write : AclAccess.Deny);
+        AclAccess inItsPlace = AccessOf(holders, AclResource.Operator)
+            ?? (settings.AclDefault == "allow" ? AclAccess.Write : AclAccess.Deny);
 
         // A later login may combine this role with any other.
         bool mayGain = id.Kind == ItemId.Role && _bindsRoles && _roles.Any(

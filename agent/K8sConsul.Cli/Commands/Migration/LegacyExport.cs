@@ -65,6 +65,10 @@ internal sealed class LegacyExport(StateArchive source, DatacenterSettings setti
                 break;
             case ItemId.BindingRule:
                 return _acls.KeepsBindingRule(id, item);
+            case ItemId.CaRoot:
+                // Consul derives the end of a former root from RotatedOutAt.
+                item.Remove("TrustedUntil");
+                break;
             case ItemId.Query:
                 ConvertFailover(item.Map("Service").Map("Failover"));
                 break;

@@ -19,6 +19,7 @@ internal sealed class MigrateFinishCommand : MigrateCommand
 
           Lists the nodes whose agents have not joined the new servers. Such a node
           keeps its services, last health status and locks until it is removed.
+          The other nodes lose the placeholder check "_migration".
 
           It needs the address of a new server and a management token. The exit code is
           2 while nodes are missing.
@@ -43,8 +44,10 @@ internal sealed class MigrateFinishCommand : MigrateCommand
             var node = new ItemId(ItemId.NodeKind, check.Node);
             if (state.HasAgent(check.Node))
             {
-                Terminal.Print($"Not synced: {node} is a member; check that its agent runs the servers' product and has a valid token");
-                isComplete = false;
+                // Consul 1.8.7 removes unknown checks with its default token, which usually lacks the permission.
+                var placeholder = new CatalogDeregistration { Node = check.Node, CheckID = check.Name };
+                target.Send($"removing {check} from", CatalogApi.Deregister(placeholder));
+                Terminal.Print($"Joined: {node}");
             }
             else if (_removeMissing.Value)
             {
