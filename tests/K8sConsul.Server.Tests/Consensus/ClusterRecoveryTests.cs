@@ -50,6 +50,18 @@ public sealed class ClusterRecoveryTests : IDisposable
     }
 
     [Fact]
+    public async Task The_later_log_store_of_the_real_program_is_refused_untouched()
+    {
+        string wal = Directory.CreateDirectory(Path.Combine(_directory.Path, "wal")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(wal, "wal-meta.db"), "bolt", Token);
+        await File.WriteAllTextAsync(Path.Combine(wal, "00000000000000000001-0000000000000000.wal"), "log", Token);
+
+        RecoveryException refused = await Assert.ThrowsAsync<RecoveryException>(OpenAsync);
+        Assert.Contains("consul migrate run", refused.Message, StringComparison.Ordinal);
+        Assert.Equal(3, Directory.GetFileSystemEntries(_directory.Path, "*", SearchOption.AllDirectories).Length);
+    }
+
+    [Fact]
     public async Task Without_the_file_nothing_happens()
     {
         await (await OpenAsync()).DisposeAsync();
