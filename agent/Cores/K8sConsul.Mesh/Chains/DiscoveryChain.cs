@@ -33,9 +33,6 @@ public sealed partial record DiscoveryChain
 
     [MeshField("AutoVirtualIPs")]
     public IReadOnlyList<string> AutoVirtualIps { get; init; } = [];
-
-    [MeshField("ManualVirtualIPs")]
-    public IReadOnlyList<string> ManualVirtualIps { get; init; } = [];
 }
 
 /// <summary>The body of <c>/v1/discovery-chain</c>.</summary>

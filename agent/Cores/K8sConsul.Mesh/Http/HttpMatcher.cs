@@ -60,7 +60,7 @@ public sealed class HttpMatcher
     }
 
     /// <summary>Finds the first parameter of that name. Neither names nor values are decoded, as in Envoy.</summary>
-    public static bool TryFindParameter(ReadOnlySpan<char> query, string name, out ReadOnlySpan<char> value)
+    private static bool TryFindParameter(ReadOnlySpan<char> query, string name, out ReadOnlySpan<char> value)
     {
         foreach (Range range in query.Split('&'))
         {

@@ -20,10 +20,6 @@ public static class MeshJson
     public static T Parse<T>(ReadOnlySpan<byte> json, bool strict = false)
         where T : IMeshRecord<T> => MeshTree.Decode<T>(ParseTree(json), strict);
 
-    public static IReadOnlyList<T> ParseList<T>(ReadOnlySpan<byte> json)
-        where T : IMeshRecord<T> =>
-        MeshTree.Decode(ParseTree(json), strict: false, static list => list.AsList(static item => item.AsRecord<T>()));
-
     /// <summary>See <see cref="MeshTree"/> for the types. Of a repeated key the last value counts, as in Go.</summary>
     public static object? ParseTree(ReadOnlySpan<byte> json) => Read(json, DepthMax);
 

@@ -21,7 +21,7 @@ public static class MeshTree
     /// <summary>The tree of Consul's JSON for a record, or for a list or map that contains records.</summary>
     public static object? Encode(object? value) => Encode(value, stored: false);
 
-    internal static T Decode<T>(object? tree, bool strict, Func<InputValue, T> decode)
+    private static T Decode<T>(object? tree, bool strict, Func<InputValue, T> decode)
     {
         var errors = new DecodeErrors(strict);
         T result = decode(new InputValue(tree, string.Empty, errors));
