@@ -11,7 +11,9 @@ public sealed partial class KubernetesTests
     private const string Ready = "kubectl wait consulcluster/consul --for=condition=Ready --timeout=280s";
 
     /// <summary>Nobody types faster than a new kind is served, but a test does.</summary>
-    private const string CrdsAreServed = "kubectl wait crd --all --for=condition=Established";
+    /// <remarks>kubectl wait fails at once for a CRD that has no conditions yet.</remarks>
+    private const string CrdsAreServed =
+        "timeout 60 sh -c 'until kubectl wait crd --all --for=condition=Established; do sleep 1; done'";
 
     /// <summary>How long the API server is away: as docs/kubernetes.md says with 120, shorter in CI.</summary>
     private static readonly TimeSpan s_absence =
