@@ -25,10 +25,17 @@ internal sealed class CatalogAgent(HttpAgent local, string node) : IAgent
 
     public async Task WriteAsync(AgentWrite write, CancellationToken stop)
     {
+        if (write is Register { Registration: ({ Kind.Length: > 0 } or { Connect.Native: true }) and var member })
+        {
+            await RegisterInMeshAsync(member, stop).ConfigureAwait(false);
+            return;
+        }
+
         List<TxnOperation> operations = write switch
         {
             Deregister => [Operation("delete", new NodeService { ID = write.ServiceId, Service = _services[write.ServiceId].Service })],
-            Register { Registration: var service } => [Operation("set", AsOfCatalog(service)), .. NewChecks(service)],
+            Register { Registration: var service } =>
+                [Operation("set", AsOfCatalog(service)), .. NewChecks(service).Select(check => Operation("set", check))],
             DropCheck drop => [Operation("delete", _checks[drop.CheckId])],
             Report report => [Operation("set", Updated(report.Check))],
             _ => throw new UnreachableException($"{write.GetType().Name} is no write"),
@@ -39,10 +46,28 @@ internal sealed class CatalogAgent(HttpAgent local, string node) : IAgent
         }
     }
 
+    /// <summary>A transaction would drop the fields of the mesh. A registration keeps them, so the node is checked first.</summary>
+    private async Task RegisterInMeshAsync(ServiceRegistration service, CancellationToken stop)
+    {
+        if (await local.SendAsync(CatalogApi.Node(node), stop).ConfigureAwait(false) is null)
+        {
+            throw new ConsulException($"the node {node} is not in the catalog");
+        }
+
+        var registration = new CatalogRegistration
+        {
+            Node = node,
+            SkipNodeUpdate = true,
+            Service = AsOfCatalog(service),
+            Checks = [.. NewChecks(service)],
+        };
+        await local.SendAsync(CatalogApi.Register(registration), stop).ConfigureAwait(false);
+    }
+
     /// <summary>Nobody runs them until the agent is back, so they keep their initial status.</summary>
-    private IEnumerable<TxnOperation> NewChecks(ServiceRegistration service) => (service.Checks ?? [])
+    private IEnumerable<HealthCheck> NewChecks(ServiceRegistration service) => (service.Checks ?? [])
         .Where(check => !_checks.ContainsKey(check.CheckID!))
-        .Select(check => Operation("set", new HealthCheck
+        .Select(check => new HealthCheck
         {
             Node = node,
             CheckID = check.CheckID!,
@@ -50,7 +75,7 @@ internal sealed class CatalogAgent(HttpAgent local, string node) : IAgent
             Status = check.Status ?? HealthCheck.Critical,
             ServiceID = service.ID!,
             ServiceName = service.Name!,
-        }));
+        });
 
     private HealthCheck Updated(ReportedCheck report)
     {
