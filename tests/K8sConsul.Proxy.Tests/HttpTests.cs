@@ -47,6 +47,19 @@ public sealed class HttpTests : MeshTest
     }
 
     [Fact]
+    public async Task A_truncated_small_response_is_an_error()
+    {
+        await AddServiceAsync(context =>
+        {
+            context.Response.ContentLength = 10;
+            return context.Response.WriteAsync("half", context.RequestAborted);
+        });
+        Apply(Http);
+
+        Assert.Equal("503 upstream reset before headers", await CallAsync());
+    }
+
+    [Fact]
     public async Task A_caller_that_goes_away_cancels_the_request_in_the_application()
     {
         var arrived = new TaskCompletionSource<Task>();
@@ -83,6 +96,7 @@ public sealed class HttpTests : MeshTest
         Apply(Http);
 
         await CallAsync("GET /a?secret=1", $"traceparent: 00-{trace}-0123456789abcdef-01\r\nUser-Agent: \",\"x\r\n");
+        await Eventually.TrueAsync(() => spans.Count == 2 && Output.Length > 0, "the request is recorded");
         await Runtime.AccessLog.DisposeAsync();
 
         Activity inbound = Assert.Single(spans, span => span.Id == parent);

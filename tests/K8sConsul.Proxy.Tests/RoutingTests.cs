@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace K8sConsul.Proxy.Tests;
 
+[Tier(Tier.Ci)]
 public sealed class RoutingTests : MeshTest
 {
     [Fact]

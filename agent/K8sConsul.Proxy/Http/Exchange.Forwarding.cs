@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Net;
 using System.Runtime.CompilerServices;
 using K8sConsul.Proxy.Configuration;
@@ -31,6 +32,8 @@ internal sealed partial class Exchange
 {
     /// <summary>Never resolved: each pool connects to its own peer, and the request keeps its <c>Host</c>.</summary>
     private const string Origin = "http://localhost";
+
+    private const int SmallBodyBytesMax = 8 * 1024;
 
     private static readonly UriCreationOptions _verbatim = new() { DangerousDisablePathAndQueryCanonicalization = true };
     private static readonly ForwarderRequestConfig _http1 = new()
@@ -110,7 +113,7 @@ internal sealed partial class Exchange
                 return await SendAsync(pool, peer, http2: false, retry);
             }
 
-            (_outcome, _failure) = (Classify(error, cause), cause?.Message);
+            (_outcome, _failure, UpstreamStatus) = (Classify(error, cause), cause?.Message, 0);
         }
 
         if (_outcome == Outcome.Unprocessed)
@@ -177,6 +180,13 @@ internal sealed partial class Exchange
         await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken);
         HttpResponse response = httpContext.Response;
         Modify(response.Headers, ResponseHeaders);
+        if (UpstreamStatus == StatusCodes.Status200OK && response.ContentLength is > 0 and < SmallBodyBytesMax
+            && proxyResponse.RequestMessage is { Content: null } && HttpMethods.IsGet(_method) && _idleTimeout is null)
+        {
+            await CopySmallBodyAsync(proxyResponse, cancellationToken);
+            return false;
+        }
+
         if (UpstreamStatus == StatusCodes.Status101SwitchingProtocols)
         {
             _deadline?.StopTimer();
@@ -188,6 +198,33 @@ internal sealed partial class Exchange
         }
 
         return true;
+    }
+
+    /// <summary>Unlike YARP's copy this does not flush, so headers, body and the end of the stream leave in one write.</summary>
+    private async ValueTask CopySmallBodyAsync(HttpResponseMessage source, CancellationToken cancellationToken)
+    {
+        byte[] buffer = ArrayPool<byte>.Shared.Rent(SmallBodyBytesMax);
+        try
+        {
+            Stream body = await source.Content.ReadAsStreamAsync(cancellationToken);
+            int count = await body.ReadAtLeastAsync(buffer, SmallBodyBytesMax, throwOnEndOfStream: false, cancellationToken);
+            if (count != context.Response.ContentLength)
+            {
+                throw new IOException("the body differs from its Content-Length");
+            }
+
+            if (source.Version.Major == 2)
+            {
+                await TransformResponseTrailersAsync(context, source, cancellationToken);
+            }
+
+            await context.Response.StartAsync(CancellationToken.None);
+            context.Response.BodyWriter.Write(buffer.AsSpan(0, count));
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
     }
 
     private Outcome Classify(ForwarderError error, Exception? cause) => error switch

@@ -10,6 +10,9 @@ internal static class Relay
     /// <summary>The largest TLS record.</summary>
     private const int BufferBytes = 16 * 1024;
 
+    /// <summary>Kept while a connection is idle. Waiting without a buffer would pass through TLS twice for each message.</summary>
+    private const int SmallBufferBytes = 2048;
+
     /// <returns>The bytes received from the caller and sent to it.</returns>
     public static async Task<(long Received, long Sent)> RunAsync(Link caller, Link callee, TrafficMetrics metrics, CancellationToken abort)
     {
@@ -23,36 +26,34 @@ internal static class Relay
     {
         long total = 0;
         bool writing = false;
+        byte[] small = new byte[SmallBufferBytes];
+        byte[]? rented = null;
         try
         {
-            for (int count = 0; ; writing = false)
+            for (; ; writing = false)
             {
-                // After a large read more is probably waiting, and the small read-ahead buffer would only split it.
-                if (count < SocketStream.ReadAheadBytes)
+                byte[] buffer = rented ?? small;
+                int count = await from.Stream.ReadAsync(buffer);
+                writing = true;
+                if (count == 0)
                 {
-                    _ = await from.Stream.ReadAsync(Memory<byte>.Empty);
+                    await to.CloseWriteAsync();
+                    return total;
                 }
 
-                byte[] buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
-                try
-                {
-                    count = await from.Stream.ReadAsync(buffer);
-                    writing = true;
-                    if (count == 0)
-                    {
-                        await to.CloseWriteAsync();
-                        return total;
-                    }
-
-                    await to.Stream.WriteAsync(buffer.AsMemory(0, count));
-                }
-                finally
-                {
-                    ArrayPool<byte>.Shared.Return(buffer);
-                }
-
+                await to.Stream.WriteAsync(buffer.AsMemory(0, count));
                 total += count;
                 counter.Inc(count);
+
+                // After a large read another one is likely.
+                if (count >= small.Length)
+                {
+                    rented ??= ArrayPool<byte>.Shared.Rent(BufferBytes);
+                }
+                else
+                {
+                    Return(ref rented);
+                }
             }
         }
         catch (Exception failure) when (Link.IsFailure(failure))
@@ -65,6 +66,19 @@ internal static class Relay
             }
 
             return total;
+        }
+        finally
+        {
+            Return(ref rented);
+        }
+    }
+
+    private static void Return(ref byte[]? rented)
+    {
+        if (rented is not null)
+        {
+            ArrayPool<byte>.Shared.Return(rented);
+            rented = null;
         }
     }
 }

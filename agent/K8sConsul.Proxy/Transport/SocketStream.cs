@@ -10,7 +10,7 @@ namespace K8sConsul.Proxy.Transport;
 /// </remarks>
 internal sealed class SocketStream(Socket socket) : AsyncStream
 {
-    public const int ReadAheadBytes = 2048;
+    private const int ReadAheadBytes = 2048;
 
     private readonly NetworkStream _network = new(socket, ownsSocket: true);
     private byte[] _ahead = new byte[ReadAheadBytes];

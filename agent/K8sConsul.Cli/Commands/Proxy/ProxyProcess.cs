@@ -5,33 +5,36 @@ namespace K8sConsul.Cli.Commands.Proxy;
 /// <summary>Runtime settings that suit the proxy and would harm the agent. A variable that is already set wins.</summary>
 internal static partial class ProxyProcess
 {
-    private const string Gen0Variable = "DOTNET_GCgen0size";
-
-    /// <summary>Hexadecimal: 4 MB. The default is the size of the processor's largest cache, and all of it becomes resident.</summary>
-    private const string Gen0Bytes = "400000";
-
-    /// <summary>Must be called before the first socket is used.</summary>
+    /// <summary>The runtime reads most of them before Main, so the program replaces itself. If that fails, it is only slower.</summary>
     public static void Prepare(string[] arguments)
     {
-        // The collector reads its settings before Main, so the program replaces itself. If that fails, it only uses more memory.
-        if (OperatingSystem.IsLinux() && Environment.GetEnvironmentVariable(Gen0Variable) is null
-            && Environment.ProcessPath is { } path && Path.GetFileName(path) != "dotnet"
-            && SetNativeVariable(Gen0Variable, Gen0Bytes, overwrite: 1) == 0)
+        if (!OperatingSystem.IsLinux() || Environment.ProcessPath is not { } path || Path.GetFileName(path) == "dotnet")
+        {
+            return;
+        }
+
+        (string Name, string Value)[] settings =
+        [
+            // Hexadecimal: 4 MB. The default is the size of the processor's largest cache, and all of it becomes resident.
+            ("DOTNET_GCgen0size", "400000"),
+
+            // Continuations run on the threads that poll the sockets, which saves a thread switch for each read. They must not block.
+            ("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1"),
+
+            // A few busy threads batch their work; many idle ones spend it on waking each other.
+            ("DOTNET_PROCESSOR_COUNT", $"{Math.Clamp(Environment.ProcessorCount / 2, 1, 4)}"),
+            ("DOTNET_HillClimbing_Disable", "1"),
+        ];
+        var missing = Array.FindAll(settings, static setting => Environment.GetEnvironmentVariable(setting.Name) is null);
+        if (missing.Length > 0 && Array.TrueForAll(missing, static setting => SetVariable(setting.Name, setting.Value, overwrite: 1) == 0))
         {
             _ = Execute(path, [path, .. arguments, null]);
         }
-
-        // Continuations run on the threads that poll the sockets, which saves a thread switch for each read. They must not block.
-        SetDefault("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1");
-        SetDefault("DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT", $"{Math.Clamp(Environment.ProcessorCount / 2, 1, 4)}");
     }
-
-    private static void SetDefault(string name, string value) =>
-        Environment.SetEnvironmentVariable(name, Environment.GetEnvironmentVariable(name) ?? value);
 
     [LibraryImport("libc", EntryPoint = "setenv", StringMarshalling = StringMarshalling.Utf8)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int SetNativeVariable(string name, string value, int overwrite);
+    private static partial int SetVariable(string name, string value, int overwrite);
 
     [LibraryImport("libc", EntryPoint = "execv", StringMarshalling = StringMarshalling.Utf8)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
