@@ -83,11 +83,16 @@ public sealed class StandaloneProxy : ProxySource
             Check = new CheckRegistration { CheckID = $"{id}-ttl", Name = "proxy heartbeat", TTL = "30s", Status = "passing" },
         };
         await new AgentWatch("registration", session) { Interval = _heartbeatInterval }.RunAsync(
-            async (client, isFresh, cancellationToken) => await client.SendAsync(
-                isFresh
-                    ? AgentApi.RegisterService(registration)
-                    : AgentApi.UpdateCheck($"{id}-ttl", new CheckUpdate { Status = "passing" }),
-                cancellationToken),
+            async (client, isFresh, cancellationToken) =>
+            {
+                if (isFresh)
+                {
+                    await client.SendAsync(AgentApi.RegisterService(registration), cancellationToken);
+                }
+
+                // Also right after registering: only an updated status survives a restart of the agent.
+                await client.SendAsync(AgentApi.UpdateCheck($"{id}-ttl", new CheckUpdate { Status = "passing" }), cancellationToken);
+            },
             stop);
         await session.TrySendAsync("deregistration", AgentApi.DeregisterService(id));
     }
