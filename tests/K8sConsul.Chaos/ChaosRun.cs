@@ -9,7 +9,7 @@ namespace K8sConsul.Chaos;
 /// <summary>One run from the first server's start to the report.</summary>
 internal static class ChaosRun
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan PerAnswer = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan BetweenLines = TimeSpan.FromSeconds(30);
 
@@ -81,11 +81,11 @@ internal static class ChaosRun
         foreach (ServerProcess server in cluster.Servers)
         {
             using var port = new HttpPort(server.Address);
-            await ServerCluster.UntilAsync(server.Name + " takes a registration", Patience, async () =>
+            await ServerCluster.UntilAsync(server.Name + " takes a registration", WaitTimeout, async () =>
                 (await port.SendAsync("PUT", "/v1/catalog/register", Node, PerAnswer)).IsOk);
         }
 
-        await ServerCluster.UntilAsync("a leader is known", Patience, () => Task.FromResult(cluster.Leader is not null));
+        await ServerCluster.UntilAsync("a leader is known", WaitTimeout, () => Task.FromResult(cluster.Leader is not null));
     }
 
     private static async Task TellAsync(Recorder recorder, LeaderWatch leaders, Verification verification, TextWriter output, CancellationToken stop)

@@ -8,7 +8,7 @@ namespace K8sConsul.Chaos;
 /// <summary>What was promised, and whether it was kept: a line for each, and the text of what was not.</summary>
 internal sealed class Verification(ServerCluster cluster, Recorder recorder)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan PerAnswer = TimeSpan.FromSeconds(10);
 
     private readonly List<string> _crashed = [];
@@ -82,7 +82,7 @@ internal sealed class Verification(ServerCluster cluster, Recorder recorder)
         string[] copies = [];
         try
         {
-            await ServerCluster.UntilAsync("all servers hold the same", Patience, async () =>
+            await ServerCluster.UntilAsync("all servers hold the same", WaitTimeout, async () =>
             {
                 HttpAnswer[] answers = await Task.WhenAll(cluster.Servers.Select(s => AskAsync(s, "?recurse&stale")));
                 copies = [.. answers.Select(a => a.Body)];

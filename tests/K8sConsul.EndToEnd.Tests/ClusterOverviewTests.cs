@@ -46,12 +46,12 @@ public sealed class ClusterOverviewTests
 
         public async Task UntilAsync(Predicate<JsonElement> isSo)
         {
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-            patience.CancelAfter(AgentProcess.Patience);
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+            timeout.CancelAfter(Eventually.Timeout);
             while (Shown.ValueKind == JsonValueKind.Undefined || !isSo(Shown))
             {
-                using HttpResponseMessage answer = await server.Http.GetAsync($"/v1/operator/cluster?index={_index}&wait=50s", patience.Token);
-                string body = await answer.Content.ReadAsStringAsync(patience.Token);
+                using HttpResponseMessage answer = await server.Http.GetAsync($"/v1/operator/cluster?index={_index}&wait=50s", timeout.Token);
+                string body = await answer.Content.ReadAsStringAsync(timeout.Token);
                 Assert.True(answer.IsSuccessStatusCode, body);
                 using var json = JsonDocument.Parse(body);
                 (Shown, _index) = (json.RootElement.Clone(), Assert.Single(answer.Headers.GetValues("X-Consul-Index")));

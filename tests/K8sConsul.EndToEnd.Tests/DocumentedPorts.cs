@@ -22,7 +22,7 @@ internal sealed class DocumentedPorts : IDisposable
         FileStream turn = await Eventually.GetAsync(
             "no other test of this machine uses the documented ports",
             () => Task.FromResult<FileStream?>(new FileStream(file, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None)),
-            patience: _longestTurn);
+            timeout: _longestTurn);
         foreach (int port in _ports)
         {
             try

@@ -15,7 +15,7 @@ internal sealed class PrivateSyslog : IDisposable
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "a private /run needs root");
         Directory.CreateDirectory(folder);
         string path = Path.Combine(folder, "syslog");
-        _socket.ReceiveTimeout = (int)AgentProcess.Patience.TotalMilliseconds;
+        _socket.ReceiveTimeout = (int)Eventually.Timeout.TotalMilliseconds;
         _socket.Bind(new UnixDomainSocketEndPoint(path));
         Launcher =
         [

@@ -110,7 +110,7 @@ public sealed class SecuringTests(ITestOutputHelper output) : IDisposable
         await client.GetStream().WriteAsync("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8.ToArray());
         try
         {
-            Assert.Equal(0, await client.GetStream().ReadAsync(new byte[1]).AsTask().WaitAsync(AgentProcess.Patience));
+            Assert.Equal(0, await client.GetStream().ReadAsync(new byte[1]).AsTask().WaitAsync(Eventually.Timeout));
         }
         catch (IOException)
         {

@@ -6,12 +6,12 @@ public sealed class CertificatePlanTests
 {
     private static readonly DateTimeOffset s_start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    /// <summary>Authorities last for 900 days here, certificates for 90.</summary>
+    /// <summary>CAs last for 900 days here, certificates for 90.</summary>
     private static readonly Certificate s_certificate = new("a", ["a"], Valid(0, 90), HasWantedNames: true);
 
     private static readonly Certificates s_complete = new()
     {
-        Authority = new Authority("a", Valid(0, 900)),
+        CaCertificate = new CaCertificate("a", Valid(0, 900)),
         Servers = s_certificate,
         Agents = s_certificate,
         AreLoaded = true,
@@ -21,12 +21,12 @@ public sealed class CertificatePlanTests
     {
         get
         {
-            Certificates rotating = s_complete with { Next = new Authority("b", Valid(600, 1500)) };
+            Certificates rotating = s_complete with { Next = new CaCertificate("b", Valid(600, 1500)) };
             Certificate trustsBoth = s_certificate with { Trusted = ["a", "b"] };
             Certificate ofNext = trustsBoth with { Issuer = "b" };
             return new()
             {
-                { "nothing is there", 0, new Certificates(), new CreateAuthority(IsNext: false, "the cluster gets a certificate authority") },
+                { "nothing is there", 0, new Certificates(), new CreateCa(IsNext: false, "the cluster gets a certificate authority") },
                 { "an authority alone", 0, s_complete with { Servers = null, Agents = null }, new IssueCertificates(ByNext: false, "servers and agents get certificates") },
                 { "a Secret was deleted", 0, s_complete with { Agents = null }, new IssueCertificates(ByNext: false, "servers and agents get certificates") },
                 { "pods have former ones", 0, s_complete with { AreLoaded = false }, new LoadCertificates() },
@@ -35,14 +35,14 @@ public sealed class CertificatePlanTests
                 { "they ended while the operator was away", 100, s_complete, new IssueCertificates(ByNext: false, "two thirds of the certificates' time are over") },
                 { "one of them is younger", 60, s_complete with { Servers = s_certificate with { Validity = Valid(50, 140) } }, new IssueCertificates(ByNext: false, "two thirds of the certificates' time are over") },
                 { "other names", 1, s_complete with { Servers = s_certificate with { HasWantedNames = false } }, new IssueCertificates(ByNext: false, "the names of the certificates change") },
-                { "two thirds of 900 days", 600, s_complete, new CreateAuthority(IsNext: true, "two thirds of the authority's time are over") },
+                { "two thirds of 900 days", 600, s_complete, new CreateCa(IsNext: true, "two thirds of the authority's time are over") },
                 { "first both are trusted", 600, rotating, new IssueCertificates(ByNext: false, "all trust the new authority beside the present one") },
                 { "not before all pods trust both", 600, rotating with { Servers = trustsBoth, Agents = trustsBoth, AreLoaded = false }, new LoadCertificates() },
                 { "then the new one signs", 600, rotating with { Servers = trustsBoth, Agents = trustsBoth }, new IssueCertificates(ByNext: true, "the new authority signs all certificates") },
                 { "stopped between two Secrets", 600, rotating with { Servers = trustsBoth, Agents = ofNext }, new IssueCertificates(ByNext: true, "the new authority signs all certificates") },
-                { "then the former one goes", 600, rotating with { Servers = ofNext, Agents = ofNext }, new RetireAuthority() },
+                { "then the former one goes", 600, rotating with { Servers = ofNext, Agents = ofNext }, new RetireCa() },
                 {
-                    "and is forgotten by all", 600, s_complete with { Authority = new Authority("b", Valid(600, 1500)), Servers = ofNext, Agents = ofNext },
+                    "and is forgotten by all", 600, s_complete with { CaCertificate = new CaCertificate("b", Valid(600, 1500)), Servers = ofNext, Agents = ofNext },
                     new IssueCertificates(ByNext: false, "only the present authority is trusted")
                 },
             };
@@ -59,7 +59,7 @@ public sealed class CertificatePlanTests
 
     [Fact]
     public void Another_authority_can_be_had_at_any_time() =>
-        Assert.Equal(new CreateAuthority(IsNext: true, "another authority is wanted"), CertificatePlan.Next(s_start, isRotationWanted: true, s_complete));
+        Assert.Equal(new CreateCa(IsNext: true, "another authority is wanted"), CertificatePlan.Next(s_start, isRotationWanted: true, s_complete));
 
     /// <summary>Pods read their files at different times, and new connections are made at any time.</summary>
     [Fact]
@@ -73,8 +73,8 @@ public sealed class CertificatePlanTests
 
     private static void Run(Random random, int seed)
     {
-        Authority? authority = null;
-        Authority? next = null;
+        CaCertificate? authority = null;
+        CaCertificate? next = null;
         Certificate? stored = null;
         int authorities = 0;
         Certificate?[] pods = new Certificate?[4];
@@ -82,7 +82,7 @@ public sealed class CertificatePlanTests
         {
             CertificateStep step = CertificatePlan.Next(s_start.AddDays(day), isRotationWanted: false, new Certificates
             {
-                Authority = authority,
+                CaCertificate = authority,
                 Next = next,
                 Servers = stored,
                 Agents = stored,
@@ -90,15 +90,15 @@ public sealed class CertificatePlanTests
             });
             switch (step)
             {
-                case CreateAuthority create:
-                    var made = new Authority($"authority {authorities++}", Valid(day, day + 900));
+                case CreateCa create:
+                    var made = new CaCertificate($"authority {authorities++}", Valid(day, day + 900));
                     (authority, next) = create.IsNext ? (authority, made) : (made, null);
                     break;
                 case IssueCertificates issue:
                     string[] trusted = next is null ? [authority!.Id] : [authority!.Id, next.Id];
                     stored = new Certificate((issue.ByNext ? next! : authority).Id, trusted, Valid(day, day + 90), HasWantedNames: true);
                     break;
-                case RetireAuthority:
+                case RetireCa:
                     (authority, next) = (next, null);
                     break;
             }

@@ -8,7 +8,7 @@ public sealed class WalFlushTests
 {
     private const string Directory = "/wal";
 
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     private readonly SimulatedFileSystem _files = new();
 
@@ -23,10 +23,10 @@ public sealed class WalFlushTests
         _files.OnFlush = _ =>
         {
             entered.Release();
-            Assert.True(allowed.Wait(s_patience), "the flush was never allowed");
+            Assert.True(allowed.Wait(s_timeout), "the flush was never allowed");
         };
         Task first = log.AppendAsync(Write(1));
-        Assert.True(await entered.WaitAsync(s_patience), "the first write was not flushed");
+        Assert.True(await entered.WaitAsync(s_timeout), "the first write was not flushed");
         List<Task> others = [];
         for (ulong i = 2; i <= 101; i++)
         {
@@ -37,7 +37,7 @@ public sealed class WalFlushTests
         Assert.False(first.IsCompleted || empty.IsCompleted, "completed before the flush was");
         Assert.Equal(0UL, log.Last.Index.Value);
         allowed.Release(2);
-        await Task.WhenAll([first, .. others, empty]).WaitAsync(s_patience);
+        await Task.WhenAll([first, .. others, empty]).WaitAsync(s_timeout);
         Assert.Equal(2, log.FlushCount);
         Assert.Equal(101UL, log.Last.Index.Value);
         _files.OnFlush = static _ => { };
@@ -72,13 +72,13 @@ public sealed class WalFlushTests
             writes.Add(log.AppendAsync(Write(i)));
             if (i % 50 == 0)
             {
-                await writes[^1].WaitAsync(s_patience);
+                await writes[^1].WaitAsync(s_timeout);
             }
         }
 
-        await Task.WhenAll(writes).WaitAsync(s_patience);
+        await Task.WhenAll(writes).WaitAsync(s_timeout);
         await stop.CancelAsync();
-        await reader.WaitAsync(s_patience);
+        await reader.WaitAsync(s_timeout);
         Assert.True(log.FlushCount < 501);
     }
 

@@ -10,7 +10,7 @@ namespace K8sConsul.TemplateRunner.Tests;
 /// <summary>The whole runner with a scripted agent, real files and real programs. Time is the system's: watchers pause 100 ms.</summary>
 public sealed class ConsulTemplateTests : IAsyncLifetime
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
 
     private readonly TempFolder _folder = new();
     private readonly LogList _log = new();
@@ -66,7 +66,7 @@ public sealed class ConsulTemplateTests : IAsyncLifetime
         Assert.Contains("index=5", again.Query, StringComparison.Ordinal);
         Assert.Contains("Warning: (runner) (dynamic): waits, since kv.list(t) is empty or has fewer entries than it wants", _log.Text, StringComparison.Ordinal);
         again.Reply("""[{"Key":"t/x","Value":"MQ=="}]""", index: 6);
-        Assert.Equal(0, await run.WaitAsync(_patience));
+        Assert.Equal(0, await run.WaitAsync(_timeout));
         Assert.Equal("x=1", _folder.Read("out"));
     }
 
@@ -84,7 +84,7 @@ public sealed class ConsulTemplateTests : IAsyncLifetime
         await File.WriteAllTextAsync(_folder.Path("one"), "1", Encoding.GetEncoding("utf-8"));
         RunnerConfig config = ConfigReader.Read(["-once", "-template", $"{template}:{_folder.Path("out")}"], static _ => null).Config!;
         var program = new ConsulTemplate(new GoTemplateEngine(TestHost.Sample), _signals, _printed, TimeProvider.System, _log);
-        Assert.Equal(0, await program.RunAsync(config, _reread, _stop.Token).WaitAsync(_patience));
+        Assert.Equal(0, await program.RunAsync(config, _reread, _stop.Token).WaitAsync(_timeout));
         Assert.Equal(Encoding.UTF8.GetBytes(rendered), await File.ReadAllBytesAsync(_folder.Path("out")));
         Assert.Equal(warning.Length > 0 ? $"Warning: (config) {template}: {warning}" : "", string.Join('\n', _log.Text.Split('\n').Where(static line => line.StartsWith("Warning", StringComparison.Ordinal))));
     }
@@ -103,7 +103,7 @@ public sealed class ConsulTemplateTests : IAsyncLifetime
         await _log.WaitForAsync("(runner) executing a command");
         Assert.Equal("a=2", _folder.Read("out"));
         _signals.Send(SignalNames.Terminate);
-        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_patience));
+        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_timeout));
     }
 
     [Fact]
@@ -128,7 +128,7 @@ public sealed class ConsulTemplateTests : IAsyncLifetime
         await _log.WaitForAsync("(runner) executing a command");
         Assert.Equal("lost", _folder.Read("out"));
         await _stop.CancelAsync();
-        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_patience));
+        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_timeout));
     }
 
     [Fact]
@@ -167,7 +167,7 @@ public sealed class ConsulTemplateTests : IAsyncLifetime
         await _log.WaitForAsync("execute: template:");
         Assert.Equal("good", _folder.Read("out"));
         await _stop.CancelAsync();
-        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_patience));
+        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_timeout));
     }
 
     [Fact]
@@ -209,7 +209,7 @@ public sealed class ConsulTemplateTests : IAsyncLifetime
         await _log.WaitForAsync("(runner) all templates rendered");
         Assert.Equal("2", _folder.Read("blocked/out"));
         await _stop.CancelAsync();
-        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_patience));
+        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_timeout));
     }
 
     [Fact]
@@ -241,7 +241,7 @@ public sealed class ConsulTemplateTests : IAsyncLifetime
         Assert.Contains("(runner) waiting for changes to end: template=(dynamic)", _log.Text, StringComparison.Ordinal);
         Assert.Equal("2", _folder.Read("out"));
         await _stop.CancelAsync();
-        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_patience));
+        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_timeout));
     }
 
     /// <summary>Without a child SIGINT ends the program whatever the kill signal is; with one it is the child's.</summary>
@@ -250,15 +250,15 @@ public sealed class ConsulTemplateTests : IAsyncLifetime
     {
         Task<int> run = Run(Config(["-kill-signal=SIGUSR2"], Template("x", "out")));
         _signals.Send(SignalNames.Interrupt);
-        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_patience));
+        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_timeout));
         string pipe = Pipe("said");
         string script = _folder.Write("script", $"trap 'echo int > {pipe}' INT\ntrap 'exit 0' TERM\necho up > {pipe}\nwhile :; do sleep 0.01; done\n");
         run = Run(Config(["-kill-signal=SIGUSR2", "-exec-kill-signal=SIGTERM"], $"exec {{ command = [\"sh\", \"{script}\"] }}", Template("x", "out")));
-        Assert.Equal("up\n", await File.ReadAllTextAsync(pipe).WaitAsync(_patience));
+        Assert.Equal("up\n", await File.ReadAllTextAsync(pipe).WaitAsync(_timeout));
         _signals.Send(SignalNames.Interrupt);
-        Assert.Equal("int\n", await File.ReadAllTextAsync(pipe).WaitAsync(_patience));
+        Assert.Equal("int\n", await File.ReadAllTextAsync(pipe).WaitAsync(_timeout));
         _signals.Send(SignalNames.User2);
-        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_patience));
+        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_timeout));
     }
 
     [Theory]
@@ -290,13 +290,13 @@ public sealed class ConsulTemplateTests : IAsyncLifetime
             "script",
             $"trap 'echo reload > {pipe}' HUP\ntrap 'echo user > {pipe}' USR1\ntrap 'echo bye > {_folder.Path("bye")}; exit 0' QUIT\necho up > {pipe}\nwhile :; do sleep 0.01; done\n");
         Task<int> run = Run(Config([], $"exec {{ command = [\"sh\", \"{script}\"] reload_signal = \"SIGHUP\" kill_signal = \"SIGQUIT\" }}", Template("<kv.block(a)>", "out")));
-        Assert.Equal("up\n", await File.ReadAllTextAsync(pipe).WaitAsync(_patience));
+        Assert.Equal("up\n", await File.ReadAllTextAsync(pipe).WaitAsync(_timeout));
         Put("a", "2");
-        Assert.Equal("reload\n", await File.ReadAllTextAsync(pipe).WaitAsync(_patience));
+        Assert.Equal("reload\n", await File.ReadAllTextAsync(pipe).WaitAsync(_timeout));
         _signals.Send(SignalNames.User1);
-        Assert.Equal("user\n", await File.ReadAllTextAsync(pipe).WaitAsync(_patience));
+        Assert.Equal("user\n", await File.ReadAllTextAsync(pipe).WaitAsync(_timeout));
         _signals.Send(SignalNames.Terminate);
-        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_patience));
+        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_timeout));
         Assert.Equal("bye\n", _folder.Read("bye"));
     }
 
@@ -305,9 +305,9 @@ public sealed class ConsulTemplateTests : IAsyncLifetime
     {
         string pipe = Pipe("said");
         Task<int> run = Run(Config([], Template("x", "out", $"echo up > {pipe}; sleep 1000")));
-        Assert.Equal("up\n", await File.ReadAllTextAsync(pipe).WaitAsync(_patience));
+        Assert.Equal("up\n", await File.ReadAllTextAsync(pipe).WaitAsync(_timeout));
         _signals.Send(SignalNames.Interrupt);
-        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_patience));
+        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_timeout));
     }
 
     [Fact]
@@ -334,7 +334,7 @@ public sealed class ConsulTemplateTests : IAsyncLifetime
         Assert.Equal("2", _folder.Read("two"));
         Assert.False(File.Exists(pid));
         _signals.Send(SignalNames.Interrupt);
-        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_patience));
+        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_timeout));
     }
 
     /// <summary>Whatever is wrong with the next configuration, the present one renders and is asked for its health as before.</summary>
@@ -372,7 +372,7 @@ public sealed class ConsulTemplateTests : IAsyncLifetime
         Assert.Equal("ok\n", await http.GetStringAsync("/health"));
         Assert.Equal($"{Environment.ProcessId}", _folder.Read("pid"));
         _signals.Send(SignalNames.Interrupt);
-        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_patience));
+        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_timeout));
         Assert.False(File.Exists(pid));
     }
 
@@ -407,7 +407,7 @@ public sealed class ConsulTemplateTests : IAsyncLifetime
         Assert.Equal("ok\n", await http.GetStringAsync($"http://127.0.0.1:{second}/health"));
         await Assert.ThrowsAsync<HttpRequestException>(() => http.GetStringAsync($"http://127.0.0.1:{first}/health"));
         await _stop.CancelAsync();
-        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_patience));
+        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_timeout));
     }
 
     /// <summary>The run that is about to end takes it from the system; the next one has to obey.</summary>
@@ -422,7 +422,7 @@ public sealed class ConsulTemplateTests : IAsyncLifetime
             return new ConfigResult { Outcome = ConfigOutcome.Run, Config = Config([], Template("y", "two")) };
         };
         _signals.Send(SignalNames.Hangup);
-        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_patience));
+        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_timeout));
     }
 
     /// <summary>The check sees the new text beside the old file; a text that it refuses changes nothing, and the next one may be better.</summary>
@@ -440,17 +440,17 @@ public sealed class ConsulTemplateTests : IAsyncLifetime
         Assert.False(File.Exists(_folder.Path("out")));
         Assert.DoesNotContain("all templates rendered", _log.Text, StringComparison.Ordinal);
         Put("a", "good 1");
-        Assert.Equal("ran\n", await File.ReadAllTextAsync(pipe).WaitAsync(_patience));
+        Assert.Equal("ran\n", await File.ReadAllTextAsync(pipe).WaitAsync(_timeout));
         await _log.WaitForAsync("(runner) all templates rendered");
         _log.Clear();
         Put("a", "worse");
         await _log.WaitForAsync("(runner) check failed");
         Assert.Equal("good 1", _folder.Read("out"));
         Put("a", "good 2");
-        Assert.Equal("ran\n", await File.ReadAllTextAsync(pipe).WaitAsync(_patience));
+        Assert.Equal("ran\n", await File.ReadAllTextAsync(pipe).WaitAsync(_timeout));
         Assert.Equal("good 2", _folder.Read("out"));
         await _stop.CancelAsync();
-        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_patience));
+        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_timeout));
         Assert.All(Directory.GetFiles(_folder.Path("")), static file => Assert.DoesNotContain(".tmp", file, StringComparison.Ordinal));
     }
 
@@ -500,7 +500,7 @@ public sealed class ConsulTemplateTests : IAsyncLifetime
         Assert.Contains($"Error: (cli) http: listen tcp 127.0.0.1:{port}: bind: address already in use", _log.Text, StringComparison.Ordinal);
         Assert.Equal(RunnerExit.RunFailed, await Run(Config(["-http-addr=somewhere"], Template("x", "out2"))));
         await _stop.CancelAsync();
-        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_patience));
+        Assert.Equal(RunnerExit.Interrupted, await run.WaitAsync(_timeout));
     }
 
     private static int FreePort()
@@ -556,12 +556,12 @@ public sealed class ConsulTemplateTests : IAsyncLifetime
         // The leader goes; the follower takes over and asks for itself.
         log.Clear();
         await _stop.CancelAsync();
-        Assert.Equal(RunnerExit.Interrupted, await leader.WaitAsync(_patience));
+        Assert.Equal(RunnerExit.Interrupted, await leader.WaitAsync(_timeout));
         await log.WaitForAsync("role=Leader");
         Put("b", "3");
         await log.WaitForAsync("kv.block(b): received data");
         await stop.CancelAsync();
-        Assert.Equal(RunnerExit.Interrupted, await follower.WaitAsync(_patience));
+        Assert.Equal(RunnerExit.Interrupted, await follower.WaitAsync(_timeout));
     }
 
     private void Put(string key, string value)

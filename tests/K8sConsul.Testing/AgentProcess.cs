@@ -6,9 +6,6 @@ namespace K8sConsul.Testing;
 /// <summary>A real agent process of ours with a place of its own, which it keeps over restarts.</summary>
 public sealed class AgentProcess : IAsyncDisposable
 {
-    /// <summary>Generous, because CI machines are slow and shared; nothing waits longer than it must.</summary>
-    public static readonly TimeSpan Patience = Eventually.Timeout;
-
     private readonly string[] _arguments;
     private readonly List<BackgroundProcess> _runs = [];
 
@@ -136,7 +133,7 @@ public sealed class AgentProcess : IAsyncDisposable
     }
 
     private HttpClient Client() =>
-        new() { BaseAddress = new Uri(string.Create(CultureInfo.InvariantCulture, $"http://{Address}:{HttpPort}")), Timeout = Patience };
+        new() { BaseAddress = new Uri(string.Create(CultureInfo.InvariantCulture, $"http://{Address}:{HttpPort}")), Timeout = Eventually.Timeout };
 
     private static string Flag(string name, int value) => string.Create(CultureInfo.InvariantCulture, $"{name}={value}");
 }

@@ -11,10 +11,10 @@ public static class Eventually
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
-    public static async Task<T> GetAsync<T>(string what, Func<Task<T?>> ask, Func<string>? explain = null, TimeSpan? patience = null)
+    public static async Task<T> GetAsync<T>(string what, Func<Task<T?>> ask, Func<string>? explain = null, TimeSpan? timeout = null)
         where T : class
     {
-        TimeSpan longest = patience ?? Timeout;
+        TimeSpan longest = timeout ?? Timeout;
         long started = Stopwatch.GetTimestamp();
         string last = "no answer";
         while (Stopwatch.GetElapsedTime(started) < longest)
@@ -39,8 +39,8 @@ public static class Eventually
         throw new TimeoutException($"{what}: not within {longest.TotalSeconds:0} s ({last}) {explain?.Invoke()}");
     }
 
-    public static Task TrueAsync(string what, Func<Task<bool>> ask, Func<string>? explain = null, TimeSpan? patience = null) =>
-        GetAsync(what, async () => await ask() ? "yes" : null, explain, patience);
+    public static Task TrueAsync(string what, Func<Task<bool>> ask, Func<string>? explain = null, TimeSpan? timeout = null) =>
+        GetAsync(what, async () => await ask() ? "yes" : null, explain, timeout);
 
     public static async Task TrueAsync(Func<bool> condition, string what)
     {

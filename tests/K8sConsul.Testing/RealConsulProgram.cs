@@ -5,7 +5,7 @@ namespace K8sConsul.Testing;
 /// <summary>HashiCorp's program in the test bed.</summary>
 public static class RealConsulProgram
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Skips the test where the program is absent; with CI=true that is a failure instead.</summary>
     public static string Locate()
@@ -32,10 +32,10 @@ public static class RealConsulProgram
         using Process process = Process.Start(start) ?? throw new InvalidOperationException("consul-real did not start");
         Task<string> output = process.StandardOutput.ReadToEndAsync();
         Task<string> error = process.StandardError.ReadToEndAsync();
-        if (!process.WaitForExit(_patience))
+        if (!process.WaitForExit(_timeout))
         {
             process.Kill();
-            Assert.Fail($"consul-real {string.Join(' ', arguments)} did not end within {_patience}");
+            Assert.Fail($"consul-real {string.Join(' ', arguments)} did not end within {_timeout}");
         }
 
         return (process.ExitCode, output.GetAwaiter().GetResult(), error.GetAwaiter().GetResult());

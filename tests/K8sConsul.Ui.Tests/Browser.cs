@@ -7,7 +7,7 @@ namespace K8sConsul.Ui.Tests;
 /// <summary>One Chromium for all tests. Each test has a context of its own, with its own storage.</summary>
 public sealed class Browser : IAsyncDisposable
 {
-    private const float PatienceMs = 30_000;
+    private const float TimeoutMs = 30_000;
 
     private static readonly string[] _flags =
     [
@@ -31,7 +31,7 @@ public sealed class Browser : IAsyncDisposable
             Locale = "en-GB",
             StorageState = token is null ? null : $$$"""{"cookies":[],"origins":[{"origin":"{{{agent.GetLeftPart(UriPartial.Authority)}}}","localStorage":[{"name":"consul:token","value":"{\"AccessorID\":\"\",\"SecretID\":\"{{{token}}}\"}"}]}]}""",
         });
-        context.SetDefaultTimeout(PatienceMs);
+        context.SetDefaultTimeout(TimeoutMs);
         return new Tab(context, await context.NewPageAsync());
     }
 
@@ -52,7 +52,7 @@ public sealed class Browser : IAsyncDisposable
         await _gate.WaitAsync();
         try
         {
-            Assertions.SetDefaultExpectTimeout(PatienceMs);
+            Assertions.SetDefaultExpectTimeout(TimeoutMs);
             _playwright ??= await Playwright.CreateAsync();
             return _browser ??= await _playwright.Chromium.LaunchAsync(new BrowserTypeLaunchOptions
             {

@@ -279,7 +279,7 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
     {
         // The caller holds the lock.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var pace = new FetchPace(_time);
+        var pace = new FetchRateLimiter(_time);
         ulong index = 0;
         int failures = 0;
         CachedAnswer? last = null;

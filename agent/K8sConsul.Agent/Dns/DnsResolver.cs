@@ -24,7 +24,7 @@ internal sealed partial class DnsResolver(IDnsCatalog catalog, IRecursor recurso
     /// <summary>Answers a question.</summary>
     /// <param name="configuration">The configuration of this moment; the whole answer goes by it.</param>
     /// <param name="question">The question.</param>
-    /// <param name="cancellation">Ends the server's life, not the client's patience.</param>
+    /// <param name="cancellation">Ends the server's life, not one query.</param>
     public ValueTask<ResolvedAnswer> ResolveAsync(
         DnsConfiguration configuration,
         ZoneQuestion question,

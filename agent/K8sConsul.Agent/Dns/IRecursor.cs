@@ -6,7 +6,7 @@ namespace K8sConsul.Agent.Dns;
 internal interface IRecursor
 {
     /// <summary>Passes a query on, unchanged, over the client's transport.</summary>
-    /// <param name="configuration">Names the recursors and their patience.</param>
+    /// <param name="configuration">Names the recursors and their timeout.</param>
     /// <param name="query">The client's message.</param>
     /// <param name="transport">The client's transport.</param>
     /// <param name="reply">At least <see cref="DnsLimits.MessageLengthMax"/> octets.</param>

@@ -12,7 +12,7 @@ public sealed partial class AclReconciler(AclOptions options, StateStore store, 
 {
     private const int DeletedAtOnceMax = 4096;
 
-    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -30,7 +30,7 @@ public sealed partial class AclReconciler(AclOptions options, StateStore store, 
         while (true)
         {
             warnings.Check(store.Current);
-            await Task.Delay(LookInterval, time, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(PollInterval, time, cancellationToken).ConfigureAwait(false);
             if (!options.HasPrimaryElsewhere)
             {
                 await StoreBuiltinPoliciesAsync().ConfigureAwait(false);

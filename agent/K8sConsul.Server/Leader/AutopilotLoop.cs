@@ -28,7 +28,7 @@ public sealed partial class AutopilotLoop(
     AutopilotMetrics metrics)
 {
     /// <summary>Between two looks; a server has half of it to answer.</summary>
-    public static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan CleanUpInterval = TimeSpan.FromSeconds(10);
 
@@ -66,7 +66,7 @@ public sealed partial class AutopilotLoop(
                     await CleanUpAsync(decision.Removals, cancellationToken).ConfigureAwait(false);
                 }
 
-                await Task.Delay(LookInterval, time, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(PollInterval, time, cancellationToken).ConfigureAwait(false);
             }
         }
         finally

@@ -31,7 +31,7 @@ internal sealed partial class PeeringEndpoints(
     /// <summary>Each is asked when all are listed.</summary>
     private const int PeeringsMax = 256;
 
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(3);
 
     private const string CannotBeReached =
         "other clusters cannot reach the HTTP API of this one: set client_addr or addresses.https, or name addresses with ServerExternalAddresses (-server-external-addresses)";
@@ -222,7 +222,7 @@ internal sealed partial class PeeringEndpoints(
     /// <param name="tell">Logs the peer's name and why it has not answered in time.</param>
     private async Task<bool> TryAskAsync(PeeringRecord peering, Func<CancellationToken, Task> ask, Action<string, string> tell, CancellationToken cancellationToken)
     {
-        using var limit = new CancellationTokenSource(_patience, time);
+        using var limit = new CancellationTokenSource(_timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
         try
         {

@@ -8,15 +8,15 @@ namespace K8sConsul.Server.Rpc;
 /// The RPC port takes TLS and plain connections, so that a cluster can change from one to the other without an outage. The first byte tells them
 /// apart.
 /// </summary>
-/// <param name="patience">For a TLS handshake; zero or less waits for ever.</param>
-internal sealed partial class TlsOrPlain(IRpcTls tls, TimeSpan patience, ILogger<TlsOrPlain> logger)
+/// <param name="timeout">For a TLS handshake; zero or less waits for ever.</param>
+internal sealed partial class TlsOrPlain(IRpcTls tls, TimeSpan timeout, ILogger<TlsOrPlain> logger)
 {
     /// <summary>The record type of a TLS handshake. Plain HTTP/2 begins with the P of PRI.</summary>
     private const byte HandshakeRecord = 0x16;
 
     public ConnectionDelegate Guard(ConnectionDelegate next)
     {
-        ConnectionDelegate secured = new TlsConnections(tls.RpcServer, patience, TimeProvider.System, logger).Guard(next);
+        ConnectionDelegate secured = new TlsConnections(tls.RpcServer, timeout, TimeProvider.System, logger).Guard(next);
         return async connection =>
         {
             byte? first = await FirstByte.PeekAsync(connection, connection.ConnectionClosed).ConfigureAwait(false);

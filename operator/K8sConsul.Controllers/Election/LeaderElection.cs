@@ -77,10 +77,10 @@ public sealed partial class LeaderElection(KubeApi api, string inNamespace, stri
         return true;
     }
 
-    private async Task<bool> TryClaimAsync(TimeSpan patience, CancellationToken stop)
+    private async Task<bool> TryClaimAsync(TimeSpan timeout, CancellationToken stop)
     {
         long start = time.GetTimestamp();
-        using var late = new CancellationTokenSource(patience, time);
+        using var late = new CancellationTokenSource(timeout, time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop, late.Token);
         try
         {
@@ -122,7 +122,7 @@ public sealed partial class LeaderElection(KubeApi api, string inNamespace, stri
         {
             if (!stop.IsCancellationRequested)
             {
-                LogTrouble(name, $"no answer within {patience.TotalSeconds:0.#} s");
+                LogTrouble(name, $"no answer within {timeout.TotalSeconds:0.#} s");
             }
 
             return false;

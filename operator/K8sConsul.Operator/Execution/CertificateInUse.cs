@@ -11,14 +11,14 @@ namespace K8sConsul.Operator.Execution;
 
 /// <summary>The certificate of servers or agents, as it is in their Secret.</summary>
 /// <param name="Id">By which the pods that use it are known.</param>
-/// <param name="Authorities">Whom they trust, in PEM.</param>
-internal sealed record CertificateInUse(string Id, string Authorities, Certificate Certificate, IssuedCertificate Pair)
+/// <param name="TrustedCas">Whom they trust, in PEM.</param>
+internal sealed record CertificateInUse(string Id, string TrustedCas, Certificate Certificate, IssuedCertificate Pair)
 {
     /// <returns>Null where the Secret is missing or holds something else: it is made again.</returns>
     public static CertificateInUse? Of(V1Secret? secret, CertificateWish wish)
     {
         if (secret?.Data is not { } data || !data.TryGetValue(ClusterCertificates.CertificateEntry, out byte[]? own)
-            || !data.TryGetValue(ClusterCertificates.AuthoritiesEntry, out byte[]? authorities) || !data.ContainsKey(ClusterCertificates.KeyEntry))
+            || !data.TryGetValue(ClusterCertificates.CaBundleEntry, out byte[]? authorities) || !data.ContainsKey(ClusterCertificates.KeyEntry))
         {
             return null;
         }

@@ -62,8 +62,8 @@ internal sealed class CertificateStore(KubeApi api, IConsulGateway consul, TimeP
     {
         if (mounted.Servers is { } servers && PodsOf(state).Any())
         {
-            string both = CertificateCheck.Bundle(servers.Authorities, next.Bundle);
-            if (both != CertificateCheck.Bundle(servers.Authorities) && !next.IsTrustedBy(servers.Authorities, state.Now))
+            string both = CertificateCheck.Bundle(servers.TrustedCas, next.Bundle);
+            if (both != CertificateCheck.Bundle(servers.TrustedCas) && !next.IsTrustedBy(servers.TrustedCas, state.Now))
             {
                 await ChangeTrustAsync(state, new CertificateSet(both, servers.Pair, mounted.Agents?.Pair ?? next.Agents), cancellation);
                 return false;
@@ -114,7 +114,7 @@ internal sealed class CertificateStore(KubeApi api, IConsulGateway consul, TimeP
             else if (shown != (isServer ? mounted.Servers : mounted.Agents)?.Id)
             {
                 Interlocked.Increment(ref behind);
-                AgentAccess access = ClusterReader.AccessTo(pod, state.Cluster, state.Token, mounted.Servers?.Authorities, isServer);
+                AgentAccess access = ClusterReader.AccessTo(pod, state.Cluster, state.Token, mounted.Servers?.TrustedCas, isServer);
                 await consul.ReloadAsync(address, access, stop);
             }
         });
@@ -145,7 +145,7 @@ internal sealed class CertificateStore(KubeApi api, IConsulGateway consul, TimeP
                 ? null
                 : new Dictionary<string, string>(StringComparer.Ordinal) { [ClusterCertificates.TrustAnnotation] = trustRevision }),
             Data = Secrets.Data(
-                (ClusterCertificates.AuthoritiesEntry, set.Bundle),
+                (ClusterCertificates.CaBundleEntry, set.Bundle),
                 (ClusterCertificates.CertificateEntry, pair.Certificate),
                 (ClusterCertificates.KeyEntry, pair.Key)),
         });

@@ -25,7 +25,7 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
             Layout = layout with { TrustRevision = certificate?.Metadata.Annotation(ClusterCertificates.TrustAnnotation) },
             Observed = ObservedOf(state),
         };
-        return await ReadConsulAsync(state, certificate.Entry(ClusterCertificates.AuthoritiesEntry), cancellation);
+        return await ReadConsulAsync(state, certificate.Entry(ClusterCertificates.CaBundleEntry), cancellation);
     }
 
     public static bool IsReady(V1Pod pod) =>

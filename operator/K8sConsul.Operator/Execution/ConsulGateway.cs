@@ -326,9 +326,9 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
     {
         var options = new ConsulClientOptions
         {
-            Address = ClusterCertificates.ApiAddress(address, access.Authorities is not null),
+            Address = ClusterCertificates.ApiAddress(address, access.TrustedCas is not null),
             Token = access.Token,
-            CaPem = access.Authorities ?? string.Empty,
+            CaPem = access.TrustedCas ?? string.Empty,
             TlsServerName = access.Name,
             ConnectTimeout = RequestTimeout,
         };
@@ -344,9 +344,9 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
 
 /// <summary>How an agent is asked.</summary>
 /// <param name="Token">Empty where access control is off.</param>
-/// <param name="Authorities">Who signed its certificate, in PEM. Null: it has none, and is asked by HTTP.</param>
+/// <param name="TrustedCas">Who signed its certificate, in PEM. Null: it has none, and is asked by HTTP.</param>
 /// <param name="Name">That of its certificate.</param>
-public sealed record AgentAccess(string Token, string? Authorities, string Name)
+public sealed record AgentAccess(string Token, string? TrustedCas, string Name)
 {
     public static AgentAccess Plain { get; } = new(string.Empty, null, string.Empty);
 }

@@ -159,7 +159,7 @@ internal sealed class ProxyContainers(InjectionContext context, MeshPod mesh, Si
         string agent = $"{MeshObjects.LocalAgentName(layout)}.{layout.Namespace}.svc.{layout.ClusterDomain}";
         V1EnvVar[] tls =
         [
-            PodParts.Variable("CONSUL_CACERT", $"{Folder}/{ClusterCertificates.AuthoritiesEntry}"),
+            PodParts.Variable("CONSUL_CACERT", $"{Folder}/{ClusterCertificates.CaBundleEntry}"),
             PodParts.Variable("CONSUL_TLS_SERVER_NAME", ClusterCertificates.RoleName(Spec, isServer: false)),
         ];
         return

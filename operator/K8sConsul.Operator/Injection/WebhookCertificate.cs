@@ -19,7 +19,7 @@ internal sealed record WebhookCertificate(IssuedCertificate Pair, string Ca, str
 
     public static WebhookCertificate Of(V1Secret? secret) => new(
         new IssuedCertificate(secret.Entry(ClusterCertificates.CertificateEntry) ?? "", secret.Entry(ClusterCertificates.KeyEntry) ?? ""),
-        secret.Entry(ClusterCertificates.AuthoritiesEntry) ?? "",
+        secret.Entry(ClusterCertificates.CaBundleEntry) ?? "",
         secret.Entry(PreviousCaEntry) ?? "");
 
     /// <returns>This one if it is valid for another third of its lifetime, otherwise its successor.</returns>
@@ -46,7 +46,7 @@ internal sealed record WebhookCertificate(IssuedCertificate Pair, string Ca, str
         Data = Secrets.Data(
             (ClusterCertificates.CertificateEntry, Pair.Certificate),
             (ClusterCertificates.KeyEntry, Pair.Key),
-            (ClusterCertificates.AuthoritiesEntry, Ca),
+            (ClusterCertificates.CaBundleEntry, Ca),
             (PreviousCaEntry, PreviousCa)),
     };
 }

@@ -17,7 +17,7 @@ public static class ClusterCertificates
     public const int HttpsPort = 8501;
 
     /// <summary>Entries of the Secrets, with the names that Kubernetes' own type for TLS has.</summary>
-    public const string AuthoritiesEntry = "ca.crt";
+    public const string CaBundleEntry = "ca.crt";
     public const string CertificateEntry = "tls.crt";
     public const string KeyEntry = "tls.key";
 
@@ -55,7 +55,7 @@ public static class ClusterCertificates
             return;
         }
 
-        file["ca_file"] = $"{Folder}/{AuthoritiesEntry}";
+        file["ca_file"] = $"{Folder}/{CaBundleEntry}";
         file["cert_file"] = $"{Folder}/{CertificateEntry}";
         file["key_file"] = $"{Folder}/{KeyEntry}";
         file["ports"] = new JsonObject { ["https"] = HttpsPort };
@@ -105,9 +105,9 @@ public static class ClusterCertificates
     }
 
     /// <summary>The authorities for programs that connect to the cluster. It has no private key.</summary>
-    public static DesiredObject Authorities(ClusterLayout layout, string authorities) => new DesiredObject<V1Secret>(KubeResources.Secrets, new V1Secret
+    public static DesiredObject TrustedCas(ClusterLayout layout, string authorities) => new DesiredObject<V1Secret>(KubeResources.Secrets, new V1Secret
     {
-        Metadata = layout.Metadata(layout.AuthoritySecretName, "tls"),
+        Metadata = layout.Metadata(layout.CaSecretName, "tls"),
         Data = new Dictionary<string, byte[]>(StringComparer.Ordinal) { [CertificateEntry] = Encoding.ASCII.GetBytes(authorities) },
     });
 

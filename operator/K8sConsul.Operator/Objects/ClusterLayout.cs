@@ -75,10 +75,10 @@ public sealed record ClusterLayout(ConsulCluster Cluster, string Instance)
     public string AclSecretName => Name + "-acl";
 
     /// <summary>Holds the private key of the certificate authority; no pod has it.</summary>
-    public string AuthorityKeySecretName => Name + "-ca-key";
+    public string CaKeySecretName => Name + "-ca-key";
 
     /// <summary>Holds the certificate of the authority, for everybody.</summary>
-    public string AuthoritySecretName => Name + "-ca-cert";
+    public string CaSecretName => Name + "-ca-cert";
 
     public string ServerCertificateSecretName => Name + "-server-cert";
 

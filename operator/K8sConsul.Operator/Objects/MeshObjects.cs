@@ -33,6 +33,6 @@ internal static class MeshObjects
         new DesiredObject<V1ConfigMap>(KubeResources.ConfigMaps, new V1ConfigMap
         {
             Metadata = layout.OwnerlessMetadata(inNamespace, CaBundleName(layout), "mesh"),
-            Data = new Dictionary<string, string>(StringComparer.Ordinal) { [ClusterCertificates.AuthoritiesEntry] = bundle },
+            Data = new Dictionary<string, string>(StringComparer.Ordinal) { [ClusterCertificates.CaBundleEntry] = bundle },
         });
 }

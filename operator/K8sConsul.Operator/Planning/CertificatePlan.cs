@@ -8,7 +8,7 @@ public readonly record struct Validity(DateTimeOffset From, DateTimeOffset To)
 }
 
 /// <param name="Id">Tells it from others.</param>
-public sealed record Authority(string Id, Validity Validity);
+public sealed record CaCertificate(string Id, Validity Validity);
 
 /// <summary>A certificate of servers or agents, with the authorities that they trust.</summary>
 /// <param name="Issuer">The authority that signed it.</param>
@@ -20,10 +20,10 @@ public sealed record Certificate(string Issuer, IReadOnlyList<string> Trusted, V
 public sealed record Certificates
 {
     /// <summary>Null: there is none yet.</summary>
-    public Authority? Authority { get; init; }
+    public CaCertificate? CaCertificate { get; init; }
 
     /// <summary>The one that takes its place. Null: no rotation is under way.</summary>
-    public Authority? Next { get; init; }
+    public CaCertificate? Next { get; init; }
 
     /// <summary>That of the servers. Null: there is none.</summary>
     public Certificate? Servers { get; init; }
@@ -41,7 +41,7 @@ public abstract record CertificateStep(string Reason);
 public sealed record KeepCertificates() : CertificateStep("");
 
 /// <param name="IsNext">There is one, which it is to replace.</param>
-public sealed record CreateAuthority(bool IsNext, string Reason) : CertificateStep(Reason);
+public sealed record CreateCa(bool IsNext, string Reason) : CertificateStep(Reason);
 
 /// <param name="ByNext">Whether the next authority signs them.</param>
 public sealed record IssueCertificates(bool ByNext, string Reason) : CertificateStep(Reason);
@@ -50,7 +50,7 @@ public sealed record IssueCertificates(bool ByNext, string Reason) : Certificate
 public sealed record LoadCertificates() : CertificateStep("servers and agents read their new certificates");
 
 /// <summary>The next authority becomes the only one.</summary>
-public sealed record RetireAuthority() : CertificateStep("all certificates are of the new authority; the former one is no longer trusted");
+public sealed record RetireCa() : CertificateStep("all certificates are of the new authority; the former one is no longer trusted");
 
 /// <summary>
 /// Renews certificates and changes their authority without a restart. Certificates are issued together with the authorities to trust, and nothing goes on before
@@ -60,9 +60,9 @@ public static class CertificatePlan
 {
     public static CertificateStep Next(DateTimeOffset now, bool isRotationWanted, Certificates certificates)
     {
-        if (certificates.Authority is not { } authority)
+        if (certificates.CaCertificate is not { } authority)
         {
-            return new CreateAuthority(IsNext: false, "the cluster gets a certificate authority");
+            return new CreateCa(IsNext: false, "the cluster gets a certificate authority");
         }
 
         if (certificates is not { Servers: { } servers, Agents: { } agents })
@@ -82,12 +82,12 @@ public static class CertificatePlan
                 ? new IssueCertificates(ByNext: false, "all trust the new authority beside the present one")
                 : Array.Exists(both, certificate => certificate.Issuer != next.Id)
                     ? new IssueCertificates(ByNext: true, "the new authority signs all certificates")
-                    : new RetireAuthority();
+                    : new RetireCa();
         }
 
         if (isRotationWanted || authority.Validity.IsDue(now))
         {
-            return new CreateAuthority(IsNext: true, isRotationWanted ? "another authority is wanted" : "two thirds of the authority's time are over");
+            return new CreateCa(IsNext: true, isRotationWanted ? "another authority is wanted" : "two thirds of the authority's time are over");
         }
 
         return Array.Exists(both, certificate => certificate.Issuer != authority.Id || certificate.Trusted is not [var only] || only != authority.Id)

@@ -29,11 +29,11 @@ internal sealed class GeneratedCertificates(KubeApi api, CertificateStore store)
         while (true)
         {
             MountedCertificates mounted = await store.ReadAsync(state.Layout, cancellation);
-            V1Secret? ca = await api.GetSecretAsync(state.Layout, state.Layout.AuthorityKeySecretName, cancellation);
+            V1Secret? ca = await api.GetSecretAsync(state.Layout, state.Layout.CaKeySecretName, cancellation);
             CertificateStep step = CertificatePlan.Next(new DateTimeOffset(state.Now), isRotationWanted, new Certificates
             {
-                Authority = AuthorityOf(ca?.RequiredEntry(CertificateEntry)),
-                Next = AuthorityOf(ca.Entry(NextCertificateEntry)),
+                CaCertificate = CaOf(ca?.RequiredEntry(CertificateEntry)),
+                Next = CaOf(ca.Entry(NextCertificateEntry)),
                 Servers = mounted.Servers?.Certificate,
                 Agents = mounted.Agents?.Certificate,
                 AreLoaded = store.IsLoaded(state, mounted),
@@ -43,7 +43,7 @@ internal sealed class GeneratedCertificates(KubeApi api, CertificateStore store)
                 return step is KeepCertificates;
             }
 
-            if (step is CreateAuthority && isRotationWanted)
+            if (step is CreateCa && isRotationWanted)
             {
                 await api.RemoveAnnotationAsync(state.Cluster, RequestAnnotation, cancellation);
                 isRotationWanted = false;
@@ -63,7 +63,7 @@ internal sealed class GeneratedCertificates(KubeApi api, CertificateStore store)
         {
             case LoadCertificates:
                 return await store.LoadAsync(state, mounted, cancellation);
-            case CreateAuthority:
+            case CreateCa:
                 await CreateAsync(state, ca, cancellation);
                 return true;
             case IssueCertificates issue:
@@ -74,7 +74,7 @@ internal sealed class GeneratedCertificates(KubeApi api, CertificateStore store)
                     CertificateStore.Issue(state, certificate, key, isServer: true),
                     CertificateStore.Issue(state, certificate, key, isServer: false));
                 return await store.InstallAsync(state, mounted, issued, cancellation);
-            case RetireAuthority:
+            case RetireCa:
                 await api.UpdateSecretAsync(
                     ca!,
                     [
@@ -99,15 +99,15 @@ internal sealed class GeneratedCertificates(KubeApi api, CertificateStore store)
 
         var secret = new V1Secret
         {
-            Metadata = state.Layout.Metadata(state.Layout.AuthorityKeySecretName, "tls"),
+            Metadata = state.Layout.Metadata(state.Layout.CaKeySecretName, "tls"),
             Data = Secrets.Data((CertificateEntry, created.Certificate), (KeyEntry, created.Key)),
         };
         return api.CreateAsync(KubeResources.Secrets, secret, cancellation);
     }
 
-    private static Authority? AuthorityOf(string? pem)
+    private static CaCertificate? CaOf(string? pem)
     {
         using X509Certificate2? certificate = pem is null ? null : X509Certificate2.CreateFromPem(pem);
-        return certificate is null ? null : new Authority(CertificateInUse.IdOf(certificate), CertificateInUse.ValidityOf(certificate));
+        return certificate is null ? null : new CaCertificate(CertificateInUse.IdOf(certificate), CertificateInUse.ValidityOf(certificate));
     }
 }

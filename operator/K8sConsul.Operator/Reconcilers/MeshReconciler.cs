@@ -94,7 +94,7 @@ internal sealed class MeshReconciler(KubeApi api, IConsulGateway consul, ObjectA
         V1Secret? certificate = await api.GetSecretAsync(layout, layout.ServerCertificateSecretName, cancellation);
         if (certificate is not null || layout.Mesh is null)
         {
-            string? bundle = certificate.Entry(ClusterCertificates.AuthoritiesEntry);
+            string? bundle = certificate.Entry(ClusterCertificates.CaBundleEntry);
             List<string> refusals = await _bundles.PublishAsync(layout, bundle, cancellation);
             context.Warnings.AddRange(refusals.Select(refusal => new Problem("CaBundleRefused", refusal)));
         }

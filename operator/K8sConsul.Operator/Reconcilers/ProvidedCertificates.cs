@@ -35,7 +35,7 @@ internal sealed class ProvidedCertificates(KubeApi api, CertificateStore store)
         }
 
         bool isLoaded = await store.LoadAsync(state, mounted, cancellation);
-        if (isLoaded && wanted.Bundle != mounted.Servers.Authorities)
+        if (isLoaded && wanted.Bundle != mounted.Servers.TrustedCas)
         {
             await store.ChangeTrustAsync(state, wanted, cancellation);
             context.Events.Add(("ChangeCertificates", "servers and agents restart with the new CA bundle"));
@@ -50,7 +50,7 @@ internal sealed class ProvidedCertificates(KubeApi api, CertificateStore store)
         string bundle = CertificateCheck.Bundle(tls switch
         {
             { CaCert: { } ca } => await EntryAsync(ca.SecretName, ca.SecretKey ?? ClusterCertificates.CertificateEntry),
-            { ServerSecretName: { Length: > 0 } name } => await EntryAsync(name, ClusterCertificates.AuthoritiesEntry),
+            { ServerSecretName: { Length: > 0 } name } => await EntryAsync(name, ClusterCertificates.CaBundleEntry),
             _ => throw ReconcileException.InvalidSpec("tls.mode secret needs tls.serverSecretName, or tls.caCert and tls.caKey"),
         });
         bool hasAgents = state.Cluster.Spec.Agents is { Enabled: true, Join: null or [] };

@@ -51,14 +51,14 @@ internal sealed class TlsReconciler(KubeApi api, IConsulGateway consul, ObjectAp
         context.Layout = layout with { TrustRevision = mounted.TrustRevision };
         context.Expiry = (
             new[] { servers, mounted.Agents ?? servers }.Min(used => used.Certificate.Validity.To).UtcDateTime,
-            CertificateCheck.ExpiryOf(servers.Authorities));
+            CertificateCheck.ExpiryOf(servers.TrustedCas));
 
         // The user's CA may already be where clients expect it.
         bool isPublished = tls is { Mode: "secret", CaCert.SecretKey: null or ClusterCertificates.CertificateEntry }
-            && tls.CaCert.SecretName == layout.AuthoritySecretName;
+            && tls.CaCert.SecretName == layout.CaSecretName;
         if (!isPublished)
         {
-            await objects.SetAsync(layout, ClusterCertificates.Authorities(layout, servers.Authorities), isWanted: true, cancellation);
+            await objects.SetAsync(layout, ClusterCertificates.TrustedCas(layout, servers.TrustedCas), isWanted: true, cancellation);
         }
     }
 

@@ -162,7 +162,7 @@ public sealed record SnapshotJob(
         {
             string serverName = ClusterCertificates.RoleName(cluster.Spec, isServer: true);
             environment.Add(new V1EnvVar { Name = "CONSUL_TLS_SERVER_NAME", Value = serverName });
-            MountCa(pod, "consul-ca", layout.AuthoritySecretName, ClusterCertificates.CertificateEntry, variable: "CONSUL_CACERT");
+            MountCa(pod, "consul-ca", layout.CaSecretName, ClusterCertificates.CertificateEntry, variable: "CONSUL_CACERT");
         }
     }
 

@@ -10,7 +10,7 @@ namespace K8sConsul.Agent.Tests.Caching;
 
 public sealed class AgentCacheTests : IAsyncDisposable
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
 
     private readonly ManualTime _time = new();
     private readonly ScriptedCluster _cluster = new();
@@ -400,7 +400,7 @@ public sealed class AgentCacheTests : IAsyncDisposable
     {
         await KeepAsync("a", 7);
         Task<string> waits = Ask("/v1/health/service/web?cached&index=7");
-        await _cache!.DisposeAsync().AsTask().WaitAsync(_patience);
+        await _cache!.DisposeAsync().AsTask().WaitAsync(_timeout);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waits);
         _cache = null;
     }
@@ -415,10 +415,10 @@ public sealed class AgentCacheTests : IAsyncDisposable
 
     private async Task ArmedAsync()
     {
-        using var patience = new CancellationTokenSource(_patience);
+        using var timeout = new CancellationTokenSource(_timeout);
         while (_time.Armed == 0)
         {
-            patience.Token.ThrowIfCancellationRequested();
+            timeout.Token.ThrowIfCancellationRequested();
             await Task.Yield();
         }
     }
@@ -426,10 +426,10 @@ public sealed class AgentCacheTests : IAsyncDisposable
     /// <summary>The refreshing has ended by itself: the next who asks begins anew.</summary>
     private async Task ForgottenAsync()
     {
-        using var patience = new CancellationTokenSource(_patience);
+        using var timeout = new CancellationTokenSource(_timeout);
         while (_cache!.Count > 0)
         {
-            patience.Token.ThrowIfCancellationRequested();
+            timeout.Token.ThrowIfCancellationRequested();
             await Task.Yield();
         }
     }
@@ -459,7 +459,7 @@ public sealed class AgentCacheTests : IAsyncDisposable
                 Source = new ApiSource("n", "dc1", "127.0.0.1"),
                 Headers = new Dictionary<string, string>(StringComparer.Ordinal) { ["cache-control"] = control },
             },
-            stop).AsTask().WaitAsync(_patience, stop);
+            stop).AsTask().WaitAsync(_timeout, stop);
         var headers = answer.Headers.ToDictionary(StringComparer.Ordinal);
         string text = $"{answer.Status} {Encoding.UTF8.GetString(answer.Body.Span)}";
         text += headers.TryGetValue("X-Cache", out string? cache) ? " " + cache : string.Empty;

@@ -21,8 +21,8 @@ internal sealed class ScriptedCluster : IClusterApi
     /// <summary>The next call that has no answer yet.</summary>
     public async Task<Call> NextAsync()
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        return await _calls.Reader.ReadAsync(patience.Token);
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        return await _calls.Reader.ReadAsync(timeout.Token);
     }
 
     public sealed class Call(ApiRequest request)

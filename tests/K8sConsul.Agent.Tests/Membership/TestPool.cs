@@ -10,7 +10,7 @@ namespace K8sConsul.Agent.Tests.Membership;
 internal sealed class TestPool : IAsyncDisposable
 {
     /// <summary>Everything here takes a second or two; a busy machine gets more.</summary>
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     private readonly CollectingLogger<GossipPool> _log = new();
 
@@ -57,7 +57,7 @@ internal sealed class TestPool : IAsyncDisposable
     public async Task WaitForAsync(Func<bool> condition, string what)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        timeout.CancelAfter(_patience);
+        timeout.CancelAfter(_timeout);
         try
         {
             while (!condition())

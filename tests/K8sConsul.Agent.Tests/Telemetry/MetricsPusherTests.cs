@@ -10,7 +10,7 @@ namespace K8sConsul.Agent.Tests.Telemetry;
 /// <summary>What statsd, statsite and DogStatsD are sent. Every expected line but for its number was seen to leave Consul 1.8.7.</summary>
 public sealed class MetricsPusherTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly MetricsRegistry _registry = new(new MetricsOptions { HostName = "vm" }, TimeProvider.System);
 
@@ -67,7 +67,7 @@ public sealed class MetricsPusherTests : IDisposable
         pusher.Start();
         var lines = new List<string>();
         byte[] buffer = new byte[65_536];
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(WaitTimeout);
         while (lines.Count < 200)
         {
             int length = await daemon.ReceiveAsync(buffer, limit.Token);
@@ -91,7 +91,7 @@ public sealed class MetricsPusherTests : IDisposable
         pusher.Observed(_registry.Counter("b"), 2);
         pusher.Start();
         byte[] buffer = new byte[65_536];
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(WaitTimeout);
         Assert.Equal("consul.a:1|c", Encoding.UTF8.GetString(buffer, 0, await daemon.ReceiveAsync(buffer, limit.Token)));
         Assert.Equal("consul.b:2|c", Encoding.UTF8.GetString(buffer, 0, await daemon.ReceiveAsync(buffer, limit.Token)));
     }
@@ -102,7 +102,7 @@ public sealed class MetricsPusherTests : IDisposable
         using var daemon = new TcpListener(IPAddress.Loopback, 0);
         daemon.Start();
         using var transport = new TcpLineTransport(daemon.LocalEndpoint.ToString()!);
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(WaitTimeout);
         await transport.SendAsync(["consul.a:1.000000|c\n", "consul.b:1.000000|c\n"], limit.Token);
         using (Socket first = await daemon.AcceptSocketAsync(limit.Token))
         {

@@ -11,7 +11,7 @@ namespace K8sConsul.Agent.Tests.Telemetry;
 /// <summary>An agent of ours in development mode, in this process, on free ports of the loopback address.</summary>
 internal sealed class OurAgent : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly ConsulAgent _agent;
     private readonly RuntimeConfig _config;
@@ -77,7 +77,7 @@ internal sealed class OurAgent : IAsyncDisposable
     public async Task UntilAsync(string what, Func<Task<bool>> ask)
     {
         long started = TimeProvider.System.GetTimestamp();
-        while (TimeProvider.System.GetElapsedTime(started) < Patience)
+        while (TimeProvider.System.GetElapsedTime(started) < WaitTimeout)
         {
             try
             {
@@ -94,7 +94,7 @@ internal sealed class OurAgent : IAsyncDisposable
             await Task.Delay(20);
         }
 
-        Assert.Fail($"{what}: not within {Patience}");
+        Assert.Fail($"{what}: not within {WaitTimeout}");
     }
 
     public async ValueTask DisposeAsync()

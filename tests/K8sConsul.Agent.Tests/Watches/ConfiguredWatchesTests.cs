@@ -7,7 +7,7 @@ namespace K8sConsul.Agent.Tests.Watches;
 /// <summary>Watches of the configuration in a running agent.</summary>
 public sealed class ConfiguredWatchesTests
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task A_server_is_told_of_the_first_answer_of_changes_and_again_after_a_reload()
@@ -53,7 +53,7 @@ public sealed class ConfiguredWatchesTests
 
     private static async Task<string> NextAsync(HttpListener server)
     {
-        HttpListenerContext call = await server.GetContextAsync().WaitAsync(_patience);
+        HttpListenerContext call = await server.GetContextAsync().WaitAsync(_timeout);
         using var reader = new StreamReader(call.Request.InputStream, Encoding.UTF8);
         string body = await reader.ReadToEndAsync();
         Assert.True(ulong.Parse(call.Request.Headers["X-Consul-Index"]!) > 0);

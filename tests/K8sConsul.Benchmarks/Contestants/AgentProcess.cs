@@ -7,7 +7,7 @@ namespace K8sConsul.Benchmarks.Contestants;
 /// <summary>An agent of either program, started in the same way, at a place that it keeps over restarts.</summary>
 internal sealed class AgentProcess : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     // Consul takes 200 connections from one address by default; the watchers are 2,000.
     private const string Configuration = "limits { http_max_conns_per_client = 10000 } ports { grpc = -1 } disable_update_check = true";
@@ -95,9 +95,9 @@ internal sealed class AgentProcess : IDisposable
                 throw new BenchmarkException($"the agent ended before it {what}:\n{LogTail()}");
             }
 
-            if (Stopwatch.GetElapsedTime(started) > Patience)
+            if (Stopwatch.GetElapsedTime(started) > WaitTimeout)
             {
-                throw new BenchmarkException($"after {Patience.TotalSeconds:0} s the agent had not come so far that it {what}:\n{LogTail()}");
+                throw new BenchmarkException($"after {WaitTimeout.TotalSeconds:0} s the agent had not come so far that it {what}:\n{LogTail()}");
             }
 
             Thread.Sleep(2);

@@ -7,7 +7,7 @@ namespace K8sConsul.Benchmarks.Load;
 /// <summary>A fixed number of connections, each with one request under way: the next is sent when the answer is whole.</summary>
 internal sealed class ClosedLoop : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Epoll _epoll = new();
     private readonly Socket[] _sockets;
@@ -113,9 +113,9 @@ internal sealed class ClosedLoop : IDisposable
         while (_sentAt.AsSpan().ContainsAnyExcept(0L))
         {
             _ = TakeReady(null, latency, 0);
-            if (Stopwatch.GetElapsedTime(started) > Patience)
+            if (Stopwatch.GetElapsedTime(started) > WaitTimeout)
             {
-                throw new BenchmarkException($"{_sentAt.Count(sent => sent != 0)} requests had no answer after {Patience.TotalSeconds:0} s");
+                throw new BenchmarkException($"{_sentAt.Count(sent => sent != 0)} requests had no answer after {WaitTimeout.TotalSeconds:0} s");
             }
         }
     }

@@ -5,7 +5,7 @@ namespace K8sConsul.Benchmarks.Scenarios;
 /// <summary>A file that somebody else replaces. The kernel tells of each replacement; nothing is polled.</summary>
 internal sealed class RenderedFile : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private readonly string _path;
     private readonly FileSystemWatcher _watcher;
@@ -30,7 +30,7 @@ internal sealed class RenderedFile : IDisposable
         long started = Stopwatch.GetTimestamp();
         while (!(File.Exists(_path) && File.ReadAllText(_path).Contains(text, StringComparison.Ordinal)))
         {
-            TimeSpan left = Patience - Stopwatch.GetElapsedTime(started);
+            TimeSpan left = WaitTimeout - Stopwatch.GetElapsedTime(started);
             if (left <= TimeSpan.Zero || !_replaced.Wait(left))
             {
                 throw new BenchmarkException($"{_path} did not come to hold '{text}'");

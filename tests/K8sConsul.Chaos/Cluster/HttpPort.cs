@@ -15,9 +15,9 @@ internal sealed class HttpPort(string address) : IDisposable
     private readonly byte[] _buffer = new byte[16 * 1024];
     private Socket? _socket;
 
-    public async Task<HttpAnswer> SendAsync(string method, string path, string body, TimeSpan patience)
+    public async Task<HttpAnswer> SendAsync(string method, string path, string body, TimeSpan timeout)
     {
-        using var late = new CancellationTokenSource(patience);
+        using var late = new CancellationTokenSource(timeout);
         bool wasSent = false;
         try
         {

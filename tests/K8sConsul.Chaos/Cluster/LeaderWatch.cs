@@ -7,7 +7,7 @@ namespace K8sConsul.Chaos.Cluster;
 internal sealed class LeaderWatch(ServerCluster cluster, Func<TimeSpan> now)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMilliseconds(300);
 
     private string _last = string.Empty;
 
@@ -18,7 +18,7 @@ internal sealed class LeaderWatch(ServerCluster cluster, Func<TimeSpan> now)
         HttpPort[] ports = [.. cluster.Servers.Select(s => new HttpPort(s.Address))];
         while (!stop.IsCancellationRequested)
         {
-            HttpAnswer[] answers = await Task.WhenAll(ports.Select(p => p.SendAsync("GET", "/v1/status/leader", string.Empty, Patience)));
+            HttpAnswer[] answers = await Task.WhenAll(ports.Select(p => p.SendAsync("GET", "/v1/status/leader", string.Empty, WaitTimeout)));
             string? address = answers.Where(a => a.IsOk).Select(a => a.Body.Trim().Trim('"')).Where(a => a.Length > 0)
                 .GroupBy(a => a, StringComparer.Ordinal).OrderByDescending(g => g.Count()).FirstOrDefault()?.Key;
             cluster.Leader = address is null ? null : cluster.ByRaftAddress(address);

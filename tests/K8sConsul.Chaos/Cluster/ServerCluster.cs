@@ -38,14 +38,14 @@ internal sealed class ServerCluster : IAsyncDisposable
     public ServerProcess? ByRaftAddress(string address) => Array.Find(Servers, s => string.Equals(s.Address + ":8300", address, StringComparison.Ordinal));
 
     /// <summary>Asks again and again; a time-out says what had not happened.</summary>
-    public static async Task UntilAsync(string what, TimeSpan patience, Func<Task<bool>> ask)
+    public static async Task UntilAsync(string what, TimeSpan timeout, Func<Task<bool>> ask)
     {
         long started = Stopwatch.GetTimestamp();
         while (!await ask())
         {
-            if (Stopwatch.GetElapsedTime(started) > patience)
+            if (Stopwatch.GetElapsedTime(started) > timeout)
             {
-                throw new ChaosException($"{what}: not within {patience.TotalSeconds:0} s");
+                throw new ChaosException($"{what}: not within {timeout.TotalSeconds:0} s");
             }
 
             await Task.Delay(Pause);

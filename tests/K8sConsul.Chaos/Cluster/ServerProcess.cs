@@ -10,7 +10,7 @@ internal sealed class ServerProcess : IDisposable
     private const string Configuration =
         "performance { raft_multiplier = 1 } raft_snapshot_interval = \"5s\" raft_snapshot_threshold = 500 raft_trailing_logs = 200 disable_update_check = true";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly string[] _command;
     private Process? _process;
@@ -69,10 +69,10 @@ internal sealed class ServerProcess : IDisposable
     public async Task GoneAsync()
     {
         _isWanted = false;
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(WaitTimeout);
         try
         {
-            await _process!.WaitForExitAsync(patience.Token);
+            await _process!.WaitForExitAsync(timeout.Token);
         }
         catch (OperationCanceledException)
         {

@@ -12,7 +12,7 @@ internal sealed class Client(int number, int seed, ServerCluster cluster, Record
     public const string SessionNode = "chaos-clients";
 
     /// <summary>Some of the time a server holds a request while nobody leads; more, and all clients soon wait for the one that is cut off.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Random _random = new(seed);
     private readonly HttpPort[] _ports = [.. cluster.Servers.Select(s => new HttpPort(s.Address))];
@@ -67,7 +67,7 @@ internal sealed class Client(int number, int seed, ServerCluster cluster, Record
         string place = string.Create(CultureInfo.InvariantCulture, $"{server.Name}#{server.Starts}");
         long invoked = recorder.Moment;
         string query = mode switch { ReadMode.Consistent => "?consistent", ReadMode.Stale => "?stale", _ => string.Empty };
-        HttpAnswer answer = await _ports[server.Number].SendAsync("GET", "/v1/kv/" + key + query, string.Empty, Patience);
+        HttpAnswer answer = await _ports[server.Number].SendAsync("GET", "/v1/kv/" + key + query, string.Empty, WaitTimeout);
         long returned = recorder.Moment;
         bool isAnswered = answer.IsOk || (answer.Status == 404 && answer.Body.Length == 0);
         recorder.Count("read " + mode.ToString().ToLowerInvariant(), isAnswered ? Outcome.Ok : Outcome.Failed, isWrite: false);
@@ -114,7 +114,7 @@ internal sealed class Client(int number, int seed, ServerCluster cluster, Record
         if (_session is null)
         {
             string body = $$"""{"Node":"{{SessionNode}}","NodeChecks":[],"LockDelay":"0s"}""";
-            HttpAnswer answer = await _ports[server.Number].SendAsync("PUT", "/v1/session/create", body, Patience);
+            HttpAnswer answer = await _ports[server.Number].SendAsync("PUT", "/v1/session/create", body, WaitTimeout);
             recorder.Count("session create", answer.IsOk ? Outcome.Ok : answer.WasSent ? Outcome.Unknown : Outcome.Failed, isWrite: true);
             if (!answer.IsOk)
             {
@@ -163,7 +163,7 @@ internal sealed class Client(int number, int seed, ServerCluster cluster, Record
         ServerProcess server, string name, Operation change, string method, string pathAndQuery, string body, string route = "/v1/kv/")
     {
         change = change with { Server = server.Name };
-        HttpAnswer answer = await _ports[server.Number].SendAsync(method, route + pathAndQuery, body, Patience);
+        HttpAnswer answer = await _ports[server.Number].SendAsync(method, route + pathAndQuery, body, WaitTimeout);
         bool isKnown = answer.IsOk && answer.Body.Trim() is "true" or "false";
         recorder.Count(name, isKnown ? Outcome.Ok : answer.WasSent ? Outcome.Unknown : Outcome.Failed, isWrite: true);
         if (isKnown)

@@ -11,7 +11,7 @@ namespace K8sConsul.Cli.Tests.AgentCommands;
 
 public sealed class AgentCommandTests : IDisposable
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("agent-");
     private readonly ObservedOutput _output = new();
@@ -219,10 +219,10 @@ public sealed class AgentCommandTests : IDisposable
         _environment["NOTIFY_SOCKET"] = path.Replace('\0', '@');
         byte[] told = new byte[100];
         Task<int> run = Start("-dev");
-        int length = await manager.ReceiveAsync(told).WaitAsync(_patience);
+        int length = await manager.ReceiveAsync(told).WaitAsync(_timeout);
         Assert.Equal("READY=1", Encoding.UTF8.GetString(told, 0, length));
         _signals.Send(AgentSignal.Terminated);
-        length = await manager.ReceiveAsync(told).WaitAsync(_patience);
+        length = await manager.ReceiveAsync(told).WaitAsync(_timeout);
         Assert.Equal("STOPPING=1", Encoding.UTF8.GetString(told, 0, length));
         await run;
     }
@@ -438,7 +438,7 @@ public sealed class AgentCommandTests : IDisposable
     {
         // The command blocks its thread until the agent ends, as the program's main thread does.
         return Task.Factory.StartNew(
-            () => Agent().Run(arguments), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).WaitAsync(_patience);
+            () => Agent().Run(arguments), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).WaitAsync(_timeout);
     }
 
     private AgentCommand Agent()
@@ -460,7 +460,7 @@ public sealed class AgentCommandTests : IDisposable
     {
         try
         {
-            await _output.Written(text).WaitAsync(_patience);
+            await _output.Written(text).WaitAsync(_timeout);
         }
         catch (TimeoutException)
         {

@@ -14,7 +14,7 @@ public sealed partial class DevCommandTests
     private const int Interrupt = 2;
     private const int TriesMax = 20;
 
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(120);
 
     [Fact]
     public async Task A_datacenter_starts_answers_and_leaves_nothing_behind()
@@ -35,7 +35,7 @@ public sealed partial class DevCommandTests
             Assert.Equal(new RunResult(string.Empty, $"Port {port} is in use. Stop the agent that has it, or give another -port-base.\n", 1), second);
 
             Assert.True(Programs.Signal(process.Id, Interrupt, toGroup: false));
-            await process.WaitForExitAsync().WaitAsync(_patience);
+            await process.WaitForExitAsync().WaitAsync(_timeout);
             Assert.Equal((0, string.Empty), (process.ExitCode, await process.StandardError.ReadToEndAsync()));
             Assert.False(Directory.Exists(Path.GetDirectoryName(logs[0])));
             Assert.All(ProcessId().Matches(guide).Select(match => match.Value), id => Assert.False(Directory.Exists($"/proc/{id}")));
@@ -47,8 +47,8 @@ public sealed partial class DevCommandTests
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "signals are POSIX's");
         using Process process = Start(TakePorts(agents: 1), "-servers=1", "-hcl=nonsense = 1");
-        string error = await process.StandardError.ReadToEndAsync().WaitAsync(_patience);
-        await process.WaitForExitAsync().WaitAsync(_patience);
+        string error = await process.StandardError.ReadToEndAsync().WaitAsync(_timeout);
+        await process.WaitForExitAsync().WaitAsync(_timeout);
         Assert.Equal(1, process.ExitCode);
         Assert.Contains("nonsense", error, StringComparison.Ordinal);
     }
@@ -84,7 +84,7 @@ public sealed partial class DevCommandTests
             int port = TakePorts(agents: 4);
             Process process = Start(port, arguments);
             var guide = new StringBuilder();
-            while (await process.StandardOutput.ReadLineAsync().WaitAsync(_patience) is { } line)
+            while (await process.StandardOutput.ReadLineAsync().WaitAsync(_timeout) is { } line)
             {
                 guide.Append(line).Append('\n');
                 if (line.StartsWith("Ctrl-C ", StringComparison.Ordinal))

@@ -10,7 +10,7 @@ internal sealed class LockRun : IDisposable
     /// <summary>A child that holds the lock until <see cref="EndAsync"/>.</summary>
     public const string Holding = "echo held; cat";
 
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     private readonly Process _process;
     private readonly Task<string> _error;
@@ -40,7 +40,7 @@ internal sealed class LockRun : IDisposable
     public async Task AwaitLineAsync(string wanted)
     {
         var seen = new StringBuilder();
-        while (await _process.StandardOutput.ReadLineAsync().WaitAsync(_patience) is { } line)
+        while (await _process.StandardOutput.ReadLineAsync().WaitAsync(_timeout) is { } line)
         {
             if (line == wanted)
             {
@@ -63,8 +63,8 @@ internal sealed class LockRun : IDisposable
     public async Task<(string Output, string Error, int Code)> EndAsync()
     {
         _process.StandardInput.Close();
-        string output = await _process.StandardOutput.ReadToEndAsync().WaitAsync(_patience);
-        await _process.WaitForExitAsync().WaitAsync(_patience);
+        string output = await _process.StandardOutput.ReadToEndAsync().WaitAsync(_timeout);
+        await _process.WaitForExitAsync().WaitAsync(_timeout);
         return (output, await _error, _process.ExitCode);
     }
 

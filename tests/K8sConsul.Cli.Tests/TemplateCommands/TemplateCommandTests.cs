@@ -7,7 +7,7 @@ namespace K8sConsul.Cli.Tests.TemplateCommands;
 /// <summary>The command as a process: signals, its log, and what it leaves behind. It tells by its log how far it is.</summary>
 public sealed class TemplateCommandTests : IAsyncLifetime
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("k8sconsul-command-").FullName;
     private readonly SemaphoreSlim _hold = new(0);
@@ -116,8 +116,8 @@ public sealed class TemplateCommandTests : IAsyncLifetime
         socket.Bind(new System.Net.Sockets.UnixDomainSocketEndPoint(path));
         using Started command = Start(Flags(), $"NOTIFY_SOCKET={path} exec ");
         byte[] said = new byte[64];
-        using var patience = new CancellationTokenSource(_patience);
-        Assert.Equal("READY=1", Encoding.UTF8.GetString(said, 0, await socket.ReceiveAsync(said, patience.Token)));
+        using var timeout = new CancellationTokenSource(_timeout);
+        Assert.Equal("READY=1", Encoding.UTF8.GetString(said, 0, await socket.ReceiveAsync(said, timeout.Token)));
         Assert.True(File.Exists(Path.Combine(_folder, "out")));
         Assert.Equal(12, await command.SignalAsync("INT"));
     }
@@ -189,7 +189,7 @@ public sealed class TemplateCommandTests : IAsyncLifetime
                     return;
                 }
 
-                Assert.True(await _more.WaitAsync(_patience), $"it has not said \"{text}\":\n{Said}");
+                Assert.True(await _more.WaitAsync(_timeout), $"it has not said \"{text}\":\n{Said}");
                 Assert.False(_process.HasExited && !Said.Contains(text, StringComparison.Ordinal) && _more.CurrentCount == 0, $"it has ended without saying \"{text}\":\n{Said}");
             }
         }
@@ -208,8 +208,8 @@ public sealed class TemplateCommandTests : IAsyncLifetime
 
         public async Task<int> EndAsync()
         {
-            using var patience = new CancellationTokenSource(_patience);
-            await _process.WaitForExitAsync(patience.Token);
+            using var timeout = new CancellationTokenSource(_timeout);
+            await _process.WaitForExitAsync(timeout.Token);
             return _process.ExitCode;
         }
 

@@ -11,7 +11,7 @@ internal static class Runs
     /// <summary>Built with this project, beside it.</summary>
     public static readonly string OurProgram = Path.Combine(AppContext.BaseDirectory, OperatingSystem.IsWindows() ? "consul.exe" : "consul");
 
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     /// <summary>On a thread of its own: a command blocks until its agent answers, and the agent is often a task of the same pool.</summary>
     public static Task<RunResult> OursAsync(ProgramRun invocation, Normaliser words, string address)
@@ -55,7 +55,7 @@ internal static class Runs
             start.Environment[variable[..equals]] = words.Restore(variable[(equals + 1)..]);
         }
 
-        using var limit = new CancellationTokenSource(_patience);
+        using var limit = new CancellationTokenSource(_timeout);
         using Process process = Process.Start(start)!;
         Task<string> output = process.StandardOutput.ReadToEndAsync(limit.Token);
         Task<string> error = process.StandardError.ReadToEndAsync(limit.Token);

@@ -115,8 +115,8 @@ public sealed class GarbageTests(AgentPair pair, ITestOutputHelper output) : ICl
         await Eventually.TrueAsync("DNS answers", async () =>
         {
             await udp.SendAsync(Garbage.Question);
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(2));
-            UdpReceiveResult answer = await udp.ReceiveAsync(patience.Token);
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(2));
+            UdpReceiveResult answer = await udp.ReceiveAsync(timeout.Token);
             return answer.Buffer is [0x12, 0x34, ..] && (answer.Buffer[3] & 0xF) == 0 && answer.Buffer[7] == 1;
         });
     }

@@ -19,7 +19,7 @@ internal static class RawHttp
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         await socket.ConnectAsync(new IPEndPoint(IPAddress.Loopback, port));
         Task sending = SendAsync(socket, pieces);
-        using var patience = new CancellationTokenSource(Silence);
+        using var timeout = new CancellationTokenSource(Silence);
         var received = new MemoryStream();
         byte[] buffer = new byte[64 * 1024];
         bool closed = true;
@@ -27,7 +27,7 @@ internal static class RawHttp
         {
             while (received.Length < AnswerBytesMax)
             {
-                int count = await socket.ReceiveAsync(buffer, SocketFlags.None, patience.Token);
+                int count = await socket.ReceiveAsync(buffer, SocketFlags.None, timeout.Token);
                 if (count == 0)
                 {
                     break;

@@ -28,7 +28,7 @@ public sealed class DatacenterTests
         }
 
         await containers.RunAsync("docker stop " + containers.Name(was));
-        await Eventually.TrueAsync("another server leads", async () => await LeaderAsync() is { Length: > 0 } now && now != leader, patience: TimeSpan.FromMinutes(1));
+        await Eventually.TrueAsync("another server leads", async () => await LeaderAsync() is { Length: > 0 } now && now != leader, timeout: TimeSpan.FromMinutes(1));
 
         await containers.RunAsync($$"""curl -sf -X PUT {{http}}/v1/agent/service/register -d '{"ID": "u1", "Name": "users", "Port": 8000}'""");
         await containers.PrintsAsync($"curl -s {http}/v1/catalog/service/users", "\"u1\"");

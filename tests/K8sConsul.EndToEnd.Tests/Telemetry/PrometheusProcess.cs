@@ -33,7 +33,7 @@ internal sealed class PrometheusProcess : IAsyncDisposable
             UseShellExecute = false,
         })!;
         _log = _process.StandardError.ReadToEndAsync();
-        _http = new HttpClient { BaseAddress = new Uri($"http://{address}"), Timeout = AgentProcess.Patience };
+        _http = new HttpClient { BaseAddress = new Uri($"http://{address}"), Timeout = Eventually.Timeout };
     }
 
     /// <summary>The values of the series that an expression gives now.</summary>

@@ -89,8 +89,8 @@ internal sealed class TemplateProcess : IAsyncDisposable
     /// <summary>The exit code.</summary>
     public async Task<int> EndAsync()
     {
-        using var patience = new CancellationTokenSource(AgentProcess.Patience);
-        await _process.WaitForExitAsync(patience.Token);
+        using var timeout = new CancellationTokenSource(Eventually.Timeout);
+        await _process.WaitForExitAsync(timeout.Token);
         return _process.ExitCode;
     }
 

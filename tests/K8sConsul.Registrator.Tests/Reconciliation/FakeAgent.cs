@@ -34,11 +34,11 @@ internal sealed class FakeAgent : IAgent
     }
 
     /// <summary>Looks after each write whether something is so.</summary>
-    public async Task UntilAsync(Func<bool> isSo, TimeSpan patience)
+    public async Task UntilAsync(Func<bool> isSo, TimeSpan timeout)
     {
         while (!isSo())
         {
-            Assert.True(await _written.WaitAsync(patience), $"no write for {patience}; until then: {string.Join(", ", Written)}");
+            Assert.True(await _written.WaitAsync(timeout), $"no write for {timeout}; until then: {string.Join(", ", Written)}");
         }
     }
 

@@ -8,7 +8,7 @@ namespace K8sConsul.Registrator.Tests.Reconciliation;
 /// <summary>The loop that carries plans out.</summary>
 public sealed class ServiceReconcilerTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task Nothing_is_removed_before_the_source_has_listed_everything()
@@ -17,10 +17,10 @@ public sealed class ServiceReconcilerTests
         agent.Register(Registration("old"));
         var source = new FakeSource();
         await using Running _ = Run(source, agent);
-        await source.Asked.WaitAsync(Patience);
+        await source.Asked.WaitAsync(WaitTimeout);
         Assert.Empty(agent.Written);
         source.Want("new");
-        await agent.UntilAsync(() => agent.Written.Count == 2, Patience);
+        await agent.UntilAsync(() => agent.Written.Count == 2, WaitTimeout);
         Assert.Equal(["Deregister old", "Register new"], agent.Written.Select(write => $"{write.GetType().Name} {write.ServiceId}"));
     }
 

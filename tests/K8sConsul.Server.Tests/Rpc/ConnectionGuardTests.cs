@@ -7,7 +7,7 @@ namespace K8sConsul.Server.Tests.Rpc;
 
 public sealed class ConnectionGuardTests
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task A_connection_that_says_nothing_is_closed()
@@ -40,7 +40,7 @@ public sealed class ConnectionGuardTests
         try
         {
             await client.ConnectAsync(host.EndPoint);
-            return await client.GetStream().ReadAsync(new byte[1]).AsTask().WaitAsync(_patience) == 0;
+            return await client.GetStream().ReadAsync(new byte[1]).AsTask().WaitAsync(_timeout) == 0;
         }
         catch (Exception e) when ((e as SocketException ?? e.InnerException) is SocketException { SocketErrorCode: SocketError.ConnectionReset })
         {

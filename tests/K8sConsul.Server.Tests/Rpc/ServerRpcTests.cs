@@ -413,10 +413,10 @@ public sealed class ServerRpcTests : IAsyncLifetime
 
         async Task<bool> ArrivesAsync(RaftMessage message)
         {
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));
             try
             {
-                while (await heard.Reader.ReadAsync(patience.Token) != message)
+                while (await heard.Reader.ReadAsync(timeout.Token) != message)
                 {
                     // From before the connection broke.
                 }

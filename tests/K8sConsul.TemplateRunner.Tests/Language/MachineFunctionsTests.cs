@@ -7,7 +7,7 @@ namespace K8sConsul.TemplateRunner.Tests.Language;
 /// <summary>Functions that touch the machine: when they do, and what they refuse.</summary>
 public sealed class MachineFunctionsTests : IDisposable
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
 
     private readonly TempFolder _folder = new();
 
@@ -99,7 +99,7 @@ public sealed class MachineFunctionsTests : IDisposable
         IParsedTemplate parsed = Plugin(TestHost.Sample with { Time = time }, $"exec 3> {pipe}; echo up >&3; sleep 600 & wait");
         Task<RenderOutcome> rendering = Task.Run(() => parsed.Render(KnownData.Sample, TestContext.Current.CancellationToken));
         using var reader = new StreamReader(pipe);
-        Assert.Equal("up", await reader.ReadLineAsync().WaitAsync(_patience));
+        Assert.Equal("up", await reader.ReadLineAsync().WaitAsync(_timeout));
         while (!rendering.IsCompleted)
         {
             time.Advance(TimeSpan.FromSeconds(30));
@@ -107,7 +107,7 @@ public sealed class MachineFunctionsTests : IDisposable
         }
 
         Assert.EndsWith("error calling plugin: exec \"sh\": did not finish within 30s", (await rendering).Error, StringComparison.Ordinal);
-        Assert.Equal("", await reader.ReadToEndAsync().WaitAsync(_patience));
+        Assert.Equal("", await reader.ReadToEndAsync().WaitAsync(_timeout));
     }
 
     [Fact]
@@ -118,10 +118,10 @@ public sealed class MachineFunctionsTests : IDisposable
         IParsedTemplate parsed = Plugin(TestHost.Sample, $"exec 3> {pipe}; echo up >&3; sleep 600");
         Task<RenderOutcome> rendering = Task.Run(() => parsed.Render(KnownData.Sample, stop.Token));
         using var reader = new StreamReader(pipe);
-        Assert.Equal("up", await reader.ReadLineAsync().WaitAsync(_patience));
+        Assert.Equal("up", await reader.ReadLineAsync().WaitAsync(_timeout));
         await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => rendering.WaitAsync(_patience));
-        Assert.Equal("", await reader.ReadToEndAsync().WaitAsync(_patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => rendering.WaitAsync(_timeout));
+        Assert.Equal("", await reader.ReadToEndAsync().WaitAsync(_timeout));
     }
 
     private static IParsedTemplate Plugin(EngineHost host, string script)

@@ -6,7 +6,7 @@ namespace K8sConsul.TemplateRunner.Tests.Processes;
 /// <summary>With real programs. They say by files, and by pipes of files, how far they are.</summary>
 public sealed class ProgramTests : IDisposable
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(20);
 
     private readonly TempFolder _folder = new();
     private readonly ManualTime _time = new();
@@ -30,7 +30,7 @@ public sealed class ProgramTests : IDisposable
     {
         string script = _folder.Write("script", $"#!/bin/sh\nprintf '%s|' \"$@\" > {_folder.Path("out")}\n");
         File.SetUnixFileMode(script, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        await Runner().RunAsync(new ExecConfig { Command = [script, "a b", "$HOME", ""], Timeout = _patience }, CancellationToken.None);
+        await Runner().RunAsync(new ExecConfig { Command = [script, "a b", "$HOME", ""], Timeout = _timeout }, CancellationToken.None);
         Assert.Equal("a b|$HOME||", _folder.Read("out"));
     }
 
@@ -49,11 +49,11 @@ public sealed class ProgramTests : IDisposable
     {
         string pipe = Pipe("started");
         Task run = RunAsync($"echo x > {pipe}; sleep 1000; echo never > {_folder.Path("out")}");
-        Assert.Equal("x\n", await File.ReadAllTextAsync(pipe).WaitAsync(_patience));
+        Assert.Equal("x\n", await File.ReadAllTextAsync(pipe).WaitAsync(_timeout));
         _time.Advance(TimeSpan.FromSeconds(30));
         Assert.Equal(
             $"failed to execute command \"echo x > {pipe}; sleep 1000; echo never > {_folder.Path("out")}\": command did not exit within time limit (30s)",
-            (await Assert.ThrowsAsync<ProgramFailedException>(() => run.WaitAsync(_patience))).Message);
+            (await Assert.ThrowsAsync<ProgramFailedException>(() => run.WaitAsync(_timeout))).Message);
         Assert.False(File.Exists(_folder.Path("out")));
     }
 
@@ -63,9 +63,9 @@ public sealed class ProgramTests : IDisposable
         string pipe = Pipe("started");
         using var stop = new CancellationTokenSource();
         Task run = RunAsync($"echo x > {pipe}; sleep 1000", stop: stop.Token);
-        await File.ReadAllTextAsync(pipe).WaitAsync(_patience);
+        await File.ReadAllTextAsync(pipe).WaitAsync(_timeout);
         await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => run.WaitAsync(_patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => run.WaitAsync(_timeout));
     }
 
     [Theory]
@@ -75,7 +75,7 @@ public sealed class ProgramTests : IDisposable
     {
         ChildProcess child = Child(new ExecConfig { Command = [command] });
         child.Start();
-        Assert.Equal(code, await _ended.Task.WaitAsync(_patience));
+        Assert.Equal(code, await _ended.Task.WaitAsync(_timeout));
         Assert.False(child.IsRunning);
         await child.StopAsync();
     }
@@ -88,11 +88,11 @@ public sealed class ProgramTests : IDisposable
         string script = _folder.Write("script", $"trap 'echo again > {pipe}' HUP\ntrap 'exit 0' TERM\necho up > {pipe}\nwhile :; do sleep 0.01; done\n");
         ChildProcess child = Child(new ExecConfig { Command = [$"trap : HUP; sh {script}; :"], ReloadSignal = SignalNames.Hangup, KillSignal = SignalNames.Terminate });
         child.Start();
-        Assert.Equal("up\n", await File.ReadAllTextAsync(pipe).WaitAsync(_patience));
+        Assert.Equal("up\n", await File.ReadAllTextAsync(pipe).WaitAsync(_timeout));
         await child.ReloadAsync(CancellationToken.None);
-        Assert.Equal("again\n", await File.ReadAllTextAsync(pipe).WaitAsync(_patience));
+        Assert.Equal("again\n", await File.ReadAllTextAsync(pipe).WaitAsync(_timeout));
         Assert.Contains("(child) sent a signal: signal=SIGHUP", _log.Text, StringComparison.Ordinal);
-        await child.StopAsync().WaitAsync(_patience);
+        await child.StopAsync().WaitAsync(_timeout);
         Assert.False(child.IsRunning);
         Assert.False(_ended.Task.IsCompleted);
     }
@@ -105,18 +105,18 @@ public sealed class ProgramTests : IDisposable
         string script = _folder.Write("script", $"trap 'echo again > {pipe}' HUP\ntrap 'echo bye > {pipe}; exit 0' TERM\necho up > {pipe}\nwhile :; do sleep 0.01; done\n");
         ChildProcess child = Child(new ExecConfig { Command = [$"sh {script}; echo never > {_folder.Path("out")}"], ReloadSignal = SignalNames.Hangup, KillSignal = SignalNames.Terminate });
         child.Start();
-        Assert.Equal("up\n", await File.ReadAllTextAsync(pipe).WaitAsync(_patience));
+        Assert.Equal("up\n", await File.ReadAllTextAsync(pipe).WaitAsync(_timeout));
         for (int i = 0; i < 2; i++)
         {
             Assert.True(child.IsRunning);
             await child.ReloadAsync(CancellationToken.None);
-            Assert.Equal("again\n", await File.ReadAllTextAsync(pipe).WaitAsync(_patience));
+            Assert.Equal("again\n", await File.ReadAllTextAsync(pipe).WaitAsync(_timeout));
         }
 
         Task stop = child.StopAsync();
         Assert.False(stop.IsCompleted);
-        Assert.Equal("bye\n", await File.ReadAllTextAsync(pipe).WaitAsync(_patience));
-        await stop.WaitAsync(_patience);
+        Assert.Equal("bye\n", await File.ReadAllTextAsync(pipe).WaitAsync(_timeout));
+        await stop.WaitAsync(_timeout);
         Assert.False(File.Exists(_folder.Path("out")));
     }
 
@@ -127,11 +127,11 @@ public sealed class ProgramTests : IDisposable
         string script = _folder.Write("script", $"trap 'echo again > {pipe}' HUP\ntrap 'exit 0' TERM\necho up > {pipe}\nwhile :; do sleep 0.01; done\n");
         ChildProcess child = Child(new ExecConfig { Command = ["sh", script], ReloadSignal = SignalNames.Hangup, KillSignal = SignalNames.Terminate });
         child.Start();
-        Assert.Equal("up\n", await File.ReadAllTextAsync(pipe).WaitAsync(_patience));
+        Assert.Equal("up\n", await File.ReadAllTextAsync(pipe).WaitAsync(_timeout));
         await child.ReloadAsync(CancellationToken.None);
-        Assert.Equal("again\n", await File.ReadAllTextAsync(pipe).WaitAsync(_patience));
+        Assert.Equal("again\n", await File.ReadAllTextAsync(pipe).WaitAsync(_timeout));
         Assert.True(child.IsRunning);
-        await child.StopAsync().WaitAsync(_patience);
+        await child.StopAsync().WaitAsync(_timeout);
     }
 
     [Fact]
@@ -140,12 +140,12 @@ public sealed class ProgramTests : IDisposable
         string pipe = Pipe("said");
         ChildProcess child = Child(new ExecConfig { Command = [$"echo $$ > {pipe}; exec sleep 1000"], KillSignal = SignalNames.Terminate });
         child.Start();
-        string first = await File.ReadAllTextAsync(pipe).WaitAsync(_patience);
-        await child.ReloadAsync(CancellationToken.None).WaitAsync(_patience);
-        string second = await File.ReadAllTextAsync(pipe).WaitAsync(_patience);
+        string first = await File.ReadAllTextAsync(pipe).WaitAsync(_timeout);
+        await child.ReloadAsync(CancellationToken.None).WaitAsync(_timeout);
+        string second = await File.ReadAllTextAsync(pipe).WaitAsync(_timeout);
         Assert.NotEqual(first, second);
         Assert.False(_ended.Task.IsCompleted);
-        await child.StopAsync().WaitAsync(_patience);
+        await child.StopAsync().WaitAsync(_timeout);
     }
 
     [Fact]
@@ -157,11 +157,11 @@ public sealed class ProgramTests : IDisposable
             Command = [$"echo up > {pipe}; exec sleep 1000"], ReloadSignal = SignalNames.None, KillSignal = SignalNames.Terminate, Splay = TimeSpan.FromHours(1),
         });
         child.Start();
-        await File.ReadAllTextAsync(pipe).WaitAsync(_patience);
-        await child.ReloadAsync(CancellationToken.None).WaitAsync(_patience);
+        await File.ReadAllTextAsync(pipe).WaitAsync(_timeout);
+        await child.ReloadAsync(CancellationToken.None).WaitAsync(_timeout);
         Assert.True(child.IsRunning);
         Assert.DoesNotContain("sent a signal", _log.Text, StringComparison.Ordinal);
-        await child.StopAsync().WaitAsync(_patience);
+        await child.StopAsync().WaitAsync(_timeout);
     }
 
     [Fact]
@@ -170,7 +170,7 @@ public sealed class ProgramTests : IDisposable
         string pipe = Pipe("said");
         ChildProcess child = Child(new ExecConfig { Command = [$"trap '' TERM; echo up > {pipe}; while :; do sleep 1000; done"], KillSignal = SignalNames.Terminate });
         child.Start();
-        await File.ReadAllTextAsync(pipe).WaitAsync(_patience);
+        await File.ReadAllTextAsync(pipe).WaitAsync(_timeout);
         Task stop = child.StopAsync();
         while (_time.NextDue is null)
         {
@@ -179,7 +179,7 @@ public sealed class ProgramTests : IDisposable
 
         Assert.False(stop.IsCompleted);
         _time.Advance(TimeSpan.FromSeconds(30));
-        await stop.WaitAsync(_patience);
+        await stop.WaitAsync(_timeout);
         Assert.Contains("(child) killed, for it has not ended in time", _log.Text, StringComparison.Ordinal);
     }
 
@@ -189,14 +189,14 @@ public sealed class ProgramTests : IDisposable
         string pipe = Pipe("said");
         ChildProcess child = Child(new ExecConfig { Command = [$"echo $$ > {pipe}; exec sleep 1000"], KillSignal = SignalNames.Terminate, Splay = TimeSpan.FromHours(1) });
         child.Start();
-        await File.ReadAllTextAsync(pipe).WaitAsync(_patience);
+        await File.ReadAllTextAsync(pipe).WaitAsync(_timeout);
         Task reload = child.ReloadAsync(CancellationToken.None);
         Assert.Equal(TimeSpan.FromMinutes(30), _time.NextDue);
         Assert.False(reload.IsCompleted);
         _time.Advance(TimeSpan.FromMinutes(30));
-        await File.ReadAllTextAsync(pipe).WaitAsync(_patience);
-        await reload.WaitAsync(_patience);
-        await child.StopAsync().WaitAsync(_patience);
+        await File.ReadAllTextAsync(pipe).WaitAsync(_timeout);
+        await reload.WaitAsync(_timeout);
+        await child.StopAsync().WaitAsync(_timeout);
     }
 
     [Fact]
@@ -205,13 +205,13 @@ public sealed class ProgramTests : IDisposable
         string pipe = Pipe("said");
         ChildProcess child = Child(new ExecConfig { Command = [$"echo up > {pipe}; exec sleep 1000"], ReloadSignal = SignalNames.Terminate, Splay = TimeSpan.FromHours(1) });
         child.Start();
-        await File.ReadAllTextAsync(pipe).WaitAsync(_patience);
+        await File.ReadAllTextAsync(pipe).WaitAsync(_timeout);
         Task reload = child.ReloadAsync(CancellationToken.None);
         Assert.Equal(TimeSpan.FromMinutes(30), _time.NextDue);
         Assert.DoesNotContain("sent a signal", _log.Text, StringComparison.Ordinal);
         _time.Advance(TimeSpan.FromMinutes(30));
-        await reload.WaitAsync(_patience);
-        Assert.Equal(128 + SignalNames.Terminate, await _ended.Task.WaitAsync(_patience));
+        await reload.WaitAsync(_timeout);
+        Assert.Equal(128 + SignalNames.Terminate, await _ended.Task.WaitAsync(_timeout));
         await child.StopAsync();
     }
 

@@ -13,7 +13,7 @@ namespace K8sConsul.TemplateRunner.Tests;
 /// <summary>An agent whose every answer is given by the test: requests wait until they are answered.</summary>
 internal sealed class FakeConsul : IAsyncDisposable
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(20);
 
     private readonly WebApplication _app;
     private readonly ConcurrentDictionary<string, Channel<FakeRequest>> _requests = new(StringComparer.Ordinal);
@@ -47,7 +47,7 @@ internal sealed class FakeConsul : IAsyncDisposable
     /// <summary>The next request for that path, as it comes.</summary>
     public async Task<FakeRequest> NextAsync(string path)
     {
-        using var limit = new CancellationTokenSource(_patience);
+        using var limit = new CancellationTokenSource(_timeout);
         try
         {
             return await QueueOf(path).Reader.ReadAsync(limit.Token);

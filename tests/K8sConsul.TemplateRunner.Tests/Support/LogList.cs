@@ -5,7 +5,7 @@ namespace K8sConsul.TemplateRunner.Tests;
 /// <summary>Keeps what is logged, and lets a test wait for a line.</summary>
 internal sealed class LogList : ILogger
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(20);
 
     private readonly List<string> _lines = [];
     private readonly List<(string Part, TaskCompletionSource Seen)> _waiting = [];
@@ -37,7 +37,7 @@ internal sealed class LogList : ILogger
 
         try
         {
-            await seen.Task.WaitAsync(_patience);
+            await seen.Task.WaitAsync(_timeout);
         }
         catch (TimeoutException late)
         {

@@ -18,7 +18,7 @@ namespace K8sConsul.Agent.Lifecycle.Parts;
 /// <param name="onFirst">The agent can speak to servers from now on.</param>
 internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadOnlyList<string>> servers, Action onFirst)
 {
-    private static readonly TimeSpan ServerLookInterval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan ServerPollInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>For one server.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
@@ -33,7 +33,7 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
         while (true)
         {
             IReadOnlyList<string> known = servers();
-            TimeSpan pause = ServerLookInterval;
+            TimeSpan pause = ServerPollInterval;
             if (known.Count > 0 && await RequestAsync(known, cancellationToken).ConfigureAwait(false) is var (certificate, chain))
             {
                 failures = 0;

@@ -43,12 +43,12 @@ internal sealed class DevAgentProcess
     }
 
     /// <summary>Lets it close its files, for a while.</summary>
-    public async Task StopAsync(TimeSpan patience, TimeProvider time)
+    public async Task StopAsync(TimeSpan timeout, TimeProvider time)
     {
         _program.Signal(Programs.SignalTerminate);
         try
         {
-            await _program.Ended.WaitAsync(patience, time).ConfigureAwait(false);
+            await _program.Ended.WaitAsync(timeout, time).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

@@ -40,14 +40,14 @@ public sealed class ConnectionsPerClient(Func<int> most)
 }
 
 /// <summary>Closes connections whose client says nothing.</summary>
-/// <param name="patience">For the first byte; zero or less waits for ever.</param>
-public sealed class SilentConnections(TimeSpan patience, TimeProvider time)
+/// <param name="timeout">For the first byte; zero or less waits for ever.</param>
+public sealed class SilentConnections(TimeSpan timeout, TimeProvider time)
 {
     public ConnectionDelegate Guard(ConnectionDelegate next) => async connection =>
     {
-        if (patience > TimeSpan.Zero)
+        if (timeout > TimeSpan.Zero)
         {
-            using var limit = new CancellationTokenSource(patience, time);
+            using var limit = new CancellationTokenSource(timeout, time);
             if (await FirstByte.PeekAsync(connection, limit.Token).ConfigureAwait(false) is null)
             {
                 connection.Abort();

@@ -14,8 +14,8 @@ namespace K8sConsul.Grpc.Net;
 /// Makes new ones for each connection, as certificates change. HTTP/2 unless they name protocols. An <see cref="AuthenticationException"/> refuses
 /// the connection.
 /// </param>
-/// <param name="patience">For a handshake; zero or less waits for ever.</param>
-public sealed partial class TlsConnections(Func<SslServerAuthenticationOptions> tls, TimeSpan patience, TimeProvider time, ILogger logger)
+/// <param name="timeout">For a handshake; zero or less waits for ever.</param>
+public sealed partial class TlsConnections(Func<SslServerAuthenticationOptions> tls, TimeSpan timeout, TimeProvider time, ILogger logger)
 {
     public ConnectionDelegate Guard(ConnectionDelegate next) => context => ServeAsync(context, next);
 
@@ -25,7 +25,7 @@ public sealed partial class TlsConnections(Func<SslServerAuthenticationOptions> 
         SslStream stream = new(new DuplexPipeStream(context.Transport), leaveInnerStreamOpen: true);
         await using (stream.ConfigureAwait(false))
         {
-            using (CancellationTokenSource limit = new(patience > TimeSpan.Zero ? patience : Timeout.InfiniteTimeSpan, time))
+            using (CancellationTokenSource limit = new(timeout > TimeSpan.Zero ? timeout : Timeout.InfiniteTimeSpan, time))
             {
                 try
                 {

@@ -1,7 +1,7 @@
 namespace K8sConsul.Agent.Caching;
 
 /// <summary>A token bucket for the fetches of one entry.</summary>
-internal sealed class FetchPace(TimeProvider time)
+internal sealed class FetchRateLimiter(TimeProvider time)
 {
     private double _tokens = double.PositiveInfinity;
     private long _filled = time.GetTimestamp();
