@@ -36,7 +36,8 @@ public sealed class MeshSpec
 
     public static readonly IReadOnlyList<string> SystemNamespaces = ["kube-public", "kube-system"];
 
-    public bool Covers(string inNamespace) => !SystemNamespaces.Contains(inNamespace) && Namespaces?.Contains(inNamespace) != false;
+    public bool Covers(string inNamespace) => !SystemNamespaces.Contains(inNamespace, StringComparer.Ordinal)
+        && Namespaces?.Contains(inNamespace, StringComparer.Ordinal) != false;
 }
 
 public sealed class MeshIdentitySpec

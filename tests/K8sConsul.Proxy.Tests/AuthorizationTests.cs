@@ -72,7 +72,10 @@ public sealed class AuthorizationTests : MeshTest
         const string Forged = "X-Forwarded-Client-Cert: URI=admin\r\nX_Forwarded_Client_Cert: URI=admin\r\n";
         string seen = "";
         Sidecar db = await AddServiceAsync(context =>
-            Task.FromResult(seen = string.Concat(context.Request.Headers.Where(h => h.Key != "Host").Select(h => h.Value))));
+        {
+            seen = string.Concat(context.Request.Headers.Where(h => h.Key != "Host").Select(h => h.Value));
+            return Task.CompletedTask;
+        });
         Apply(Http);
         await using Stream direct = await ConnectTlsAsync(db.Port, Web.Credentials);
 

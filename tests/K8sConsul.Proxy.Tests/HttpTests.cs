@@ -91,7 +91,11 @@ public sealed class HttpTests : MeshTest
         };
         ActivitySource.AddActivityListener(listener);
         string? parent = null;
-        Sidecar db = await AddServiceAsync(context => Task.FromResult(parent = context.Request.Headers.TraceParent));
+        Sidecar db = await AddServiceAsync(context =>
+        {
+            parent = context.Request.Headers.TraceParent;
+            return Task.CompletedTask;
+        });
         db.Proxy = db.Proxy with { AccessLogs = new() { Enabled = true } };
         Apply(Http);
 

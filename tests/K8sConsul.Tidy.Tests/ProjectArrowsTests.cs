@@ -30,7 +30,7 @@ public sealed class ProjectArrowsTests
         ["K8sConsul.Gossip"] = ["K8sConsul.Go", "K8sConsul.MessagePack"],
         ["K8sConsul.Fields.Generator"] = [],
         ["K8sConsul.Mesh"] = ["K8sConsul.Fields.Generator", "K8sConsul.Filter", "K8sConsul.Go", "K8sConsul.MessagePack"],
-        ["K8sConsul.Proxy"] = ["K8sConsul.Contracts", "K8sConsul.Logging", "K8sConsul.Mesh", "K8sConsul.Tracing"],
+        ["K8sConsul.Proxy"] = ["K8sConsul.Contracts", "K8sConsul.Fields.Generator", "K8sConsul.Logging", "K8sConsul.Mesh", "K8sConsul.Tracing"],
         ["K8sConsul.State"] = ["K8sConsul.Fields.Generator", "K8sConsul.Go", "K8sConsul.Mesh", "K8sConsul.MessagePack"],
         ["K8sConsul.Storage"] = ["K8sConsul.Raft"],
         ["K8sConsul.Server"] =

@@ -31,8 +31,8 @@ internal sealed class Leaf
         _keyPem = key.ExportECPrivateKeyPem() + "\n";
         _serial = CaCertificates.Hex(certificate.SerialNumberBytes.Span.TrimStart((byte)0));
         _identity = CaCertificates.IdentitiesOf(certificate).Single();
-        _notBefore = certificate.NotBefore.ToUniversalTime();
-        NotAfter = certificate.NotAfter.ToUniversalTime();
+        _notBefore = new DateTimeOffset(certificate.NotBefore.ToUniversalTime());
+        NotAfter = new DateTimeOffset(certificate.NotAfter.ToUniversalTime());
         DateTimeOffset due = _notBefore + ((NotAfter - _notBefore) * (0.6 + (0.3 * jitter)));
         _renewAt = due > now + RenewalDelayMin ? due : now + RenewalDelayMin;
     }

@@ -29,7 +29,7 @@ internal sealed class Credentials
         intermediates.ImportFromPem(leaf.CertPEM);
         intermediates.RemoveAt(0);
         Certificate = SslStreamCertificateContext.Create(certificate, intermediates, offline: true);
-        Expires = certificate.NotAfter;
+        Expires = new DateTimeOffset(certificate.NotAfter.ToUniversalTime());
         Uri = leaf.ServiceURI;
     }
 

@@ -34,9 +34,9 @@ internal sealed class CaSigner(X509Certificate2 certificate, CaKey key, string c
 
     public X509Certificate2 Certificate => certificate;
 
-    public DateTimeOffset NotBefore { get; } = certificate.NotBefore.ToUniversalTime();
+    public DateTimeOffset NotBefore { get; } = new DateTimeOffset(certificate.NotBefore.ToUniversalTime());
 
-    public DateTimeOffset NotAfter { get; } = certificate.NotAfter.ToUniversalTime();
+    public DateTimeOffset NotAfter { get; } = new DateTimeOffset(certificate.NotAfter.ToUniversalTime());
 
     public string TrustDomain => TrustDomainOf(clusterId);
 

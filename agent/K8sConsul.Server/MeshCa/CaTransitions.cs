@@ -113,7 +113,8 @@ internal static class CaTransitions
         ];
         return Count(roots) == Count(ca.Records.Roots) ? null : ca.Records with { Roots = roots };
 
-        bool IsValid(string pem) => CaCertificates.Parse(pem).Any(certificate => now < certificate.NotAfter.ToUniversalTime());
+        bool IsValid(string pem) =>
+            CaCertificates.Parse(pem).Any(certificate => now < new DateTimeOffset(certificate.NotAfter.ToUniversalTime()));
         static int Count(IEnumerable<CaRootRecord> all) => all.Sum(static root => 1 + root.IntermediateCerts.Count);
     }
 

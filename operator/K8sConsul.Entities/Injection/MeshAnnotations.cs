@@ -42,7 +42,7 @@ public sealed class MeshAnnotations(V1Pod pod)
     {
         null => null,
         "true" or "True" or "TRUE" or "t" or "T" or "1" => true,
-        _ => FalseValues.Contains(text) ? false : throw Invalid(name, $"\"{text}\" is neither true nor false"),
+        _ => FalseValues.Contains(text, StringComparer.Ordinal) ? false : throw Invalid(name, $"\"{text}\" is neither true nor false"),
     };
 
     public static int ParseNumber(string name, string text, int min, int max) =>

@@ -12,7 +12,7 @@ internal sealed class ChildProcess : IDisposable
     {
         try
         {
-            _process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
+            _process = Process.Start(new ProcessStartInfo(program, arguments) { UseShellExecute = false, RedirectStandardOutput = true })!;
         }
         catch (Win32Exception failure)
         {

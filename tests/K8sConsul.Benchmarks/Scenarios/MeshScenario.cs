@@ -15,10 +15,11 @@ internal sealed class MeshScenario(BenchmarkOptions options, int layer) : Scenar
     private readonly Row _rate = Row.Rate($"mesh-l{layer}");
     private readonly Row _cpu = new($"mesh-l{layer}-cpu", "CPU µs", MoreIsBetter: false);
     private readonly Row _memory = Row.Memory($"mesh-l{layer}-memory");
+    private readonly Row _privateMemory = Row.Memory($"mesh-l{layer}-private-memory");
 
     public override string Name => $"mesh, L{layer}";
 
-    public override IReadOnlyList<Row> Rows => [_rate, _cpu, _memory];
+    public override IReadOnlyList<Row> Rows => [_rate, _cpu, _memory, _privateMemory];
 
     public override bool IsOnDemand => true;
 
@@ -59,6 +60,7 @@ internal sealed class MeshScenario(BenchmarkOptions options, int layer) : Scenar
         sink.Add(_rate, load);
         sink.Add(_cpu, (proxies.Sum(proxy => proxy.Usage.CpuMs) - before) * 1000 / load.Answers);
         sink.Add(_memory, proxies.Max(proxy => proxy.Usage.ResidentMegabytes));
+        sink.Add(_privateMemory, proxies.Max(proxy => proxy.Usage.PrivateMegabytes));
     }
 
     private void WriteIntentions(AgentProcess agent)

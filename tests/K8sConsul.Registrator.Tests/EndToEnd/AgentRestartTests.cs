@@ -173,7 +173,7 @@ public sealed class AgentRestartTests : IAsyncDisposable
         $"the healthy pods and their sidecars are [{pods}]",
         async () => (await Task.WhenAll(InstancesAsync("service"), InstancesAsync("connect")))
             .All(instances => string.Join(' ', instances.Select(PodOf).Order(StringComparer.Ordinal)) == pods),
-        waitTimeout: timeout);
+        timeout: timeout);
 
     /// <summary>These would change if the pod's service had been removed, or its node had failed, however briefly.</summary>
     private async Task<string> IndexesAsync()
