@@ -101,6 +101,8 @@ public sealed partial class CheckScheduler
                     Enqueue(check, Now + check.Definition.Interval);
                 }
 
+                check.Ran?.SetResult();
+                check.Ran = null;
                 RunLane<ScheduledCheck> lane = LaneOf(check.Definition.KindToRun());
                 do
                 {

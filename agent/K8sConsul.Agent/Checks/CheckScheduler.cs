@@ -150,6 +150,31 @@ public sealed partial class CheckScheduler : ICheckRunner, IAsyncDisposable
         _wake.Wake();
     }
 
+    /// <summary>Moves the next run of a check to the present.</summary>
+    /// <returns>Completes when the check has run, or at once if it has no probe. It may never complete if the check is stopped.</returns>
+    public Task RunNowAsync(string checkId)
+    {
+        Task ran;
+        lock (_lock)
+        {
+            if (!_checks.TryGetValue(checkId, out ScheduledCheck? check) || !_probes.ContainsKey(check.Definition.KindToRun()))
+            {
+                return Task.CompletedTask;
+            }
+
+            // Otherwise it is running.
+            if (_due.Remove(check, out _, out _))
+            {
+                Enqueue(check, Now);
+            }
+
+            ran = (check.Ran ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        }
+
+        _wake.Wake();
+        return ran;
+    }
+
     public void Stop(string checkId)
     {
         lock (_lock)

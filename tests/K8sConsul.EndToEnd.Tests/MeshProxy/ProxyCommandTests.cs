@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Sockets;
+
 namespace K8sConsul.EndToEnd.Tests.MeshProxy;
 
 public sealed class ProxyCommandTests
@@ -33,6 +36,31 @@ public sealed class ProxyCommandTests
         Assert.Equal(
             new ShellResult(1, "", "==> Error preparing configuration: No sidecar proxy registered for nope\n"),
             await shell.RunAsync($"consul connect proxy -http-addr {api} -sidecar-for nope"));
+    }
+
+    [Fact]
+    public async Task A_restarted_agent_has_checked_its_sidecars_before_it_serves()
+    {
+        using var shell = new Shell(AgentProcess.Program);
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        await using var agent = new AgentProcess("agent", shell.Directory, "-server", "-bootstrap");
+        await agent.StartWithLeaderAsync();
+        foreach ((string name, int port) in new[] { ("up", ((IPEndPoint)listener.LocalEndpoint).Port), ("down", Ports.Take(1)[0]) })
+        {
+            using var service = new StringContent($$"""
+                {"Name": "{{name}}", "Port": 80, "Check": {"TCP": "{{listener.LocalEndpoint}}", "Interval": "24h"},
+                 "Connect": {"SidecarService": {"Port": {{port}} } } }
+                """);
+            (await agent.Http.PutAsync("/v1/agent/service/register", service)).EnsureSuccessStatusCode();
+        }
+
+        await agent.KillAsync();
+        await agent.StartWithLeaderAsync();
+
+        const string Health = "/v1/agent/health/service/id/";
+        Assert.Equal(HttpStatusCode.OK, (await agent.Http.GetAsync(Health + "up-sidecar-proxy")).StatusCode);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await agent.Http.GetAsync(Health + "down-sidecar-proxy")).StatusCode);
     }
 
     [Fact]

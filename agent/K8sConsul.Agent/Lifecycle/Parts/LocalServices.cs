@@ -13,6 +13,8 @@ namespace K8sConsul.Agent.Lifecycle.Parts;
 /// <summary>The agent's own services: their checks run, and the catalog is kept in step with them.</summary>
 internal sealed partial class LocalServices : IAgentPart
 {
+    private static readonly TimeSpan FirstRunTimeout = TimeSpan.FromSeconds(2);
+
     private readonly AgentContext _agent;
     private readonly ILogger _logger;
     private readonly LocalState _state;
@@ -60,9 +62,29 @@ internal sealed partial class LocalServices : IAgentPart
 
         // What a file defines wins over what the API had registered under the same name.
         Registry.Restore();
+        await RunMeshChecksAsync(cancellationToken).ConfigureAwait(false);
         await _reaper.StartAsync(cancellationToken).ConfigureAwait(false);
         Sync.Start();
         LogSyncerStarted();
+    }
+
+    /// <summary>
+    /// Checks start as critical. Proxies serve through a restart of their agent, but would lose their callers if that status were synced.
+    /// </summary>
+    private async Task RunMeshChecksAsync(CancellationToken cancellationToken)
+    {
+        LocalSnapshot local = _state.Current;
+        IEnumerable<Task> runs = local.Services.Values
+            .Where(static service => service.Record.Kind == "connect-proxy")
+            .SelectMany(static proxy => new[] { proxy.Id, proxy.Record.Proxy?.DestinationServiceId, string.Empty /* the node */ })
+            .OfType<string>()
+            .Distinct(StringComparer.Ordinal)
+            .SelectMany(id => local.ChecksOf(id))
+            .Select(check => _scheduler.RunNowAsync(check.Id));
+
+        // A slower check stays critical until it has a result.
+        await Task.WhenAll(runs).WaitAsync(FirstRunTimeout, _agent.Time, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Takes over the configuration in force. What is refused keeps the form that it had.</summary>
