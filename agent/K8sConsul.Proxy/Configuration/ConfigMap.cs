@@ -25,6 +25,8 @@ internal sealed class ConfigMap(string owner, IReadOnlyDictionary<string, object
 
     public string? Text(string key) => Convert.ToString(Find(key), CultureInfo.InvariantCulture) is { Length: > 0 } text ? text : null;
 
+    public bool? Flag(string key) => Text(key) is not { } text ? null : bool.TryParse(text, out bool flag) ? flag : Invalid<bool>(key);
+
     public int? Number(string key) =>
         Text(key) is not { } text ? null
         : TryNumber(text, out double number) ? (int)Math.Min(number, int.MaxValue)

@@ -61,6 +61,8 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
         TimeSpan timeout = config.Milliseconds("connect_timeout_ms") ?? DefaultConnectTimeout;
         var template = new ClusterConfig(new InstanceQuery(name, feed.Datacenter), protocol, string.Empty, timeout)
         {
+            UsesTunnels = config.Flag("multiplex") != false && protocol == Protocol.Tcp,
+
             // An HTTP/1.1 request occupies one of the application's connections, however it travels between the proxies.
             ActiveMax = protocol switch
             {

@@ -61,6 +61,9 @@ internal sealed record ClusterConfig(InstanceQuery Query, Protocol Protocol, str
     /// <summary>From the central configuration. An instance can also say so in its registration.</summary>
     public bool DialedDirectly { get; init; }
 
+    /// <summary>TCP connections to an instance share TLS connections.</summary>
+    public bool UsesTunnels { get; init; }
+
     /// <summary>Of connections for TCP, of requests for HTTP.</summary>
     public int? ActiveMax { get; init; }
 

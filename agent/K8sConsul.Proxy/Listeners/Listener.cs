@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Proxy.Transport;
+using K8sConsul.Proxy.Tunnels;
 
 namespace K8sConsul.Proxy.Listeners;
 
@@ -18,6 +19,7 @@ internal sealed class Listener : IAsyncDisposable
     private readonly Task _accepting;
     private volatile ListenerHandler _handler;
     private volatile bool _closed;
+    private int _tunnelCount;
 
     /// <exception cref="IOException">The address cannot be bound.</exception>
     public Listener(EndPoint address, ListenerHandler handler, ProxyRuntime runtime, UnixFileMode? mode = null)
@@ -34,7 +36,38 @@ internal sealed class Listener : IAsyncDisposable
     /// <summary>Completes when the listener is closed and its last connection has ended.</summary>
     public Task Drained => _drained.Task;
 
-    public int ConnectionCount => _connections.Count;
+    /// <summary>The streams of a tunnel count in its place.</summary>
+    public int ConnectionCount => _connections.Count - _tunnelCount;
+
+    /// <summary>Serves each stream of a tunnel like an accepted connection.</summary>
+    /// <param name="isCurrent">Whether the tunnel's handshake still vouches for more streams than its first.</param>
+    public async Task ServeTunnelAsync(Connection carrier, Func<bool> isCurrent, Func<Connection, Task> serve)
+    {
+        var tunnel = new Tunnel(carrier.Link, _runtime.Time);
+        await using CancellationTokenRegistration drain = carrier.Draining.Register(tunnel.Retire);
+        bool isFirst = true;
+        Interlocked.Increment(ref _tunnelCount);
+        try
+        {
+            await tunnel.RunAsync(stream =>
+            {
+                if (isFirst || isCurrent())
+                {
+                    isFirst = false;
+                    _ = ServeAsync(stream, () => stream, serve);
+                }
+                else
+                {
+                    tunnel.Retire();
+                    stream.Dispose();
+                }
+            });
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _tunnelCount);
+        }
+    }
 
     public void Update(ListenerHandler handler)
     {
@@ -83,7 +116,8 @@ internal sealed class Listener : IAsyncDisposable
             try
             {
                 // Drained waits for these tasks.
-                _ = ServeAsync(await _socket.AcceptAsync());
+                Socket socket = await _socket.AcceptAsync();
+                _ = ServeAsync(socket, () => new Link(socket), connection => _handler.ServeAsync(connection));
             }
             catch (Exception failure) when (Link.IsFailure(failure))
             {
@@ -96,16 +130,16 @@ internal sealed class Listener : IAsyncDisposable
         }
     }
 
-    private async Task ServeAsync(Socket socket)
+    private async Task ServeAsync(IDisposable accepted, Func<Link> open, Func<Connection, Task> serve)
     {
         Connection? connection = null;
         try
         {
-            using var link = new Link(socket);
+            using Link link = open();
             connection = new Connection(this, link);
             if (TryAdd(connection))
             {
-                await _handler.ServeAsync(connection);
+                await serve(connection);
             }
         }
         catch (ConnectException failure)
@@ -122,7 +156,7 @@ internal sealed class Listener : IAsyncDisposable
         }
         finally
         {
-            socket.Dispose();
+            accepted.Dispose();
             Remove(connection);
         }
     }

@@ -18,12 +18,13 @@ internal sealed class PublicHandler(PublicListenerConfig config, Application app
 
     public override async Task ServeAsync(Connection connection)
     {
-        if (connection.Listener.ConnectionCount > config.ConnectionsMax)
+        if (IsOverLimit(connection))
         {
-            _runtime.Metrics.Inbound(string.Empty, _name).Overflows.Inc();
-            service.LogRefusal(connection, "max_inbound_connections is reached");
+            return;
         }
-        else if (config.PermissivePort is { } port
+
+        Credentials credentials = service.Credentials;
+        if (config.PermissivePort is { } port
             && _runtime.OriginalDestination(connection.Link.Socket) is { } dialed && dialed.Port == port)
         {
             connection.OriginalDestination = dialed;
@@ -31,17 +32,9 @@ internal sealed class PublicHandler(PublicListenerConfig config, Application app
             using Link local = await application.ConnectAsync(connection.Aborted);
             await service.RelayAsync(connection, local, _runtime.Metrics.Inbound(string.Empty, _name));
         }
-        else if (await AuthenticateAsync(connection) is { } caller)
+        else if (await AuthenticateAsync(connection, credentials) is { } caller)
         {
-            PublicHandler current;
-            bool isAdmitted;
-            lock (connection.ReviewLock)
-            {
-                current = Current(connection);
-                isAdmitted = current.Admit(connection, caller);
-            }
-
-            await (isAdmitted ? current.ServeAsync(connection, caller) : GreetAsync(connection, caller, Greeting.Denied));
+            await (caller.UsesTunnel ? ServeTunnelAsync(connection, caller, credentials) : AdmitAndServeAsync(connection, caller));
         }
     }
 
@@ -101,9 +94,47 @@ internal sealed class PublicHandler(PublicListenerConfig config, Application app
     private static Task GreetAsync(Connection connection, Caller caller, Greeting greeting) =>
         caller.IsOwnProxy ? connection.Link.Stream.WriteAsync(new[] { (byte)greeting }, connection.Aborted).AsTask() : Task.CompletedTask;
 
-    private async Task<Caller?> AuthenticateAsync(Connection connection)
+    private static Task AdmitAndServeAsync(Connection connection, Caller caller)
     {
-        Credentials credentials = service.Credentials;
+        PublicHandler current;
+        bool isAdmitted;
+        lock (connection.ReviewLock)
+        {
+            current = Current(connection);
+            isAdmitted = current.Admit(connection, caller);
+        }
+
+        return isAdmitted ? current.ServeAsync(connection, caller) : GreetAsync(connection, caller, Greeting.Denied);
+    }
+
+    private bool IsOverLimit(Connection connection)
+    {
+        bool isOver = connection.Listener.ConnectionCount > config.ConnectionsMax;
+        if (isOver)
+        {
+            _runtime.Metrics.Inbound(string.Empty, _name).Overflows.Inc();
+            service.LogRefusal(connection, "max_inbound_connections is reached");
+        }
+
+        return isOver;
+    }
+
+    /// <summary>The tunnel only authenticates. Intentions and limits apply to each of its streams.</summary>
+    private async Task ServeTunnelAsync(Connection carrier, Caller caller, Credentials verifiedWith)
+    {
+        await GreetAsync(carrier, caller, Greeting.Tunnel);
+        await carrier.Listener.ServeTunnelAsync(
+            carrier,
+            () => ReferenceEquals(service.Credentials, verifiedWith) && Current(carrier).TakesTunnels(config.Tls),
+            stream => Current(stream).IsOverLimit(stream)
+                ? GreetAsync(stream, caller, Greeting.Unavailable)
+                : AdmitAndServeAsync(stream, caller));
+    }
+
+    private bool TakesTunnels(TlsPolicy negotiatedUnder) => config.Protocol == Protocol.Tcp && config.Tls == negotiatedUnder;
+
+    private async Task<Caller?> AuthenticateAsync(Connection connection, Credentials credentials)
+    {
         try
         {
             if (await MeshTls.AcceptAsync(connection.Link, config, credentials, _runtime.Time) is not var (tls, peer))
@@ -115,7 +146,7 @@ internal sealed class PublicHandler(PublicListenerConfig config, Application app
             return new Caller(
                 peer.Name,
                 $"By={Quote(credentials.Uri)};Hash={hash};URI={Quote(peer.ToString())}",
-                tls.NegotiatedApplicationProtocol == MeshTls.OwnProtocol,
+                tls.NegotiatedApplicationProtocol,
                 _runtime.Metrics.Inbound(peer.Name, _name));
         }
         catch (AuthenticationException failure)
@@ -139,8 +170,9 @@ internal sealed class PublicHandler(PublicListenerConfig config, Application app
     {
         if (config.Protocol != Protocol.Tcp)
         {
-            await GreetAsync(connection, caller, Greeting.Http);
-            await _runtime.Http.ServeAsync(connection);
+            // A tunnel carries no HTTP. The protocol has changed during its handshake.
+            await GreetAsync(connection, caller, caller.UsesTunnel ? Greeting.Unavailable : Greeting.Http);
+            await (caller.UsesTunnel ? Task.CompletedTask : _runtime.Http.ServeAsync(connection));
             return;
         }
 

@@ -1,8 +1,14 @@
+using System.Net.Security;
 using K8sConsul.Proxy.Telemetry;
 
 namespace K8sConsul.Proxy.Security;
 
 /// <summary>The authenticated peer of an inbound connection.</summary>
 /// <param name="ClientCertHeader">The value of <c>x-forwarded-client-cert</c>.</param>
-/// <param name="IsOwnProxy">It negotiated <see cref="MeshTls.OwnProtocol"/>.</param>
-internal sealed record Caller(string Service, string ClientCertHeader, bool IsOwnProxy, TrafficMetrics Metrics);
+/// <param name="Protocol">What it negotiated by ALPN.</param>
+internal sealed record Caller(string Service, string ClientCertHeader, SslApplicationProtocol Protocol, TrafficMetrics Metrics)
+{
+    public bool UsesTunnel => Protocol == MeshTls.TunnelProtocol;
+
+    public bool IsOwnProxy => UsesTunnel || Protocol == MeshTls.OwnProtocol;
+}

@@ -31,6 +31,7 @@ internal sealed class Credentials
         Certificate = SslStreamCertificateContext.Create(certificate, intermediates, offline: true);
         Expires = new DateTimeOffset(certificate.NotAfter.ToUniversalTime());
         Uri = leaf.ServiceURI;
+        Datacenter = ServiceOf(certificate)?.Datacenter;
     }
 
     public SslStreamCertificateContext Certificate { get; }
@@ -38,6 +39,8 @@ internal sealed class Credentials
     public DateTimeOffset Expires { get; }
 
     public string Uri { get; }
+
+    public string? Datacenter { get; }
 
     public X509ChainPolicy ChainPolicy(DateTimeOffset now)
     {

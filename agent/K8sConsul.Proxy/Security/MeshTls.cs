@@ -18,6 +18,17 @@ internal enum Greeting : byte
     Http = 1,
     Denied = 2,
     Unavailable = 3,
+
+    /// <summary>Under <see cref="MeshTls.TunnelProtocol"/>: frames follow, and each stream begins with a greeting of its own.</summary>
+    Tunnel = 4,
+}
+
+/// <summary>What a caller offers by ALPN, besides <see cref="MeshTls.OwnProtocol"/>.</summary>
+internal enum Offer
+{
+    Http1,
+    Http2,
+    Tunnel,
 }
 
 /// <summary>The TLS handshakes. Sessions are never resumed, so each connection verifies the peer against the current roots.</summary>
@@ -28,6 +39,8 @@ internal static class MeshTls
     /// <summary>Between our proxies. The caller sends nothing before the <see cref="Greeting"/>, so it can still go elsewhere.</summary>
     public static readonly SslApplicationProtocol OwnProtocol = new("k8sconsul/1");
 
+    public static readonly SslApplicationProtocol TunnelProtocol = new("k8sconsul-tunnel/1");
+
     /// <returns>Null if the client closed before the handshake.</returns>
     public static async Task<(SslStream Tls, SpiffeId Peer)?> AcceptAsync(
         Link link, PublicListenerConfig listener, Credentials credentials, TimeProvider time)
@@ -37,7 +50,7 @@ internal static class MeshTls
         {
             Protocol.Http => [OwnProtocol, SslApplicationProtocol.Http11],
             Protocol.Http2 => [OwnProtocol, SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
-            _ => [OwnProtocol],
+            _ => [TunnelProtocol, OwnProtocol],
         };
         if (await ServerOptionsAsync(link, credentials, listener.Tls, preferred, deadline.Token) is not { } options)
         {
@@ -75,7 +88,7 @@ internal static class MeshTls
 
     /// <exception cref="ConnectException">The instance is unreachable, has another identity, or cannot reach its application.</exception>
     public static async Task<(Link Link, Greeting Greeting)> ConnectAsync(
-        InstanceAddress instance, ClusterConfig cluster, bool http2, ServiceContext service, CancellationToken cancellationToken)
+        InstanceAddress instance, ClusterConfig cluster, Offer offer, ServiceContext service, CancellationToken cancellationToken)
     {
         (Credentials credentials, TimeProvider time) = (service.Credentials, service.Runtime.Time);
         var options = new SslClientAuthenticationOptions
@@ -89,7 +102,12 @@ internal static class MeshTls
             AllowRenegotiation = false,
 
             // Also for TCP: a Go server that lists only h2 refuses every other offer unless it includes http/1.1.
-            ApplicationProtocols = [OwnProtocol, http2 ? SslApplicationProtocol.Http2 : SslApplicationProtocol.Http11],
+            ApplicationProtocols = offer switch
+            {
+                Offer.Tunnel => [TunnelProtocol, OwnProtocol, SslApplicationProtocol.Http11],
+                Offer.Http2 => [OwnProtocol, SslApplicationProtocol.Http2],
+                _ => [OwnProtocol, SslApplicationProtocol.Http11],
+            },
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
             {
                 SpiffeId peer = Verify(credentials, certificate, chain, errors);
@@ -108,12 +126,13 @@ internal static class MeshTls
             SslStream tls = link.StartTls();
             await tls.AuthenticateAsClientAsync(options, deadline.Token);
             byte[] greeting = [(byte)Greeting.Opaque];
-            if (tls.NegotiatedApplicationProtocol == OwnProtocol)
+            if (tls.NegotiatedApplicationProtocol == OwnProtocol || tls.NegotiatedApplicationProtocol == TunnelProtocol)
             {
                 await tls.ReadExactlyAsync(greeting, deadline.Token);
             }
 
             return (Greeting)greeting[0] is Greeting.Opaque or Greeting.Http or Greeting.Denied
+                || ((Greeting)greeting[0], offer) is (Greeting.Tunnel, Offer.Tunnel)
                 ? (link, (Greeting)greeting[0])
                 : throw new IOException("the proxy cannot reach its application");
         }

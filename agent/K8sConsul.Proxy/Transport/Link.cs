@@ -6,7 +6,7 @@ using System.Security.Authentication;
 namespace K8sConsul.Proxy.Transport;
 
 /// <summary>A connected socket, with or without TLS.</summary>
-internal sealed class Link : IDisposable
+internal class Link : IDisposable
 {
     private const int KeepAliveSeconds = 15;
 
@@ -20,6 +20,9 @@ internal sealed class Link : IDisposable
         Socket = socket;
         Stream = Plain = new SocketStream(socket);
     }
+
+    /// <summary>A stream within another link, whose socket it shares.</summary>
+    protected Link(Link carrier, Stream stream) => (Socket, Plain, Stream) = (carrier.Socket, carrier.Plain, stream);
 
     public Socket Socket { get; }
 
@@ -65,7 +68,7 @@ internal sealed class Link : IDisposable
     }
 
     /// <summary>Closes the sending half. Reading continues.</summary>
-    public async Task CloseWriteAsync()
+    public virtual async Task CloseWriteAsync()
     {
         if (Stream is SslStream tls)
         {
@@ -76,7 +79,7 @@ internal sealed class Link : IDisposable
     }
 
     /// <summary>Closes with a TCP reset, so that the peer cannot take a truncated stream for a complete one.</summary>
-    public void Reset() => Socket.Close(timeout: 0);
+    public virtual void Reset() => Socket.Close(timeout: 0);
 
     public void Dispose() => Stream.Dispose();
 }

@@ -61,6 +61,7 @@ internal sealed class Cluster(ClusterConfig config, ServiceContext service)
         foreach (Instance instance in _instances.Values)
         {
             instance.Pool.Retire();
+            instance.Tunnels?.Retire();
         }
     }
 

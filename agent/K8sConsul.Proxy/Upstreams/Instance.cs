@@ -49,6 +49,11 @@ internal sealed class Instance : Backend
         _cluster = cluster;
         _service = service;
         Address = address;
+
+        // Over a WAN, the fixed window of a stream would limit its throughput.
+        Tunnels = cluster.UsesTunnels && address.Datacenter == service.Credentials.Datacenter
+            ? new TunnelPool(address, cluster, service)
+            : null;
         Pool = new ConnectionPool(ConnectHttpAsync, _idleTimeout)
         {
             // Only then is the peer of an HTTP/2 connection certain to be our proxy. A gRPC server disconnects clients that ping often.
@@ -59,6 +64,8 @@ internal sealed class Instance : Backend
     public InstanceAddress Address { get; }
 
     public ConnectionPool Pool { get; }
+
+    public TunnelPool? Tunnels { get; }
 
     /// <summary>Whether requests for an HTTP/1.1 application may travel as HTTP/2. Assumed until a connection shows otherwise.</summary>
     public bool Multiplexes { get; private set; } = true;
@@ -92,7 +99,7 @@ internal sealed class Instance : Backend
 
         try
         {
-            return await MeshTls.ConnectAsync(Address, _cluster, offerHttp2, _service, cancellationToken);
+            return await MeshTls.ConnectAsync(Address, _cluster, offerHttp2 ? Offer.Http2 : Offer.Http1, _service, cancellationToken);
         }
         catch (ConnectException failure) when (failure.TimedOut)
         {

@@ -147,7 +147,7 @@ internal sealed class Router(ServiceContext service, IReadOnlyDictionary<Cluster
             (Link, Greeting) callee;
             try
             {
-                callee = await ConnectAsync(connection, cluster, instance.Address);
+                callee = await (instance.Tunnels?.ConnectAsync(connection.Aborted) ?? ConnectAsync(connection, cluster, instance.Address));
             }
             catch (ConnectException failure)
             {
@@ -166,7 +166,7 @@ internal sealed class Router(ServiceContext service, IReadOnlyDictionary<Cluster
     }
 
     private Task<(Link, Greeting)> ConnectAsync(Connection connection, Cluster cluster, InstanceAddress instance) =>
-        MeshTls.ConnectAsync(instance, cluster.Config, http2: false, service, connection.Aborted);
+        MeshTls.ConnectAsync(instance, cluster.Config, Offer.Http1, service, connection.Aborted);
 
     private async Task RelayAsync(Connection connection, Cluster cluster, (Link Link, Greeting Greeting) callee)
     {
