@@ -96,6 +96,12 @@ internal sealed class ConfigEntryEndpoints(StateReader reader, ConfigEntryWriter
 
     private ValueTask<ApiResponse> ListAsync(ApiRequest request, string kind, CancellationToken cancellationToken)
     {
+        // Other lists leave out what the token cannot read. This one has always been refused.
+        if (kind == ConfigEntryKinds.ExportedServices)
+        {
+            request.Authorizer.DemandAll(ConfigEntryKinds.Empty(kind, ExportedServicesEntry.EntryName).ReadRights());
+        }
+
         Predicate<ConfigEntry>? keep = FilterSchemas.Bind(_filter, request);
         return reader.ReadAsync(
             request,
