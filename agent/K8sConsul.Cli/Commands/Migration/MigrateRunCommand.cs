@@ -35,7 +35,7 @@ internal sealed class MigrateRunCommand : MigrateCommand
           The exit code is 0 if both sides match, 2 if the copy was refused or they
           differ, and 1 on errors.
 
-            $ consul migrate run -http-addr=10.0.0.1:8500 -target-http-addr=10.0.1.1:8500
+            $ consul migrate run -http-addr=old:8500 -target-http-addr=new:8500
 
         """;
 

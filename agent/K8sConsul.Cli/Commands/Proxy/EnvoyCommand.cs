@@ -4,7 +4,7 @@ namespace K8sConsul.Cli.Commands.Proxy;
 internal sealed class EnvoyCommand(Terminal terminal) : Command(terminal)
 {
     private const string Explanation = """
-        Envoy and xDS are not supported. The built-in proxy handles TCP, HTTP and gRPC:
+        Envoy and xDS are not supported. Our own proxy handles TCP, HTTP and gRPC:
 
               $ consul connect proxy -sidecar-for SERVICE_ID
               $ consul connect proxy -proxy-id INGRESS_GATEWAY_ID

@@ -43,7 +43,7 @@ internal sealed class RedirectTrafficCommand : ClientCommand
           Redirects the TCP traffic of a network namespace, over IPv4 and IPv6, through
           a transparent proxy. Needs iptables and the capability NET_ADMIN.
 
-              $ consul connect redirect-traffic -proxy-uid 1234 -proxy-id web-sidecar-proxy
+              $ consul connect redirect-traffic -proxy-uid 123 -proxy-id web-proxy
 
         """;
 
