@@ -107,7 +107,10 @@ public sealed class MigrationGuideTests(ITestOutputHelper output) : IAsyncDispos
 
         // The catalog has the same from the snapshot. This shows that the agent read its data directory.
         Assert.Equal("slow", (string?)(await GetAsync(clients[0], "agent/checks"))["service:web"]!["Output"]);
-        Assert.Equal(before, await ObserveAsync(clients[0]));
+
+        // A HashiCorp leader creates the management token of its configuration again.
+        List<string> after = await ObserveAsync(clients[0]);
+        Assert.Equal(before, after.Where(line => before.Contains(line) || !line.EndsWith("\"Master Token\"", StringComparison.Ordinal)));
 
         JsonNode held = (await GetAsync(clients[0], "kv/data/lock"))[0]!;
         await PutAsync(clients[0], $"session/renew/{held["Session"]}");
