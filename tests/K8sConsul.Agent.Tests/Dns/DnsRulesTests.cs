@@ -43,7 +43,7 @@ public sealed class DnsRulesTests
     [InlineData("v1.node.service.dc", RRType.A, "Service node tag=v1 dc=dc")]
     [InlineData("db.service.dc1.dc2.dc", RRType.A, "Unknown ")]
     [InlineData("db.service.west.peer.dc2.dc", RRType.A, "Unknown ")]
-    [InlineData("db.virtual", RRType.A, "Unknown ")]
+    [InlineData("db.virtual", RRType.A, "VirtualIp db")]
     [InlineData("", RRType.A, "Unknown ")]
     public void Names_mean_what_they_mean_to_Consul(string name, RRType type, string expected)
     {
