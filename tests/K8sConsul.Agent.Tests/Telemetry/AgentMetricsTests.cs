@@ -11,8 +11,8 @@ public sealed class AgentMetricsTests
     /// <summary>Families that only the real one has, each with the reason.</summary>
     private static readonly Dictionary<string, string> NotOurs = new(StringComparer.Ordinal)
     {
-        ["consul_consul_fsm_ca"] = "no Connect",
-        ["consul_fsm_ca"] = "no Connect",
+        ["consul_consul_fsm_ca"] = "the CA is created at its first use",
+        ["consul_fsm_ca"] = "the CA is created at its first use",
         ["consul_fsm_federation_state_dc1"] = "no federation",
         ["consul_fsm_persist"] = "an archive is written from the state itself, without a snapshot of Raft",
         ["consul_raft_fsm_snapshot"] = "the same",

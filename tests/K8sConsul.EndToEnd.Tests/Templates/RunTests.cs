@@ -115,7 +115,6 @@ public sealed class RunTests : IAsyncDisposable
         Assert.False(File.Exists(Path.Combine(_folder, "pid")));
     }
 
-    /// <summary>Our agents have no Connect; HashiCorp's has, and its certificates are its own business.</summary>
     [Fact]
     [Tier(Tier.Full)]
     public async Task The_functions_of_Connect_have_an_answer_from_the_real_agent()

@@ -138,6 +138,19 @@ public sealed class PodInjectorTests
     private static ConsulCluster Cluster(string name, string mesh) =>
         Yaml.To<ConsulCluster>($"{{metadata: {{name: {name}, namespace: east}}, spec: {{mesh: {{enabled: true, {mesh}}} }} }}");
 
+    [Theory]
+    [InlineData("defaultNamespace: other", "web--default")]
+    [InlineData("transparentProxy: true", "NET_ADMIN")]
+    [InlineData("resources: {limits: {memory: 77Mi}}", "77Mi")]
+    public void Settings_of_the_cluster_reach_new_pods(string setting, string expected)
+    {
+        ConsulCluster cluster = Cluster("consul", setting);
+        var context = new InjectionContext(new ClusterLayout(cluster, "consul"), "image", HasNativeSidecars: true);
+
+        Assert.Contains(expected, KubernetesJson.Serialize(Injected(Pod(""), context)));
+        Assert.DoesNotContain(expected, KubernetesJson.Serialize(Injected(Pod(""))));
+    }
+
     private static InjectionContext Context(bool hasAcls = true)
     {
         ConsulCluster cluster = Cluster("consul", Grants);

@@ -37,7 +37,7 @@ public sealed class SpecChangeTests
         ("dns.enabled", "false"),
     ];
 
-    /// <summary>Fields whose change is staged or refused. Each has a test of its own in this folder.</summary>
+    /// <summary>Fields whose change is staged or refused, or reaches only new pods of the mesh. Each has a test of its own.</summary>
     private static readonly string[] StagedFields =
     [
         "datacenter", "domain", "paused", "servers.updatePartition", "dns.clusterIP", "tls.verify",
@@ -46,6 +46,7 @@ public sealed class SpecChangeTests
         "acl.enabled", "acl.secretName", "acl.secretKey", "acl.serviceSync.nodeName",
         "clusterDomain", "tls.mode", "tls.extraDnsNames", "tls.extraIpAddresses", "tls.serverSecretName", "tls.agentSecretName",
         "tls.caCert.secretName", "tls.caCert.secretKey", "tls.caKey.secretName", "tls.caKey.secretKey",
+        "mesh.enabled", "mesh.identities", "mesh.namespaces", "mesh.defaultNamespace", "mesh.transparentProxy", "mesh.resources",
     ];
 
     [Fact]
