@@ -32,7 +32,7 @@ public sealed class ConformanceTests
         IReadOnlyList<(string Title, string Transcript)> real = RecordedAnswers.Read(name);
         Assert.Equal(script.Cases.Select(c => c.Title), real.Select(c => c.Title));
 
-        await using TestAgent agent = await TestAgent.StartAsync(Programs.Ours, script);
+        await using TestAgent agent = await TestAgent.StartAsync(AgentProcess.Program, script);
         IReadOnlyList<(string Title, string Transcript)> ours = await Player.PlayAsync(script, agent, LaterReleases.WithoutAdditions);
         var report = new StringBuilder();
         for (int i = 0; i < real.Count; i++)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Text.Json.Nodes;
 using K8sConsul.Conformance.Tests.Scripts;
 
 namespace K8sConsul.Conformance.Tests.Agents;
@@ -15,7 +16,6 @@ internal sealed class TestAgent : IAsyncDisposable
 
     private readonly BackgroundProcess _process;
     private readonly DirectoryInfo _folder;
-    private bool _nodeWasCompleted;
 
     private TestAgent(BackgroundProcess process, DirectoryInfo folder, int[] ports)
     {
@@ -37,26 +37,10 @@ internal sealed class TestAgent : IAsyncDisposable
     /// <summary>The agent of the second datacenter, where the script wants one.</summary>
     public TestAgent? Elsewhere { get; private set; }
 
-    /// <summary>
-    /// Starts an agent whose node was first registered by the leader and then completed by the agent itself. Rarely it is the
-    /// other way round, and the node has one index where transcripts tell two; such an agent is replaced. With a second datacenter that would happen
-    /// too often: those scripts mask the indexes.
-    /// </summary>
+    /// <summary>An index that transcripts rank as another one; see <see cref="OrderRegistrationsAsync"/>.</summary>
+    public (ulong Index, ulong RanksAs) IndexAlias { get; private set; }
+
     public static async Task<TestAgent> StartAsync(string program, Script script)
-    {
-        while (true)
-        {
-            TestAgent agent = await StartBothAsync(program, script);
-            if (agent._nodeWasCompleted || agent.Elsewhere is not null)
-            {
-                return agent;
-            }
-
-            await agent.DisposeAsync();
-        }
-    }
-
-    private static async Task<TestAgent> StartBothAsync(string program, Script script)
     {
         TestAgent agent = await BeginAsync(program, script, "dc1", "n1", NodeId, script.Config);
         try
@@ -71,6 +55,10 @@ internal sealed class TestAgent : IAsyncDisposable
             {
                 await agent.JoinAsync(other);
                 await other.WaitUntilSyncedAsync("n2");
+            }
+            else
+            {
+                await agent.OrderRegistrationsAsync();
             }
         }
         catch
@@ -122,11 +110,35 @@ internal sealed class TestAgent : IAsyncDisposable
     {
         WireAnswer node = await GetAsync("/v1/catalog/node/" + name);
         WireAnswer checks = await GetAsync("/v1/health/node/" + name);
-        bool synced = Encoding.UTF8.GetString(node.Body).Contains("lan_ipv4", StringComparison.Ordinal)
+        return Encoding.UTF8.GetString(node.Body).Contains("lan_ipv4", StringComparison.Ordinal)
             && Encoding.UTF8.GetString(checks.Body).Contains("serfHealth", StringComparison.Ordinal);
-        _nodeWasCompleted = synced && JsonView.Find(node.Body, "Node/CreateIndex") != JsonView.Find(node.Body, "Node/ModifyIndex");
-        return synced;
     });
+
+    /// <summary>
+    /// The leader and the agent race to register the node. In transcripts the leader is first: the node is created with its check, and then
+    /// modified. If the agent was first, this modifies the node, and ranks its creation with the check's. Scripts with two datacenters mask
+    /// these indexes.
+    /// </summary>
+    private async Task OrderRegistrationsAsync()
+    {
+        JsonNode node = JsonNode.Parse((await GetAsync("/v1/catalog/node/n1")).Body)!["Node"]!;
+        JsonNode check = JsonNode.Parse((await GetAsync("/v1/health/node/n1?filter=CheckID==serfHealth")).Body)![0]!;
+        IndexAlias = ((ulong)node["CreateIndex"]!, (ulong)check["CreateIndex"]!);
+        if ((ulong)node["ModifyIndex"]! > IndexAlias.RanksAs)
+        {
+            return;
+        }
+
+        foreach (string addresses in new[] { "{}", node["TaggedAddresses"]!.ToJsonString() })
+        {
+            byte[] body = Encoding.UTF8.GetBytes($$"""
+                {"ID":"{{NodeId}}","Node":"n1","Address":"{{node["Address"]}}","NodeMeta":{{node["Meta"]}},"TaggedAddresses":{{addresses}}}
+                """);
+            WireAnswer response = await WireClient.SendAsync(
+                HttpPort, "PUT", "/v1/catalog/register", [], body, chunked: false, headersOnly: false);
+            Assert.True(response.Status == 200, Encoding.UTF8.GetString(response.Body));
+        }
+    }
 
     /// <summary>Joins the datacenters, and waits until both know of each other.</summary>
     private async Task JoinAsync(TestAgent other)

@@ -12,6 +12,7 @@ internal sealed partial class Normaliser
 {
     private readonly HashSet<string> _given;
     private readonly (string Port, string Role)[] _ports;
+    private readonly (ulong Index, ulong RanksAs) _alias;
 
     public Normaliser(TestAgent agent, Script script)
     {
@@ -21,6 +22,7 @@ internal sealed partial class Normaliser
             .SelectMany(s => s.BodyLines.Append(s.Target))
             .SelectMany(text => Uuid().Matches(text))
             .Select(match => match.Value)];
+        _alias = agent.IndexAlias;
         _ports =
         [
             .. agent.Ports.Select(p => (p.Port.ToString(CultureInfo.InvariantCulture), p.Role)),
@@ -75,7 +77,11 @@ internal sealed partial class Normaliser
     /// <summary>Without indentation and line ends, so that a text to wait for can be written on one line.</summary>
     public static string Collapse(string text) => Space().Replace(text, " ");
 
-    private static ulong Value(Match match) => ulong.Parse(match.Groups["value"].Value, CultureInfo.InvariantCulture);
+    private ulong Value(Match match)
+    {
+        ulong index = ulong.Parse(match.Groups["value"].Value, CultureInfo.InvariantCulture);
+        return index == _alias.Index ? _alias.RanksAs : index;
+    }
 
     [GeneratedRegex("[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}", RegexOptions.CultureInvariant)]
     private static partial Regex Uuid();
