@@ -77,6 +77,7 @@ public sealed class IntentionTests
         IntentionSet set = Compile("{'Action':'allow','HTTP':{'PathRegex':'/a.*','Methods':'GET','Header':{'Name':'a','Prefix':'1'}}}");
         DescribedRequest request = Request("GET /ab a=12");
         Assert.Equal(0, set.For("web").Decide(request).PermissionIndex);
+        Assert.Equal("/ab?c=%20", RequestTarget.Normalize("/ab?c=%20", options: null).Value);
         long before = GC.GetAllocatedBytesForCurrentThread();
         _ = RequestTarget.Normalize("/ab?c=%20", options: null);
         _ = set.For("web").Decide(request);
