@@ -11,7 +11,9 @@ public sealed partial class GossipNode
         var status = new List<KeyValuePair<string, ulong>>(_members.Count);
         foreach ((string name, SerfMember member) in _members)
         {
-            status.Add(new KeyValuePair<string, ulong>(name, member.StatusLTime));
+            // The receiver reads these as join intents. With the time of a leave intent, it would drop that intent as old.
+            ulong time = member is { Status: MemberStatus.Leaving, StatusLTime: > 0 } ? member.StatusLTime - 1 : member.StatusLTime;
+            status.Add(new KeyValuePair<string, ulong>(name, time));
         }
 
         status.Sort((a, b) => string.CompareOrdinal(a.Key, b.Key));

@@ -42,6 +42,25 @@ public sealed class PoolSimulationTests
         long Rounds() => pool.Nodes[0].Core.Counters.GossipRounds;
     }
 
+    [Fact]
+    public void A_push_pull_that_overtakes_a_leave_intent_does_not_turn_the_leave_into_a_failure()
+    {
+        for (ulong seed = 1; seed <= 10; seed++)
+        {
+            var pool = new SimulatedPool(seed);
+            pool.AddMany(2);
+            pool.RunFor(TimeSpan.FromSeconds(10));
+            (SimulatedNode staying, SimulatedNode leaving) = (pool.Nodes[0], pool.Nodes[1]);
+
+            pool.Do(leaving, static (node, now) => node.BeginLeave(now));
+            pool.Join(staying, leaving);
+            pool.RunFor(TimeSpan.FromSeconds(10));
+
+            Assert.Equal(MemberStatus.Left, staying.StatusOf(leaving.Core.Name));
+            Assert.DoesNotContain(staying.MemberEvents, e => e.Kind == MemberEventKind.Failed);
+        }
+    }
+
     /// <summary>
     /// Two datacenters of three servers meet as agents bring them together: one server joins the other datacenter, and all join those of their own
     /// whom they miss. News spreads meanwhile to those who are known already; nobody may have to wait for the routine exchange after a minute.
