@@ -48,7 +48,7 @@ public sealed class ServiceSyncTests
 
         Assert.Equal(0, await sync.Start("-purge").WaitForExitAsync());
         await sync.ExpectInstancesAsync("web", "10.9.9.9:1");
-        await sync.ExpectObjectsAsync("services", Names, "web");
+        await sync.ExpectObjectsAsync("services", Names, "consul-webhook web");
     }
 
     [Fact]
@@ -77,12 +77,12 @@ public sealed class ServiceSyncTests
         await sync.SetRulesAsync("""node_prefix "" { policy = "read" }""");
         process = sync.Start("-k8s-service-type=ExternalName");
         await ExpectLogAsync(process, "the token needs service:read");
-        await sync.ExpectObjectsAsync("services", Names, "db taken");
+        await sync.ExpectObjectsAsync("services", Names, "consul-webhook db taken");
         await sync.SetRulesAsync("""node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }""");
         await sync.ExpectObjectsAsync("services", "{.items[*].spec.externalName}", "db.service.consul example.org");
 
         await sync.PutAsync("catalog/deregister", """{"Node": "vm"}""");
-        await sync.ExpectObjectsAsync("services,endpointslices", Names, "taken");
+        await sync.ExpectObjectsAsync("services,endpointslices", Names, "consul-webhook taken");
     }
 
     private static Task ExpectLogAsync(BackgroundProcess process, string text) =>
