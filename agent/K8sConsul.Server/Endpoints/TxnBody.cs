@@ -76,6 +76,9 @@ internal static class TxnBody
                 return null;
             case TxnNodeOperation node:
                 return CatalogRules.Node(node.Node, mayLackAddress: true);
+            case TxnServiceOperation { Verb: CatalogVerb.Delete or CatalogVerb.DeleteCas } service:
+                // What is deleted need not be complete for its kind.
+                return CatalogRules.Service(service.Service with { Kind = string.Empty });
             case TxnServiceOperation service:
                 return CatalogRules.Service(service.Service);
             case TxnCheckOperation { Verb: CatalogVerb.Set or CatalogVerb.Cas, Check.CheckId.Length: 0 }:
@@ -210,9 +213,8 @@ internal static class TxnBody
         });
     }
 
-    /// <summary>As in 1.8.7, a transaction registers plain services: the members of the mesh are accepted and dropped.</summary>
     private static ServiceRecord ServiceRecord(GoJsonValue body) => ApiFields.ReadServiceRecord(
-        Without(body, "Kind", "Proxy", "Connect", "Namespace"),
+        Without(body, "Namespace"),
         new JsonPlace("ServiceTxnOp.Service.Service", "Service.Service.", "api.AgentService")).WithDefaultPort();
 
     private static GoJsonValue Without(GoJsonValue body, params string[] names) => body.Kind == GoJsonKind.Object

@@ -71,10 +71,11 @@ public sealed class AdvisoryTests(SecuredAgents agents)
         var proxy = new { ID = "x", Service = "web", Kind = "connect-proxy", Port = 1, Proxy = new { DestinationServiceName = "db" } };
         var inCatalog = new { Node = "p", Address = "127.0.0.1", Service = proxy };
         var atAgent = new { Name = "web", proxy.Kind, proxy.Port, proxy.Proxy };
+        var inTransaction = new[] { new { Service = new { Verb = "set", Node = "p", Service = proxy } } };
 
         Assert.Equal(403, await Server.StatusAsync(token, "PUT catalog/register", inCatalog));
         Assert.Equal(403, await Server.StatusAsync(token, "PUT agent/service/register", atAgent));
-        await Server.SendAsync(token, "PUT txn", new[] { new { Service = new { Verb = "set", Node = "p", Service = proxy } } });
+        Assert.Equal(409, await Server.StatusAsync(token, "PUT txn", inTransaction));
         Assert.Empty((await Server.JsonAsync("GET catalog/connect/db")).AsArray());
     }
 

@@ -86,6 +86,25 @@ public sealed class CurrentClientTests(CatalogAgent agent) : IClassFixture<Catal
     [InlineData(200, "far", "txn", "[{'Service':{'Verb':'set','Node':'n1','Service':{'Service':'t','TaggedAddresses':{'far':{}}}}}]")]
     public Task A_request_gets_the_current_response(int status, string text, string path, string body) => ExpectAsync(status, text, path, body);
 
+    [Theory]
+    [InlineData("proxied", "'Service':'proxied-sidecar','Kind':'connect-proxy','Proxy':{'DestinationServiceName':'proxied'}")]
+    [InlineData("native", "'Service':'native','Connect':{'Native':true}")]
+    public async Task A_mesh_instance_stays_one_when_transactions_set_it_and_write_back_what_they_read(string name, string fields)
+    {
+        await agent.WriteAsync("catalog/register", "{'Node':'meshed','Address':'a'}");
+        string Txn(string verb, string service) => $"[{{'Service':{{'Verb':'{verb}','Node':'meshed','Service':{service}}}}}]";
+        await agent.WriteAsync("txn", Txn("set", $"{{'ID':'m','Port':1,{fields}}}"));
+
+        JsonNode read = JsonNode.Parse((await agent.SendAsync("txn", Txn("get", "{'ID':'m'}"))).Body)!["Results"]![0]!["Service"]!;
+        read["Port"] = 2;
+        await agent.WriteAsync("txn", Txn("cas", read.ToJsonString()));
+        Shows("'ServicePort':2", await agent.ReadAsync("catalog/connect/" + name));
+
+        await ExpectAsync(409, "DestinationServiceName", "txn", Txn("set", $"{{'ID':'m','Service':'{name}','Kind':'connect-proxy'}}"));
+        await agent.WriteAsync("txn", Txn("delete", $"{{'ID':'m','Service':'{name}','Kind':'connect-proxy'}}"));
+        Assert.Empty((await agent.ReadAsync("catalog/connect/" + name)).AsArray());
+    }
+
     [Fact]
     public Task A_list_that_the_log_could_not_decode_is_refused() => ExpectAsync(
         400,
