@@ -36,8 +36,11 @@ public sealed class MeshSpec
 
     public static readonly IReadOnlyList<string> SystemNamespaces = ["kube-public", "kube-system"];
 
-    public bool Covers(string inNamespace) => !SystemNamespaces.Contains(inNamespace, StringComparer.Ordinal)
-        && Namespaces?.Contains(inNamespace, StringComparer.Ordinal) != false;
+    public bool Covers(string inNamespace) => Covers(Namespaces, inNamespace);
+
+    /// <param name="namespaces">Null for all.</param>
+    internal static bool Covers(IEnumerable<string>? namespaces, string inNamespace) =>
+        !SystemNamespaces.Contains(inNamespace, StringComparer.Ordinal) && namespaces?.Contains(inNamespace, StringComparer.Ordinal) != false;
 }
 
 public sealed class MeshIdentitySpec

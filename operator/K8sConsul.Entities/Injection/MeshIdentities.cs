@@ -57,9 +57,7 @@ public sealed record MeshIdentities(
 
     public string ToJson() => JsonSerializer.Serialize(this, IdentitiesJson.Default.MeshIdentities);
 
-    public bool Covers(string inNamespace) =>
-        !MeshSpec.SystemNamespaces.Contains(inNamespace, StringComparer.Ordinal)
-        && Namespaces?.Contains(inNamespace, StringComparer.Ordinal) != false;
+    public bool Covers(string inNamespace) => MeshSpec.Covers(Namespaces, inNamespace);
 
     /// <summary>The namespace that a name belongs to; that of the first grant if it has several. Empty for none.</summary>
     public string NamespaceOf(string service) =>
