@@ -56,7 +56,7 @@ internal sealed class MeshScenario(BenchmarkOptions options, int layer) : Scenar
         loop.RunFor(requests, TimeSpan.Zero, options.WarmUpTime);
 
         double before = proxies.Sum(proxy => proxy.Usage.CpuMs);
-        LoadResult load = loop.RunCount(requests, options.IsQuick ? 10_000 : 30_000);
+        LoadResult load = loop.RunCount(requests, options.IsQuick ? 10_000 : 100_000);
         sink.Add(_rate, load);
         sink.Add(_cpu, (proxies.Sum(proxy => proxy.Usage.CpuMs) - before) * 1000 / load.Answers);
         sink.Add(_memory, proxies.Max(proxy => proxy.Usage.ResidentMegabytes));
