@@ -3,7 +3,7 @@ using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Control;
 using K8sConsul.Proxy.Listeners;
 using K8sConsul.Proxy.Telemetry;
-using K8sConsul.Proxy.Transport;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Proxy;

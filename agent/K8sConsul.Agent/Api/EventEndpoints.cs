@@ -6,6 +6,7 @@ using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Reading;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Api;
 

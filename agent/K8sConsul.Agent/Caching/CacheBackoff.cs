@@ -1,3 +1,5 @@
+using K8sConsul.Timing;
+
 namespace K8sConsul.Agent.Caching;
 
 /// <summary>How long an entry waits after failures in a row: the first two cost nothing, an election is over by then.</summary>

@@ -1,5 +1,6 @@
 using K8sConsul.Server.Api;
 using K8sConsul.Server.MeshCa;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Certificates;

@@ -5,6 +5,7 @@ using K8sConsul.Agent.Lifecycle.Parts;
 using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.MeshCa;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Certificates;
 

@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Local;
 using K8sConsul.State.Records;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Checks;
 

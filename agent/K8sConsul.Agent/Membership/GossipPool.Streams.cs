@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Threading.Channels;
 using K8sConsul.Gossip;
 using K8sConsul.Gossip.Wire;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Membership;
 

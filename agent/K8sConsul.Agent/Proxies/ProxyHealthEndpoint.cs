@@ -3,6 +3,7 @@ using System.Text;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Api;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Proxies;
 

@@ -8,6 +8,7 @@ using K8sConsul.Go;
 using K8sConsul.Server.Api;
 using K8sConsul.Server.MeshCatalog;
 using K8sConsul.State.Records;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Proxies;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net.Http.Headers;
 using K8sConsul.Agent.Checks;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Watches;

@@ -3,7 +3,7 @@ using System.Text;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
-using K8sConsul.Proxy.Transport;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Proxy.Control;
 

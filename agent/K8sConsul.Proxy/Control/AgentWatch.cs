@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
-using K8sConsul.Proxy.Transport;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Proxy.Control;
 
@@ -14,6 +14,9 @@ internal sealed class AgentWatch(string name, AgentSession session)
 {
     /// <summary>Finds an agent that vanished without closing the connection.</summary>
     private static readonly TimeSpan _responseMargin = TimeSpan.FromSeconds(15);
+
+    /// <summary>Short, because the agent is local, and until it answers no intention arrives.</summary>
+    private static readonly ExponentialBackoff _backoff = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(2));
 
     private readonly ProxyRuntime _runtime = session.Runtime;
     private volatile string? _error;
@@ -64,7 +67,8 @@ internal sealed class AgentWatch(string name, AgentSession session)
 
                 session.ReportFailure(token, failure);
                 Report(failure.Message);
-                await Task.Delay(Backoff(failures++), _runtime.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                TimeSpan pause = _backoff.Pause(failures++) * (1 + _runtime.Random.NextDouble()) / 2;
+                await Task.Delay(pause, _runtime.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -72,10 +76,6 @@ internal sealed class AgentWatch(string name, AgentSession session)
     private static bool IsExpected(Exception failure) => failure
         is ConsulException or OperationCanceledException or MeshFormatException or FormatException
             or JsonException or CryptographicException;
-
-    /// <summary>From 100 ms to 2 s. The agent is local, and until it answers no intention arrives.</summary>
-    private TimeSpan Backoff(int failures) =>
-        TimeSpan.FromMilliseconds(Math.Min(100 * Math.Pow(1.5, failures), 2000) * (1 + _runtime.Random.NextDouble()) / 2);
 
     private void Report(string? error)
     {

@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Transport;
 using K8sConsul.Proxy.Upstreams;
+using K8sConsul.Timing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Yarp.ReverseProxy.Forwarder;

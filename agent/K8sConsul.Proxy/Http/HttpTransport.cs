@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using K8sConsul.Proxy.Listeners;
 using K8sConsul.Proxy.Transport;
+using K8sConsul.Timing;
 using Microsoft.AspNetCore.Connections;
 
 namespace K8sConsul.Proxy.Http;

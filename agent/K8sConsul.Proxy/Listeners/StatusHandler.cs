@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text;
-using K8sConsul.Proxy.Transport;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Proxy.Listeners;
 

@@ -5,6 +5,7 @@ using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Transport;
 using K8sConsul.Proxy.Upstreams;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Proxy.Security;
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Proxy.Transport;
 

@@ -1,10 +1,13 @@
 using K8sConsul.Mesh;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Proxy.Upstreams;
 
 /// <summary>When a route repeats a request that the application may have received. The conditions have Envoy's names.</summary>
 internal sealed class RetryPolicy(ServiceRouteDestination route)
 {
+    private static readonly ExponentialBackoff _backoff = new(TimeSpan.FromMilliseconds(25), TimeSpan.FromMilliseconds(250));
+
     public static RetryPolicy None { get; } = new(new ServiceRouteDestination());
 
     /// <summary>A condition without a number means one retry.</summary>
@@ -17,9 +20,8 @@ internal sealed class RetryPolicy(ServiceRouteDestination route)
     /// <summary>Every instance has refused once.</summary>
     public bool OnConnectFailure => route.RetryOnConnectFailure || Has("connect-failure") || Has("refused-stream") || OnReset;
 
-    /// <summary>Exponential from 25 ms to 250 ms, with full jitter.</summary>
-    public static TimeSpan Backoff(int retry, Random random) =>
-        TimeSpan.FromMilliseconds(random.NextDouble() * Math.Min(25 * Math.Pow(2, retry), 250));
+    /// <summary>With full jitter.</summary>
+    public static TimeSpan Backoff(int retry, Random random) => _backoff.Pause(retry) * random.NextDouble();
 
     public bool On(HttpResponseMessage response)
     {

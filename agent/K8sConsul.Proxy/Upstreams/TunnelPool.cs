@@ -2,6 +2,7 @@ using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Transport;
 using K8sConsul.Proxy.Tunnels;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Proxy.Upstreams;
 

@@ -6,6 +6,7 @@ using K8sConsul.Server.Api;
 using K8sConsul.Server.Consensus;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.ConfigEntries;
@@ -22,10 +23,8 @@ internal sealed partial class ConfigEntryReplicator(
     /// <summary>Bounds how long a local restore goes unnoticed.</summary>
     private const string Wait = "60s";
 
-    /// <summary>Changes that follow each other closely are copied together.</summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
-
-    private static readonly TimeSpan BackoffMax = TimeSpan.FromSeconds(8);
+    /// <summary>The first pause also follows a success, so that changes that follow each other closely are copied together.</summary>
+    private static readonly ExponentialBackoff Backoff = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(8));
 
     /// <summary>The primary's index that the copy has reached; 0 while replication fails or does not run.</summary>
     public ulong Index { get; private set; }
@@ -35,7 +34,7 @@ internal sealed partial class ConfigEntryReplicator(
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        TimeSpan delay = Pause;
+        int failures = 0;
         string? logged = null;
         try
         {
@@ -44,7 +43,7 @@ internal sealed partial class ConfigEntryReplicator(
                 try
                 {
                     Index = await CopyAsync(Index, cancellationToken).ConfigureAwait(false);
-                    (delay, logged) = (Pause, null);
+                    (failures, logged) = (0, null);
                 }
                 catch (Exception failure) when (failure is ApiRefusedException or MsgPackFormatException)
                 {
@@ -53,10 +52,10 @@ internal sealed partial class ConfigEntryReplicator(
                         LogFailed(failure.Message);
                     }
 
-                    (Index, delay, logged) = (0, delay * 2 < BackoffMax ? delay * 2 : BackoffMax, failure.Message);
+                    (Index, failures, logged) = (0, failures + 1, failure.Message);
                 }
 
-                await Task.Delay(delay, time, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(Backoff.Pause(failures), time, cancellationToken).ConfigureAwait(false);
             }
         }
         finally

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using K8sConsul.State.Records;
 using K8sConsul.Grpc.Net;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Checks.Probes;
 

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using System.Text;
 using K8sConsul.State.Records;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Checks.Probes;
 

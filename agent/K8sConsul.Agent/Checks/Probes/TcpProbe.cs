@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using K8sConsul.State.Records;
 using K8sConsul.Grpc.Net;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Checks.Probes;
 

@@ -6,6 +6,7 @@ using K8sConsul.Grpc.Net;
 using K8sConsul.Server.AgentCertificates;
 using K8sConsul.Server.MeshCa;
 using K8sConsul.Server.Rpc.Wire;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle.Parts;

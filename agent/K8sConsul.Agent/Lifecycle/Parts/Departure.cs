@@ -4,6 +4,7 @@ using K8sConsul.Agent.Membership;
 using K8sConsul.Raft;
 using K8sConsul.Server;
 using K8sConsul.Server.Consensus;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle.Parts;

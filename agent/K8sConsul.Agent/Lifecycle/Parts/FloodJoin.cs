@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using K8sConsul.Agent.Membership;
 using K8sConsul.Gossip;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle.Parts;

@@ -5,6 +5,7 @@ using K8sConsul.Server.Api;
 using K8sConsul.Server.Consensus;
 using K8sConsul.State;
 using K8sConsul.State.Acl;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Acl.Replication;
@@ -34,8 +35,7 @@ public sealed partial class AclReplicator(
     /// <summary>Changes that follow each other closely are copied together.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(0.5);
 
-    private static readonly TimeSpan RetryMin = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan RetryMax = TimeSpan.FromSeconds(8);
+    private static readonly ExponentialBackoff Backoff = new(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(8));
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -64,7 +64,7 @@ public sealed partial class AclReplicator(
     private async Task FollowAsync(ReplicatedKind kind, SemaphoreSlim turn, CancellationToken cancellationToken)
     {
         ulong index = 0;
-        TimeSpan retry = RetryMin;
+        int failures = 0;
         while (true)
         {
             try
@@ -80,16 +80,16 @@ public sealed partial class AclReplicator(
                     turn.Release();
                 }
 
-                retry = RetryMin;
+                failures = 0;
                 status.Copied(kind, index);
                 await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(false);
             }
             catch (Exception failure) when (failure is ApiRefusedException or ConsensusException or MsgPackFormatException)
             {
                 status.Failed();
+                TimeSpan retry = Backoff.Pause(failures++);
                 LogFailed(kind.Name, options.PrimaryDatacenter, retry, failure.Message);
                 await Task.Delay(retry, time, cancellationToken).ConfigureAwait(false);
-                retry = retry * 2 < RetryMax ? retry * 2 : RetryMax;
             }
         }
     }

@@ -1,7 +1,7 @@
-namespace K8sConsul.Proxy.Transport;
+namespace K8sConsul.Timing;
 
 /// <summary>A token that is cancelled after a timeout, or with another token.</summary>
-internal sealed class Deadline : IDisposable
+public sealed class Deadline : IDisposable
 {
     private readonly CancellationTokenSource _source;
     private readonly CancellationTokenRegistration _link;
