@@ -54,7 +54,9 @@ internal sealed class TestAgent : IAsyncDisposable
             if (agent.Elsewhere is { } other)
             {
                 await agent.JoinAsync(other);
-                await other.WaitUntilSyncedAsync("n2");
+
+                // Until its ACLs are up, a secondary of 1.8.7 denies its own agent's sync, which is then not repeated for a minute or more.
+                await other.WaitUntilSyncedAsync("n2", agentHasSynced: !script.Elsewhere!.Contains("\"acl\"", StringComparison.Ordinal));
             }
             else
             {
@@ -106,11 +108,11 @@ internal sealed class TestAgent : IAsyncDisposable
     }
 
     /// <summary>Waits until the server leads, is in the catalog, and the agent has synced its own node.</summary>
-    private Task WaitUntilSyncedAsync(string name) => _process.WaitUntilAsync("the agent is in its catalog", async () =>
+    private Task WaitUntilSyncedAsync(string name, bool agentHasSynced = true) => _process.WaitUntilAsync("the agent is in its catalog", async () =>
     {
         WireAnswer node = await GetAsync("/v1/catalog/node/" + name);
         WireAnswer checks = await GetAsync("/v1/health/node/" + name);
-        return Encoding.UTF8.GetString(node.Body).Contains("lan_ipv4", StringComparison.Ordinal)
+        return (!agentHasSynced || Encoding.UTF8.GetString(node.Body).Contains("lan_ipv4", StringComparison.Ordinal))
             && Encoding.UTF8.GetString(checks.Body).Contains("serfHealth", StringComparison.Ordinal);
     });
 
