@@ -66,7 +66,7 @@ public sealed partial class StartRefusedTests(AgentPair pair, ITestOutputHelper 
     /// <summary>The error itself: what stands behind the arrow or in the log's error line, whose lines may come in any order.</summary>
     private static string Reason(string log, StartPlace place)
     {
-        string text = LaterOutput.Remove(log.ReplaceLineEndings("\n"));
+        string text = FlagDescription().Replace(LaterOutput.Remove(log.ReplaceLineEndings("\n")), string.Empty);
         Match reason = ErrorLine().Match(text);
         string found = reason.Success ? reason.Groups["text"].Value : text;
         IEnumerable<string> lines = found
@@ -78,6 +78,10 @@ public sealed partial class StartRefusedTests(AgentPair pair, ITestOutputHelper 
 
     [GeneratedRegex("""Error starting agent: error="(?<text>.*?)"\n[^\n]*(?:Exit code|\[)""", RegexOptions.Singleline)]
     private static partial Regex ErrorLine();
+
+    /// <summary>The usage lists the same flags, and describes them in our own words.</summary>
+    [GeneratedRegex(@"^    \t.*\n", RegexOptions.Multiline)]
+    private static partial Regex FlagDescription();
 
     /// <summary>The real one shows a definition as Go prints its memory.</summary>
     [GeneratedRegex(@" &\{.*\}$")]
