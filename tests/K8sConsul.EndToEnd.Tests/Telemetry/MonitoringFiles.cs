@@ -27,7 +27,7 @@ internal static partial class MonitoringFiles
         return [.. queries, .. metrics.Select(static name => $"sum(count_over_time({name}[5m]))").Distinct(StringComparer.Ordinal)];
     }
 
-    /// <summary>The names in <c>by (…)</c> are labels.</summary>
-    [GeneratedRegex("""\{__name__=~"[^"]+"\}|(?<!by \([^)]*)\b(consul|k8sconsul|registrator|process)_\w+""", RegexOptions.ExplicitCapture, 1000)]
+    /// <summary>The names in <c>by (…)</c> and after <c>$labels.</c> are labels.</summary>
+    [GeneratedRegex("""\{__name__=~"[^"]+"\}|(?<!by \([^)]*|\$labels\.)\b(consul|k8sconsul|registrator|process)_\w+""", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Metric();
 }
