@@ -92,6 +92,8 @@ public sealed partial class KubernetesTests
         string node = await NodeOfWebAsync();
         string server = await PodFieldAsync(node, "server", "metadata.name");
         string agent = await PodFieldAsync("node1", "client", "status.podIP");
+        string leader = await _cluster.RunAsync("kubectl get consulcluster/consul -o jsonpath={.status.leader}");
+        Tell($"the node has {(server == leader ? "the leader" : "a follower")}");
 
         await _cluster.ControlAsync("stop-node " + node);
         try
