@@ -93,6 +93,7 @@ internal sealed class HttpServer : IHttpApplication<DefaultHttpContext>, IConnec
     public async Task ProcessRequestAsync(DefaultHttpContext context)
     {
         var connection = (Connection)context.Features[typeof(Connection)]!;
+        connection.HasRequested = true;
         using var exchange = new Exchange(context, connection, _forwarder, _runtime);
         await ((HttpListenerHandler)connection.Listener.Handler).HandleAsync(exchange);
     }
@@ -122,7 +123,7 @@ internal sealed class HttpServer : IHttpApplication<DefaultHttpContext>, IConnec
 
             // Kestrel begins with the input that has arrived, so a request on a connection that is already draining gets its response.
             Task serving = next(context);
-            await using CancellationTokenRegistration drain = ((HttpTransport)context).Connection.Draining.Register(lifetime.RequestClose);
+            await using CancellationTokenRegistration drain = ((HttpTransport)context).Closing.Register(lifetime.RequestClose);
             await serving;
         });
     }

@@ -15,11 +15,17 @@ internal sealed class HttpTransport : DefaultConnectionContext, IDuplexPipe
     /// <summary>Must exceed the largest request head, which Kestrel consumes only in whole lines.</summary>
     private const int BufferedBytesMax = 256 * 1024;
 
+    /// <summary>How long a draining HTTP/2 connection still takes requests, which the client may have sent before it learned of that.</summary>
+    public static readonly TimeSpan DrainNotice = TimeSpan.FromSeconds(1);
+
     private static readonly TimeSpan _linger = TimeSpan.FromSeconds(1);
     private static readonly PipeOptions _inline = Options(PipeScheduler.Inline);
 
     // The sender queues behind the streams that are ready, so their frames share one TLS record and one system call.
     private static readonly PipeOptions _coalescing = Options(PipeScheduler.ThreadPool);
+
+    /// <summary>GOAWAY with the highest stream ID: it refuses no request, but the client starts no more (RFC 9113 §6.8).</summary>
+    private static readonly byte[] _shutdownNotice = [0, 0, 8, 7, 0, 0, 0, 0, 0, 0x7f, 0xff, 0xff, 0xff, 0, 0, 0, 0];
 
     private readonly ProxyRuntime _runtime;
     private readonly Pipe _input = new(_inline);
@@ -35,6 +41,9 @@ internal sealed class HttpTransport : DefaultConnectionContext, IDuplexPipe
     }
 
     public Connection Connection { get; }
+
+    /// <summary>Cancelled when Kestrel is to take no more requests.</summary>
+    public CancellationToken Closing { get; private set; }
 
     public PipeReader Input => _input.Reader;
 
@@ -52,8 +61,7 @@ internal sealed class HttpTransport : DefaultConnectionContext, IDuplexPipe
         {
             bool isHttp2 = await StartsWithPrefaceAsync();
             _output = new Pipe(isHttp2 ? _coalescing : _inline);
-            (isHttp2 ? http2 : http1).Add(this);
-            await Task.WhenAll(SendAsync(_output.Reader), _released.Task);
+            await (isHttp2 ? ServeHttp2Async(http2) : ServeAsync(http1, notice: null, Connection.Draining));
 
             // Closing with unread input sends a reset, which can overtake the last response or GOAWAY.
             await receiving.WaitAsync(_linger, _runtime.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -90,6 +98,28 @@ internal sealed class HttpTransport : DefaultConnectionContext, IDuplexPipe
         return matches;
     }
 
+    /// <summary>
+    /// Kestrel closes a connection without active streams at once, and so refuses the requests that are on their way. Not all of those
+    /// can be repeated, so it is asked only after the notice.
+    /// </summary>
+    private async Task ServeHttp2Async(ChannelListener kestrel)
+    {
+        using var closing = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _runtime.Time);
+        await using CancellationTokenRegistration drain = Connection.Draining.Register(() =>
+        {
+            closing.CancelAfter(DrainNotice);
+            _output!.Reader.CancelPendingRead();
+        });
+        await ServeAsync(kestrel, _shutdownNotice, closing.Token);
+    }
+
+    private Task ServeAsync(ChannelListener kestrel, byte[]? notice, CancellationToken closing)
+    {
+        Closing = closing;
+        kestrel.Add(this);
+        return Task.WhenAll(SendAsync(_output!.Reader, notice), _released.Task);
+    }
+
     private async Task ReceiveAsync(CancellationTokenSource closed)
     {
         Stream stream = Connection.Link.Stream;
@@ -123,13 +153,36 @@ internal sealed class HttpTransport : DefaultConnectionContext, IDuplexPipe
         }
     }
 
-    private async Task SendAsync(PipeReader output)
+    private async Task SendAsync(PipeReader output, byte[]? notice)
     {
         // An abort must also reach a receiver that waits for the application to take buffered input.
         await using CancellationTokenRegistration abort = Connection.Aborted.Register(_input.Writer.CancelPendingFlush);
         try
         {
-            await output.CopyToAsync(Connection.Link.Stream, CancellationToken.None);
+            Stream stream = Connection.Link.Stream;
+            for (bool hasSent = false; ;)
+            {
+                ReadResult result = await output.ReadAsync(CancellationToken.None);
+                foreach (ReadOnlyMemory<byte> segment in result.Buffer)
+                {
+                    hasSent |= !segment.IsEmpty;
+                    await (segment.IsEmpty ? ValueTask.CompletedTask : stream.WriteAsync(segment, CancellationToken.None));
+                }
+
+                output.AdvanceTo(result.Buffer.End);
+                if (result.IsCompleted)
+                {
+                    break;
+                }
+
+                // Kestrel flushes whole frames, SETTINGS first. .NET's client fails a request whose new connection ends unused.
+                if (notice is not null && Connection.Draining.IsCancellationRequested && hasSent && Connection.HasRequested)
+                {
+                    await stream.WriteAsync(notice, CancellationToken.None);
+                    notice = null;
+                }
+            }
+
             await Connection.Link.CloseWriteAsync();
         }
         catch (Exception failure) when (Link.IsFailure(failure))
