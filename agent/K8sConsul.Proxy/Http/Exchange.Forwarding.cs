@@ -105,16 +105,17 @@ internal sealed partial class Exchange
             return Outcome.Responded;
         }
 
+        bool wasIdle = context.Response.StatusCode == StatusCodes.Status408RequestTimeout;
         context.Response.Clear();
         if (error != ForwarderError.None)
         {
-            Exception? cause = context.GetForwarderErrorFeature()?.Exception?.GetBaseException();
+            (Exception? ofBody, Exception? cause) = Causes(context.GetForwarderErrorFeature()?.Exception);
             if (cause is ConnectException { NeedsHttp1: true } && http2 && TryRewind())
             {
                 return await SendAsync(pool, peer, http2: false, retry);
             }
 
-            (_outcome, _failure, UpstreamStatus) = (Classify(error, cause), cause?.Message, 0);
+            (_outcome, _failure, UpstreamStatus) = (Classify(error, wasIdle, ofBody, cause), cause?.Message, 0);
         }
 
         if (_outcome == Outcome.Unprocessed)
@@ -228,12 +229,22 @@ internal sealed partial class Exchange
         }
     }
 
-    private Outcome Classify(ForwarderError error, Exception? cause) => error switch
+    /// <summary>If the copy of the body has failed too, YARP reports both exceptions, that of the body first.</summary>
+    private static (Exception? OfBody, Exception? OfRequest) Causes(Exception? reported) =>
+        reported is AggregateException { InnerExceptions: [var ofBody, var ofRequest] }
+            ? (ofBody, ofRequest.GetBaseException())
+            : (null, reported?.GetBaseException());
+
+    /// <param name="wasIdle">The caller's body has stalled. YARP tells that only by the status that it sets.</param>
+    private Outcome Classify(ForwarderError error, bool wasIdle, Exception? ofBody, Exception? cause) => error switch
     {
         _ when context.RequestAborted.IsCancellationRequested => Outcome.CallerFailed,
         _ when _deadline?.Token.IsCancellationRequested == true => Outcome.TimedOut,
+        ForwarderError.RequestCreation => Outcome.CallerFailed,
+
+        // A peer that resets its stream cancels the read of the body, which is no fault of the caller.
+        ForwarderError.RequestBodyClient when wasIdle || ofBody is not OperationCanceledException => Outcome.CallerFailed,
         ForwarderError.RequestTimedOut or ForwarderError.ResponseBodyCanceled => Outcome.TimedOut,
-        ForwarderError.RequestCreation or ForwarderError.RequestBodyClient => Outcome.CallerFailed,
 
         // The client repeats a request that GOAWAY or REFUSED_STREAM has proved unprocessed, but YARP yields a body only once.
         _ when cause is ConnectException or InvalidOperationException { Message: "Stream was already consumed." } => Outcome.Unprocessed,

@@ -15,6 +15,7 @@ internal sealed class ReplayableBody : AsyncStream
     /// <summary>All that was read from the source; null once a replay is impossible.</summary>
     private ArrayBufferWriter<byte>? _copy = new();
     private int _position;
+    private bool _isCopyComplete;
 
     private ReplayableBody(HttpRequest request)
     {
@@ -36,6 +37,7 @@ internal sealed class ReplayableBody : AsyncStream
         {
             await body._source.ReadExactlyAsync(body._copy!.GetMemory((int)length)[..(int)length], cancellationToken);
             body._copy.Advance((int)length);
+            body._isCopyComplete = true;
         }
 
         return body;
@@ -46,7 +48,7 @@ internal sealed class ReplayableBody : AsyncStream
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         int count;
-        if (_position < _copy?.WrittenCount)
+        if (_copy is not null && (_isCopyComplete || _position < _copy.WrittenCount))
         {
             count = Math.Min(buffer.Length, _copy.WrittenCount - _position);
             _copy.WrittenMemory.Slice(_position, count).CopyTo(buffer);
