@@ -141,7 +141,7 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
     /// <summary>Delivers a message from a peer; dropped when too much is waiting.</summary>
     public void Deliver(RaftMessage message) => _inputs.Writer.TryWrite(RaftInput.Message(message));
 
-    /// <summary>A connection on which a peer's messages came has ended; see <see cref="RaftNode.ConnectionLost"/>.</summary>
+    /// <summary>A connection on which a peer's messages came has ended, or gossip doubts the peer; see <see cref="RaftNode.ConnectionLost"/>.</summary>
     public void ConnectionLost(ServerId peer) => _inputs.Writer.TryWrite(RaftInput.ConnectionLost(peer));
 
     /// <summary>Proposes a command and waits until it is committed and applied here.</summary>

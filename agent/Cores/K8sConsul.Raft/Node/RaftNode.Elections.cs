@@ -27,9 +27,9 @@ public sealed partial class RaftNode
     }
 
     /// <summary>
-    /// A hint, which may be wrong: the connection on which <paramref name="peer"/> spoke has ended, as it does when a process dies. Of a leader, its
-    /// followers then wait only for the end of any lease that it may hold, each a little longer than the one before it in the configuration:
-    /// without chance, so that they do not collide. The next word of the leader makes it undone.
+    /// A hint, which may be wrong: the connection on which <paramref name="peer"/> spoke has ended, as it does when a process dies, or gossip
+    /// doubts the peer. Of a leader, its followers then wait only for the end of any lease that it may hold, each a little longer than the one
+    /// before it in the configuration: without chance, so that they do not collide. The next word of the leader makes it undone.
     /// </summary>
     public void ConnectionLost(ServerId peer)
     {
@@ -50,7 +50,10 @@ public sealed partial class RaftNode
         }
 
         _isLeaderDoubted = true;
-        _timeoutTicks = Math.Min(_timeoutTicks, _contactTick - _timerStart + _rules.SilenceTicks(_options, isConnectionLost: true) + (TurnTicks * (before + 1)));
+
+        // A hint may come after the lease has ended, and to all followers at once. Their turns then count from now.
+        long firstTurn = Math.Max(_now, _contactTick + _rules.SilenceTicks(_options, isConnectionLost: true));
+        _timeoutTicks = Math.Min(_timeoutTicks, firstTurn - _timerStart + (TurnTicks * (before + 1)));
         Trace(TraceLevel.Debug, $"the connection of leader {peer} ended: waiting for its word for {_timeoutTicks} ticks since the last");
     }
 
