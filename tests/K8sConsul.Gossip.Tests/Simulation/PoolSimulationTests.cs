@@ -117,6 +117,30 @@ public sealed class PoolSimulationTests
             Describe(pool, seed: 6));
     }
 
+    /// <summary>One of three Kubernetes nodes takes a server and an agent with it. Its services leave DNS when the leader sees the agent failed.</summary>
+    [Fact]
+    public void An_agent_that_dies_with_a_server_is_nearly_always_seen_failed_within_ten_seconds()
+    {
+        List<double> seconds = [];
+        for (ulong seed = 1; seed <= 1000; seed++)
+        {
+            var pool = new SimulatedPool(seed);
+            pool.AddSettled(6);
+            pool.RunFor(TimeSpan.FromSeconds(10) + new SeededRandom(seed).Next(TimeSpan.FromSeconds(5)));
+            (SimulatedNode server, SimulatedNode agent, SimulatedNode leader) = (pool.Nodes[0], pool.Nodes[1], pool.Nodes[2]);
+            TimeSpan died = pool.Now;
+            SimulatedPool.Kill(server);
+            SimulatedPool.Kill(agent);
+
+            Assert.True(pool.RunUntil(died + TimeSpan.FromSeconds(30), () => leader.StatusOf(agent.Core.Name) == MemberStatus.Failed));
+            seconds.Add((pool.Now - died).TotalSeconds);
+        }
+
+        int late = seconds.Count(static time => time > 10);
+        TestContext.Current.TestOutputHelper?.WriteLine($"median {seconds.Order().ElementAt(500):0.0} s, longest {seconds.Max():0.0} s, {late} over 10 s");
+        Assert.InRange(late, 0, 50);
+    }
+
     [Theory]
     [InlineData(3, 11)]
     [InlineData(8, 12)]
