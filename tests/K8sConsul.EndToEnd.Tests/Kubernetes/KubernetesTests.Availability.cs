@@ -84,7 +84,7 @@ public sealed partial class KubernetesTests
 
     [Fact]
     [Tier(Tier.Full)]
-    public async Task A_lost_node_leaves_DNS_and_the_catalog_and_its_server_is_replaced_on_request()
+    public async Task The_lost_node_of_the_leader_leaves_DNS_and_the_catalog_and_its_server_is_replaced_on_request()
     {
         await StartAsync(servers: 3);
         await DeployWebAsync();
@@ -92,14 +92,15 @@ public sealed partial class KubernetesTests
         string node = await NodeOfWebAsync();
         string server = await PodFieldAsync(node, "server", "metadata.name");
         string agent = await PodFieldAsync("node1", "client", "status.podIP");
-        string leader = await _cluster.RunAsync("kubectl get consulcluster/consul -o jsonpath={.status.leader}");
-        Tell($"the node has {(server == leader ? "the leader" : "a follower")}");
+        await MakeLeaderAsync(server);
 
-        await _cluster.ControlAsync("stop-node " + node);
         try
         {
-            await TimeAsync("the node's pods leave DNS", () => _cluster.PrintsAsync(
-                $"{WebAddresses} -p 8600 @{agent}", $@"^(10\.245\.(?!{node[^1]}\.).*\n)*$"));
+            await TimeAsync("the node's pods leave DNS", async () =>
+            {
+                await _cluster.ControlAsync("stop-node " + node);
+                await _cluster.PrintsAsync($"{WebAddresses} -p 8600 @{agent}", $@"^(10\.245\.(?!{node[^1]}\.).*\n)+$");
+            });
             await _cluster.RunAsync("kubectl delete node " + node);
             await _cluster.PrintsAsync($"curl -sf -m 5 {agent}:8500/v1/catalog/node/{node}", "^null$");
             await _cluster.PrintsAsync("kubectl get consulcluster/consul -o jsonpath={.status.conditions}", "k8sconsul.io/replace-server");
@@ -128,10 +129,23 @@ public sealed partial class KubernetesTests
         Assert.Equal("Succeeded", await _cluster.RunAsync("kubectl logs own; kubectl get pod own -o jsonpath={.status.phase}"));
     }
 
+    private async Task MakeLeaderAsync(string server)
+    {
+        string id = await _cluster.RunAsync(
+            $"""curl -sf {_consul}/v1/operator/raft/configuration | jq -j '.Servers[] | select(.Node == "{server}" and (.Leader | not)).ID'""");
+        if (id.Length > 0)
+        {
+            await _cluster.RunAsync($"curl -sf -X POST '{_consul}/v1/operator/raft/transfer-leader?id={id}'");
+        }
+
+        await _cluster.PrintsAsync("kubectl get consulcluster/consul -o jsonpath={.status.leader}", $"^{server}$");
+    }
+
     private async Task EndWithoutOutageAsync(PausedWrites writes)
     {
         (int count, TimeSpan pause) = await writes.EndAsync();
         Tell($"{count} writes meanwhile, none lost, longest pause {pause.TotalSeconds:0.0} s");
+        Tell($"failed requests: {string.Join("; ", writes.Failures)}");
         Assert.InRange(pause, TimeSpan.Zero, WriteLoad.Outage);
     }
 

@@ -14,6 +14,7 @@ internal sealed class PausedWrites : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentQueue<string> _acknowledged = [];
     private readonly ConcurrentQueue<string> _unread = [];
+    private readonly ConcurrentQueue<string> _failures = [];
     private readonly string _address;
     private readonly Task _writer;
     private TimeSpan _longestPause;
@@ -30,6 +31,9 @@ internal sealed class PausedWrites : IAsyncDisposable
         _address = address;
         _writer = WriteAsync();
     }
+
+    /// <summary>The time and cause of the first requests that got no response.</summary>
+    public IEnumerable<string> Failures => _failures.Take(10);
 
     /// <summary>Ends the writing and reads everything back.</summary>
     /// <returns>How many writes there were, and the longest pause between two of them.</returns>
@@ -78,6 +82,10 @@ internal sealed class PausedWrites : IAsyncDisposable
             catch (Exception failure) when (failure is HttpRequestException or IOException or OperationCanceledException)
             {
                 // Not acknowledged: it may or may not be there.
+                if (!_stop.IsCancellationRequested)
+                {
+                    _failures.Enqueue($"{DateTime.UtcNow:HH:mm:ss} {failure.Message}");
+                }
             }
         }
 
