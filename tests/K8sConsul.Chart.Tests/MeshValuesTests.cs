@@ -32,4 +32,8 @@ public sealed class MeshValuesTests
             chart.Single("Service").Name,
             chart.Single("Deployment").Text("spec.template.spec.containers[0].env[name=OPERATOR_WEBHOOK_SERVICE].value"));
     }
+
+    [Fact]
+    public void Service_sync_leaves_the_webhook_out_of_the_catalog() => Assert.Equal(
+        "false", Charts.RenderPlain("connectInject.enabled=-").Single("Service").Texts("metadata.annotations")["consul.hashicorp.com/service-sync"]);
 }

@@ -7,6 +7,8 @@ apiVersion: v1
 kind: Service
 metadata:
   {{- include "consul.metadata" (dict "root" . "component" "operator" "name" .Consul.mesh.service) }}
+  annotations:
+    consul.hashicorp.com/service-sync: "false"
 spec:
   selector:
     {{- include "consul.selectorLabels" $account | nindent 4 }}
