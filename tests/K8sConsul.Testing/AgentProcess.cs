@@ -101,10 +101,18 @@ public sealed class AgentProcess : IAsyncDisposable
         await Eventually.TrueAsync("a leader is known", async () => (await Http.GetStringAsync("/v1/status/leader")).Length > 2, () => Log);
     }
 
-    public async Task PutKeyAsync(string key, string value)
+    public Task PutKeyAsync(string key, string value) => PutAsync("kv/" + key, value);
+
+    /// <summary>Throws <see cref="HttpRequestException"/> with the agent's response unless the request succeeds.</summary>
+    /// <param name="path">Below <c>/v1/</c>.</param>
+    public async Task PutAsync(string path, string body)
     {
-        using HttpResponseMessage answer = await Http.PutAsync("/v1/kv/" + key, new ByteArrayContent(Encoding.UTF8.GetBytes(value)));
-        answer.EnsureSuccessStatusCode();
+        using var content = new ByteArrayContent(Encoding.UTF8.GetBytes(body));
+        using HttpResponseMessage response = await Http.PutAsync("/v1/" + path, content);
+        if (!response.IsSuccessStatusCode)
+        {
+            throw new HttpRequestException($"PUT {path}: {await response.Content.ReadAsStringAsync()}", inner: null, response.StatusCode);
+        }
     }
 
     /// <summary>SIGKILL: nothing is flushed, nobody is told.</summary>

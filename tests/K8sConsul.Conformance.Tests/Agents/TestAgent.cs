@@ -56,7 +56,7 @@ internal sealed class TestAgent : IAsyncDisposable
                 await agent.JoinAsync(other);
 
                 // Until its ACLs are up, a secondary of 1.8.7 denies its own agent's sync, which is then not repeated for a minute or more.
-                await other.WaitUntilSyncedAsync("n2", agentHasSynced: !script.Elsewhere!.Contains("\"acl\"", StringComparison.Ordinal));
+                await other.WaitUntilSyncedAsync("n2", agentHasSynced: !script.HasAclsElsewhere);
             }
             else
             {

@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+
 namespace K8sConsul.Conformance.Tests.Scripts;
 
 /// <summary>One file below Testdata: cases that are played, in order, against one freshly started agent.</summary>
@@ -7,6 +9,8 @@ namespace K8sConsul.Conformance.Tests.Scripts;
 /// <param name="Elsewhere">The same for the agent of a second datacenter, <c>dc2</c>, joined to the first; null where there is none.</param>
 internal sealed record Script(string Name, string Mode, string Config, string? Elsewhere, IReadOnlyList<ScriptCase> Cases)
 {
+    public bool HasAclsElsewhere => JsonNode.Parse($"{{{Elsewhere}}}")!["acl"]?["enabled"]?.GetValue<bool>() == true;
+
     public override string ToString() => Name;
 }
 

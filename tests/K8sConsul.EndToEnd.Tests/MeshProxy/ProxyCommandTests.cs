@@ -48,11 +48,10 @@ public sealed class ProxyCommandTests
         await agent.StartWithLeaderAsync();
         foreach ((string name, int port) in new[] { ("up", ((IPEndPoint)listener.LocalEndpoint).Port), ("down", Ports.Take(1)[0]) })
         {
-            using var service = new StringContent($$"""
+            await agent.PutAsync("agent/service/register", $$"""
                 {"Name": "{{name}}", "Port": 80, "Check": {"TCP": "{{listener.LocalEndpoint}}", "Interval": "24h"},
                  "Connect": {"SidecarService": {"Port": {{port}} } } }
                 """);
-            (await agent.Http.PutAsync("/v1/agent/service/register", service)).EnsureSuccessStatusCode();
         }
 
         await agent.KillAsync();

@@ -40,9 +40,9 @@ public sealed class SidecarPairTests : IAsyncDisposable
         await ExpectAsync(local, Leader, 200, near.RpcAddress);
         await ExpectAsync(remote, Leader, 200, far.RpcAddress);
 
-        await PutAsync(near, "config", HttpDefaults);
-        await PutAsync(near, "config", """{"Kind": "service-resolver", "Name": "db", "Failover": {"*": {"Datacenters": ["dc2"]}}}""");
-        await PutAsync(near, "config", """
+        await near.PutAsync("config", HttpDefaults);
+        await near.PutAsync("config", """{"Kind": "service-resolver", "Name": "db", "Failover": {"*": {"Datacenters": ["dc2"]}}}""");
+        await near.PutAsync("config", """
             {"Kind": "service-intentions", "Name": "db", "Sources": [
               {"Name": "web", "Permissions": [{"Action": "deny", "HTTP": {"PathPrefix": "/v1/kv"}}]}]}
             """);
@@ -53,7 +53,7 @@ public sealed class SidecarPairTests : IAsyncDisposable
         await ExpectAsync(local, Leader, 200, far.RpcAddress);
 
         // The new caller's leaf comes from the new root, and the callee's from an intermediate.
-        await PutAsync(near, "connect/ca/configuration", """{"Provider": "consul", "Config": {"PrivateKeyBits": 384}}""");
+        await near.PutAsync("connect/ca/configuration", """{"Provider": "consul", "Config": {"PrivateKeyBits": 384}}""");
         Assert.Equal(2, JsonNode.Parse(await near.Http.GetStringAsync("/v1/connect/ca/roots"))!["Roots"]!.AsArray().Count);
         await StartSidecarAsync(near, "admin", Upstream(later, "dc2"));
         await ExpectAsync(later, Leader, 200, far.RpcAddress);
@@ -66,7 +66,7 @@ public sealed class SidecarPairTests : IAsyncDisposable
         const string Parent = "b7ad6b7169203331";
         await using TraceReceiver receiver = await TraceReceiver.StartAsync(IPAddress.Loopback, HttpProtocols.Http2);
         AgentProcess agent = await StartServerAsync("dc1");
-        await PutAsync(agent, "config", HttpDefaults);
+        await agent.PutAsync("config", HttpDefaults);
         int port = Ports.Take();
         await StartSidecarAsync(agent, "db", collector: receiver.Endpoint);
         await StartSidecarAsync(agent, "web", Upstream(port), receiver.Endpoint);
@@ -87,13 +87,6 @@ public sealed class SidecarPairTests : IAsyncDisposable
     private static string Upstream(int port, string datacenter = "") =>
         $$"""{"DestinationName": "db", "Datacenter": "{{datacenter}}", "LocalBindPort": {{port}}}""";
 
-    private static async Task PutAsync(AgentProcess agent, string path, string body)
-    {
-        using var content = new StringContent(body);
-        using HttpResponseMessage response = await agent.Http.PutAsync("/v1/" + path, content);
-        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
-    }
-
     private async Task<AgentProcess> StartServerAsync(string datacenter, params string[] flags)
     {
         const string Mesh = """-hcl=primary_datacenter = "dc1" connect { enabled = true }""";
@@ -105,7 +98,7 @@ public sealed class SidecarPairTests : IAsyncDisposable
 
     private async Task<BackgroundProcess> StartSidecarAsync(AgentProcess agent, string service, string upstreams = "", string collector = "")
     {
-        await PutAsync(agent, "agent/service/register", $$"""
+        await agent.PutAsync("agent/service/register", $$"""
             {"Name": "{{service}}", "Port": {{agent.HttpPort}}, "Connect": {"SidecarService": {
               "Address": "127.0.0.1", "Port": {{Ports.Take()}},
               "Check": {"TTL": "1h", "Status": "passing"}, "Proxy": {"Upstreams": [{{upstreams}}]} } } }
