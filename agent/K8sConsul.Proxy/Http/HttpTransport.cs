@@ -52,6 +52,12 @@ internal sealed class HttpTransport : DefaultConnectionContext, IDuplexPipe
     /// <summary>The start of the HTTP/2 preface. No HTTP/1 method has this name (RFC 9113 §3.4).</summary>
     private static ReadOnlySpan<byte> Http2Preface => "PRI "u8;
 
+    /// <summary>
+    /// Not before the first request, which .NET's client fails if its new connection ends unused. Not after Kestrel's own GOAWAY,
+    /// whose stream ID must not be raised.
+    /// </summary>
+    private bool IsNoticeDue => Connection.Draining.IsCancellationRequested && Connection.HasRequested && !Closing.IsCancellationRequested;
+
     public async Task RunAsync(ChannelListener http1, ChannelListener http2)
     {
         using var closed = new CancellationTokenSource();
@@ -159,30 +165,7 @@ internal sealed class HttpTransport : DefaultConnectionContext, IDuplexPipe
         await using CancellationTokenRegistration abort = Connection.Aborted.Register(_input.Writer.CancelPendingFlush);
         try
         {
-            Stream stream = Connection.Link.Stream;
-            for (bool hasSent = false; ;)
-            {
-                ReadResult result = await output.ReadAsync(CancellationToken.None);
-                foreach (ReadOnlyMemory<byte> segment in result.Buffer)
-                {
-                    hasSent |= !segment.IsEmpty;
-                    await (segment.IsEmpty ? ValueTask.CompletedTask : stream.WriteAsync(segment, CancellationToken.None));
-                }
-
-                output.AdvanceTo(result.Buffer.End);
-                if (result.IsCompleted)
-                {
-                    break;
-                }
-
-                // Kestrel flushes whole frames, SETTINGS first. .NET's client fails a request whose new connection ends unused.
-                if (notice is not null && Connection.Draining.IsCancellationRequested && hasSent && Connection.HasRequested)
-                {
-                    await stream.WriteAsync(notice, CancellationToken.None);
-                    notice = null;
-                }
-            }
-
+            await CopyAsync(output, notice);
             await Connection.Link.CloseWriteAsync();
         }
         catch (Exception failure) when (Link.IsFailure(failure))
@@ -193,5 +176,35 @@ internal sealed class HttpTransport : DefaultConnectionContext, IDuplexPipe
         {
             await output.CompleteAsync();
         }
+    }
+
+    /// <param name="notice">Sent once when the connection drains, between two of Kestrel's flushes, which hold whole frames.</param>
+    private async Task CopyAsync(PipeReader output, byte[]? notice)
+    {
+        Stream stream = Connection.Link.Stream;
+        bool hasSent = false;
+        ReadResult result;
+        do
+        {
+            result = await output.ReadAsync(CancellationToken.None);
+            foreach (ReadOnlyMemory<byte> segment in result.Buffer)
+            {
+                if (!segment.IsEmpty)
+                {
+                    await stream.WriteAsync(segment, CancellationToken.None);
+                    hasSent = true;
+                }
+            }
+
+            output.AdvanceTo(result.Buffer.End);
+
+            // SETTINGS must be the first frame.
+            if (notice is not null && hasSent && !result.IsCompleted && IsNoticeDue)
+            {
+                await stream.WriteAsync(notice, CancellationToken.None);
+                notice = null;
+            }
+        }
+        while (!result.IsCompleted);
     }
 }
