@@ -68,6 +68,40 @@ public sealed class RestartTests
         Assert.All(pool.Running, node => Assert.Equal(MemberStatus.Alive, node.StatusOf(old.Core.Name)));
     }
 
+    /// <summary>A server's pod is replaced. It counts as ready once the leader reaches it, and may then be the next leader.</summary>
+    [Fact]
+    public void When_one_member_accepts_a_new_address_the_others_follow_at_once()
+    {
+        static GossipNodeOptions Identified(GossipNodeOptions options) =>
+            options with { IdentityTag = "id", Tags = GossipTags.From([new("id", options.Name)]) };
+
+        var elsewhere = new MemberAddress(IPAddress.Parse("10.9.9.9"), 8301);
+        int late = 0;
+        for (ulong seed = 1; seed <= 300; seed++)
+        {
+            var pool = new SimulatedPool(seed);
+            pool.AddMany(6, Identified);
+            pool.RunFor(TimeSpan.FromSeconds(20));
+            SimulatedPool.Kill(pool.Nodes[2]);
+            pool.RunFor(TimeSpan.FromSeconds(2));
+            SimulatedNode[] others = [.. pool.Running];
+            SimulatedNode moved = pool.Add(pool.Nodes[2].Core.Name, Identified, address: elsewhere);
+            pool.Join(moved, others[0]);
+            pool.Join(moved, others[1]);
+
+            Assert.True(pool.RunUntil(pool.Now + TimeSpan.FromSeconds(30), () => others.Any(Follows)));
+            late += pool.RunUntilAllSee(Follows, TimeSpan.FromSeconds(1)) ? 0 : 1;
+            pool.RunFor(TimeSpan.FromMinutes(1));
+            Assert.All(others, node => Assert.True(Follows(node), $"seed {seed}"));
+
+            bool Follows(SimulatedNode node) =>
+                node.Core.Members().Find(moved.Core.Name) is { Status: MemberStatus.Alive } member && member.Address == elsewhere;
+        }
+
+        TestContext.Current.TestOutputHelper?.WriteLine($"{late} of 300 took more than a second");
+        Assert.InRange(late, 0, 15);
+    }
+
     private static Member Client(string name) => new()
     {
         Name = name,

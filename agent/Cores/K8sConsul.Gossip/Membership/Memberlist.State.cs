@@ -138,7 +138,11 @@ internal sealed partial class Memberlist
         }
 
         _counters = _counters with { Dead = _counters.Dead + 1 };
-        _broadcasts.Queue(dead.Node, dead.Encode(), finished);
+
+        // The others accept a new address only after this message, so the broadcast of that address must not replace it.
+        // Those who have accepted it ignore the message for its lower incarnation.
+        bool precedesMove = node.Moved?.Value.Incarnation > dead.Incarnation;
+        _broadcasts.Queue(precedesMove ? null : dead.Node, dead.Encode(), finished);
         node.Incarnation = dead.Incarnation;
         ChangeState(node, dead.IsLeave ? NodeState.Left : NodeState.Dead);
         _delegate.NotifyLeave(node);
