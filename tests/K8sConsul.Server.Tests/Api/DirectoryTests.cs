@@ -1,6 +1,8 @@
 using K8sConsul.Gossip;
+using K8sConsul.Raft;
 using K8sConsul.Server.Datacenters;
 using K8sConsul.Server.Endpoints;
+using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Transactions;
 
@@ -23,6 +25,24 @@ public sealed class DirectoryTests
         list = Members.List(Members.Server("s2", "10.0.0.22"));
         Assert.Equal("10.0.0.22:8300", directory.FindById("id-s2")!.RpcAddress);
         Assert.Null(directory.FindById("id-s1"));
+    }
+
+    [Theory]
+    [InlineData(MemberStatus.Alive, false, true, "10.0.0.1:8300")]
+    [InlineData(MemberStatus.Alive, true, true, "10.0.0.9:8300")]
+    [InlineData(MemberStatus.Failed, false, true, "10.0.0.9:8300")]
+    [InlineData(MemberStatus.Failed, false, false, "10.0.0.1:8300")]
+    [InlineData(null, false, true, "10.0.0.9:8300")]
+    [InlineData(null, false, false, null)]
+    public void A_peer_is_dialed_where_gossip_has_it_unless_gossip_doubts_it_there(
+        MemberStatus? status, bool isSuspected, bool isConfigured, string? expected)
+    {
+        var id = new ServerId("id-s1");
+        MemberList list = status is { } known ? Members.List(Members.Server("s1", "10.0.0.1", known)) : MemberList.Empty;
+        var suspects = new Dictionary<string, DateTimeOffset> { [isSuspected ? "s1" : "other"] = default };
+        var addresses = new PeerAddresses(new GossipServerDirectory(() => list, "dc1"), () => suspects);
+
+        Assert.Equal(expected, addresses.Of(id, isConfigured ? new([new RaftServer(id, "10.0.0.9:8300")]) : RaftConfiguration.Empty));
     }
 
     /// <summary>A server renamed keeps its ID: the old name stays in the pool for days.</summary>
