@@ -1,5 +1,6 @@
 using K8sConsul.Gossip;
 using K8sConsul.Server.Datacenters;
+using K8sConsul.Server.Endpoints;
 
 namespace K8sConsul.Server;
 
@@ -18,4 +19,8 @@ public sealed record ServerGossip(
     Func<IReadOnlyList<WideAreaMember>> Wan,
     Func<CancellationToken, Task> AnnounceLeadershipAsync,
     Func<string, CancellationToken, Task> ForceLeaveAsync,
-    Func<Member, Task<bool>>? IsForeignAsync = null);
+    Func<Member, Task<bool>>? IsForeignAsync = null)
+{
+    /// <summary>Whether the server has failed or left, or is suspected to have failed.</summary>
+    public bool Doubts(ServerInfo server) => !server.IsAlive || Suspects().ContainsKey(server.Name);
+}

@@ -1,6 +1,5 @@
-using K8sConsul.Gossip;
-using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Endpoints;
 
 namespace K8sConsul.Server.Leader;
 
@@ -8,27 +7,21 @@ namespace K8sConsul.Server.Leader;
 /// Tells Raft when gossip doubts the leader. A machine that loses power closes no connection, and at the default <c>raft_multiplier</c>
 /// gossip notices that seconds before the election timeout.
 /// </summary>
-public sealed class LeaderWatch(RaftHost raft, ServerGossip gossip)
+public sealed class LeaderWatch(RaftHost raft, IServerDirectory directory, ServerGossip gossip)
 {
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         while (!cancellationToken.IsCancellationRequested)
         {
             Task changed = gossip.NextMembersAsync();
-            if (raft.View is { IsLeader: false, Leader: { IsNone: false } leader } && IsDoubted(leader))
+            if (raft.View is { IsLeader: false, Leader: { IsNone: false } leader }
+                && directory.FindById(leader.Value!) is { } server
+                && gossip.Doubts(server))
             {
                 raft.ConnectionLost(leader);
             }
 
             await changed.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-    }
-
-    /// <summary>A server that came back under another name is listed twice for a while.</summary>
-    private bool IsDoubted(ServerId leader)
-    {
-        IReadOnlyDictionary<string, DateTimeOffset> suspects = gossip.Suspects();
-        Member[] listed = [.. gossip.Lan().All.Where(member => string.Equals(member.Tag("id"), leader.Value, StringComparison.Ordinal))];
-        return listed.Length > 0 && listed.All(member => member.Status == MemberStatus.Failed || suspects.ContainsKey(member.Name));
     }
 }

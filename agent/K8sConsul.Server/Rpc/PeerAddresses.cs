@@ -4,8 +4,7 @@ using K8sConsul.Server.Endpoints;
 namespace K8sConsul.Server.Rpc;
 
 /// <summary>Chooses where to dial a Raft peer whose address may have changed.</summary>
-/// <param name="suspects">By name, the members that gossip suspects to have failed.</param>
-public sealed class PeerAddresses(IServerDirectory directory, Func<IReadOnlyDictionary<string, DateTimeOffset>> suspects)
+public sealed class PeerAddresses(IServerDirectory directory, ServerGossip gossip)
 {
     /// <summary>
     /// Gossip comes first, because it works without a leader. But while it doubts the peer at one address, the leader may already have
@@ -20,6 +19,6 @@ public sealed class PeerAddresses(IServerDirectory directory, Func<IReadOnlyDict
             return configured;
         }
 
-        return configured is null || (gossiped.IsAlive && !suspects().ContainsKey(gossiped.Name)) ? gossiped.RpcAddress : configured;
+        return configured is null || !gossip.Doubts(gossiped) ? gossiped.RpcAddress : configured;
     }
 }

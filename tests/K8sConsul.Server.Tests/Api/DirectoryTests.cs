@@ -39,8 +39,7 @@ public sealed class DirectoryTests
     {
         var id = new ServerId("id-s1");
         MemberList list = status is { } known ? Members.List(Members.Server("s1", "10.0.0.1", known)) : MemberList.Empty;
-        var suspects = new Dictionary<string, DateTimeOffset> { [isSuspected ? "s1" : "other"] = default };
-        var addresses = new PeerAddresses(new GossipServerDirectory(() => list, "dc1"), () => suspects);
+        var addresses = new PeerAddresses(new GossipServerDirectory(() => list, "dc1"), Members.Gossip(list, isSuspected ? "s1" : "other"));
 
         Assert.Equal(expected, addresses.Of(id, isConfigured ? new([new RaftServer(id, "10.0.0.9:8300")]) : RaftConfiguration.Empty));
     }

@@ -11,10 +11,11 @@ public sealed class LeaderWatchTests
     private const int TimeoutTicks = 100;
 
     [Theory]
-    [InlineData(false, 30)]
-    [InlineData(false, 70)]
-    [InlineData(true, 70)]
-    public async Task A_silent_leader_that_gossip_doubts_is_replaced_before_the_election_timeout(bool isFailed, int doubtedAt)
+    [InlineData(MemberStatus.Alive, 30)]
+    [InlineData(MemberStatus.Alive, 70)]
+    [InlineData(MemberStatus.Failed, 70)]
+    [InlineData(MemberStatus.Left, 70)]
+    public async Task A_silent_leader_that_gossip_doubts_is_replaced_before_the_election_timeout(MemberStatus status, int doubtedAt)
     {
         await using TestCluster cluster = await StartAsync();
         TestPeer leader = await cluster.LeaderAsync();
@@ -22,21 +23,23 @@ public sealed class LeaderWatchTests
         cluster.Network.Cut(leader.Id);
         await TickAsync(cluster, doubtedAt);
 
-        await DoubtAsync(cluster, leader, isFailed);
+        await DoubtAsync(cluster, leader, status);
         await TickAsync(cluster, Math.Max(LeaseTicks - doubtedAt, 0) + 5);
 
         TestPeer successor = Assert.Single(cluster.Peers, peer => peer != leader && peer.Host.View.IsLeader);
         Assert.Equal(term + 1, successor.Host.View.Term);
     }
 
-    [Fact]
-    public async Task A_leader_that_gossip_doubts_wrongly_stays()
+    [Theory]
+    [InlineData(MemberStatus.Failed)]
+    [InlineData(MemberStatus.Leaving)]
+    public async Task A_leader_that_gossip_doubts_stays_while_it_answers(MemberStatus status)
     {
         await using TestCluster cluster = await StartAsync();
         TestPeer leader = await cluster.LeaderAsync();
         ulong term = leader.Host.View.Term;
 
-        await DoubtAsync(cluster, leader, isFailed: true);
+        await DoubtAsync(cluster, leader, status);
         await TickAsync(cluster, 3 * TimeoutTicks);
 
         Assert.All(cluster.Peers, peer => Assert.Equal((leader.Id, term), (peer.Host.View.Leader, peer.Host.View.Term)));
@@ -55,21 +58,16 @@ public sealed class LeaderWatchTests
         }
     }
 
-    /// <summary>All servers learn of it within one tick.</summary>
-    private static async Task DoubtAsync(TestCluster cluster, TestPeer leader, bool isFailed)
+    /// <summary>All servers learn of it within one tick. A member that is still alive is suspected.</summary>
+    private static async Task DoubtAsync(TestCluster cluster, TestPeer leader, MemberStatus status)
     {
-        Member member = Members.Server("leader", "10.0.0.1", isFailed ? MemberStatus.Failed : MemberStatus.Alive, id: leader.Id.Value);
-        var gossip = new ServerGossip(
-            () => Members.List(member),
-            () => isFailed ? [] : new Dictionary<string, DateTimeOffset> { [member.Name] = default },
-            static () => new TaskCompletionSource().Task,
-            static () => [],
-            static _ => Task.CompletedTask,
-            static (_, _) => Task.CompletedTask);
+        MemberList lan = Members.List(Members.Server("leader", "10.0.0.1", status, id: leader.Id.Value));
+        ServerGossip gossip = Members.Gossip(lan, status == MemberStatus.Alive ? ["leader"] : []);
+        var directory = new GossipServerDirectory(gossip.Lan, "dc1");
         foreach (TestPeer peer in cluster.Peers)
         {
             using var stop = new CancellationTokenSource();
-            await stop.EndAsync(new LeaderWatch(peer.Host, gossip).RunAsync(stop.Token));
+            await stop.EndAsync(new LeaderWatch(peer.Host, directory, gossip).RunAsync(stop.Token));
             await peer.Host.FinishRoundAsync().InTimeAsync();
         }
     }

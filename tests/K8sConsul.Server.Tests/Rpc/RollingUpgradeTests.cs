@@ -87,7 +87,7 @@ public sealed class RollingUpgradeTests
         IPEndPoint at = peer.EndPoint;
         using var pool = new RpcPool();
         var log = new CollectingLogger<RaftTransport>();
-        await using var transport = new RaftTransport(new ServerId("s1"), pool, _ => at.ToString(), TimeProvider.System, log);
+        await using var transport = new RaftTransport(new ServerId("s1"), pool, (_, _) => at.ToString(), TimeProvider.System, log);
         await HearAsync(1, 2, 3);
         await peer.DisposeAsync();
         await Eventually.TrueAsync(() => log.Lines.Count > 0, "the transport has noticed that the stream broke");

@@ -345,7 +345,7 @@ public sealed class ServerRpcTests : IAsyncLifetime
     {
         using var pool = new RpcPool();
         await using var transport = new RaftTransport(
-            new ServerId("s1"), pool, id => id.Value == "odd" ? "no address" : null, TimeProvider.System, NullLogger<RaftTransport>.Instance);
+            new ServerId("s1"), pool, (id, _) => id.Value == "odd" ? "no address" : null, TimeProvider.System, NullLogger<RaftTransport>.Instance);
         for (int i = 0; i < 1000; i++)
         {
             transport.Send([new TimeoutNow(new ServerId("s1"), new ServerId($"stranger{i}"), new Term(1))]);
@@ -367,7 +367,7 @@ public sealed class ServerRpcTests : IAsyncLifetime
         IPEndPoint at = peer.EndPoint;
         using var pool = new RpcPool();
         var log = new CollectingLogger<RaftTransport>();
-        await using var transport = new RaftTransport(new ServerId("s1"), pool, _ => at.ToString(), TimeProvider.System, log);
+        await using var transport = new RaftTransport(new ServerId("s1"), pool, (_, _) => at.ToString(), TimeProvider.System, log);
         for (int restart = 0; restart < 3; restart++)
         {
             var message = new TimeoutNow(new ServerId("s1"), new ServerId("s2"), new Term((ulong)restart + 1));
@@ -389,7 +389,7 @@ public sealed class ServerRpcTests : IAsyncLifetime
         await using RpcHost peer = await FakePeers.StartAsync(new FakePeers.Listener(heard.Writer));
         await using var link = new CuttableLink(peer.EndPoint);
         using var pool = new RpcPool();
-        await using var transport = new RaftTransport(new ServerId("s1"), pool, _ => link.EndPoint.ToString(), TimeProvider.System, NullLogger<RaftTransport>.Instance);
+        await using var transport = new RaftTransport(new ServerId("s1"), pool, (_, _) => link.EndPoint.ToString(), TimeProvider.System, NullLogger<RaftTransport>.Instance);
         for (ulong death = 1; death <= 15; death++)
         {
             var message = new TimeoutNow(new ServerId("s1"), new ServerId("s2"), new Term(death));

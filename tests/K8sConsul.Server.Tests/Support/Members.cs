@@ -26,6 +26,15 @@ internal static class Members
 
     public static MemberList List(params Member[] members) => MemberList.From((ulong)Random.Shared.NextInt64(), members);
 
+    /// <summary>A LAN pool that never changes.</summary>
+    public static ServerGossip Gossip(MemberList lan, params string[] suspects) => new(
+        () => lan,
+        () => suspects.ToDictionary(static name => name, static _ => default(DateTimeOffset)),
+        static () => new TaskCompletionSource().Task,
+        static () => [],
+        static _ => Task.CompletedTask,
+        static (_, _) => Task.CompletedTask);
+
     private static Member Make(string name, string ip, MemberStatus status, ImmutableSortedDictionary<string, string> tags) => new()
     {
         Name = name,

@@ -27,7 +27,7 @@ internal sealed class TestServer : IAsyncDisposable
     {
         Id = new ServerId(id);
         _addresses = addresses;
-        _transport = new RaftTransport(Id, Pool, peer => addresses.GetValueOrDefault(peer.Value!), TimeProvider.System, NullLogger<RaftTransport>.Instance);
+        _transport = new RaftTransport(Id, Pool, (peer, _) => addresses.GetValueOrDefault(peer.Value!), TimeProvider.System, NullLogger<RaftTransport>.Instance);
         var options = new RaftHostOptions
         {
             Self = Id,

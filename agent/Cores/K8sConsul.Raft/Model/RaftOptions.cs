@@ -17,7 +17,8 @@ public sealed record RaftOptions
 {
     /// <summary>
     /// Consul's HeartbeatTimeout. A follower without word from a leader for this plus a random part of the same size
-    /// starts an election; below this it refuses votes to others, unless the leader's connection has ended. Default 20. Higher: slower fail-over, fewer false elections.
+    /// starts an election; below this it refuses votes to others, unless the host reports the leader lost: its connection has ended,
+    /// or gossip doubts it. Default 20. Higher: slower fail-over, fewer false elections.
     /// </summary>
     public int HeartbeatTimeoutTicks { get; init; } = 20;
 
