@@ -31,6 +31,7 @@ internal sealed class HttpTransport : DefaultConnectionContext, IDuplexPipe
     private readonly Pipe _input = new(_inline);
     private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Pipe? _output;
+    private bool _owesNotice;
 
     public HttpTransport(Connection connection, ProxyRuntime runtime)
     {
@@ -56,7 +57,8 @@ internal sealed class HttpTransport : DefaultConnectionContext, IDuplexPipe
     /// Not before the first request, which .NET's client fails if its new connection ends unused. Not after Kestrel's own GOAWAY,
     /// whose stream ID must not be raised.
     /// </summary>
-    private bool IsNoticeDue => Connection.Draining.IsCancellationRequested && Connection.HasRequested && !Closing.IsCancellationRequested;
+    private bool IsNoticeDue =>
+        _owesNotice && Connection.Draining.IsCancellationRequested && Connection.HasRequested && !Closing.IsCancellationRequested;
 
     public async Task RunAsync(ChannelListener http1, ChannelListener http2)
     {
@@ -67,7 +69,7 @@ internal sealed class HttpTransport : DefaultConnectionContext, IDuplexPipe
         {
             bool isHttp2 = await StartsWithPrefaceAsync();
             _output = new Pipe(isHttp2 ? _coalescing : _inline);
-            await (isHttp2 ? ServeHttp2Async(http2) : ServeAsync(http1, notice: null, Connection.Draining));
+            await (isHttp2 ? ServeHttp2Async(http2) : ServeAsync(http1, Connection.Draining));
 
             // Closing with unread input sends a reset, which can overtake the last response or GOAWAY.
             await receiving.WaitAsync(_linger, _runtime.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -116,14 +118,15 @@ internal sealed class HttpTransport : DefaultConnectionContext, IDuplexPipe
             closing.CancelAfter(DrainNotice);
             _output!.Reader.CancelPendingRead();
         });
-        await ServeAsync(kestrel, _shutdownNotice, closing.Token);
+        _owesNotice = true;
+        await ServeAsync(kestrel, closing.Token);
     }
 
-    private Task ServeAsync(ChannelListener kestrel, byte[]? notice, CancellationToken closing)
+    private Task ServeAsync(ChannelListener kestrel, CancellationToken closing)
     {
         Closing = closing;
         kestrel.Add(this);
-        return Task.WhenAll(SendAsync(_output!.Reader, notice), _released.Task);
+        return Task.WhenAll(SendAsync(_output!.Reader), _released.Task);
     }
 
     private async Task ReceiveAsync(CancellationTokenSource closed)
@@ -159,13 +162,13 @@ internal sealed class HttpTransport : DefaultConnectionContext, IDuplexPipe
         }
     }
 
-    private async Task SendAsync(PipeReader output, byte[]? notice)
+    private async Task SendAsync(PipeReader output)
     {
         // An abort must also reach a receiver that waits for the application to take buffered input.
         await using CancellationTokenRegistration abort = Connection.Aborted.Register(_input.Writer.CancelPendingFlush);
         try
         {
-            await CopyAsync(output, notice);
+            await CopyAsync(output);
             await Connection.Link.CloseWriteAsync();
         }
         catch (Exception failure) when (Link.IsFailure(failure))
@@ -178,8 +181,8 @@ internal sealed class HttpTransport : DefaultConnectionContext, IDuplexPipe
         }
     }
 
-    /// <param name="notice">Sent once when the connection drains, between two of Kestrel's flushes, which hold whole frames.</param>
-    private async Task CopyAsync(PipeReader output, byte[]? notice)
+    /// <summary>The shutdown notice goes between two of Kestrel's flushes, which hold whole frames.</summary>
+    private async Task CopyAsync(PipeReader output)
     {
         Stream stream = Connection.Link.Stream;
         bool hasSent = false;
@@ -199,10 +202,10 @@ internal sealed class HttpTransport : DefaultConnectionContext, IDuplexPipe
             output.AdvanceTo(result.Buffer.End);
 
             // SETTINGS must be the first frame.
-            if (notice is not null && hasSent && !result.IsCompleted && IsNoticeDue)
+            if (hasSent && !result.IsCompleted && IsNoticeDue)
             {
-                await stream.WriteAsync(notice, CancellationToken.None);
-                notice = null;
+                await stream.WriteAsync(_shutdownNotice, CancellationToken.None);
+                _owesNotice = false;
             }
         }
         while (!result.IsCompleted);
