@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
+using LoggedProcess = K8sConsul.Testing.LoggedProcess;
 
 namespace K8sConsul.Benchmarks.Contestants;
 
@@ -15,7 +16,7 @@ internal sealed class AgentProcess : IDisposable
     private readonly string _program;
     private readonly string[] _arguments;
     private readonly string _logPath;
-    private Process? _process;
+    private LoggedProcess? _process;
 
     public AgentProcess(Contestant contestant, string directory, string name, params string[] arguments)
     {
@@ -57,27 +58,12 @@ internal sealed class AgentProcess : IDisposable
 
     public void Start()
     {
-        // Through a shell for its redirection: the log goes to a file without passing through us.
-        var start = new ProcessStartInfo("/bin/sh") { UseShellExecute = false };
-        start.ArgumentList.Add("-c");
-        start.ArgumentList.Add("log=$1; shift; exec \"$@\" >>\"$log\" 2>&1 </dev/null");
-        start.ArgumentList.Add("sh");
-        start.ArgumentList.Add(_logPath);
-        start.ArgumentList.Add(_program);
-        foreach (string argument in _arguments)
-        {
-            start.ArgumentList.Add(argument);
-        }
-
-        _process = Process.Start(start) ?? throw new BenchmarkException("cannot start " + _program);
+        _process?.Dispose();
+        _process = new LoggedProcess(_logPath, [_program, .. _arguments]);
     }
 
     /// <summary>SIGKILL.</summary>
-    public void Kill()
-    {
-        _process!.Kill();
-        _process.WaitForExit();
-    }
+    public void Kill() => _process!.Kill();
 
     /// <summary>Tries one small write until it is acknowledged.</summary>
     public void WaitForWrite()
@@ -144,12 +130,8 @@ internal sealed class AgentProcess : IDisposable
 
     public void Dispose()
     {
-        if (IsRunning)
-        {
-            Kill();
-        }
-
         _process?.Dispose();
+        _process = null;
         Http.Dispose();
     }
 

@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using System.Globalization;
+using K8sConsul.Testing;
 
 namespace K8sConsul.Chaos.Cluster;
 
@@ -13,7 +13,7 @@ internal sealed class ServerProcess : IDisposable
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly string[] _command;
-    private Process? _process;
+    private LoggedProcess? _process;
     private volatile bool _isWanted;
 
     public ServerProcess(int number, Network network, string program, string reportPath)
@@ -23,10 +23,9 @@ internal sealed class ServerProcess : IDisposable
         Address = network.Address(number);
         LogPath = Path.Combine(reportPath, Name + ".log");
         IEnumerable<string> others = Enumerable.Range(0, network.Servers).Where(n => n != number).Select(n => "-retry-join=" + network.Address(n));
-        string script = "log=$1; shift; exec \"$@\" >>\"$log\" 2>&1 </dev/null";
         _command =
         [
-            "/bin/sh", "-c", script, "sh", LogPath, .. network.Inside(number), program, "agent", "-server",
+            .. network.Inside(number), program, "agent", "-server",
             string.Create(CultureInfo.InvariantCulture, $"-bootstrap-expect={network.Servers}"), "-node=" + Name, "-bind=" + Address, "-client=" + Address,
             "-data-dir=" + Path.Combine(reportPath, "data", Name), "-retry-interval=1s", "-hcl=" + Configuration, .. others,
         ];
@@ -52,7 +51,7 @@ internal sealed class ServerProcess : IDisposable
     {
         _process?.Dispose();
         Starts++;
-        _process = Process.Start(new ProcessStartInfo(_command[0], _command[1..])) ?? throw new ChaosException("cannot start " + Name);
+        _process = new LoggedProcess(LogPath, _command);
         _isWanted = true;
     }
 
@@ -86,12 +85,6 @@ internal sealed class ServerProcess : IDisposable
     public void Dispose()
     {
         Release();
-        if (IsRunning)
-        {
-            _process!.Kill();
-            _process.WaitForExit();
-        }
-
         _process?.Dispose();
         _process = null;
     }
