@@ -14,10 +14,9 @@ public sealed class SidecarUpgradeTests
         await using Cluster cluster = await Cluster.StartWithAsync(Testbed.Program("consul-f23f0a2"), servers: 1, clients: 1);
         (AgentProcess server, AgentProcess client) = (cluster.Servers[0], cluster.Clients[0]);
         await UpgradeAsync(client);
-        using var web = new StringContent("""
+        await client.PutAsync("agent/service/register", """
             {"Name":"web","Connect":{"SidecarService":{"Check":{"TTL":"1h"},"Proxy":{"Mode":"transparent"}}}}
             """);
-        (await client.Http.PutAsync("/v1/agent/service/register", web)).EnsureSuccessStatusCode();
 
         JsonNode synced = await SidecarAsync();
         Assert.Null(synced["Proxy"]!["Mode"] ?? synced["TaggedAddresses"]);
