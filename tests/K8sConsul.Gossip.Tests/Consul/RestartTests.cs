@@ -72,20 +72,17 @@ public sealed class RestartTests
     [Fact]
     public void When_one_member_accepts_a_new_address_the_others_follow_at_once()
     {
-        static GossipNodeOptions Identified(GossipNodeOptions options) =>
-            options with { IdentityTag = "id", Tags = GossipTags.From([new("id", options.Name)]) };
-
         var elsewhere = new MemberAddress(IPAddress.Parse("10.9.9.9"), 8301);
         int late = 0;
         for (ulong seed = 1; seed <= 300; seed++)
         {
             var pool = new SimulatedPool(seed);
-            pool.AddMany(6, Identified);
+            pool.AddMany(6, SimulatedPool.Identified);
             pool.RunFor(TimeSpan.FromSeconds(20));
             SimulatedPool.Kill(pool.Nodes[2]);
             pool.RunFor(TimeSpan.FromSeconds(2));
             SimulatedNode[] others = [.. pool.Running];
-            SimulatedNode moved = pool.Add(pool.Nodes[2].Core.Name, Identified, address: elsewhere);
+            SimulatedNode moved = pool.Add(pool.Nodes[2].Core.Name, SimulatedPool.Identified, address: elsewhere);
             pool.Join(moved, others[0]);
             pool.Join(moved, others[1]);
 

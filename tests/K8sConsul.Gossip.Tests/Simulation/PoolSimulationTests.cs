@@ -118,14 +118,16 @@ public sealed class PoolSimulationTests
     }
 
     /// <summary>One of three Kubernetes nodes takes a server and an agent with it. Its services leave DNS when the leader sees the agent failed.</summary>
-    [Fact]
-    public void An_agent_that_dies_with_a_server_is_nearly_always_seen_failed_within_ten_seconds()
+    [Theory]
+    [InlineData(1000, 50)]
+    [InlineData(700, 0)]
+    public void An_agent_that_dies_with_a_server_is_seldom_seen_failed_after_more_than_ten_seconds(int probeMilliseconds, int lateMax)
     {
         List<double> seconds = [];
         for (ulong seed = 1; seed <= 1000; seed++)
         {
             var pool = new SimulatedPool(seed);
-            pool.AddSettled(6);
+            pool.AddSettled(6, options => options with { Gossip = options.Gossip with { ProbeInterval = TimeSpan.FromMilliseconds(probeMilliseconds) } });
             pool.RunFor(TimeSpan.FromSeconds(10) + new SeededRandom(seed).Next(TimeSpan.FromSeconds(5)));
             (SimulatedNode server, SimulatedNode agent, SimulatedNode leader) = (pool.Nodes[0], pool.Nodes[1], pool.Nodes[2]);
             TimeSpan died = pool.Now;
@@ -138,7 +140,7 @@ public sealed class PoolSimulationTests
 
         int late = seconds.Count(static time => time > 10);
         TestContext.Current.TestOutputHelper?.WriteLine($"median {seconds.Order().ElementAt(500):0.0} s, longest {seconds.Max():0.0} s, {late} over 10 s");
-        Assert.InRange(late, 0, 50);
+        Assert.InRange(late, 0, lateMax);
     }
 
     [Theory]
@@ -176,14 +178,13 @@ public sealed class PoolSimulationTests
     public void A_member_that_comes_back_at_another_address_is_soon_seen_there(int count, ulong seed)
     {
         var pool = new SimulatedPool(seed);
-        GossipNodeOptions Identified(GossipNodeOptions options) => options with { IdentityTag = "id", Tags = GossipTags.From([new("id", options.Name)]) };
-        pool.AddMany(count, Identified);
+        pool.AddMany(count, SimulatedPool.Identified);
         Assert.True(pool.RunUntilAllSee(node => CountOf(node, MemberStatus.Alive) == count, TimeSpan.FromSeconds(60)), Describe(pool, seed));
         SimulatedNode moving = pool.Nodes[1];
         SimulatedPool.Kill(moving);
 
         var elsewhere = new MemberAddress(System.Net.IPAddress.Parse("10.9.9.9"), 8301);
-        SimulatedNode moved = pool.Add(moving.Core.Name, Identified, address: elsewhere);
+        SimulatedNode moved = pool.Add(moving.Core.Name, SimulatedPool.Identified, address: elsewhere);
         pool.Join(moved, pool.Nodes[0]);
         Assert.True(
             pool.RunUntilAllSee(

@@ -56,6 +56,10 @@ internal sealed class SimulatedPool
 
     public SimulatedNode this[string name] => Nodes.Last(node => node.Core.Name == name);
 
+    /// <summary>Gives a member a node ID, by which the others recognise it at a new address.</summary>
+    public static GossipNodeOptions Identified(GossipNodeOptions options) =>
+        options with { IdentityTag = "id", Tags = GossipTags.From([new("id", options.Name)]) };
+
     /// <summary>Starts a node. A node of the same name that was there before must have been stopped.</summary>
     public SimulatedNode Add(string name, Func<GossipNodeOptions, GossipNodeOptions>? configure = null, SnapshotState? previous = null, MemberAddress? address = null)
     {
