@@ -111,6 +111,7 @@ internal sealed partial class TcpListenerLoop : IDisposable
             {
                 connection.NoDelay = true;
                 await ServeQueriesAsync(connection, (IPEndPoint)connection.RemoteEndPoint!).ConfigureAwait(false);
+                await LingerAsync(connection).ConfigureAwait(false);
             }
         }
         catch (Exception end) when (end is OperationCanceledException or SocketException or EndOfStreamException or IOException)
@@ -158,6 +159,15 @@ internal sealed partial class TcpListenerLoop : IDisposable
                 _pendings.Return(pending);
             }
         }
+    }
+
+    /// <summary>Closing with unread queries sends a reset, which discards the replies that are still on their way.</summary>
+    private async Task LingerAsync(Socket connection)
+    {
+        using var stream = new NetworkStream(connection);
+        using var deadline = new Deadline(_limits.TcpIdleTimeout, _time, _stopping.Token);
+        connection.Shutdown(SocketShutdown.Send);
+        await stream.CopyToAsync(Stream.Null, deadline.Token).ConfigureAwait(false);
     }
 
     private async ValueTask<int> RespondAsync(PendingReply pending, IPEndPoint peer)

@@ -166,6 +166,30 @@ public sealed class DnsServerTests
         Assert.Equal([true, true, true, false, false], replies.Select(reply => reply is not null));
     }
 
+    /// <summary>A reset fails the writes of a client that pipelines, and discards the replies that are still on their way.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_connection_that_the_server_ends_is_not_reset(bool afterDroppedMessage)
+    {
+        var limits = new DnsServerLimits { TcpQueriesMax = afterDroppedMessage ? 10 : 1, TcpIdleTimeout = Eventually.Timeout };
+        await using OurDns dns = OurDns.Start(DnsWorld.Catalog(), limits: limits);
+        using var client = new TcpClient { NoDelay = true };
+        await client.ConnectAsync(dns.EndPoint);
+        NetworkStream stream = client.GetStream();
+        byte[] query = [0, (byte)s_query.Length, .. s_query];
+        byte[] tooShort = [0, 1, 0];
+        await stream.WriteAsync((byte[])[.. query, .. afterDroppedMessage ? tooShort : [], .. query]);
+
+        using var received = new MemoryStream();
+        await stream.CopyToAsync(received).WaitAsync(Eventually.Timeout);
+        await stream.WriteAsync(query);
+        await stream.WriteAsync(query);
+
+        Assert.Contains("10.0.0.1", DnsText.Full(received.ToArray()[2..]), StringComparison.Ordinal);
+        Assert.Equal(received.Length - 2, received.ToArray()[1]);
+    }
+
     [Fact]
     public async Task Query_that_comes_octet_by_octet_is_answered()
     {
