@@ -161,7 +161,7 @@ public sealed class MigrateCommandTests
                 {"Config":{"Datacenter":"dc1","Server":true},
                  "DebugConfig":{"ACLsEnabled":true,"ACLResolverSettings":{"ACLDefaultPolicy":"{{DefaultPolicy}}"} } }
                 """,
-            "GET /v1/agent/version" => isOurs ? """{"K8sConsulVersion":"2.0.0"}""" : "{}",
+            "GET /v1/agent/version" => isOurs ? """{"K8sConsulVersion":"2.1.0"}""" : "{}",
             "GET /v1/catalog/datacenters" => """["dc1"]""",
             _ => "true",
         });
