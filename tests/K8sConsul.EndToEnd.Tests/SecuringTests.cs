@@ -8,7 +8,7 @@ using K8sConsul.Agent.Tests.Tls;
 namespace K8sConsul.EndToEnd.Tests;
 
 /// <summary>
-/// A cluster of the previous release is upgraded while in use, and then gets ACLs and TLS. All agents read one configuration file, each
+/// A cluster of an earlier release is upgraded while in use, and then gets ACLs and TLS. All agents read one configuration file, each
 /// when it is restarted.
 /// </summary>
 public sealed class SecuringTests(ITestOutputHelper output) : IDisposable
@@ -22,7 +22,14 @@ public sealed class SecuringTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => _authority.Dispose();
 
     [Fact]
-    public async Task An_open_cluster_is_upgraded_and_gets_ACLs_and_TLS_by_rolling_restarts_without_an_outage()
+    public Task An_open_cluster_is_upgraded_and_gets_ACLs_and_TLS_by_rolling_restarts_without_an_outage() =>
+        UpgradeAndSecureAsync(Release.Previous);
+
+    [Fact]
+    [Tier(Tier.Full)]
+    public Task An_open_cluster_of_the_release_before_the_mesh_is_upgraded_and_secured() => UpgradeAndSecureAsync(Release.BeforeMesh);
+
+    private async Task UpgradeAndSecureAsync(Release release)
     {
         _authority.Issue("server.dc1.consul").Dispose();
         const string Open = "leave_on_terminate = false";
@@ -32,8 +39,7 @@ public sealed class SecuringTests(ITestOutputHelper output) : IDisposable
         string certified = $"{denying} ca_file = \"{_authority.PathOf("ca.pem")}\" cert_file = \"{_authority.PathOf("server.dc1.consul.pem")}\" key_file = \"{_authority.PathOf("server.dc1.consul-key.pem")}\"";
         List<string> steps = [Open, allowing, denying, certified, certified + " verify_server_hostname = true", certified + " verify_server_hostname = true verify_incoming = true"];
         await File.WriteAllTextAsync(Settings, Open);
-        await using Cluster cluster = await Cluster.StartWithAsync(
-            Testbed.Program("consul-f23f0a2"), servers: 3, clients: 1, "-config-file=" + Settings);
+        await using Cluster cluster = await Cluster.StartWithAsync(release.Program, servers: 3, clients: 1, "-config-file=" + Settings);
         foreach (AgentProcess agent in cluster.All)
         {
             agent.Http.DefaultRequestHeaders.Add("X-Consul-Token", Secret);

@@ -11,7 +11,7 @@ public sealed class SidecarUpgradeTests
     [Fact]
     public async Task A_sidecar_syncs_to_a_server_without_a_mesh_and_gets_a_lasting_virtual_ip_after_the_upgrade()
     {
-        await using Cluster cluster = await Cluster.StartWithAsync(Testbed.Program("consul-f23f0a2"), servers: 1, clients: 1);
+        await using Cluster cluster = await Cluster.StartWithAsync(Release.BeforeMesh.Program, servers: 1, clients: 1);
         (AgentProcess server, AgentProcess client) = (cluster.Servers[0], cluster.Clients[0]);
         await UpgradeAsync(client);
         await client.PutAsync("agent/service/register", """

@@ -30,16 +30,23 @@ public sealed class Cluster : IAsyncDisposable
     public static Task<Cluster> StartAsync(int servers = 3, int clients = 2, params string[] arguments) =>
         StartWithAsync(AgentProcess.Program, servers, clients, arguments);
 
-    public static async Task<Cluster> StartWithAsync(string program, int servers, int clients, params string[] arguments)
+    public static Task<Cluster> StartWithAsync(string program, int servers, int clients, params string[] arguments) =>
+        StartAgentsAsync(new Cluster(servers, clients, program, arguments));
+
+    /// <summary>Starts a cluster whose ACLs deny by default. Each <see cref="AgentProcess.Http"/> sends the management token.</summary>
+    public static Task<Cluster> StartWithAclsAsync(string program, int servers, int clients, params string[] arguments)
     {
-        var cluster = new Cluster(servers, clients, program, arguments);
+        const string Token = "5d1c7e0a-93b4-4f6e-8a27-c1e04b9d3f58";
+        const string Acls = $$"""
+            -hcl=acl { enabled = true default_policy = "deny" tokens { master = "{{Token}}" agent = "{{Token}}" } }
+            """;
+        var cluster = new Cluster(servers, clients, program, [Acls, .. arguments]);
         foreach (AgentProcess agent in cluster.All)
         {
-            agent.Start();
+            agent.Http.DefaultRequestHeaders.Add("X-Consul-Token", Token);
         }
 
-        await cluster.WaitUntilWholeAsync();
-        return cluster;
+        return StartAgentsAsync(cluster);
     }
 
     /// <summary>Every agent answers, sees every member alive, and a leader is known everywhere.</summary>
@@ -94,6 +101,17 @@ public sealed class Cluster : IAsyncDisposable
         }
 
         Directory.Delete(_directory, recursive: true);
+    }
+
+    private static async Task<Cluster> StartAgentsAsync(Cluster cluster)
+    {
+        foreach (AgentProcess agent in cluster.All)
+        {
+            agent.Start();
+        }
+
+        await cluster.WaitUntilWholeAsync();
+        return cluster;
     }
 
     public sealed record Member(string Name, int Status);

@@ -5,10 +5,9 @@ namespace K8sConsul.EndToEnd.Tests.Kubernetes;
 /// <summary>What applications see during ordinary operation: rollouts, drains, upgrades and a lost node.</summary>
 public sealed partial class KubernetesTests
 {
-    /// <summary>The release of tests/testbed/lib.sh.</summary>
-    private const string Release = "f23f0a2";
-
     private const string WebAddresses = "dig +short +tries=1 +time=1 web.service.consul";
+
+    public static TheoryData<string> EarlierReleases => [Release.Previous.Commit, Release.BeforeMesh.Commit];
 
     [Fact]
     [Tier(Tier.Full)]
@@ -34,21 +33,22 @@ public sealed partial class KubernetesTests
         }
     }
 
-    [Fact]
+    [Theory]
+    [MemberData(nameof(EarlierReleases))]
     [Tier(Tier.Full)]
-    public async Task An_upgrade_from_the_previous_release_keeps_data_and_quorum()
+    public async Task An_upgrade_from_an_earlier_release_keeps_data_and_quorum(string commit)
     {
+        var release = new Release(commit);
         _cluster = await kubernetes.EmptyAsync();
-        await _cluster.ControlAsync($"load k8s-consul:{Release}");
-        await _cluster.RunAsync(
-            $"helm install k8s-consul '{Testbed.Folder}/release-{Release}/charts/k8s-consul' --set operator.image=k8s-consul:{Release}");
+        await _cluster.ControlAsync($"load {release.Image}");
+        await _cluster.RunAsync($"helm install k8s-consul '{release.Chart}' --set operator.image={release.Image}");
         await CreateAsync(servers: 3);
         await DeployWebAsync();
         await HealthyAsync();
 
         await using var writes = new PausedWrites(_consul);
         string image = Containers.ImageUnderTest();
-        await TimeAsync("helm upgrade", () => ReplaceServersAsync(
+        await TimeAsync("helm upgrade from " + commit, () => ReplaceServersAsync(
             $"helm upgrade k8s-consul '{Checkout.File("charts/k8s-consul")}' --reuse-values --set operator.image={image}"));
         await _cluster.PrintsAsync(
             "kubectl get pods -l k8sconsul.io/cluster -o jsonpath='{.items[*].spec.containers[0].image}'", $"^({image} ?){{6}}$");
@@ -56,13 +56,15 @@ public sealed partial class KubernetesTests
         await EndWithoutOutageAsync(writes);
     }
 
-    [Fact]
+    [Theory]
+    [MemberData(nameof(EarlierReleases))]
     [Tier(Tier.Full)]
-    public async Task A_cluster_that_pins_the_previous_image_runs_under_this_operator()
+    public async Task A_cluster_that_pins_an_earlier_image_runs_under_this_operator(string commit)
     {
+        var release = new Release(commit);
         _cluster = await kubernetes.EmptyAsync();
-        await _cluster.ControlAsync($"load k8s-consul:{Release}");
-        await InstallAsync(servers: 1, $"image: k8s-consul:{Release}\n  acl: {{enabled: true}}");
+        await _cluster.ControlAsync($"load {release.Image}");
+        await InstallAsync(servers: 1, $"image: {release.Image}\n  acl: {{enabled: true}}");
         await DeployWebAsync();
         await _cluster.PrintsAsync(
             WebAddresses + " @$(kubectl get service consul-dns -o jsonpath={.spec.clusterIP})", @"^(10\.245\..*\n){2}$");

@@ -6,7 +6,7 @@ using K8sConsul.Server.MeshCa;
 
 namespace K8sConsul.EndToEnd.Tests.MeshCa;
 
-/// <summary>The CA in real processes: with the commands that use it, with the previous release, and with HashiCorp's Consul.</summary>
+/// <summary>The CA in real processes: with the commands that use it, with an earlier release, and with HashiCorp's Consul.</summary>
 public sealed class MeshCaTests : IAsyncDisposable
 {
     private const string Roots = "connect/ca/roots";
@@ -65,7 +65,7 @@ public sealed class MeshCaTests : IAsyncDisposable
     [Tier(Tier.Full)]
     public async Task Two_datacenters_with_auto_encrypt_are_upgraded_and_keep_an_old_client()
     {
-        string old = Testbed.Program("consul-f23f0a2");
+        string old = Release.BeforeMesh.Program;
         AgentProcess first = Start("first", old, Server("dc1") + "bootstrap_expect = 2");
         AgentProcess second = Start("second", old, Server("dc1") + $"bootstrap_expect = 2 retry_join = [\"{first.LanAddress}\"]");
         AgentProcess far = Start("far", old, Server("dc2") + $"bootstrap = true retry_join_wan = [\"127.0.0.1:{first.WanPort}\"]");

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Text.Json.Nodes;
 using K8sConsul.EndToEnd.Tests.Telemetry;
@@ -13,18 +12,16 @@ public sealed class SidecarPairTests : IAsyncDisposable
     private const string HttpDefaults = """{"Kind": "service-defaults", "Name": "db", "Protocol": "http"}""";
 
     private readonly Shell _shell = new(AgentProcess.Program);
-    private readonly HttpClient _client = new() { DefaultRequestHeaders = { ConnectionClose = true } };
     private readonly List<AgentProcess> _agents = [];
-    private readonly List<BackgroundProcess> _proxies = [];
+    private readonly Sidecars _sidecars = new();
 
     public async ValueTask DisposeAsync()
     {
-        foreach (IAsyncDisposable process in (IAsyncDisposable[])[.. _proxies, .. _agents])
+        foreach (IAsyncDisposable process in (IAsyncDisposable[])[_sidecars, .. _agents])
         {
             await process.DisposeAsync();
         }
 
-        _client.Dispose();
         _shell.Dispose();
     }
 
@@ -34,9 +31,9 @@ public sealed class SidecarPairTests : IAsyncDisposable
         AgentProcess near = await StartServerAsync("dc1");
         AgentProcess far = await StartServerAsync("dc2", $"-retry-join-wan=127.0.0.1:{near.WanPort}");
         (int local, int remote, int later) = (Ports.Take(), Ports.Take(), Ports.Take());
-        BackgroundProcess nearDb = await StartSidecarAsync(near, "db");
-        await StartSidecarAsync(far, "db");
-        await StartSidecarAsync(near, "web", $"{Upstream(local)}, {Upstream(remote, "dc2")}");
+        BackgroundProcess nearDb = await _sidecars.StartAsync(near, "db");
+        await _sidecars.StartAsync(far, "db");
+        await _sidecars.StartAsync(near, "web", $"{Upstream(local)}, {Upstream(remote, "dc2")}");
         await ExpectAsync(local, Leader, 200, near.RpcAddress);
         await ExpectAsync(remote, Leader, 200, far.RpcAddress);
 
@@ -55,7 +52,7 @@ public sealed class SidecarPairTests : IAsyncDisposable
         // The new caller's leaf comes from the new root, and the callee's from an intermediate.
         await near.PutAsync("connect/ca/configuration", """{"Provider": "consul", "Config": {"PrivateKeyBits": 384}}""");
         Assert.Equal(2, JsonNode.Parse(await near.Http.GetStringAsync("/v1/connect/ca/roots"))!["Roots"]!.AsArray().Count);
-        await StartSidecarAsync(near, "admin", Upstream(later, "dc2"));
+        await _sidecars.StartAsync(near, "admin", Upstream(later, "dc2"));
         await ExpectAsync(later, Leader, 200, far.RpcAddress);
     }
 
@@ -68,13 +65,13 @@ public sealed class SidecarPairTests : IAsyncDisposable
         AgentProcess agent = await StartServerAsync("dc1");
         await agent.PutAsync("config", HttpDefaults);
         int port = Ports.Take();
-        await StartSidecarAsync(agent, "db", collector: receiver.Endpoint);
-        await StartSidecarAsync(agent, "web", Upstream(port), receiver.Endpoint);
+        await _sidecars.StartAsync(agent, "db", collector: receiver.Endpoint);
+        await _sidecars.StartAsync(agent, "web", Upstream(port), receiver.Endpoint);
         await ExpectAsync(port, Leader, 200, agent.RpcAddress);
 
         using var request = new HttpRequestMessage(HttpMethod.Get, $"http://127.0.0.1:{port}{Leader}?password=secret");
         request.Headers.Add("traceparent", $"00-{Trace}-{Parent}-01");
-        (await _client.SendAsync(request)).EnsureSuccessStatusCode();
+        (await _sidecars.Http.SendAsync(request)).EnsureSuccessStatusCode();
 
         await Eventually.TrueAsync(() => receiver.Spans.Count(span => span.Trace == Trace) >= 2, "both spans have arrived");
         ReceivedSpan outbound = Assert.Single(receiver.Spans, span => span.Parent == Parent);
@@ -96,27 +93,6 @@ public sealed class SidecarPairTests : IAsyncDisposable
         return agent;
     }
 
-    private async Task<BackgroundProcess> StartSidecarAsync(AgentProcess agent, string service, string upstreams = "", string collector = "")
-    {
-        await agent.PutAsync("agent/service/register", $$"""
-            {"Name": "{{service}}", "Port": {{agent.HttpPort}}, "Connect": {"SidecarService": {
-              "Address": "127.0.0.1", "Port": {{Ports.Take()}},
-              "Check": {"TTL": "1h", "Status": "passing"}, "Proxy": {"Upstreams": [{{upstreams}}]} } } }
-            """);
-        string[] arguments = ["connect", "proxy", "-sidecar-for=" + service, "-http-addr=" + agent.Http.BaseAddress!.Authority];
-        _proxies.Add(new BackgroundProcess(new ProcessStartInfo(AgentProcess.Program, arguments)
-        {
-            Environment = { ["OTEL_EXPORTER_OTLP_ENDPOINT"] = collector, ["OTEL_BSP_SCHEDULE_DELAY"] = "100" },
-        }));
-        return _proxies[^1];
-    }
-
-    private Task ExpectAsync(int port, string path, int status, string text) => Eventually.TrueAsync(
-        $"{path} at port {port} returns {status} {text}",
-        async () =>
-        {
-            using HttpResponseMessage response = await _client.GetAsync($"http://127.0.0.1:{port}{path}");
-            return (int)response.StatusCode == status && (await response.Content.ReadAsStringAsync()).Contains(text);
-        },
-        () => string.Join('\n', _proxies.Select(proxy => proxy.Log).Concat(_agents.Select(agent => agent.Log))));
+    private Task ExpectAsync(int port, string path, int status, string text) =>
+        _sidecars.ExpectAsync(port, path, status, text, _agents);
 }

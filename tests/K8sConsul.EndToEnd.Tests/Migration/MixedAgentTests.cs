@@ -86,7 +86,7 @@ public sealed class MixedAgentTests : IAsyncDisposable
     public async Task Our_earlier_release_is_recognised_as_ours(bool usesTls)
     {
         string[] tls = usesTls ? ["-hcl=" + _site.CreateCertificates()] : [];
-        AgentProcess earlier = _site.Start(Testbed.Program("consul-f23f0a2"), "earlier", ["-server", "-bootstrap", .. tls]);
+        AgentProcess earlier = _site.Start(Release.BeforeMesh.Program, "earlier", ["-server", "-bootstrap", .. tls]);
         AgentProcess current = _site.Start(AgentProcess.Program, "current", ["-server", "-retry-join=" + earlier.LanAddress, .. tls]);
         await WaitForLeaderAsync(current);
 

@@ -9,7 +9,7 @@ public sealed class CatalogUpgradeTests
     [Fact]
     public async Task Named_ports_wait_for_the_last_server()
     {
-        await using Cluster cluster = await Cluster.StartWithAsync(Testbed.Program("consul-f23f0a2"), servers: 2, clients: 2);
+        await using Cluster cluster = await Cluster.StartWithAsync(Release.BeforeMesh.Program, servers: 2, clients: 2);
         (AgentProcess client, AgentProcess oldClient) = (cluster.Clients[0], cluster.Clients[1]);
 
         await UpgradeAsync(client);

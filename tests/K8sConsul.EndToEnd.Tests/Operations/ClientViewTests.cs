@@ -1,7 +1,7 @@
 namespace K8sConsul.EndToEnd.Tests.Operations;
 
 /// <summary>
-/// The subscription stream between real processes: failover, outage, a rebuilt cluster and servers of the previous release.
+/// The subscription stream between real processes: failover, outage, a rebuilt cluster and servers of earlier releases.
 /// </summary>
 public sealed class ClientViewTests
 {
@@ -28,12 +28,21 @@ public sealed class ClientViewTests
         Assert.Equal("10.0.0.2", await ResolveAsync(client));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_client_follows_a_server_that_returns_without_its_data(bool isPreviousRelease)
+    [Fact]
+    public Task A_client_follows_a_server_that_returns_without_its_data() => FollowEmptyServerAsync(AgentProcess.Program, isStreamed: true);
+
+    [Fact]
+    public Task A_client_streams_from_a_server_of_the_previous_release() =>
+        FollowEmptyServerAsync(Release.Previous.Program, isStreamed: true);
+
+    [Fact]
+    [Tier(Tier.Full)]
+    public Task A_client_forwards_reads_to_a_server_without_views() =>
+        FollowEmptyServerAsync(Release.BeforeMesh.Program, isStreamed: false);
+
+    /// <summary>The only server loses its data, and starts again as <paramref name="program"/>.</summary>
+    private static async Task FollowEmptyServerAsync(string program, bool isStreamed)
     {
-        string program = isPreviousRelease ? Testbed.Program("consul-f23f0a2") : AgentProcess.Program;
         await using Cluster cluster = await Cluster.StartAsync(servers: 1, clients: 1);
         (AgentProcess server, AgentProcess client) = (cluster.Servers[0], cluster.Clients[0]);
 
@@ -45,7 +54,7 @@ public sealed class ClientViewTests
         Directory.Delete(Path.Combine(server.DataDirectory, "raft"), recursive: true);
         server.Executable = program;
         await server.StartWithLeaderAsync();
-        await RegisterAndWatchAsync(server, client, "10.0.0.2", isStreamed: !isPreviousRelease);
+        await RegisterAndWatchAsync(server, client, "10.0.0.2", isStreamed);
     }
 
     private static async Task RegisterAndWatchAsync(AgentProcess server, AgentProcess client, string address, bool isStreamed)

@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace K8sConsul.EndToEnd.Tests.Operations;
 
-/// <summary>Config entries between this release, the previous one and HashiCorp's Consul.</summary>
+/// <summary>Config entries between this release, the one before the mesh and HashiCorp's Consul.</summary>
 [Tier(Tier.Full)]
 public sealed class ConfigEntryUpgradeTests
 {
@@ -14,7 +14,7 @@ public sealed class ConfigEntryUpgradeTests
     {
         // With the shortest timeouts, a loaded machine holds elections in the middle of a write.
         await using Cluster cluster = await Cluster.StartWithAsync(
-            Testbed.Program("consul-f23f0a2"), servers: 2, clients: 1, "-hcl=performance { raft_multiplier = 5 }");
+            Release.BeforeMesh.Program, servers: 2, clients: 1, "-hcl=performance { raft_multiplier = 5 }");
         (AgentProcess first, AgentProcess last, AgentProcess oldClient) = (cluster.Servers[1], cluster.Servers[0], cluster.Clients[0]);
         await ExportAsync(oldClient, "archived");
         byte[] oldArchive = await last.Http.GetByteArrayAsync("/v1/snapshot");

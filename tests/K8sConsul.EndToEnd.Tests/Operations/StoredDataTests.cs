@@ -1,0 +1,139 @@
+using System.Text.Json.Nodes;
+
+namespace K8sConsul.EndToEnd.Tests.Operations;
+
+/// <summary>An earlier release stores records of many kinds. This release must return them from its data directory and snapshot.</summary>
+public sealed class StoredDataTests
+{
+    /// <summary>The response of the earlier release, by path.</summary>
+    private readonly Dictionary<string, JsonNode?> _responses = [];
+
+    [Fact]
+    public Task The_data_directory_and_snapshot_of_the_previous_release_open() => AssertDataOpensAsync(Release.Previous, hasMesh: true);
+
+    [Fact]
+    [Tier(Tier.Full)]
+    public Task The_data_directory_and_snapshot_of_the_release_before_the_mesh_open() =>
+        AssertDataOpensAsync(Release.BeforeMesh, hasMesh: false);
+
+    private async Task AssertDataOpensAsync(Release release, bool hasMesh)
+    {
+        await using Cluster upgraded = await Cluster.StartWithAclsAsync(release.Program, servers: 1, clients: 0);
+        AgentProcess server = upgraded.Servers[0];
+
+        // A restore leaves a snapshot in the data directory. The records that follow it are only in the log.
+        await WriteRecordsAsync(server, "snapshotted", hasMesh);
+        await RestoreAsync(server, await server.Http.GetByteArrayAsync("/v1/snapshot"));
+        await WriteRecordsAsync(server, "logged", hasMesh);
+        byte[] snapshot = await server.Http.GetByteArrayAsync("/v1/snapshot");
+
+        await server.KillAsync();
+        server.Executable = AgentProcess.Program;
+        await server.StartWithLeaderAsync();
+        await AssertSameResponsesAsync(server);
+
+        await using Cluster restored = await Cluster.StartWithAclsAsync(AgentProcess.Program, servers: 1, clients: 0);
+        await RestoreAsync(restored.Servers[0], snapshot);
+        await AssertSameResponsesAsync(restored.Servers[0]);
+    }
+
+    private async Task WriteRecordsAsync(AgentProcess server, string name, bool hasMesh)
+    {
+        await server.PutAsync("catalog/register", $$"""
+            {"Node": "{{name}}", "Address": "192.0.2.1", "NodeMeta": {"rack": "a"},
+             "Service": {"Service": "{{name}}", "Port": 80, "Tags": ["v1"], "Meta": {"team": "b"} },
+             "Check": {"CheckID": "up", "Name": "up", "ServiceID": "{{name}}", "Status": "warning", "Output": "slow"} }
+            """);
+        string session = await CreateAsync("session/create", "ID", $$"""{"Node": "{{name}}", "Checks": ["up"]}""");
+        await server.PutAsync($"kv/{name}?flags=7&acquire={session}", "value");
+        string policy = await CreateAsync("acl/policy", "ID", $$"""{"Name": "{{name}}", "Rules": "key \"k\" { policy = \"read\" }"}""");
+        string role = await CreateAsync("acl/role", "ID", $$"""{"Name": "{{name}}", "Policies": [{"ID": "{{policy}}"}]}""");
+        string token = await CreateAsync("acl/token", "AccessorID", $$"""{"Roles": [{"ID": "{{role}}"}]}""");
+        using var query = new StringContent($$"""{"Name": "{{name}}", "Service": {"Service": "{{name}}", "Tags": ["v1"]} }""");
+        string queryId = await ReadFieldAsync(await server.Http.PostAsync("/v1/query", query), "ID");
+        List<string> paths =
+        [
+            "health/service/" + name, "session/info/" + session, "kv/" + name, "acl/policy/" + policy, "acl/role/" + role,
+            "acl/token/" + token, "query/" + queryId,
+        ];
+
+        if (hasMesh)
+        {
+            await server.PutAsync("config", $$"""{"Kind": "service-defaults", "Name": "{{name}}", "Protocol": "http"}""");
+            await server.PutAsync("config", $$"""
+                {"Kind": "service-resolver", "Name": "{{name}}", "ConnectTimeout": "3s", "Subsets": {"v1": {"OnlyPassing": true} } }
+                """);
+            await server.PutAsync("config", $$"""
+                {"Kind": "service-intentions", "Name": "{{name}}", "Sources": [
+                  {"Name": "web", "Permissions": [{"Action": "deny", "HTTP": {"PathPrefix": "/admin", "Methods": ["PUT"]} }]},
+                  {"Name": "*", "Action": "allow"}]}
+                """);
+            paths.AddRange(["config/service-defaults/" + name, "config/service-resolver/" + name, "config/service-intentions/" + name]);
+
+            // The first request for a leaf creates the CA.
+            await server.Http.GetStringAsync("/v1/agent/connect/ca/leaf/" + name);
+            paths.Add("connect/ca/roots");
+        }
+
+        foreach (string path in paths)
+        {
+            string response = await server.Http.GetStringAsync("/v1/" + path);
+            Assert.NotEqual("[]", response.Trim());
+            _responses[path] = JsonNode.Parse(response);
+        }
+
+        async Task<string> CreateAsync(string path, string field, string body)
+        {
+            using var content = new StringContent(body);
+            return await ReadFieldAsync(await server.Http.PutAsync("/v1/" + path, content), field);
+        }
+    }
+
+    private static async Task<string> ReadFieldAsync(HttpResponseMessage response, string field)
+    {
+        using (response)
+        {
+            string body = await response.Content.ReadAsStringAsync();
+            Assert.True(response.IsSuccessStatusCode, body);
+            return (string)JsonNode.Parse(body)![field]!;
+        }
+    }
+
+    private static async Task RestoreAsync(AgentProcess server, byte[] snapshot)
+    {
+        using var content = new ByteArrayContent(snapshot);
+        using HttpResponseMessage response = await server.Http.PutAsync("/v1/snapshot", content);
+        Assert.Equal((200, ""), ((int)response.StatusCode, await response.Content.ReadAsStringAsync()));
+    }
+
+    private async Task AssertSameResponsesAsync(AgentProcess server)
+    {
+        foreach ((string path, JsonNode? expected) in _responses)
+        {
+            AssertContained(expected, JsonNode.Parse(await server.Http.GetStringAsync("/v1/" + path)), path);
+        }
+    }
+
+    /// <summary>Every value of the earlier response must be unchanged. A later release may add fields.</summary>
+    private static void AssertContained(JsonNode? expected, JsonNode? actual, string path)
+    {
+        if (expected is JsonObject fields && actual is JsonObject)
+        {
+            foreach ((string name, JsonNode? value) in fields)
+            {
+                AssertContained(value, actual[name], $"{path}.{name}");
+            }
+        }
+        else if (expected is JsonArray items && actual is JsonArray actualItems && items.Count == actualItems.Count)
+        {
+            for (int i = 0; i < items.Count; i++)
+            {
+                AssertContained(items[i], actualItems[i], $"{path}[{i}]");
+            }
+        }
+        else
+        {
+            Assert.True(JsonNode.DeepEquals(expected, actual), $"{path} was {expected?.ToJsonString()}, and is {actual?.ToJsonString()}");
+        }
+    }
+}

@@ -1,0 +1,28 @@
+namespace K8sConsul.Testing;
+
+/// <summary>An earlier release of K8sConsul. <c>tests/testbed/lib.sh</c> names the commits, and <c>get</c> builds them.</summary>
+public sealed record Release(string Commit)
+{
+    /// <summary>The latest release. It is the only one that tests of tier Ci may use.</summary>
+    public static Release Previous { get; } = FromVariable("PREVIOUS_RELEASE");
+
+    /// <summary>The last release without the service mesh and without views. Only <c>.ci/full</c> builds it.</summary>
+    public static Release BeforeMesh { get; } = FromVariable("RELEASE_BEFORE_MESH");
+
+    /// <summary>The path of its <c>consul</c>.</summary>
+    public string Program => Testbed.Program("consul-" + Commit);
+
+    /// <summary>The image that <c>.ci/full</c> packs from its programs.</summary>
+    public string Image => "k8s-consul:" + Commit;
+
+    /// <summary>The folder of its Helm chart.</summary>
+    public string Chart => Path.Combine(Testbed.Folder, "release-" + Commit, "charts", "k8s-consul");
+
+    private static Release FromVariable(string name)
+    {
+        string prefix = $"export {name}=";
+        string line = File.ReadLines(Checkout.File("tests/testbed/lib.sh"))
+            .Single(candidate => candidate.StartsWith(prefix, StringComparison.Ordinal));
+        return new Release(line[prefix.Length..]);
+    }
+}
