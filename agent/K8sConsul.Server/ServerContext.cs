@@ -1,7 +1,7 @@
+using K8sConsul.Metrics;
 using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.Consensus;
-using K8sConsul.Server.Telemetry;
 using K8sConsul.State;
 using Microsoft.Extensions.Logging;
 

@@ -18,6 +18,7 @@ public sealed class ProjectArrowsTests
         ["K8sConsul.Posix"] = ["K8sConsul.Go"],
         ["K8sConsul.Logging"] = ["K8sConsul.Go"],
         ["K8sConsul.Timing"] = [],
+        ["K8sConsul.Metrics"] = [],
         ["K8sConsul.Tracing"] = [],
         ["K8sConsul.Addresses"] = ["K8sConsul.Go", "K8sConsul.Hcl"],
         ["K8sConsul.TemplateRunner"] =
@@ -40,7 +41,7 @@ public sealed class ProjectArrowsTests
         ["K8sConsul.Server"] =
         [
             "K8sConsul.Acl", "K8sConsul.Raft", "K8sConsul.Gossip", "K8sConsul.State", "K8sConsul.Storage", "K8sConsul.Contracts", "K8sConsul.Filter",
-            "K8sConsul.Grpc", "K8sConsul.MessagePack", "K8sConsul.Fields.Generator", "K8sConsul.Timing",
+            "K8sConsul.Grpc", "K8sConsul.MessagePack", "K8sConsul.Fields.Generator", "K8sConsul.Timing", "K8sConsul.Metrics",
         ],
         ["K8sConsul.Kubernetes"] = [],
         ["K8sConsul.Controllers"] = [],
@@ -51,7 +52,7 @@ public sealed class ProjectArrowsTests
         ["K8sConsul.Agent"] =
         [
             "K8sConsul.Server", "K8sConsul.Dns", "K8sConsul.Hcl", "K8sConsul.Posix", "K8sConsul.Addresses", "K8sConsul.Logging", "K8sConsul.Kubernetes",
-            "K8sConsul.Timing", "K8sConsul.Tracing", "K8sConsul.Ui",
+            "K8sConsul.Timing", "K8sConsul.Tracing", "K8sConsul.Ui", "K8sConsul.Metrics",
         ],
         ["K8sConsul.Cli"] = ["K8sConsul.Agent", "K8sConsul.Contracts", "K8sConsul.Hcl", "K8sConsul.TemplateRunner", "K8sConsul.Logging", "K8sConsul.Proxy"],
         ["K8sConsul.Registrator"] =

@@ -1,4 +1,4 @@
-using K8sConsul.Server.Telemetry;
+using K8sConsul.Metrics;
 
 namespace K8sConsul.Agent.Caching;
 

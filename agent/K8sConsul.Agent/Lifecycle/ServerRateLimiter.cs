@@ -1,6 +1,6 @@
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Metrics;
 using K8sConsul.Server.Api;
-using K8sConsul.Server.Telemetry;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle;

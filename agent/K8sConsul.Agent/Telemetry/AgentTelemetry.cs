@@ -1,7 +1,7 @@
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle.Parts;
 using K8sConsul.Contracts;
-using K8sConsul.Server.Telemetry;
+using K8sConsul.Metrics;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Telemetry;

@@ -1,5 +1,5 @@
 using K8sConsul.Agent.Dns;
-using K8sConsul.Server.Telemetry;
+using K8sConsul.Metrics;
 
 namespace K8sConsul.Agent.Telemetry;
 

@@ -1,6 +1,6 @@
 using K8sConsul.Agent.Membership;
 using K8sConsul.Gossip;
-using K8sConsul.Server.Telemetry;
+using K8sConsul.Metrics;
 
 namespace K8sConsul.Agent.Telemetry;
 

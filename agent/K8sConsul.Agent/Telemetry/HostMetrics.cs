@@ -1,6 +1,6 @@
 using System.Globalization;
 using K8sConsul.Agent.Api;
-using K8sConsul.Server.Telemetry;
+using K8sConsul.Metrics;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Telemetry;

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using System.Threading.Channels;
-using K8sConsul.Server.Telemetry;
+using K8sConsul.Metrics;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Telemetry;

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using K8sConsul.Metrics;
 using K8sConsul.Raft;
 using K8sConsul.Server.Leader;
 

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using K8sConsul.Metrics;
 using K8sConsul.State.Commands;
 
 namespace K8sConsul.Server.Telemetry;

@@ -2,7 +2,7 @@ using System.Net;
 using K8sConsul.Agent.Membership;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Gossip;
-using K8sConsul.Server.Telemetry;
+using K8sConsul.Metrics;
 
 namespace K8sConsul.Agent.Tests.Membership;
 

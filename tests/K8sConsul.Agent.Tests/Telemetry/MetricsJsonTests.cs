@@ -2,8 +2,8 @@ using System.Text;
 using System.Text.Json;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Metrics;
 using K8sConsul.Server.Api;
-using K8sConsul.Server.Telemetry;
 
 namespace K8sConsul.Agent.Tests.Telemetry;
 

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using K8sConsul.Agent.Telemetry;
-using K8sConsul.Server.Telemetry;
+using K8sConsul.Metrics;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Agent.Tests.Telemetry;

@@ -1,6 +1,6 @@
 using System.Text;
 using K8sConsul.Agent.Telemetry;
-using K8sConsul.Server.Telemetry;
+using K8sConsul.Metrics;
 
 namespace K8sConsul.Agent.Tests.Telemetry;
 

@@ -23,7 +23,7 @@ public sealed class StateReaderTests
         _time,
         longest => (_longestJitter = longest) / 2,
         () => new ReadFreshness(KnownLeader: true, TimeSpan.FromMilliseconds(7)),
-        Metrics.New().Rpc);
+        TestMetrics.New().Rpc);
 
     [Fact]
     public async Task Without_an_index_a_read_answers_at_once_and_never_with_index_0()

@@ -46,7 +46,7 @@ public sealed class AutopilotLoopTests : IAsyncLifetime
             },
             _time,
             NullLogger<AutopilotLoop>.Instance,
-            Metrics.New().Autopilot);
+            TestMetrics.New().Autopilot);
         _running = _loop.RunAsync(_reign.Token);
         await Eventually.TrueAsync(() => _time.Armed == 1, "it has looked");
     }

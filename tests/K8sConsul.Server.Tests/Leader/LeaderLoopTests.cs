@@ -185,9 +185,9 @@ public sealed class LeaderLoopTests
                 return _members;
             },
             new ReconcilerIdentity("s1", "id-s1", "dc1"),
-            NullLogger<MemberReconciler>.Instance, _time, Metrics.New().Leader);
+            NullLogger<MemberReconciler>.Instance, _time, TestMetrics.New().Leader);
         return new LeaderLoop(
-            peer.Host, reconciler, [.. duties.Select(duty => (Func<CancellationToken, Task>)(token => duty(peer, token)))], options, _time, NullLogger<LeaderLoop>.Instance, Metrics.New().Leader);
+            peer.Host, reconciler, [.. duties.Select(duty => (Func<CancellationToken, Task>)(token => duty(peer, token)))], options, _time, NullLogger<LeaderLoop>.Instance, TestMetrics.New().Leader);
     }
 
     private async Task Record(TestPeer peer, string name, CancellationToken cancellationToken)

@@ -24,7 +24,7 @@ public sealed class FirstQueryTests
             asked++;
             return ValueTask.FromResult<string?>(obstacle);
         });
-        var endpoints = new PreparedQueryEndpoints(reader, readable, null!, Metrics.New().PreparedQueries);
+        var endpoints = new PreparedQueryEndpoints(reader, readable, null!, TestMetrics.New().PreparedQueries);
 
         ApiRefusedException refusal = await Assert.ThrowsAsync<ApiRefusedException>(() => CreateAsync("a"));
         Assert.Equal((500, "prepared queries cannot be stored yet: server s2 is of an older release"), (refusal.Status, refusal.Message));

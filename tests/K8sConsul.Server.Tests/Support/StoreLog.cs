@@ -45,7 +45,7 @@ internal sealed class StoreLog : ICommandLog
         new ManualTime(),
         static longest => longest,
         static () => new ReadFreshness(KnownLeader: true, TimeSpan.Zero),
-        Metrics.New().Rpc);
+        TestMetrics.New().Rpc);
 
     public async ValueTask<ApplyOutcome> ApplyAsync(StateCommand command)
     {

@@ -32,7 +32,7 @@ internal sealed class TestPeer : IAsyncDisposable
         };
         Host = new RaftHost(
             configure?.Invoke(options) ?? options, Storage, Store, network.Transport, network.Time,
-            NullLogger<RaftHost>.Instance, Metrics.New());
+            NullLogger<RaftHost>.Instance, TestMetrics.New());
         network.Attach(Id, Host);
     }
 

@@ -42,11 +42,11 @@ internal sealed class TestServer : IAsyncDisposable
                 Seed = (ulong)Random.Shared.NextInt64() | 1,
             },
         };
-        Raft = new RaftHost(options, RaftStorage.InMemory(), Store, _transport, TimeProvider.System, NullLogger<RaftHost>.Instance, Metrics.New());
+        Raft = new RaftHost(options, RaftStorage.InMemory(), Store, _transport, TimeProvider.System, NullLogger<RaftHost>.Instance, TestMetrics.New());
         Roles = new RoleHistory(static server => server.ToString(), options.Tick, TimeProvider.System);
         Raft.OnStateChange = Roles.Add;
         _datacenters = new DatacenterCalls(
-            name => OtherDatacenters.GetValueOrDefault(name), tls: null, seed: 1, TimeProvider.System, Metrics.New().Rpc, NullLogger<DatacenterCalls>.Instance);
+            name => OtherDatacenters.GetValueOrDefault(name), tls: null, seed: 1, TimeProvider.System, TestMetrics.New().Rpc, NullLogger<DatacenterCalls>.Instance);
         Api = new ServerApi(
             Raft,
             new ApiForwarder(Pool),
@@ -55,9 +55,9 @@ internal sealed class TestServer : IAsyncDisposable
             new ServerApiOptions(datacenter, hold, (peer, _) => AddressOf(peer)),
             TimeProvider.System,
             static () => 0.5,
-            Metrics.New().Rpc);
+            TestMetrics.New().Rpc);
         var reader = new StateReader(
-            Store, new ReadLimits(TimeSpan.FromSeconds(300), TimeSpan.FromSeconds(600)), TimeProvider.System, static longest => longest, () => Raft.Freshness, Metrics.New().Rpc);
+            Store, new ReadLimits(TimeSpan.FromSeconds(300), TimeSpan.FromSeconds(600)), TimeProvider.System, static longest => longest, () => Raft.Freshness, TestMetrics.New().Rpc);
         var kv = new KvEndpoints(reader, Raft, new LockDelayTable(TimeProvider.System), tellsListingFromReading: false);
         Api.Use(new ApiRouter(
         [
@@ -103,7 +103,7 @@ internal sealed class TestServer : IAsyncDisposable
         var server = new TestServer(id, addresses ?? new(), hold ?? TimeSpan.FromSeconds(30), datacenter, acl ?? new AclOptions());
         server._host = await RpcHost.StartAsync(
             new RpcHostOptions { EndPoint = new IPEndPoint(IPAddress.Loopback, 0) },
-            new RpcEndpoints(server.Raft, server.Roles, server.Api, NullLogger<RpcEndpoints>.Instance, Metrics.New().Rpc),
+            new RpcEndpoints(server.Raft, server.Roles, server.Api, NullLogger<RpcEndpoints>.Instance, TestMetrics.New().Rpc),
             NullLoggerFactory.Instance,
             TestContext.Current.CancellationToken);
         server._addresses[id] = server.Address;

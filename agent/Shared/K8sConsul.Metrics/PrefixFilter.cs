@@ -1,4 +1,4 @@
-namespace K8sConsul.Server.Telemetry;
+namespace K8sConsul.Metrics;
 
 /// <summary><c>telemetry.prefix_filter</c>: of the prefixes that a name begins with, the longest decides. Letters count, not dots.</summary>
 public sealed class PrefixFilter

@@ -1,4 +1,4 @@
-namespace K8sConsul.Server.Telemetry;
+namespace K8sConsul.Metrics;
 
 /// <summary>Told of every observation, on the observer's thread: it must neither wait nor fail.</summary>
 public interface IMetricsSink

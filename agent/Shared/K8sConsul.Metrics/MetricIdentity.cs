@@ -1,4 +1,4 @@
-namespace K8sConsul.Server.Telemetry;
+namespace K8sConsul.Metrics;
 
 public readonly record struct MetricLabel(string Name, string Value);
 

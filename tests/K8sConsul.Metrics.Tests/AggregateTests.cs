@@ -1,6 +1,4 @@
-using K8sConsul.Server.Telemetry;
-
-namespace K8sConsul.Server.Tests.Telemetry;
+namespace K8sConsul.Metrics.Tests;
 
 /// <summary>What an interval tells of its observations, held against the textbook's formulas.</summary>
 public sealed class AggregateTests

@@ -1,6 +1,4 @@
-using K8sConsul.Server.Telemetry;
-
-namespace K8sConsul.Server.Tests.Telemetry;
+namespace K8sConsul.Metrics.Tests;
 
 /// <summary>Instruments under many threads, and those whose labels come from requests.</summary>
 public sealed class InstrumentTests

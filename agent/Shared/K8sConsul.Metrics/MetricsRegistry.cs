@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace K8sConsul.Server.Telemetry;
+namespace K8sConsul.Metrics;
 
 /// <summary>
 /// All metrics of one agent, in go-metrics' manner: gauges, counters and samples, summed up over intervals of ten seconds of

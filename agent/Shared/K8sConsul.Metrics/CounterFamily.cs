@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace K8sConsul.Server.Telemetry;
+namespace K8sConsul.Metrics;
 
 /// <summary>
 /// Counters of one name whose labels come from requests. Their number is bounded, and those that nobody uses are given up, so

@@ -1,4 +1,4 @@
-namespace K8sConsul.Server.Telemetry;
+namespace K8sConsul.Metrics;
 
 /// <summary>What was observed in one interval. Lists are sorted by <see cref="MetricIdentity.Key"/>.</summary>
 /// <param name="Start">A multiple of <paramref name="Length"/>.</param>

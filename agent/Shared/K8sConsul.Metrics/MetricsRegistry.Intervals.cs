@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace K8sConsul.Server.Telemetry;
+namespace K8sConsul.Metrics;
 
 /// <summary>Time: ending intervals, forgetting what is old, and showing the rest.</summary>
 public sealed partial class MetricsRegistry

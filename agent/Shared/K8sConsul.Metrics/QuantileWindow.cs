@@ -1,4 +1,4 @@
-namespace K8sConsul.Server.Telemetry;
+namespace K8sConsul.Metrics;
 
 /// <summary>
 /// Quantiles of the last ten seconds. Values fall into bins of a sixteenth of a power of two, so that a quantile is off by at

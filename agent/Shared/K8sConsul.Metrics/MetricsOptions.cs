@@ -1,4 +1,4 @@
-namespace K8sConsul.Server.Telemetry;
+namespace K8sConsul.Metrics;
 
 /// <summary>How a registry names and keeps. Defaults are Consul's; names in brackets are its configuration keys.</summary>
 public sealed record MetricsOptions

@@ -1,6 +1,4 @@
-using K8sConsul.Server.Telemetry;
-
-namespace K8sConsul.Server.Tests.Telemetry;
+namespace K8sConsul.Metrics.Tests;
 
 /// <summary>Intervals, names and who is let through.</summary>
 public sealed class MetricsRegistryTests

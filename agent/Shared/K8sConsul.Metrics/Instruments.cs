@@ -1,4 +1,4 @@
-namespace K8sConsul.Server.Telemetry;
+namespace K8sConsul.Metrics;
 
 /// <summary>A handle to one metric, resolved once and used for ever. Any thread may use it.</summary>
 public abstract class Instrument

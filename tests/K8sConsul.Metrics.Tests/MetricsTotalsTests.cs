@@ -1,6 +1,4 @@
-using K8sConsul.Server.Telemetry;
-
-namespace K8sConsul.Server.Tests.Telemetry;
+namespace K8sConsul.Metrics.Tests;
 
 /// <summary>What Prometheus gets: totals since the start, quantiles of the last seconds, nothing that is long over.</summary>
 public sealed class MetricsTotalsTests

@@ -1,4 +1,4 @@
-namespace K8sConsul.Server.Telemetry;
+namespace K8sConsul.Metrics;
 
 /// <summary>What is kept of many observations: go-metrics' <c>AggregateSample</c>.</summary>
 /// <param name="Count">How many there were.</param>

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
-namespace K8sConsul.Server.Telemetry;
+namespace K8sConsul.Metrics;
 
 /// <summary>
 /// Where observations add up between two drains. Hot instruments have one stripe per processor, each on cache lines of its own
