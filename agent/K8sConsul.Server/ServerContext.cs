@@ -1,5 +1,5 @@
+using K8sConsul.Api;
 using K8sConsul.Metrics;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.Consensus;
 using K8sConsul.State;

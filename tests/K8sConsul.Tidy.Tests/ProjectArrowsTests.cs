@@ -38,10 +38,14 @@ public sealed class ProjectArrowsTests
         ],
         ["K8sConsul.State"] = ["K8sConsul.Fields.Generator", "K8sConsul.Go", "K8sConsul.Mesh", "K8sConsul.MessagePack"],
         ["K8sConsul.Storage"] = ["K8sConsul.Raft"],
+        ["K8sConsul.Api"] =
+        [
+            "K8sConsul.Acl", "K8sConsul.Contracts", "K8sConsul.Fields.Generator", "K8sConsul.Filter", "K8sConsul.Raft", "K8sConsul.State",
+        ],
         ["K8sConsul.Server"] =
         [
             "K8sConsul.Acl", "K8sConsul.Raft", "K8sConsul.Gossip", "K8sConsul.State", "K8sConsul.Storage", "K8sConsul.Contracts", "K8sConsul.Filter",
-            "K8sConsul.Grpc", "K8sConsul.MessagePack", "K8sConsul.Fields.Generator", "K8sConsul.Timing", "K8sConsul.Metrics",
+            "K8sConsul.Grpc", "K8sConsul.MessagePack", "K8sConsul.Fields.Generator", "K8sConsul.Timing", "K8sConsul.Metrics", "K8sConsul.Api",
         ],
         ["K8sConsul.Kubernetes"] = [],
         ["K8sConsul.Controllers"] = [],
@@ -52,7 +56,7 @@ public sealed class ProjectArrowsTests
         ["K8sConsul.Agent"] =
         [
             "K8sConsul.Server", "K8sConsul.Dns", "K8sConsul.Hcl", "K8sConsul.Posix", "K8sConsul.Addresses", "K8sConsul.Logging", "K8sConsul.Kubernetes",
-            "K8sConsul.Timing", "K8sConsul.Tracing", "K8sConsul.Ui", "K8sConsul.Metrics",
+            "K8sConsul.Timing", "K8sConsul.Tracing", "K8sConsul.Ui", "K8sConsul.Metrics", "K8sConsul.Api",
         ],
         ["K8sConsul.Cli"] = ["K8sConsul.Agent", "K8sConsul.Contracts", "K8sConsul.Hcl", "K8sConsul.TemplateRunner", "K8sConsul.Logging", "K8sConsul.Proxy"],
         ["K8sConsul.Registrator"] =

@@ -1,7 +1,8 @@
 using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Api.Tokens;
 using K8sConsul.Server;
 using K8sConsul.Server.Acl;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.Endpoints.Acl;
 
 namespace K8sConsul.Agent.Acl;

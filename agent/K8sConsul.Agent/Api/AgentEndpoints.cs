@@ -2,13 +2,13 @@ using System.Globalization;
 using K8sConsul.Acl;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Membership;
+using K8sConsul.Api;
+using K8sConsul.Api.Filtering;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Gossip;
 using K8sConsul.Logging;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Filtering;
-using K8sConsul.Server.Api.Shapes;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Api;

@@ -1,8 +1,9 @@
 using K8sConsul.Acl;
 using K8sConsul.Agent.Acl;
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
-using K8sConsul.Server.Api;
 
 namespace K8sConsul.Agent.Api;
 

@@ -1,6 +1,6 @@
 using K8sConsul.Agent.Local.Definitions;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
-using K8sConsul.Server.Api;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Api;

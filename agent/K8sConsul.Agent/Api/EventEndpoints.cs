@@ -2,10 +2,9 @@ using System.Globalization;
 using K8sConsul.Acl;
 using K8sConsul.Agent.Events;
 using K8sConsul.Agent.Membership;
+using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Reading;
 using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Api;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
-using K8sConsul.Server.Api;
 
 namespace K8sConsul.Agent.Api;
 

@@ -3,10 +3,11 @@ using System.Globalization;
 using System.Text;
 using K8sConsul.Acl;
 using K8sConsul.Agent.Membership;
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Gossip;
-using K8sConsul.Server.Api;
 
 namespace K8sConsul.Agent.Api;
 

@@ -1,5 +1,5 @@
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
-using K8sConsul.Server.Api.Shapes;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Api;

@@ -1,10 +1,10 @@
 using K8sConsul.Acl;
 using K8sConsul.Agent.Local;
+using K8sConsul.Api;
+using K8sConsul.Api.Filtering;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Filter;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Filtering;
-using K8sConsul.Server.Api.Shapes;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Api;

@@ -1,9 +1,10 @@
 using K8sConsul.Acl;
 using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Local.Definitions;
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.Endpoints;
 using K8sConsul.State.Records;
 

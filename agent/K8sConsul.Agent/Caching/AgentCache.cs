@@ -1,9 +1,8 @@
 using System.Globalization;
 using K8sConsul.Acl;
 using K8sConsul.Agent.Lifecycle.Parts;
-using K8sConsul.Server.Acl;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Reading;
+using K8sConsul.Api;
+using K8sConsul.Api.Tokens;
 using K8sConsul.Server.Subscriptions;
 using Microsoft.Extensions.Logging;
 

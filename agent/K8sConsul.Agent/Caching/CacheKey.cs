@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
 
 namespace K8sConsul.Agent.Caching;
 

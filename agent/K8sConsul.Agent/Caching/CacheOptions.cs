@@ -1,4 +1,4 @@
-using K8sConsul.Server.Api.Reading;
+using K8sConsul.Api;
 
 namespace K8sConsul.Agent.Caching;
 

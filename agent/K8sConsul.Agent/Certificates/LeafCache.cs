@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
 using K8sConsul.Server.MeshCa;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;

@@ -2,8 +2,7 @@ using System.Globalization;
 using K8sConsul.Acl;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Agent.Lifecycle.Parts;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Reading;
+using K8sConsul.Api;
 using K8sConsul.Server.MeshCa;
 using K8sConsul.Timing;
 

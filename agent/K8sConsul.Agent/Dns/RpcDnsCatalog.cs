@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
+using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.Endpoints;
 using K8sConsul.Server.MeshCatalog;
 

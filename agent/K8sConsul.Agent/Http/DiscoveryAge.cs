@@ -1,5 +1,5 @@
+using K8sConsul.Api;
 using K8sConsul.Go;
-using K8sConsul.Server.Api;
 
 namespace K8sConsul.Agent.Http;
 

@@ -1,4 +1,4 @@
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
 using Microsoft.AspNetCore.Http;
 
 namespace K8sConsul.Agent.Http;

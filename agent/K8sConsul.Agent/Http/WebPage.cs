@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
 using K8sConsul.Ui;
 using Microsoft.AspNetCore.Http.Features;
 

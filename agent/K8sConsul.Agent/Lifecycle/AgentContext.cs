@@ -4,8 +4,8 @@ using K8sConsul.Agent.Lifecycle.Restarts;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Agent.Tls;
+using K8sConsul.Api;
 using K8sConsul.Logging;
-using K8sConsul.Server.Api;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle;

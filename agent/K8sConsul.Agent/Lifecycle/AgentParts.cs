@@ -13,8 +13,8 @@ using K8sConsul.Agent.RemoteJobs;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Agent.Views;
 using K8sConsul.Agent.Watches;
+using K8sConsul.Api;
 using K8sConsul.Server;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Storage;
 

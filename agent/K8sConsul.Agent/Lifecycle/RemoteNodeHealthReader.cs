@@ -3,8 +3,8 @@ using System.Text;
 using System.Text.Json;
 using K8sConsul.Agent.Checks;
 using K8sConsul.Agent.Local;
+using K8sConsul.Api;
 using K8sConsul.Contracts.Model;
-using K8sConsul.Server.Api;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Lifecycle;

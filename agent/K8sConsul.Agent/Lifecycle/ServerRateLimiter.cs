@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Api;
 using K8sConsul.Metrics;
 using K8sConsul.Server.Api;
 using Microsoft.Extensions.Logging;

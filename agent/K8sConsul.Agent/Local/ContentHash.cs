@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
-using K8sConsul.Server.Api.Shapes;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Local;

@@ -4,10 +4,10 @@ using System.Text;
 using System.Text.Json;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Gossip;
-using K8sConsul.Server.Api;
 
 namespace K8sConsul.Agent.Membership;
 

@@ -1,9 +1,10 @@
 using K8sConsul.Acl;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle;
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.MeshCatalog;
 
 namespace K8sConsul.Agent.Proxies;

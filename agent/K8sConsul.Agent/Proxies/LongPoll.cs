@@ -1,7 +1,7 @@
 using System.Globalization;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Api;
 using K8sConsul.Go;
-using K8sConsul.Server.Api;
 
 namespace K8sConsul.Agent.Proxies;
 

@@ -2,11 +2,11 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using K8sConsul.Agent.Api;
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Shapes;
 using K8sConsul.Server.MeshCatalog;
 using K8sConsul.State.Records;
 

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using K8sConsul.Agent.Views;
+using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Server.Subscriptions;
 

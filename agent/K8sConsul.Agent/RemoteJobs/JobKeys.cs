@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using K8sConsul.Api;
 using K8sConsul.Contracts.Model;
-using K8sConsul.Server.Api;
 
 namespace K8sConsul.Agent.RemoteJobs;
 

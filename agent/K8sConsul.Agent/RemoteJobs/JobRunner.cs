@@ -1,9 +1,9 @@
 using System.Text.Json;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Agent.Lifecycle.Parts;
+using K8sConsul.Api;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Posix;
-using K8sConsul.Server.Api;
 using Microsoft.Extensions.Logging;
 using UserEvent = K8sConsul.Agent.Events.UserEvent;
 

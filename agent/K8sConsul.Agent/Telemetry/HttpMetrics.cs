@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
+using K8sConsul.Api;
 using K8sConsul.Metrics;
-using K8sConsul.Server.Api;
 
 namespace K8sConsul.Agent.Telemetry;
 

@@ -1,7 +1,7 @@
 using K8sConsul.Acl;
+using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Metrics;
-using K8sConsul.Server.Api;
 
 namespace K8sConsul.Agent.Telemetry;
 

@@ -1,8 +1,7 @@
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Agent.Lifecycle.Parts;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Reading;
+using K8sConsul.Api;
 using K8sConsul.Server.Subscriptions.Wire;
 
 namespace K8sConsul.Agent.Views;

@@ -1,8 +1,7 @@
 using System.Globalization;
+using K8sConsul.Api;
+using K8sConsul.Api.Filtering;
 using K8sConsul.Go;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Reading;
-using K8sConsul.Server.Endpoints;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.State;
 

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using K8sConsul.Agent.Caching;
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
 
 namespace K8sConsul.Agent.Views;
 

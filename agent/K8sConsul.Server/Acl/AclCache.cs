@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
 using System.Text;
 using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Api.Tokens;
 using K8sConsul.Contracts.GoJson;
-using K8sConsul.Server.Api;
 
 namespace K8sConsul.Server.Acl;
 

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using K8sConsul.Acl;
+using K8sConsul.Api;
 using K8sConsul.Go;
-using K8sConsul.Server.Api;
 using K8sConsul.State;
 using K8sConsul.State.Acl;
 using K8sConsul.State.Watching;

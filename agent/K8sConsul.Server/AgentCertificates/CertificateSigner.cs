@@ -2,7 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using System.Threading.RateLimiting;
 using K8sConsul.Acl;
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
 using K8sConsul.Server.MeshCa;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;

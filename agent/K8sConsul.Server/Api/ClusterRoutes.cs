@@ -1,4 +1,5 @@
 using K8sConsul.Acl;
+using K8sConsul.Api;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Server.Acl.Replication;
 using K8sConsul.Server.AgentCertificates;

@@ -1,3 +1,5 @@
+using K8sConsul.Api;
+
 namespace K8sConsul.Server.Api;
 
 /// <summary>Creates the operations of a route table.</summary>

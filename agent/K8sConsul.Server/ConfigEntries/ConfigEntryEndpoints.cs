@@ -1,11 +1,11 @@
+using K8sConsul.Api;
+using K8sConsul.Api.Filtering;
 using K8sConsul.Filter;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Acl;
 using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Filtering;
 using K8sConsul.Server.Api.Reading;
-using K8sConsul.Server.Endpoints;
 using K8sConsul.State.Commands;
 
 namespace K8sConsul.Server.ConfigEntries;

@@ -1,8 +1,8 @@
 using System.Buffers;
 using K8sConsul.Acl;
+using K8sConsul.Api;
 using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Reading;
 
 namespace K8sConsul.Server.ConfigEntries;

@@ -1,6 +1,6 @@
 using K8sConsul.Acl;
+using K8sConsul.Api;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Api;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 

@@ -1,11 +1,10 @@
 using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Api.Filtering;
 using K8sConsul.Filter;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Filtering;
 using K8sConsul.Server.Api.Reading;
-using K8sConsul.Server.Endpoints;
 
 namespace K8sConsul.Server.ConfigEntries;
 

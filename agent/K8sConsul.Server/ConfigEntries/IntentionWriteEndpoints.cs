@@ -1,6 +1,5 @@
+using K8sConsul.Api;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Endpoints;
 
 namespace K8sConsul.Server.ConfigEntries;
 

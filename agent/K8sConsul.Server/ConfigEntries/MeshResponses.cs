@@ -1,6 +1,6 @@
+using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Api;
 
 namespace K8sConsul.Server.ConfigEntries;
 

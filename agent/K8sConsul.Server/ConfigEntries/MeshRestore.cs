@@ -1,6 +1,6 @@
+using K8sConsul.Api;
 using K8sConsul.Go;
 using K8sConsul.MessagePack;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.Consensus;
 using K8sConsul.State;
 using K8sConsul.State.Commands;

@@ -1,9 +1,10 @@
 using System.Globalization;
 using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.Endpoints;
 using K8sConsul.State;
@@ -91,9 +92,9 @@ internal sealed class TopologyEndpoints(StateReader reader, string datacenter, M
         json.Name("TransparentProxy"u8);
         json.Bool(summaries[service].HasTransparentProxy);
         json.Name("Upstreams"u8);
-        CatalogEndpoints.WriteList(json, upstreams, (writer, edge) => WriteNeighbor(writer, summaries[edge.Destination], edge));
+        RecordJson.WriteList(json, upstreams, (writer, edge) => WriteNeighbor(writer, summaries[edge.Destination], edge));
         json.Name("Downstreams"u8);
-        CatalogEndpoints.WriteList(json, callers, (writer, edge) => WriteNeighbor(writer, summaries[edge.Caller], edge));
+        RecordJson.WriteList(json, callers, (writer, edge) => WriteNeighbor(writer, summaries[edge.Caller], edge));
         json.Name("FilteredByACLs"u8);
         json.Bool(hidden > 0 || view.HasHidden);
         json.EndObject();
@@ -135,7 +136,7 @@ internal sealed class TopologyEndpoints(StateReader reader, string datacenter, M
             .ToLookup(static link => link.Service, StringComparer.Ordinal);
         string[] names = [.. linked.Select(static links => links.Key).Order(StringComparer.Ordinal)];
         Dictionary<string, ServiceSummary> summaries = Summaries(view, names);
-        CatalogEndpoints.WriteList(json, names, (writer, name) =>
+        RecordJson.WriteList(json, names, (writer, name) =>
         {
             writer.BeginObject();
             SummaryEndpoints.WriteFields(writer, summaries[name], [.. linked[name].SelectMany(AddressesOf)]);

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
 using K8sConsul.State;
 using K8sConsul.State.Acl;
 using K8sConsul.State.Commands;

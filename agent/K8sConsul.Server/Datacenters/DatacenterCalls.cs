@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
+using K8sConsul.Api;
 using K8sConsul.Grpc;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Telemetry;
 using Microsoft.Extensions.Logging;

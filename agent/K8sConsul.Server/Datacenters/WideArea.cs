@@ -1,5 +1,5 @@
+using K8sConsul.Api;
 using K8sConsul.Gossip;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.Endpoints;
 using K8sConsul.Server.Rpc;
 using K8sConsul.State.Records;

@@ -1,6 +1,6 @@
 using K8sConsul.Acl;
+using K8sConsul.Api;
 using K8sConsul.Go;
-using K8sConsul.Server.Api;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 

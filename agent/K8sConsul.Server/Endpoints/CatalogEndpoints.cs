@@ -1,9 +1,9 @@
 using System.Net;
+using K8sConsul.Api;
+using K8sConsul.Api.Filtering;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Filtering;
 using K8sConsul.Server.Api.Reading;
-using K8sConsul.Server.Api.Shapes;
 using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State.Commands;
@@ -95,7 +95,7 @@ public sealed class CatalogEndpoints(
 
                 return (index, NearSorting.Sort(state.Whole, near, found, n => n.Node));
             },
-            nodes => ApiResponse.Json(request, json => WriteList(json, WanAddresses.For(request, nodes, WanAddresses.Of), RecordJson.WriteNode)),
+            nodes => ApiResponse.Json(request, json => RecordJson.WriteList(json, WanAddresses.For(request, nodes, WanAddresses.Of), RecordJson.WriteNode)),
             tellConsistency: true,
             cancellationToken);
     }
@@ -152,7 +152,7 @@ public sealed class CatalogEndpoints(
 
     internal async ValueTask<ApiResponse> ServiceAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        string name = RequireArgument(request, "Missing service name");
+        string name = request.RequireArgument("Missing service name");
         string[] tags = [.. request.Query.All("tag")];
         if (repeated.Find(request) is { } known)
         {
@@ -168,7 +168,7 @@ public sealed class CatalogEndpoints(
 
     internal ValueTask<ApiResponse> ConnectAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        string name = RequireArgument(request, "Missing service name");
+        string name = request.RequireArgument("Missing service name");
         // A proxy carries its own tags, so that Consul does not look at ?tag here.
         return ListInstancesAsync(request, tags: [], (state, watches) => state.ConnectInstances(name, watches), metrics.CatalogConnect, cancellationToken);
     }
@@ -204,7 +204,7 @@ public sealed class CatalogEndpoints(
                 counters.Answered(request.Argument, tags, isFound: rows.Count > 0);
                 IReadOnlyList<CatalogRow> shown = WanAddresses.For(
                     request, rows, static row => new CatalogRow(WanAddresses.Of(row.Node), WanAddresses.Of(row.Service)));
-                return ApiResponse.Json(request, json => WriteList(json, shown, static (j, r) => RecordJson.WriteCatalogService(j, r.Node, r.Service)));
+                return ApiResponse.Json(request, json => RecordJson.WriteList(json, shown, static (j, r) => RecordJson.WriteCatalogService(j, r.Node, r.Service)));
             },
             tellConsistency: true,
             cancellationToken);
@@ -260,7 +260,7 @@ public sealed class CatalogEndpoints(
                 }
                 else
                 {
-                    WriteList(json, services, static (j, s) => RecordJson.WriteNodeService(j, s));
+                    RecordJson.WriteList(json, services, static (j, s) => RecordJson.WriteNodeService(j, s));
                 }
 
                 json.EndObject();
@@ -270,7 +270,7 @@ public sealed class CatalogEndpoints(
     private ValueTask<ApiResponse> ListNodeAsync(
         ApiRequest request, Action<GoJsonWriter, NodeRecord?, List<ServiceRecord>?> write, CancellationToken cancellationToken)
     {
-        string name = RequireArgument(request, "Missing node name");
+        string name = request.RequireArgument("Missing node name");
         Predicate<ServiceRecord>? keep = FilterSchemas.Bind(FilterSchemas.Service, request);
         ulong knownIndex = ReadOptions.Parse(request).MinIndex;
         return reader.ReadAsync(
@@ -329,19 +329,5 @@ public sealed class CatalogEndpoints(
 
             json.EndObject();
         }));
-    }
-
-    internal static string RequireArgument(ApiRequest request, string missing) =>
-        request.Argument.Length > 0 ? request.Argument : throw ApiRefusedException.BadRequest(missing);
-
-    internal static void WriteList<T>(GoJsonWriter json, IReadOnlyList<T> rows, Action<GoJsonWriter, T> write)
-    {
-        json.BeginArray();
-        foreach (T row in rows)
-        {
-            write(json, row);
-        }
-
-        json.EndArray();
     }
 }

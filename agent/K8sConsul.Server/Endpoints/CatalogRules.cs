@@ -1,3 +1,4 @@
+using K8sConsul.Api;
 using K8sConsul.Go;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;

@@ -1,7 +1,7 @@
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Filtering;
+using K8sConsul.Api;
+using K8sConsul.Api.Filtering;
+using K8sConsul.Api.Json;
 using K8sConsul.Server.Api.Reading;
-using K8sConsul.Server.Api.Shapes;
 using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State;
@@ -17,13 +17,13 @@ public sealed class HealthEndpoints(StateReader reader, ResponseCache repeated, 
 
     internal ValueTask<ApiResponse> NodeAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        string node = CatalogEndpoints.RequireArgument(request, "Missing node name");
+        string node = request.RequireArgument("Missing node name");
         return ListChecksAsync(request, (state, watches) => Widen(state.ChecksOfNode(node, watches)), cancellationToken);
     }
 
     internal ValueTask<ApiResponse> ChecksAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        string service = CatalogEndpoints.RequireArgument(request, "Missing service name");
+        string service = request.RequireArgument("Missing service name");
         bool byMeta = request.Query.Has("node-meta");
         return ListChecksAsync(
             request,
@@ -39,7 +39,7 @@ public sealed class HealthEndpoints(StateReader reader, ResponseCache repeated, 
 
     internal ValueTask<ApiResponse> StateAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        string status = CatalogEndpoints.RequireArgument(request, "Missing check state");
+        string status = request.RequireArgument("Missing check state");
         return ListChecksAsync(
             request,
             (state, watches) =>
@@ -83,14 +83,14 @@ public sealed class HealthEndpoints(StateReader reader, ResponseCache repeated, 
                 return (index, NearSorting.Sort(state.Whole, near, kept, c => c.Node));
             },
             checks => checks.Count == 0,
-            checks => ApiResponse.Json(request, json => CatalogEndpoints.WriteList(json, checks, RecordJson.WriteCheck)),
+            checks => ApiResponse.Json(request, json => RecordJson.WriteList(json, checks, RecordJson.WriteCheck)),
             tellConsistency: true,
             cancellationToken);
     }
 
     internal async ValueTask<ApiResponse> ServiceAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        string name = CatalogEndpoints.RequireArgument(request, "Missing service name");
+        string name = request.RequireArgument("Missing service name");
         string[] tags = [.. request.Query.All("tag")];
         if (repeated.Find(request) is { } known)
         {
@@ -106,14 +106,14 @@ public sealed class HealthEndpoints(StateReader reader, ResponseCache repeated, 
 
     internal ValueTask<ApiResponse> ConnectAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        string name = CatalogEndpoints.RequireArgument(request, "Missing service name");
+        string name = request.RequireArgument("Missing service name");
         // A proxy carries its own tags, so that Consul does not look at ?tag here.
         return ListInstancesAsync(request, tags: [], (state, watches) => state.ConnectHealth(name, watches), metrics.HealthConnect, cancellationToken);
     }
 
     internal ValueTask<ApiResponse> IngressAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        string name = CatalogEndpoints.RequireArgument(request, "Missing service name");
+        string name = request.RequireArgument("Missing service name");
         return ListInstancesAsync(
             request, tags: [], (state, watches) => state.IngressHealth(name, watches), counters: null, cancellationToken);
     }

@@ -1,8 +1,8 @@
+using K8sConsul.Api;
+using K8sConsul.Api.Filtering;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Filtering;
 using K8sConsul.Server.Api.Reading;
-using K8sConsul.Server.Api.Shapes;
 using K8sConsul.State.Radix;
 using K8sConsul.State.Records;
 using K8sConsul.State.Watching;
@@ -23,14 +23,14 @@ public sealed class NodeDumpEndpoints(StateReader reader)
                 index = Math.Max(index, Math.Max(state.ServiceList(watches).Index, state.ChecksInState(HealthEndpoints.AnyState, watches).Index));
                 return (index, nodes.Where(node => keep is null || keep(node)).Select(node => Dump.Of(state, node, watches: null)).ToList());
             },
-            dumps => ApiResponse.Json(request, json => CatalogEndpoints.WriteList(json, dumps, Write)),
+            dumps => ApiResponse.Json(request, json => RecordJson.WriteList(json, dumps, Write)),
             tellConsistency: false,
             cancellationToken);
     }
 
     internal ValueTask<ApiResponse> ReadAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        string name = CatalogEndpoints.RequireArgument(request, "Missing node name");
+        string name = request.RequireArgument("Missing node name");
         return reader.ReadAsync(
             request,
             (state, watches) =>
@@ -59,9 +59,9 @@ public sealed class NodeDumpEndpoints(StateReader reader)
         json.Name("Meta"u8);
         RecordJson.WriteMap(json, dump.Node.Meta);
         json.Name("Services"u8);
-        CatalogEndpoints.WriteList(json, dump.Services, static (json, service) => RecordJson.WriteNodeService(json, service, tagsNullable: true));
+        RecordJson.WriteList(json, dump.Services, static (json, service) => RecordJson.WriteNodeService(json, service, tagsNullable: true));
         json.Name("Checks"u8);
-        CatalogEndpoints.WriteList(json, dump.Checks, static (json, check) => RecordJson.WriteCheck(json, check, tagsNullable: true));
+        RecordJson.WriteList(json, dump.Checks, static (json, check) => RecordJson.WriteCheck(json, check, tagsNullable: true));
         json.EndObject();
     }
 

@@ -1,7 +1,6 @@
+using K8sConsul.Api;
 using K8sConsul.Go;
 using K8sConsul.Raft;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Leader;
 

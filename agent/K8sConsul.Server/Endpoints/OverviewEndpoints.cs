@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.Globalization;
+using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
 using K8sConsul.Gossip;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Overview;

@@ -1,6 +1,7 @@
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Shapes;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 

@@ -1,3 +1,4 @@
+using K8sConsul.Api.Filtering;
 using K8sConsul.Mesh;
 using K8sConsul.Server.ConfigEntries;
 using K8sConsul.State;

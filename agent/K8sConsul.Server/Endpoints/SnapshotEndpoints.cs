@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Globalization;
+using K8sConsul.Api;
 using K8sConsul.Contracts.Snapshot;
 using K8sConsul.MessagePack;
 using K8sConsul.Raft;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.ConfigEntries;
 using K8sConsul.Server.Consensus;

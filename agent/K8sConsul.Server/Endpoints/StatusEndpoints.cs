@@ -1,7 +1,6 @@
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Raft;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Reading;
-using K8sConsul.Server.Api.Shapes;
 using K8sConsul.Server.Consensus;
 
 namespace K8sConsul.Server.Endpoints;

@@ -1,8 +1,8 @@
+using K8sConsul.Api;
+using K8sConsul.Api.Filtering;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Filtering;
 using K8sConsul.Server.Api.Reading;
-using K8sConsul.Server.Api.Shapes;
 using K8sConsul.State;
 
 namespace K8sConsul.Server.Endpoints;
@@ -30,7 +30,7 @@ public sealed class SummaryEndpoints(StateReader reader)
                     ServiceSummary.Of(keep is null ? instances : instances.Where(instance => keep(instance)), state.Whole);
                 return (index, first is { } count ? [.. services.OrderBy(static service => service.Urgency).Take(count)] : services);
             },
-            services => ApiResponse.Json(request, json => CatalogEndpoints.WriteList(json, services, Write)),
+            services => ApiResponse.Json(request, json => RecordJson.WriteList(json, services, Write)),
             tellConsistency: false,
             cancellationToken);
     }
@@ -46,11 +46,11 @@ public sealed class SummaryEndpoints(StateReader reader)
         {
             json.BeginObject();
             json.Name("Nodes"u8);
-            CatalogEndpoints.WriteList<HealthTotals>(json, [found.Nodes], Write);
+            RecordJson.WriteList<HealthTotals>(json, [found.Nodes], Write);
             json.Name("Services"u8);
-            CatalogEndpoints.WriteList(json, found.Services, Write);
+            RecordJson.WriteList(json, found.Services, Write);
             json.Name("Checks"u8);
-            CatalogEndpoints.WriteList(json, found.Checks, Write);
+            RecordJson.WriteList(json, found.Checks, Write);
             json.EndObject();
         }),
         tellConsistency: false,

@@ -1,12 +1,12 @@
 using System.Text.Json;
+using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.Leader;
 using K8sConsul.State;
 using K8sConsul.State.Records;
-using ApiRequest = K8sConsul.Server.Api.ApiRequest;
+using ApiRequest = K8sConsul.Api.ApiRequest;
 
 namespace K8sConsul.Server.Endpoints;
 

@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Text;
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
-using K8sConsul.Server.Api;
 using K8sConsul.State.Records;
 using Member = System.Collections.Generic.KeyValuePair<string, K8sConsul.Contracts.GoJson.GoJsonValue>;
 

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
+using K8sConsul.Api;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Api;
 using K8sConsul.State;
 using K8sConsul.State.Radix;
 using K8sConsul.State.Records;

@@ -1,6 +1,5 @@
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
 using K8sConsul.Server.Consensus;
-using K8sConsul.Server.Endpoints;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 using K8sConsul.State.Watching;

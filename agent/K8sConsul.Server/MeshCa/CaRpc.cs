@@ -1,6 +1,7 @@
 using System.Text;
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
-using K8sConsul.Server.Api;
 
 namespace K8sConsul.Server.MeshCa;
 

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
+using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
-using K8sConsul.Server.Api;
 
 namespace K8sConsul.Server.MeshCa;
 

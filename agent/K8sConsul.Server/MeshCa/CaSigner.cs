@@ -3,9 +3,9 @@ using System.Formats.Asn1;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Api;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Api;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.MeshCa;

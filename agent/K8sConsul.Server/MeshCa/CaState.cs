@@ -1,8 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Api;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
 using K8sConsul.Server.AgentCertificates;
-using K8sConsul.Server.Api;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.MeshCa;

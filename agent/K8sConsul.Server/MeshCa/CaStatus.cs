@@ -2,8 +2,8 @@ using System.Buffers;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using K8sConsul.Api;
 using K8sConsul.MessagePack;
-using K8sConsul.Server.Api;
 using K8sConsul.State.Codec;
 using K8sConsul.State.Records;
 

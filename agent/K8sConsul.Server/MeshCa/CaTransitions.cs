@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Endpoints;
+using K8sConsul.Api;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.MeshCa;

@@ -1,5 +1,5 @@
 using System.Text;
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
 
 namespace K8sConsul.Server.MeshCa;
 

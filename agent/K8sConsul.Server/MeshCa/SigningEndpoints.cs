@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Api;
 using K8sConsul.Mesh;
 using K8sConsul.Server.AgentCertificates;
 using K8sConsul.Server.Api;

@@ -1,5 +1,5 @@
+using K8sConsul.Api;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Api;
 using K8sConsul.State;
 using K8sConsul.State.Records;
 using K8sConsul.State.Watching;

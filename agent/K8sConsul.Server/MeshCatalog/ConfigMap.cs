@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Endpoints;
 
 namespace K8sConsul.Server.MeshCatalog;
 

@@ -1,8 +1,8 @@
 using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Shapes;
-using K8sConsul.Server.Endpoints;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.MeshCatalog;
@@ -26,14 +26,14 @@ internal sealed class MeshCatalogModule(ServerContext server)
 
     private ValueTask<ApiResponse> GatewayServicesAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        string gateway = CatalogEndpoints.RequireArgument(request, "Missing gateway name");
+        string gateway = request.RequireArgument("Missing gateway name");
         return server.Reader.ReadAsync(
             request,
             (state, watches) => state.GatewayServices(gateway, watches),
             static links => links.Count == 0,
             links => links.Count == 0
                 ? ApiResponse.Json(request, static json => json.Null())
-                : ApiResponse.Json(request, json => CatalogEndpoints.WriteList(json, links, Write)),
+                : ApiResponse.Json(request, json => RecordJson.WriteList(json, links, Write)),
             tellConsistency: true,
             cancellationToken);
     }
@@ -42,7 +42,7 @@ internal sealed class MeshCatalogModule(ServerContext server)
         request,
         (state, watches) => _inputs.Read(state.Whole, ProxyQuery.Parse(request.Query), watches),
         inputs => ApiResponse.Json(request, json =>
-            CatalogEndpoints.WriteList(json, [.. inputs.Where(input => input.IsVisibleTo(request.Authorizer))], ProxyInput.Write)),
+            RecordJson.WriteList(json, [.. inputs.Where(input => input.IsVisibleTo(request.Authorizer))], ProxyInput.Write)),
         tellConsistency: false,
         cancellationToken);
 

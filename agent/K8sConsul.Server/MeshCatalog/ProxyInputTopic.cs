@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using K8sConsul.Acl;
+using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.State;
 using K8sConsul.State.Watching;

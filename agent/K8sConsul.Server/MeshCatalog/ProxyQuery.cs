@@ -1,4 +1,4 @@
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.MeshCatalog;

@@ -1,6 +1,6 @@
 using System.Text.Json;
+using K8sConsul.Api;
 using K8sConsul.Contracts.Model;
-using K8sConsul.Server.Api;
 
 namespace K8sConsul.Server.Overview;
 

@@ -1,8 +1,7 @@
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Reading;
-using K8sConsul.Server.Api.Shapes;
-using K8sConsul.Server.Endpoints;
 
 namespace K8sConsul.Server.Peering;
 
@@ -36,7 +35,7 @@ internal sealed class ExportEndpoints(StateReader reader, PeerGrants grants, str
 
             return (Math.Max(index, view.Whole.ServiceList(watches).Index), peersOf.ToArray());
         },
-        resolved => ApiResponse.Json(request, json => CatalogEndpoints.WriteList(json, resolved, static (json, export) =>
+        resolved => ApiResponse.Json(request, json => RecordJson.WriteList(json, resolved, static (json, export) =>
         {
             json.BeginObject();
             json.Name("Service"u8);
@@ -67,7 +66,7 @@ internal sealed class ExportEndpoints(StateReader reader, PeerGrants grants, str
                 ulong index = Math.Max(grants.Of(peer, view.Whole, watches).Index, view.Whole.ServiceList(watches).Index);
                 return (index, grants.ServicesFor(peer, view.Whole).Where(view.SeesService).ToArray());
             },
-            names => ApiResponse.Json(request, json => CatalogEndpoints.WriteList(json, names, (json, name) =>
+            names => ApiResponse.Json(request, json => RecordJson.WriteList(json, names, (json, name) =>
             {
                 json.BeginObject();
                 json.Name("Name"u8);

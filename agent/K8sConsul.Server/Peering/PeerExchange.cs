@@ -1,13 +1,12 @@
 using System.Collections.Concurrent;
+using K8sConsul.Api;
+using K8sConsul.Api.Tokens;
 using K8sConsul.Contracts.Model;
-using K8sConsul.Server.Acl;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.Consensus;
-using K8sConsul.Server.Endpoints;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
-using ApiRequest = K8sConsul.Server.Api.ApiRequest;
+using ApiRequest = K8sConsul.Api.ApiRequest;
 
 namespace K8sConsul.Server.Peering;
 

@@ -1,14 +1,14 @@
 using System.Text.Json;
 using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Reading;
-using K8sConsul.Server.Api.Shapes;
 using K8sConsul.State.Records;
-using ApiRequest = K8sConsul.Server.Api.ApiRequest;
+using ApiRequest = K8sConsul.Api.ApiRequest;
 
 namespace K8sConsul.Server.Peering;
 

@@ -3,9 +3,9 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using K8sConsul.Api;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Server.Acl.Login;
-using K8sConsul.Server.Api;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Peering;

@@ -1,17 +1,16 @@
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Shapes;
 using K8sConsul.Server.Consensus;
-using K8sConsul.Server.Endpoints;
 using K8sConsul.Server.Endpoints.Acl;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 using Microsoft.Extensions.Logging;
-using ApiRequest = K8sConsul.Server.Api.ApiRequest;
+using ApiRequest = K8sConsul.Api.ApiRequest;
 
 namespace K8sConsul.Server.Peering;
 
@@ -131,7 +130,7 @@ internal sealed partial class PeeringEndpoints(
     internal async ValueTask<ApiResponse> ListAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         Look[] looks = await LookAtAllAsync(cancellationToken).ConfigureAwait(false);
-        return ApiResponse.Json(request, json => CatalogEndpoints.WriteList(json, looks, Write));
+        return ApiResponse.Json(request, json => RecordJson.WriteList(json, looks, Write));
     }
 
     /// <summary><c>/v1/imported-services</c>: what the peers export to this cluster now.</summary>
@@ -145,7 +144,7 @@ internal sealed partial class PeeringEndpoints(
                 .OrderBy(static row => row.service, StringComparer.Ordinal)
                 .ThenBy(static row => row.Name, StringComparer.Ordinal),
         ];
-        return ApiResponse.Json(request, json => CatalogEndpoints.WriteList(json, imported, static (json, row) =>
+        return ApiResponse.Json(request, json => RecordJson.WriteList(json, imported, static (json, row) =>
         {
             json.BeginObject();
             json.Name("Service"u8);

@@ -1,6 +1,6 @@
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Shapes;
 using K8sConsul.State;
 using K8sConsul.State.Records;
 

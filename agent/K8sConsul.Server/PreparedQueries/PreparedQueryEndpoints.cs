@@ -1,8 +1,7 @@
 using K8sConsul.Acl;
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
 using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.Consensus;
-using K8sConsul.Server.Endpoints;
 using K8sConsul.Server.PreparedQueries.Interpolation;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State.Commands;

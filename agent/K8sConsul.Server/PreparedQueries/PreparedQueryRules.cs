@@ -1,5 +1,5 @@
+using K8sConsul.Api;
 using K8sConsul.Go;
-using K8sConsul.Server.Endpoints;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.PreparedQueries;

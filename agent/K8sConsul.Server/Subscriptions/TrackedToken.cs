@@ -1,6 +1,6 @@
 using K8sConsul.Acl;
-using K8sConsul.Server.Acl;
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
+using K8sConsul.Api.Tokens;
 
 namespace K8sConsul.Server.Subscriptions;
 

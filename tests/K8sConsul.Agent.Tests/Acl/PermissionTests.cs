@@ -7,6 +7,7 @@ using K8sConsul.Agent.Certificates;
 using K8sConsul.Agent.Proxies;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Agent.Tests.Telemetry;
+using K8sConsul.Api;
 using K8sConsul.Server.Api;
 
 namespace K8sConsul.Agent.Tests.Acl;

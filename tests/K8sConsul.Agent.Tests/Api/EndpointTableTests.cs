@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 using K8sConsul.Agent.Tests.Acl;
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
 
 namespace K8sConsul.Agent.Tests.Api;
 

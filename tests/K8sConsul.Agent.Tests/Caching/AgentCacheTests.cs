@@ -1,9 +1,8 @@
 using System.Text;
 using K8sConsul.Acl;
 using K8sConsul.Agent.Caching;
+using K8sConsul.Api;
 using K8sConsul.Metrics;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Reading;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Agent.Tests.Caching;

@@ -1,6 +1,6 @@
 using System.Net;
 using K8sConsul.Agent.Dns;
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
 
 namespace K8sConsul.Agent.Tests.Caching;
 

@@ -1,5 +1,5 @@
 using K8sConsul.Acl;
-using K8sConsul.Server.Acl;
+using K8sConsul.Api.Tokens;
 
 namespace K8sConsul.Agent.Tests.Caching;
 

@@ -1,5 +1,5 @@
 using System.Threading.Channels;
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
 
 namespace K8sConsul.Agent.Tests.Caching;
 

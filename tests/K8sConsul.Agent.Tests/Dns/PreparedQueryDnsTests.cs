@@ -4,8 +4,8 @@ using System.Text;
 using K8sConsul.Agent.Dns;
 using K8sConsul.Agent.Tests.Caching;
 using K8sConsul.Agent.Tests.Telemetry;
+using K8sConsul.Api;
 using K8sConsul.Dns;
-using K8sConsul.Server.Api;
 
 namespace K8sConsul.Agent.Tests.Dns;
 

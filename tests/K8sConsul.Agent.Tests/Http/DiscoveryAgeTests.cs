@@ -1,5 +1,5 @@
 using K8sConsul.Agent.Http;
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
 
 namespace K8sConsul.Agent.Tests.Http;
 

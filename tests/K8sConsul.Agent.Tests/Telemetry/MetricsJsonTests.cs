@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.Json;
 using K8sConsul.Agent.Telemetry;
+using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Metrics;
-using K8sConsul.Server.Api;
 
 namespace K8sConsul.Agent.Tests.Telemetry;
 

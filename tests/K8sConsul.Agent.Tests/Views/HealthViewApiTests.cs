@@ -1,8 +1,7 @@
 using System.Text.Json;
 using K8sConsul.Agent.Tests.Caching;
 using K8sConsul.Agent.Views;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Reading;
+using K8sConsul.Api;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.State;
 

@@ -1,8 +1,8 @@
 using System.Text;
 using K8sConsul.Agent.Views;
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
+using K8sConsul.Api.Filtering;
 using K8sConsul.Server.Api.Reading;
-using K8sConsul.Server.Endpoints;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.Server.Subscriptions.Wire;
 using K8sConsul.State;

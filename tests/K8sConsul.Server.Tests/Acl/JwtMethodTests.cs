@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using K8sConsul.Api;
 using K8sConsul.Kubernetes.Tests;
 using K8sConsul.Server.Acl.Login;
-using K8sConsul.Server.Api;
 using K8sConsul.State.Acl;
 
 namespace K8sConsul.Server.Tests.Acl;

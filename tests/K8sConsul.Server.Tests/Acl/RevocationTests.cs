@@ -1,7 +1,8 @@
 using System.Text;
 using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Api.Tokens;
 using K8sConsul.Server.Acl;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State;
 using K8sConsul.State.Acl;

@@ -1,4 +1,4 @@
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
 using K8sConsul.Server.Tests.Support;
 
 namespace K8sConsul.Server.Tests.Api;

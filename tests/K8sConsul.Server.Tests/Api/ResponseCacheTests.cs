@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Text;
 using K8sConsul.Acl;
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
+using K8sConsul.Api.Filtering;
 using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.Endpoints;
 using K8sConsul.Server.Tests.Support;

@@ -1,7 +1,7 @@
 using System.Text;
 using K8sConsul.Acl;
+using K8sConsul.Api;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.ConfigEntries;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Tests.Support;

@@ -1,4 +1,4 @@
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Acl;

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Api;
 using K8sConsul.Server.Acl;
 using K8sConsul.Server.Api;
 using K8sConsul.Server.Tests.Support;

@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
+using K8sConsul.Api;
 using K8sConsul.Contracts.Certificates;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.MeshCa;
 using K8sConsul.State.Records;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using K8sConsul.Acl;
+using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.Endpoints;
 using K8sConsul.Server.PreparedQueries;

@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 

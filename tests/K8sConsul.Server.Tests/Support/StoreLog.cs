@@ -1,3 +1,4 @@
+using K8sConsul.Api;
 using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.Consensus;
 using K8sConsul.State;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using K8sConsul.Api;
 using K8sConsul.Raft;
 using K8sConsul.Server.Acl;
 using K8sConsul.Server.Api;

@@ -1,10 +1,10 @@
 using System.Text;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Membership;
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Gossip;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Shapes;
 using K8sConsul.State.Records;
 using Microsoft.Extensions.Logging;
 

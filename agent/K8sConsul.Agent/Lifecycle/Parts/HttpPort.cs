@@ -4,7 +4,7 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Http;
 using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Telemetry;
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle.Parts;

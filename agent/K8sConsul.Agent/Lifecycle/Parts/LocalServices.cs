@@ -5,7 +5,7 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Local.Storage;
-using K8sConsul.Server.Api;
+using K8sConsul.Api;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle.Parts;

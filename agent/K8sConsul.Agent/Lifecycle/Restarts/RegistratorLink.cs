@@ -1,8 +1,8 @@
 using K8sConsul.Acl;
 using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Membership;
+using K8sConsul.Api;
 using K8sConsul.Gossip;
-using K8sConsul.Server.Api;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle.Restarts;

@@ -1,6 +1,6 @@
 using K8sConsul.Agent.Caching;
 using K8sConsul.Agent.Configuration;
-using K8sConsul.Server.Api.Reading;
+using K8sConsul.Api;
 
 namespace K8sConsul.Agent.Lifecycle.Settings;
 

@@ -1,10 +1,8 @@
 using System.Collections;
 using K8sConsul.Agent.Configuration.Schema;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Shapes;
-using K8sConsul.Server.Endpoints;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Local.Definitions;

@@ -1,9 +1,9 @@
 using System.Text.Json;
 using K8sConsul.Agent.Api;
 using K8sConsul.Agent.Local.Definitions;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;
-using K8sConsul.Server.Api.Shapes;
 using K8sConsul.State.Records;
 using ServiceWeights = K8sConsul.Contracts.Model.ServiceWeights;
 

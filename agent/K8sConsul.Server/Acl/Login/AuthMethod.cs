@@ -1,7 +1,7 @@
 using System.Text;
+using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Filter;
-using K8sConsul.Server.Api;
 using K8sConsul.State.Acl;
 
 namespace K8sConsul.Server.Acl.Login;

@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
 using System.Text;
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Filter;
 using K8sConsul.Go;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Endpoints;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 

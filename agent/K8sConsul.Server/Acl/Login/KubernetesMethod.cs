@@ -1,8 +1,9 @@
 using System.Collections.Frozen;
 using System.Text.Json;
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Filter;
-using K8sConsul.Server.Api;
 
 namespace K8sConsul.Server.Acl.Login;
 

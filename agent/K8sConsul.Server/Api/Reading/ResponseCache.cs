@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using K8sConsul.Acl;
+using K8sConsul.Api;
 using K8sConsul.State;
 
 namespace K8sConsul.Server.Api.Reading;

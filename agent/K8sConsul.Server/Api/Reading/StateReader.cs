@@ -1,3 +1,4 @@
+using K8sConsul.Api;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State;
 using K8sConsul.State.Watching;
@@ -130,17 +131,6 @@ public sealed class StateReader(
         return options.Consistency == Consistency.Stale
             ? new ReadMeta(index, now.KnownLeader, now.LastContact, consistency) { Restores = state.Restores }
             : new ReadMeta(index, KnownLeader: true, TimeSpan.Zero, consistency) { Restores = state.Restores };
-    }
-}
-
-/// <summary>Bounds of blocking queries: <c>default_query_time</c> and <c>max_query_time</c>.</summary>
-public sealed record ReadLimits(TimeSpan DefaultQueryTime, TimeSpan MaxQueryTime)
-{
-    /// <summary>How long a caller waits, who may have said nothing or too much.</summary>
-    public TimeSpan WaitOf(in ReadOptions options)
-    {
-        TimeSpan wait = options.Wait <= TimeSpan.Zero ? DefaultQueryTime : options.Wait;
-        return wait > MaxQueryTime ? MaxQueryTime : wait;
     }
 }
 

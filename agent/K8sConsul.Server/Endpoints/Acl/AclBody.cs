@@ -1,6 +1,6 @@
 using System.Globalization;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
-using K8sConsul.Server.Api;
 using K8sConsul.State.Acl;
 
 namespace K8sConsul.Server.Endpoints.Acl;

@@ -1,8 +1,8 @@
 using System.Text;
 using K8sConsul.Acl;
+using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Acl;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.Consensus;
 using K8sConsul.State;

@@ -1,10 +1,10 @@
 using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Acl;
 using K8sConsul.Server.Acl.Login;
-using K8sConsul.Server.Api;
 using K8sConsul.Server.Api.Reading;
-using K8sConsul.Server.Api.Shapes;
 using K8sConsul.Server.Consensus;
 using K8sConsul.State;
 using K8sConsul.State.Acl;

@@ -1,8 +1,8 @@
 using K8sConsul.Acl;
+using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Server.Acl;
-using K8sConsul.Server.Api;
 using K8sConsul.State.Acl;
 
 namespace K8sConsul.Server.Endpoints.Acl;

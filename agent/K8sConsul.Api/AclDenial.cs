@@ -1,0 +1,42 @@
+using K8sConsul.Acl;
+using K8sConsul.Go;
+using K8sConsul.State.Acl;
+
+namespace K8sConsul.Api;
+
+/// <summary>What callers are told who may not do what they ask for.</summary>
+public static class AclDenial
+{
+    /// <summary>What clients look for to tell this error from others.</summary>
+    public const string Denied = "Permission denied";
+
+    public const string NotFound = "ACL not found";
+
+    /// <summary>The secret belongs to no token, or to one that has expired.</summary>
+    public static ApiRefusedException UnknownToken => new(403, NotFound);
+
+    /// <summary>The answer to a read of a token that does not exist.</summary>
+    public static ApiResponse NoSuchRecord() => ApiResponse.Text(403, NotFound);
+
+    /// <exception cref="ApiRefusedException">403: the token does not grant it.</exception>
+    public static void Demand(this Authorizer authorizer, AclAccess access, AclResource resource, string name = "")
+    {
+        if (!authorizer.May(access, resource, name))
+        {
+            throw Refusal(authorizer, access, resource, name);
+        }
+    }
+
+    /// <summary>1.8.7 says that permission is denied and no more; who must mend a policy needs to know which one is missing, as later releases tell.</summary>
+    public static ApiRefusedException Refusal(Authorizer authorizer, AclAccess access, AclResource resource, string name = "")
+    {
+        bool isAnonymous = authorizer.AccessorId == TokenRecord.AnonymousAccessor;
+        string who = isAnonymous ? "anonymous token" : $"token with AccessorID '{authorizer.AccessorId}'";
+        string on = name.Length > 0 ? " on " + GoText.Quote(name) : string.Empty;
+        string hint = isAnonymous ? ". The anonymous token is used implicitly when a request does not specify a token." : string.Empty;
+        return new ApiRefusedException(403, $"{Denied}: {who} lacks permission '{Describe(access, resource)}'{on}{hint}");
+    }
+
+    internal static string Describe(AclAccess access, AclResource resource) =>
+        $"{resource.ToString().ToLowerInvariant()}:{access.ToString().ToLowerInvariant()}";
+}

@@ -1,0 +1,48 @@
+using K8sConsul.Api.Json;
+using K8sConsul.Filter;
+using K8sConsul.State;
+using K8sConsul.State.Records;
+
+namespace K8sConsul.Api.Filtering;
+
+/// <summary>An instance with its node, as the catalog's flat listing filters it.</summary>
+public readonly record struct CatalogRow(NodeRecord Node, ServiceRecord Service);
+
+/// <summary>What <c>?filter</c> may select on each kind of row.</summary>
+public static class FilterSchemas
+{
+    public static readonly FilterSchema<NodeRecord> Node = new FilterSchema<NodeRecord>().WithNodeRecord(n => n, name => name);
+
+    public static readonly FilterSchema<CheckRecord> Check = new FilterSchema<CheckRecord>().WithCheckRecord(c => c, name => name);
+
+    /// <summary>A service of an agent or of a node.</summary>
+    public static readonly FilterSchema<ServiceRecord> Service = new FilterSchema<ServiceRecord>().WithServiceRecord(s => s, name => name);
+
+    public static readonly FilterSchema<CatalogRow> Catalog = new FilterSchema<CatalogRow>()
+        .WithNodeRecord(r => r.Node, name => name == "Meta" ? "NodeMeta" : name)
+        .WithServiceRecord(r => r.Service, name => name == "Service" ? "ServiceName" : "Service" + name);
+
+    public static readonly FilterSchema<HealthRecord> Health = new FilterSchema<HealthRecord>()
+        .Object("Node", h => h.Node, Node)
+        .Object("Service", h => h.Service, Service)
+        .Objects("Checks", h => h.Checks, Check);
+
+    /// <summary>The predicate of the request's <c>?filter</c>; null when there is none.</summary>
+    /// <exception cref="ApiRefusedException">500 with go-bexpr's text, as 1.8.7.</exception>
+    public static Predicate<T>? Bind<T>(FilterSchema<T> schema, ApiRequest request)
+    {
+        string text = request.Query["filter"];
+        if (text.Length == 0)
+        {
+            return null;
+        }
+
+        if (!FilterExpression.TryParse(text, out FilterExpression? expression, out string? error)
+            || !expression.TryBind(schema, out Predicate<T>? keep, out error))
+        {
+            throw new ApiRefusedException(500, FilterExpression.ErrorPrefix + error, withReadMeta: true);
+        }
+
+        return keep;
+    }
+}

@@ -1,0 +1,73 @@
+using K8sConsul.Acl;
+
+namespace K8sConsul.Api;
+
+/// <summary>What a token must grant for a call. Every line of the route table states one.</summary>
+public sealed class Permission
+{
+    /// <summary>For everybody, with or without a token.</summary>
+    public static readonly Permission Open = new("none");
+
+    /// <summary>Needs no rule, but unlike <see cref="Open"/> refuses a token that is unknown.</summary>
+    public static readonly Permission AnyToken = new("any token");
+
+    private readonly AclResource _resource;
+    private readonly AclAccess _access;
+    private readonly Func<ApiRequest, string>? _name;
+
+    private Permission(string text, AclResource resource = default, AclAccess access = default, Func<ApiRequest, string>? name = null)
+    {
+        Text = text;
+        _resource = resource;
+        _access = access;
+        _name = name;
+    }
+
+    /// <summary>As the documentation shows it, such as <c>key:read</c>.</summary>
+    public string Text { get; }
+
+    /// <summary>The handler must consult <see cref="ApiRequest.Authorizer"/> on every path that succeeds.</summary>
+    internal bool IsCheckedByHandler { get; private init; }
+
+    /// <summary>Of a resource that there is one of.</summary>
+    public static Permission To(AclAccess access, AclResource resource) => To(access, resource, static _ => string.Empty);
+
+    /// <param name="access">At least this.</param>
+    /// <param name="resource">Of such a thing.</param>
+    /// <param name="name">Which one, from the path.</param>
+    public static Permission To(AclAccess access, AclResource resource, Func<ApiRequest, string> name) =>
+        new(AclDenial.Describe(access, resource), resource, access, name);
+
+    /// <summary>The answer leaves out what the token may not see.</summary>
+    public static Permission ToSee(params ReadOnlySpan<AclResource> resources)
+    {
+        var parts = new List<string>();
+        foreach (AclResource resource in resources)
+        {
+            parts.Add(AclDenial.Describe(AclAccess.Read, resource));
+        }
+
+        return new Permission(string.Join(" + ", parts) + " (filter)") { IsCheckedByHandler = true };
+    }
+
+    /// <summary>It depends on the body, or on what the call is about: the handler asks for it.</summary>
+    public static Permission AskedByHandler(AclAccess access, params ReadOnlySpan<AclResource> resources)
+    {
+        var parts = new List<string>();
+        foreach (AclResource resource in resources)
+        {
+            parts.Add(AclDenial.Describe(access, resource));
+        }
+
+        return new Permission(string.Join(" or ", parts)) { IsCheckedByHandler = true };
+    }
+
+    /// <exception cref="ApiRefusedException">403: the token does not grant it.</exception>
+    public void Demand(ApiRequest request)
+    {
+        if (_name is not null)
+        {
+            request.Authorizer.Demand(_access, _resource, _name(request));
+        }
+    }
+}
