@@ -2,8 +2,8 @@ using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Api.Tokens;
 using K8sConsul.Server;
-using K8sConsul.Server.Acl;
-using K8sConsul.Server.Endpoints.Acl;
+using K8sConsul.Server.Acl.Endpoints;
+using K8sConsul.Server.Authorization;
 
 namespace K8sConsul.Agent.Acl;
 

@@ -1,5 +1,5 @@
 using K8sConsul.Agent.Local;
-using K8sConsul.Server.Endpoints;
+using K8sConsul.Server.Catalog;
 using K8sConsul.Server.Leader;
 using K8sConsul.State.Records;
 

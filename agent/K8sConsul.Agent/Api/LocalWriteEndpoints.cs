@@ -5,7 +5,7 @@ using K8sConsul.Api;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
-using K8sConsul.Server.Endpoints;
+using K8sConsul.Server.Catalog;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Api;

@@ -1,5 +1,5 @@
 using K8sConsul.Api;
-using K8sConsul.Server.MeshCa;
+using K8sConsul.Server.Certificates;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 

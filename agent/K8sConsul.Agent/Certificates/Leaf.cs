@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
-using K8sConsul.Server.MeshCa;
+using K8sConsul.Server.Certificates;
 
 namespace K8sConsul.Agent.Certificates;
 

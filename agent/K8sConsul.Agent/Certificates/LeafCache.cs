@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Api;
-using K8sConsul.Server.MeshCa;
+using K8sConsul.Server.Certificates;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 

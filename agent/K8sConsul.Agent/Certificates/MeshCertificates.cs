@@ -3,7 +3,7 @@ using K8sConsul.Acl;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Agent.Lifecycle.Parts;
 using K8sConsul.Api;
-using K8sConsul.Server.MeshCa;
+using K8sConsul.Server.Certificates;
 using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Certificates;

@@ -1,5 +1,5 @@
 using K8sConsul.Acl;
-using K8sConsul.Server.Acl;
+using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Subscriptions;
 
 namespace K8sConsul.Agent.Dns;

@@ -5,7 +5,7 @@ using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
-using K8sConsul.Server.Endpoints;
+using K8sConsul.Server.Catalog;
 using K8sConsul.Server.MeshCatalog;
 
 namespace K8sConsul.Agent.Dns;

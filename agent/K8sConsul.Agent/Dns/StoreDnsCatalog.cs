@@ -1,6 +1,6 @@
 using System.Net;
 using K8sConsul.Acl;
-using K8sConsul.Server.Api.Reading;
+using K8sConsul.Server.Reading;
 using K8sConsul.State;
 
 namespace K8sConsul.Agent.Dns;

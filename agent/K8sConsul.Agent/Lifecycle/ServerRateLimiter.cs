@@ -1,7 +1,7 @@
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Api;
 using K8sConsul.Metrics;
-using K8sConsul.Server.Api;
+using K8sConsul.Server.Rpc;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle;

@@ -48,8 +48,9 @@ public static class LogNames
     [
         (Framework, Http),
         ("K8sConsul.Server.Consensus.", Raft),
-        ("K8sConsul.Server.Leader.Autopilot", Autopilot),
+        ("K8sConsul.Server.Autopilot.", Autopilot),
         ("K8sConsul.Server.Rpc.", Server + ".rpc"),
+        ("K8sConsul.Server.RpcServer.", Server + ".rpc"),
         ("K8sConsul.Server.", Server),
         (RpcFramework, Server + ".rpc"),
         ("K8sConsul.Agent.", Agent),

@@ -6,6 +6,7 @@ using K8sConsul.Agent.Local;
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
+using K8sConsul.Server.Catalog;
 using K8sConsul.Server.MeshCatalog;
 using K8sConsul.State.Records;
 using K8sConsul.Timing;

@@ -2,7 +2,7 @@ using K8sConsul.Contracts.Model;
 using K8sConsul.Mesh;
 using K8sConsul.Metrics;
 using K8sConsul.Server;
-using K8sConsul.Server.Endpoints;
+using K8sConsul.Server.Usage;
 using K8sConsul.State;
 
 namespace K8sConsul.Agent.Telemetry;

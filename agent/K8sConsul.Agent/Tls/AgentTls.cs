@@ -3,7 +3,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Mesh;
-using K8sConsul.Server.MeshCa;
+using K8sConsul.Server.Certificates;
 using K8sConsul.Server.Rpc;
 
 namespace K8sConsul.Agent.Tls;

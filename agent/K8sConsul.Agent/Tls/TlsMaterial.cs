@@ -5,7 +5,7 @@ using System.Text;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
-using K8sConsul.Server.MeshCa;
+using K8sConsul.Server.Certificates;
 
 namespace K8sConsul.Agent.Tls;
 

@@ -1,4 +1,5 @@
 using K8sConsul.Api;
+using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
 using K8sConsul.State;
 using K8sConsul.State.Acl;

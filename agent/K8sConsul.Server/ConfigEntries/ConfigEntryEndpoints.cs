@@ -3,9 +3,9 @@ using K8sConsul.Api.Filtering;
 using K8sConsul.Filter;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Acl;
-using K8sConsul.Server.Api;
-using K8sConsul.Server.Api.Reading;
+using K8sConsul.Server.Authorization;
+using K8sConsul.Server.Dispatch;
+using K8sConsul.Server.Reading;
 using K8sConsul.State.Commands;
 
 namespace K8sConsul.Server.ConfigEntries;

@@ -1,7 +1,8 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
-using K8sConsul.Server.Api;
+using K8sConsul.Server.Modules;
 using K8sConsul.Server.Peering;
+using K8sConsul.Server.Summaries;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.ConfigEntries;

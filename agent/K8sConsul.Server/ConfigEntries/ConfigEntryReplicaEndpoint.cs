@@ -3,7 +3,7 @@ using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
-using K8sConsul.Server.Api.Reading;
+using K8sConsul.Server.Reading;
 
 namespace K8sConsul.Server.ConfigEntries;
 

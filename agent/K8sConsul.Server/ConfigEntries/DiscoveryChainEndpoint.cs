@@ -1,6 +1,6 @@
 using K8sConsul.Api;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Api.Reading;
+using K8sConsul.Server.Reading;
 using K8sConsul.State;
 using K8sConsul.State.Records;
 using K8sConsul.State.Watching;

@@ -4,7 +4,7 @@ using K8sConsul.Api.Filtering;
 using K8sConsul.Filter;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Api.Reading;
+using K8sConsul.Server.Reading;
 
 namespace K8sConsul.Server.ConfigEntries;
 

@@ -1,3 +1,4 @@
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Raft;
@@ -76,13 +77,13 @@ public static class PeersFile
             switch (name.ToLowerInvariant())
             {
                 case "id":
-                    id = Api.JsonDecode.Text(value, "configEntry.id", "raft.ServerID");
+                    id = JsonDecode.Text(value, "configEntry.id", "raft.ServerID");
                     break;
                 case "address":
-                    address = Api.JsonDecode.Text(value, "configEntry.address", "raft.ServerAddress");
+                    address = JsonDecode.Text(value, "configEntry.address", "raft.ServerAddress");
                     break;
                 case "non_voter":
-                    isNonVoter = Api.JsonDecode.Bool(value, "configEntry.non_voter");
+                    isNonVoter = JsonDecode.Bool(value, "configEntry.non_voter");
                     break;
                 default:
                     break;

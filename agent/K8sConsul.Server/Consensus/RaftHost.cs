@@ -86,14 +86,14 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
     }
 
     /// <summary>How far this server is from its leader.</summary>
-    public Api.Reading.ReadFreshness Freshness
+    public ReadFreshness Freshness
     {
         get
         {
             ConsensusView view = _view;
             return view.IsLeader
-                ? new Api.Reading.ReadFreshness(KnownLeader: true, TimeSpan.Zero)
-                : new Api.Reading.ReadFreshness(!view.Leader.IsNone, _time.GetElapsedTime(Volatile.Read(ref _lastLeaderContact)));
+                ? new ReadFreshness(KnownLeader: true, TimeSpan.Zero)
+                : new ReadFreshness(!view.Leader.IsNone, _time.GetElapsedTime(Volatile.Read(ref _lastLeaderContact)));
         }
     }
 

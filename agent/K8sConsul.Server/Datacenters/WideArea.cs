@@ -1,13 +1,10 @@
 using K8sConsul.Api;
 using K8sConsul.Gossip;
-using K8sConsul.Server.Endpoints;
+using K8sConsul.Server.Membership;
 using K8sConsul.Server.Rpc;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Datacenters;
-
-/// <summary>A member of the WAN pool, with the coordinate that it last told, and whether it runs HashiCorp's Consul.</summary>
-public readonly record struct WideAreaMember(Member Member, Coordinate? Coordinate, bool IsForeign = false);
 
 /// <summary>The datacenters, by what the WAN pool says. Without that pool there is only the own one.</summary>
 /// <param name="members">The WAN pool as it is now; empty without one.</param>

@@ -1,5 +1,5 @@
 using K8sConsul.Server.Consensus;
-using K8sConsul.Server.Endpoints;
+using K8sConsul.Server.Membership;
 
 namespace K8sConsul.Server.Leader;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
+using K8sConsul.Server.Autopilot;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State;

@@ -2,7 +2,7 @@ using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
-using K8sConsul.Server.Api;
+using K8sConsul.Server.Modules;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.MeshCatalog;

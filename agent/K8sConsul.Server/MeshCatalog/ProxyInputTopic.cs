@@ -4,6 +4,8 @@ using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
+using K8sConsul.Server.Catalog;
+using K8sConsul.Server.Settings;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.State;
 using K8sConsul.State.Watching;

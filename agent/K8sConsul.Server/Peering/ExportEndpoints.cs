@@ -1,7 +1,7 @@
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Api.Reading;
+using K8sConsul.Server.Reading;
 
 namespace K8sConsul.Server.Peering;
 

@@ -6,6 +6,7 @@ using System.Text.Json.Serialization.Metadata;
 using K8sConsul.Api;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Server.Acl.Login;
+using K8sConsul.Server.Settings;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Peering;

@@ -1,5 +1,5 @@
-using K8sConsul.Server.Api.Reading;
-using K8sConsul.Server.Endpoints;
+using K8sConsul.Server.Catalog;
+using K8sConsul.Server.Reading;
 using K8sConsul.State;
 using K8sConsul.State.Records;
 

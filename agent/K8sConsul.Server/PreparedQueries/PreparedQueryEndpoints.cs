@@ -1,8 +1,8 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
-using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.PreparedQueries.Interpolation;
+using K8sConsul.Server.Reading;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Radix;

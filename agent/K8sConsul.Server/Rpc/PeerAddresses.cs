@@ -1,5 +1,5 @@
 using K8sConsul.Raft;
-using K8sConsul.Server.Endpoints;
+using K8sConsul.Server.Membership;
 
 namespace K8sConsul.Server.Rpc;
 

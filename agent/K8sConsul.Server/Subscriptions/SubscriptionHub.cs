@@ -1,5 +1,6 @@
-using K8sConsul.Server.Acl;
-using K8sConsul.Server.Api.Reading;
+using K8sConsul.Server.Authorization;
+using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Settings;
 using K8sConsul.State;
 
 namespace K8sConsul.Server.Subscriptions;

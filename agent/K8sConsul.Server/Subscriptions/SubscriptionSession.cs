@@ -1,6 +1,6 @@
 using K8sConsul.Acl;
-using K8sConsul.Server.Acl;
-using K8sConsul.Server.Api.Reading;
+using K8sConsul.Server.Authorization;
+using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Subscriptions.Wire;
 using K8sConsul.State;
 using K8sConsul.State.Watching;

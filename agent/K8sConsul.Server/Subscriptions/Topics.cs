@@ -3,6 +3,7 @@ using System.Text;
 using K8sConsul.Acl;
 using K8sConsul.MessagePack;
 using K8sConsul.Server.MeshCatalog;
+using K8sConsul.Server.Settings;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;

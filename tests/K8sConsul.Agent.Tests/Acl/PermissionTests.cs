@@ -8,7 +8,7 @@ using K8sConsul.Agent.Proxies;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Agent.Tests.Telemetry;
 using K8sConsul.Api;
-using K8sConsul.Server.Api;
+using K8sConsul.Server;
 
 namespace K8sConsul.Agent.Tests.Acl;
 

@@ -5,7 +5,7 @@ using System.Threading.Channels;
 using K8sConsul.Agent.Certificates;
 using K8sConsul.Api;
 using K8sConsul.Contracts.Certificates;
-using K8sConsul.Server.MeshCa;
+using K8sConsul.Server.Certificates;
 using K8sConsul.State.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 

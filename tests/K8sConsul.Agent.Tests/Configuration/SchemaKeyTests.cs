@@ -261,7 +261,7 @@ public sealed class SchemaKeyTests
     private static string ReadSources([CallerFilePath] string caller = "")
     {
         string agent = Path.Combine(Path.GetDirectoryName(caller)!, "..", "..", "..", "agent");
-        return string.Concat(new[] { "K8sConsul.Agent", "K8sConsul.Cli", "K8sConsul.Server/MeshCatalog" }
+        return string.Concat(new[] { "K8sConsul.Agent", "K8sConsul.Cli", "K8sConsul.Server/Catalog", "K8sConsul.Server/MeshCatalog" }
             .SelectMany(project => Directory.EnumerateFiles(Path.Combine(agent, project), "*.cs", SearchOption.AllDirectories))
             .Where(file => !file.Contains("/K8sConsul.Agent/Configuration/", StringComparison.Ordinal)
                 && !file.EndsWith("/DebugConfig.cs", StringComparison.Ordinal) && !file.EndsWith("/StartupBanner.cs", StringComparison.Ordinal))

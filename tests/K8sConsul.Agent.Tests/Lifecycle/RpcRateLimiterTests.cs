@@ -1,4 +1,4 @@
-using K8sConsul.Server.Api;
+using K8sConsul.Server.Rpc;
 
 namespace K8sConsul.Agent.Tests.Lifecycle;
 

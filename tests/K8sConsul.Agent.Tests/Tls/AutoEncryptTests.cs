@@ -14,7 +14,7 @@ using K8sConsul.Agent.Tests.Telemetry;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Grpc.Net;
 using K8sConsul.Logging;
-using K8sConsul.Server.AgentCertificates;
+using K8sConsul.Server.Certificates;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using Microsoft.Extensions.Logging;

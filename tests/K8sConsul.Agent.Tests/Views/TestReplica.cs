@@ -1,5 +1,5 @@
-using K8sConsul.Server.Acl;
-using K8sConsul.Server.Api.Reading;
+using K8sConsul.Server.Authorization;
+using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.State;
 using K8sConsul.State.Acl;

@@ -2,7 +2,7 @@ using System.Text;
 using K8sConsul.Agent.Views;
 using K8sConsul.Api;
 using K8sConsul.Api.Filtering;
-using K8sConsul.Server.Api.Reading;
+using K8sConsul.Server.Reading;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.Server.Subscriptions.Wire;
 using K8sConsul.State;

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using K8sConsul.Agent.Tests.Tls;
-using K8sConsul.Server.MeshCa;
+using K8sConsul.Server.Certificates;
 
 namespace K8sConsul.EndToEnd.Tests.MeshCa;
 

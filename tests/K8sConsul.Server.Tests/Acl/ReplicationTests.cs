@@ -1,6 +1,7 @@
 using K8sConsul.Api;
 using K8sConsul.Server.Acl;
 using K8sConsul.Server.Acl.Replication;
+using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Acl;

@@ -4,6 +4,7 @@ using K8sConsul.Api;
 using K8sConsul.Mesh;
 using K8sConsul.Server.ConfigEntries;
 using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Snapshots;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Snapshots;

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Api;
-using K8sConsul.Server.Acl;
-using K8sConsul.Server.Api;
+using K8sConsul.Server.Authorization;
+using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Acl;
 

@@ -2,6 +2,8 @@ using System.Net;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Leader;
+using K8sConsul.Server.Settings;
 using K8sConsul.Server.Tests.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,4 +1,5 @@
-using K8sConsul.Server.Leader;
+using K8sConsul.Server.Coordinates;
+using K8sConsul.Server.Kv;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;

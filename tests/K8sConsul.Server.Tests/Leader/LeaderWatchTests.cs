@@ -1,5 +1,6 @@
 using K8sConsul.Gossip;
 using K8sConsul.Server.Leader;
+using K8sConsul.Server.Membership;
 using K8sConsul.Server.Tests.Support;
 
 namespace K8sConsul.Server.Tests.Leader;

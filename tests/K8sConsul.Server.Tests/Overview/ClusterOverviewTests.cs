@@ -1,6 +1,7 @@
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Membership;
 using K8sConsul.Server.Overview;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Records;

@@ -1,9 +1,10 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
-using K8sConsul.Server.Api.Reading;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.PreparedQueries;
+using K8sConsul.Server.Reading;
 using K8sConsul.Server.Rpc;
+using K8sConsul.Server.RpcServer;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Commands;
 

@@ -6,6 +6,7 @@ using Google.Protobuf;
 using K8sConsul.Raft;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
+using K8sConsul.Server.RpcServer;
 using K8sConsul.Server.Tests.Support;
 
 namespace K8sConsul.Server.Tests.Rpc;

@@ -11,6 +11,7 @@ using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
+using K8sConsul.Server.RpcServer;
 using K8sConsul.Server.Tests.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -3,8 +3,8 @@ using System.Threading.Channels;
 using Google.Protobuf;
 using Grpc.Core;
 using K8sConsul.Raft;
-using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
+using K8sConsul.Server.RpcServer;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Server.Tests.Support;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using K8sConsul.Gossip;
+using K8sConsul.Server.Membership;
 
 namespace K8sConsul.Server.Tests.Support;
 

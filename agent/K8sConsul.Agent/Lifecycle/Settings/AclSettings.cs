@@ -1,5 +1,5 @@
 using K8sConsul.Agent.Configuration;
-using K8sConsul.Server.Acl;
+using K8sConsul.Server.Authorization;
 
 namespace K8sConsul.Agent.Lifecycle.Settings;
 

@@ -2,9 +2,8 @@ using System.Net;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Go;
 using K8sConsul.Raft;
-using K8sConsul.Server;
 using K8sConsul.Server.Consensus;
-using K8sConsul.Server.Peering;
+using K8sConsul.Server.Settings;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Lifecycle.Settings;

@@ -1,6 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
-using K8sConsul.Server.Api.Reading;
+using K8sConsul.Server.Reading;
 using K8sConsul.State.Acl;
 
 namespace K8sConsul.Server.Acl.Replication;

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using K8sConsul.Api;
 using K8sConsul.MessagePack;
+using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
 using K8sConsul.State;
 using K8sConsul.State.Acl;

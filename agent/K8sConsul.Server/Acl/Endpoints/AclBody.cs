@@ -1,0 +1,250 @@
+using System.Globalization;
+using K8sConsul.Api.Json;
+using K8sConsul.Contracts.GoJson;
+using K8sConsul.State.Acl;
+
+namespace K8sConsul.Server.Acl.Endpoints;
+
+/// <summary>What a caller says about a token. The rest of the record is the server's.</summary>
+/// <param name="Token">IDs are empty where none is given.</param>
+/// <param name="Lifetime">From now on; zero for none.</param>
+internal readonly record struct TokenInput(TokenRecord Token, TimeSpan Lifetime);
+
+/// <summary>The bodies of <c>/v1/acl/…</c>. A field that a later Consul has and this one lacks is refused unless it is empty.</summary>
+internal static class AclBody
+{
+    /// <exception cref="GoJsonException">In the words of Go's decoder.</exception>
+    public static TokenInput Token(ReadOnlySpan<byte> body)
+    {
+        var token = new TokenRecord { AccessorId = string.Empty, SecretId = string.Empty };
+        TimeSpan lifetime = TimeSpan.Zero;
+        foreach ((string name, GoJsonValue value) in JsonDecode.Object(body, "structs.ACLToken").Members)
+        {
+            switch (name.ToLowerInvariant())
+            {
+                case "accessorid":
+                    token = token with { AccessorId = JsonDecode.Text(value, "ACLToken.AccessorID") };
+                    break;
+                case "secretid":
+                    token = token with { SecretId = JsonDecode.Text(value, "ACLToken.SecretID") };
+                    break;
+                case "roles":
+                    token = token with { Roles = Links(value, "ACLToken.Roles") };
+                    break;
+                case "rules":
+                    token = token with { LegacyRules = JsonDecode.Text(value, "ACLToken.Rules") };
+                    break;
+                case "local":
+                    token = token with { Local = JsonDecode.Bool(value, "ACLToken.Local") };
+                    break;
+                case "authmethod":
+                    token = token with { AuthMethod = JsonDecode.Text(value, "ACLToken.AuthMethod") };
+                    break;
+                case "expirationtime":
+                    token = token with { ExpirationTime = Time(value, "ACLToken.ExpirationTime") };
+                    break;
+                case "expirationttl":
+                    lifetime = JsonDecode.Duration(value, "ACLToken.ExpirationTTL");
+                    break;
+                case "createtime":
+                    _ = Time(value, "ACLToken.CreateTime");
+                    break;
+                default:
+                    token = Grant(token, name, value);
+                    break;
+            }
+        }
+
+        return new TokenInput(token, lifetime);
+    }
+
+    /// <summary>A token as <see cref="AclJson.WriteLegacyToken"/> shows it. The accessor is the server's.</summary>
+    /// <param name="body">May be empty: a client's token without rules.</param>
+    /// <exception cref="GoJsonException">In the words of Go's decoder.</exception>
+    public static TokenRecord LegacyToken(ReadOnlySpan<byte> body)
+    {
+        var token = new TokenRecord { AccessorId = string.Empty, SecretId = string.Empty, LegacyType = TokenRecord.ClientType };
+        if (body.IsEmpty)
+        {
+            return token;
+        }
+
+        foreach ((string name, GoJsonValue value) in JsonDecode.Object(body, "structs.ACL").Members)
+        {
+            token = name.ToLowerInvariant() switch
+            {
+                "id" => token with { SecretId = JsonDecode.Text(value, "ACL.ID") },
+                "name" => token with { Description = JsonDecode.Text(value, "ACL.Name") },
+                "type" => value.IsNull ? token : token with { LegacyType = JsonDecode.Text(value, "ACL.Type") },
+                "rules" => token with { LegacyRules = JsonDecode.Text(value, "ACL.Rules") },
+                _ => PassOver(token, name, value),
+            };
+        }
+
+        return token;
+    }
+
+    /// <exception cref="GoJsonException">In the words of Go's decoder.</exception>
+    public static PolicyRecord Policy(ReadOnlySpan<byte> body)
+    {
+        var policy = new PolicyRecord { Id = string.Empty, Name = string.Empty };
+        foreach ((string name, GoJsonValue value) in JsonDecode.Object(body, "structs.ACLPolicy").Members)
+        {
+            policy = name.ToLowerInvariant() switch
+            {
+                "id" => policy with { Id = JsonDecode.Text(value, "ACLPolicy.ID") },
+                "name" => policy with { Name = JsonDecode.Text(value, "ACLPolicy.Name") },
+                "description" => policy with { Description = JsonDecode.Text(value, "ACLPolicy.Description") },
+                "rules" => policy with { Rules = JsonDecode.Text(value, "ACLPolicy.Rules") },
+                "datacenters" => policy with { Datacenters = JsonDecode.Texts(value, "ACLPolicy.Datacenters") },
+                _ => PassOver(policy, name, value),
+            };
+        }
+
+        return policy;
+    }
+
+    /// <exception cref="GoJsonException">In the words of Go's decoder.</exception>
+    public static RoleRecord Role(ReadOnlySpan<byte> body)
+    {
+        var role = new RoleRecord { Id = string.Empty, Name = string.Empty };
+        foreach ((string name, GoJsonValue value) in JsonDecode.Object(body, "structs.ACLRole").Members)
+        {
+            role = name.ToLowerInvariant() switch
+            {
+                "id" => role with { Id = JsonDecode.Text(value, "ACLRole.ID") },
+                "name" => role with { Name = JsonDecode.Text(value, "ACLRole.Name") },
+                _ => Grant(role, name, value),
+            };
+        }
+
+        return role;
+    }
+
+    /// <summary>The variables of a templated policy.</summary>
+    /// <returns><c>Name</c>, the only one; empty when it is not given.</returns>
+    /// <exception cref="GoJsonException">In the words of Go's decoder.</exception>
+    public static string TemplateVariables(ReadOnlySpan<byte> body) =>
+        TemplateVariables(JsonDecode.Object(body, "structs.ACLTemplatedPolicyVariables"));
+
+    /// <summary>The fields that the server sets, and that clients send back with what they have read.</summary>
+    public static T PassOver<T>(T unchanged, string name, GoJsonValue value) => name.ToLowerInvariant() switch
+    {
+        "hash" or "createindex" or "modifyindex" or "namespace" or "partition" => unchanged,
+        _ when IsEmpty(value) => unchanged,
+        _ => throw JsonDecode.Unknown(name),
+    };
+
+    private static T Grant<T>(T grant, string name, GoJsonValue value)
+        where T : GrantRecord => name.ToLowerInvariant() switch
+        {
+            "description" => grant with { Description = JsonDecode.Text(value, "Description") },
+            "policies" => grant with { Policies = Links(value, "Policies") },
+            "serviceidentities" => grant with { ServiceIdentities = [.. JsonDecode.List(value, "ServiceIdentities", "[]*structs.ACLServiceIdentity").Select(ServiceIdentity)] },
+            "nodeidentities" => grant with { NodeIdentities = [.. JsonDecode.List(value, "NodeIdentities", "[]*structs.ACLNodeIdentity").Select(NodeIdentity)] },
+            "templatedpolicies" => grant with { TemplatedPolicies = [.. JsonDecode.List(value, "TemplatedPolicies", "[]*structs.ACLTemplatedPolicy").Select(TemplatedPolicy)] },
+            _ => PassOver(grant, name, value),
+        };
+
+    private static AclLink[] Links(GoJsonValue value, string field) =>
+        [.. JsonDecode.List(value, field, "[]structs.ACLTokenPolicyLink").Select(item =>
+        {
+            var link = new AclLink(string.Empty, string.Empty);
+            foreach ((string name, GoJsonValue member) in JsonDecode.Members(item, field, "structs.ACLTokenPolicyLink"))
+            {
+                link = name.ToLowerInvariant() switch
+                {
+                    "id" => link with { Id = JsonDecode.Text(member, field + ".ID") },
+                    "name" => link with { Name = JsonDecode.Text(member, field + ".Name") },
+                    _ => PassOver(link, name, member),
+                };
+            }
+
+            return link;
+        })];
+
+    private static ServiceIdentity ServiceIdentity(GoJsonValue value)
+    {
+        var identity = new ServiceIdentity(string.Empty, []);
+        foreach ((string name, GoJsonValue member) in JsonDecode.Members(value, "ServiceIdentities", "structs.ACLServiceIdentity"))
+        {
+            identity = name.ToLowerInvariant() switch
+            {
+                "servicename" => identity with { ServiceName = JsonDecode.Text(member, "ServiceIdentities.ServiceName") },
+                "datacenters" => identity with { Datacenters = JsonDecode.Texts(member, "ServiceIdentities.Datacenters") },
+                _ => PassOver(identity, name, member),
+            };
+        }
+
+        return identity;
+    }
+
+    private static NodeIdentity NodeIdentity(GoJsonValue value)
+    {
+        var identity = new NodeIdentity(string.Empty, string.Empty);
+        foreach ((string name, GoJsonValue member) in JsonDecode.Members(value, "NodeIdentities", "structs.ACLNodeIdentity"))
+        {
+            identity = name.ToLowerInvariant() switch
+            {
+                "nodename" => identity with { NodeName = JsonDecode.Text(member, "NodeIdentities.NodeName") },
+                "datacenter" => identity with { Datacenter = JsonDecode.Text(member, "NodeIdentities.Datacenter") },
+                _ => PassOver(identity, name, member),
+            };
+        }
+
+        return identity;
+    }
+
+    private static TemplatedPolicy TemplatedPolicy(GoJsonValue value)
+    {
+        var policy = new TemplatedPolicy(string.Empty, string.Empty, []);
+        foreach ((string name, GoJsonValue member) in JsonDecode.Members(value, "TemplatedPolicies", "structs.ACLTemplatedPolicy"))
+        {
+            policy = name.ToLowerInvariant() switch
+            {
+                "templatename" => policy with { TemplateName = JsonDecode.Text(member, "TemplatedPolicies.TemplateName") },
+                "templatevariables" => policy with { Variable = TemplateVariables(member) },
+                "datacenters" => policy with { Datacenters = JsonDecode.Texts(member, "TemplatedPolicies.Datacenters") },
+                _ => PassOver(policy, name, member),
+            };
+        }
+
+        return policy;
+    }
+
+    /// <inheritdoc cref="TemplateVariables(ReadOnlySpan{byte})"/>
+    public static string TemplateVariables(GoJsonValue value)
+    {
+        string variable = string.Empty;
+        foreach ((string name, GoJsonValue member) in JsonDecode.Members(value, "TemplateVariables", "structs.ACLTemplatedPolicyVariables"))
+        {
+            variable = string.Equals(name, "Name", StringComparison.OrdinalIgnoreCase) ? JsonDecode.Text(member, "TemplateVariables.Name") : PassOver(variable, name, member);
+        }
+
+        return variable;
+    }
+
+    private static DateTimeOffset? Time(GoJsonValue value, string field)
+    {
+        string text = JsonDecode.Text(value, field);
+        if (text.Length == 0)
+        {
+            return null;
+        }
+
+        // Go's zero time stands for none.
+        return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out DateTimeOffset time)
+            ? time.Year > 1 ? time : null
+            : throw new GoJsonException($"parsing time \"{text}\" as \"2006-01-02T15:04:05Z07:00\": cannot parse");
+    }
+
+    private static bool IsEmpty(GoJsonValue value) => value.Kind switch
+    {
+        GoJsonKind.Null => true,
+        GoJsonKind.String => value.Text.Length == 0,
+        GoJsonKind.Array => value.Items.Count == 0,
+        GoJsonKind.Object => value.Members.Count == 0,
+        GoJsonKind.Bool => !value.Bool,
+        _ => value.Text == "0",
+    };
+}

@@ -1,0 +1,247 @@
+using System.Globalization;
+using System.Text;
+using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
+using K8sConsul.Contracts.GoJson;
+using K8sConsul.Go;
+using K8sConsul.Server.Acl.Replication;
+using K8sConsul.Server.Authorization;
+using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Dispatch;
+using K8sConsul.Server.Reading;
+using K8sConsul.State.Acl;
+
+namespace K8sConsul.Server.Acl.Endpoints;
+
+/// <summary>Access control as a whole: its beginning, and questions about what a token may do.</summary>
+/// <param name="reader">The state.</param>
+/// <param name="log">Takes the first token.</param>
+/// <param name="authorizers">Who may do what.</param>
+/// <param name="dataDirectory">Where an operator leaves word that the cluster is to be bootstrapped again; null with <c>-dev</c>.</param>
+/// <param name="time">The clock.</param>
+/// <param name="datacenter">The own one.</param>
+/// <param name="replication">How far the copy of another datacenter's records has come.</param>
+public sealed class AclSystemEndpoints(
+    StateReader reader, ICommandLog log, TokenAuthorizers authorizers, string? dataDirectory, TimeProvider time, string datacenter, ReplicationStatus replication)
+{
+    /// <summary>A client asks what the token of the call grants, to decide about its own services. The HTTP port does not serve it.</summary>
+    public const string GrantsPath = "/v1/internal/acl/grants";
+
+    private const string ResetFile = "acl-bootstrap-reset";
+
+    private const int QuestionsMax = 64;
+
+    /// <summary>PUT: the first token, for which nobody needs one. Its secret may be given, as automation does.</summary>
+    internal async ValueTask<ApiResponse> BootstrapAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        string secret = SecretOf(request);
+        ulong bootstrapped = reader.Current.AclBootstrapIndex;
+        string? resetFile = dataDirectory is null ? null : Path.Combine(dataDirectory, ResetFile);
+        ulong resetIndex = await ReadResetAsync(resetFile, cancellationToken).ConfigureAwait(false);
+        if (bootstrapped > 0 && resetIndex != bootstrapped)
+        {
+            throw NoLonger(bootstrapped);
+        }
+
+        TokenRecord token = AclReconciler.Management(
+            secret.Length > 0 ? secret : Uuid.Create(), "Bootstrap Token (Global Management)", time.GetUtcNow());
+        ApplyOutcome outcome = await log.ApplyAsync(new AclBootstrapCommand(token, bootstrapped > 0 ? resetIndex : 0)).ConfigureAwait(false);
+        if (outcome.Result.Refused is not null)
+        {
+            // Somebody was faster.
+            throw NoLonger(reader.Current.AclBootstrapIndex);
+        }
+
+        if (bootstrapped > 0 && resetFile is not null)
+        {
+            File.Delete(resetFile);
+        }
+
+        TokenRecord stored = reader.Current.AclToken(token.AccessorId).Token ?? token;
+        return ApiResponse.Json(request, json =>
+        {
+            // Clients from before Consul 1.4 look for the secret here.
+            json.BeginObject();
+            json.Name("ID"u8);
+            json.String(stored.SecretId);
+            AclJson.WriteTokenFields(json, stored, stored.SecretId);
+            json.EndObject();
+        });
+    }
+
+    /// <summary>GET: how far the copy of the primary datacenter's records has come. The primary itself copies from nobody.</summary>
+    internal ValueTask<ApiResponse> ReplicationAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        // There is nothing to wait for, but what cannot be read is refused as for other reads.
+        _ = ReadOptions.Parse(request);
+        return new ValueTask<ApiResponse>(ApiResponse.Json(request, json => Write(json, replication.Now)));
+    }
+
+    private void Write(GoJsonWriter json, ReplicationProgress progress)
+    {
+        json.BeginObject();
+        json.Name("Enabled"u8);
+        json.Bool(authorizers.Options.HasPrimaryElsewhere);
+        json.Name("Running"u8);
+        json.Bool(progress.IsRunning);
+        json.Name("SourceDatacenter"u8);
+        json.String(authorizers.Options.PrimaryDatacenter);
+        json.Name("ReplicationType"u8);
+        json.String(!authorizers.Options.HasPrimaryElsewhere ? string.Empty : authorizers.Options.ReplicatesTokens ? "tokens" : "policies");
+        json.Name("ReplicatedIndex"u8);
+        json.Number(progress.IndexOf(ReplicatedKind.Policies));
+        json.Name("ReplicatedRoleIndex"u8);
+        json.Number(progress.IndexOf(ReplicatedKind.Roles));
+        json.Name("ReplicatedTokenIndex"u8);
+        json.Number(progress.IndexOf(ReplicatedKind.Tokens));
+        json.Name("LastSuccess"u8);
+        json.String(TextOf(progress.LastSuccess));
+        json.Name("LastError"u8);
+        json.String(TextOf(progress.LastError));
+        json.EndObject();
+    }
+
+    /// <summary>POST: rules as they were written before Consul 1.4, in today's words.</summary>
+    internal ValueTask<ApiResponse> TranslateAsync(ApiRequest request, CancellationToken cancellationToken) =>
+        LegacyRules.TryTranslate(Encoding.UTF8.GetString(request.Body.Span), out string rules, out string error)
+            ? new(ApiResponse.Bytes(200, "text/plain; charset=utf-8", Encoding.UTF8.GetBytes(rules)))
+            : throw ApiRefusedException.BadRequest("Bad request: " + error);
+
+    /// <summary>POST: a list of questions whether the caller's token grants something; programs with buttons ask before they show them.</summary>
+    internal ValueTask<ApiResponse> AuthorizeAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        List<(string Resource, string Access, string Segment)> questions;
+        try
+        {
+            questions = [.. GoJsonParser.ParseRequest(request.Body.Span).Items.Select(Question)];
+        }
+        catch (GoJsonException error)
+        {
+            throw ApiRefusedException.BadRequest("Bad request: Failed to decode request body: " + error.Message);
+        }
+
+        if (questions.Count > QuestionsMax)
+        {
+            throw ApiRefusedException.BadRequest(
+                string.Create(CultureInfo.InvariantCulture, $"Bad request: Refusing to process more than {QuestionsMax} authorizations at once"));
+        }
+
+        List<bool> answers = questions.ConvertAll(question => request.Authorizer.May(AccessOf(question.Access), ResourceOf(question.Resource), question.Segment));
+        return new(ApiResponse.Json(request, json =>
+        {
+            json.BeginArray();
+            for (int i = 0; i < questions.Count; i++)
+            {
+                json.BeginObject();
+                json.Name("Resource"u8);
+                json.String(questions[i].Resource);
+                if (questions[i].Segment.Length > 0)
+                {
+                    json.Name("Segment"u8);
+                    json.String(questions[i].Segment);
+                }
+
+                json.Name("Access"u8);
+                json.String(questions[i].Access);
+                json.Name("Allow"u8);
+                json.Bool(answers[i]);
+                json.EndObject();
+            }
+
+            json.EndArray();
+        }));
+    }
+
+    /// <summary>GET: the request's token as a <see cref="ResolvedToken"/>.</summary>
+    internal ValueTask<ApiResponse> GrantsAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        ResolvedToken? token = authorizers.ResolveFor(request.Token, request.IsFromRemoteDatacenter ? request.Source.Datacenter : datacenter);
+        if (token is null && request.Token.Length == 0)
+        {
+            token = new ResolvedToken(TokenRecord.AnonymousAccessor, request.Authorizer.RuleSets, ExpiresIn: null);
+        }
+
+        return token is not null ? new(ApiResponse.Json(request, token.Write))
+            : authorizers.Options.HasPrimaryElsewhere ? throw new OtherDatacenterException(authorizers.Options.PrimaryDatacenter)
+            : throw AclDenial.UnknownToken;
+    }
+
+    /// <summary>Whole seconds, as Consul tells them; the year 1 stands for never.</summary>
+    private static string TextOf(DateTimeOffset? moment) =>
+        moment is { } known ? known.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture) : "0001-01-01T00:00:00Z";
+
+    private static ApiRefusedException NoLonger(ulong index) =>
+        new(403, string.Create(CultureInfo.InvariantCulture, $"{AclDenial.Denied}: ACL bootstrap no longer allowed (reset index: {index})"));
+
+    private static string SecretOf(ApiRequest request)
+    {
+        if (request.Body.IsEmpty)
+        {
+            return string.Empty;
+        }
+
+        try
+        {
+            string secret = string.Empty;
+            foreach ((string name, GoJsonValue value) in JsonDecode.Object(request.Body.Span, "structs.ACLInitialTokenBootstrapRequest").Members)
+            {
+                secret = string.Equals(name, "BootstrapSecret", StringComparison.OrdinalIgnoreCase)
+                    ? JsonDecode.Text(value, "BootstrapSecret")
+                    : AclBody.PassOver(secret, name, value);
+            }
+
+            return secret.Length == 0 || Uuid.Parse(secret) is null
+                ? secret
+                : throw ApiRefusedException.BadRequest("Bad request: BootstrapSecret is not a valid UUID");
+        }
+        catch (GoJsonException error)
+        {
+            throw ApiRefusedException.BadRequest("Bad request: Request decoding failed: " + error.Message);
+        }
+    }
+
+    /// <returns>Zero where nobody has left word, or no number.</returns>
+    private static async ValueTask<ulong> ReadResetAsync(string? file, CancellationToken cancellationToken) =>
+        file is not null && File.Exists(file)
+        && ulong.TryParse((await File.ReadAllTextAsync(file, cancellationToken).ConfigureAwait(false)).Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out ulong index)
+            ? index
+            : 0;
+
+    private static (string Resource, string Access, string Segment) Question(GoJsonValue item)
+    {
+        (string Resource, string Access, string Segment) question = (string.Empty, string.Empty, string.Empty);
+        foreach ((string name, GoJsonValue value) in JsonDecode.Members(item, "[]", "structs.ACLAuthorizationRequest"))
+        {
+            switch (name.ToLowerInvariant())
+            {
+                case "resource":
+                    question.Resource = JsonDecode.Text(value, "ACLAuthorizationRequest.Resource");
+                    break;
+                case "access":
+                    question.Access = JsonDecode.Text(value, "ACLAuthorizationRequest.Access");
+                    break;
+                case "segment":
+                    question.Segment = JsonDecode.Text(value, "ACLAuthorizationRequest.Segment");
+                    break;
+                default:
+                    break;
+            }
+        }
+
+        return question;
+    }
+
+    private static AclResource ResourceOf(string text) =>
+        Enum.TryParse(text, ignoreCase: true, out AclResource resource) && string.Equals(text, resource.ToString(), StringComparison.OrdinalIgnoreCase)
+            ? resource
+            : throw ApiRefusedException.BadRequest($"Bad request: Invalid ACL resource requested: {GoText.Quote(text)}");
+
+    private static AclAccess AccessOf(string text) => text switch
+    {
+        "read" => AclAccess.Read,
+        "list" => AclAccess.List,
+        "write" => AclAccess.Write,
+        _ => throw ApiRefusedException.BadRequest($"Bad request: Invalid access level for the ACL authorization requested: {GoText.Quote(text)}"),
+    };
+}

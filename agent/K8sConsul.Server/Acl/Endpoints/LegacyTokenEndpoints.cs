@@ -1,0 +1,160 @@
+using System.Text;
+using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Contracts.GoJson;
+using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Reading;
+using K8sConsul.State;
+using K8sConsul.State.Acl;
+using K8sConsul.State.Commands;
+using K8sConsul.State.Radix;
+
+namespace K8sConsul.Server.Acl.Endpoints;
+
+/// <summary>
+/// The calls of before Consul 1.4: a token has a name, a type and rules of its own, and its secret is its ID. It is a token like others, and the
+/// newer calls show it too; one that they have changed is no longer shown here.
+/// </summary>
+public sealed class LegacyTokenEndpoints(StateReader reader, ICommandLog log, TimeProvider time)
+{
+    /// <summary>PUT: a new token, or another in place of the one with its ID.</summary>
+    internal ValueTask<ApiResponse> CreateAsync(ApiRequest request, CancellationToken cancellationToken) => SetAsync(request, Decode(request));
+
+    /// <summary>PUT: the same, but the ID must be given. A token that does not exist is made, as by Consul.</summary>
+    internal ValueTask<ApiResponse> UpdateAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        TokenRecord token = Decode(request);
+        return token.SecretId.Length > 0 ? SetAsync(request, token) : throw ApiRefusedException.BadRequest("ACL ID must be set");
+    }
+
+    /// <summary>PUT: another token with the same name, type and rules.</summary>
+    internal ValueTask<ApiResponse> CloneAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        TokenRecord original = Find(reader.Current, RequireId(request)) ?? throw new ApiRefusedException(403, AclDenial.Denied);
+        return SetAsync(request, new TokenRecord
+        {
+            AccessorId = string.Empty,
+            SecretId = string.Empty,
+            Description = original.Description,
+            LegacyType = original.LegacyType,
+            LegacyRules = original.LegacyRules,
+        });
+    }
+
+    /// <summary>PUT: also ends tokens that the newer calls have made. One that does not exist is no error.</summary>
+    internal async ValueTask<ApiResponse> DestroyAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        string id = RequireId(request);
+        if (id == TokenRecord.AnonymousSecret)
+        {
+            throw new ApiRefusedException(403, AclDenial.Denied + ": Cannot delete anonymous token");
+        }
+
+        return reader.Current.AclTokenBySecret(id) is { } token
+            ? await AclCall.DeleteAsync(log, request, CommandType.AclTokenDelete, token.AccessorId).ConfigureAwait(false)
+            : ApiResponse.Json(request, value: true);
+    }
+
+    /// <summary>GET: the token with this secret, as a list of one or none.</summary>
+    internal ValueTask<ApiResponse> InfoAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        string id = RequireId(request);
+        return reader.ReadAsync(
+            request,
+            (state, watches) => (state.Whole.AclTokens(watches).Index, Find(state.Whole, id)),
+            static token => token is null,
+            token => Render(request, token is null ? [] : [token]),
+            tellConsistency: false,
+            cancellationToken);
+    }
+
+    internal ValueTask<ApiResponse> ListAsync(ApiRequest request, CancellationToken cancellationToken) => reader.ReadAsync(
+        request,
+        (state, watches) =>
+        {
+            (ulong index, RadixRange<TokenRecord> tokens) = state.Whole.AclTokens(watches);
+            return (index, tokens.Where(IsShown).OrderBy(static token => token.SecretId, StringComparer.Ordinal).ToList());
+        },
+        tokens => Render(request, tokens),
+        tellConsistency: false,
+        cancellationToken);
+
+    /// <summary>GET: the rules of the token with this accessor in today's words, for a policy in their place.</summary>
+    internal ValueTask<ApiResponse> TranslateAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        TokenRecord? token = reader.Current.AclToken(AclCall.RequireId(request, "token")).Token;
+        return token is null || token.IsExpiredAt(time.GetUtcNow()) ? throw AclDenial.UnknownToken
+            : token.LegacyRules.Length == 0 ? throw ApiRefusedException.Failed("The specified token does not have any rules set")
+            : LegacyRules.TryTranslate(token.LegacyRules, out string rules, out string error) ? new(ApiResponse.Bytes(200, "text/plain; charset=utf-8", Encoding.UTF8.GetBytes(rules)))
+            : throw ApiRefusedException.Failed(error);
+    }
+
+    private async ValueTask<ApiResponse> SetAsync(ApiRequest request, TokenRecord token)
+    {
+        if (token.LegacyType is not (TokenRecord.ClientType or TokenRecord.ManagementType))
+        {
+            throw ApiRefusedException.Failed("Invalid ACL Type");
+        }
+
+        // Consul has built-in authorizers of these names.
+        if (token.SecretId is "allow" or "deny" or "manage")
+        {
+            throw new ApiRefusedException(403, AclDenial.Denied + ": Cannot modify root ACL");
+        }
+
+        TokenRecord? present = token.SecretId.Length > 0 ? reader.Current.AclTokenBySecret(token.SecretId) : null;
+        if (present is not null && (present.LegacyType.Length == 0 || present.Policies.Count > 0))
+        {
+            throw ApiRefusedException.Failed("Cannot use legacy endpoint to modify a non-legacy token");
+        }
+
+        if (!LegacyRules.TryParse(token.LegacyRules, out _, out string error))
+        {
+            throw ApiRefusedException.Failed("ACL rule compilation failed: " + error);
+        }
+
+        TokenRecord stored = AclContents.Hashed(token with
+        {
+            AccessorId = present?.AccessorId ?? Uuid.Create(),
+            SecretId = token.SecretId.Length > 0 ? token.SecretId : Uuid.Create(),
+            Policies = token.LegacyType == TokenRecord.ManagementType ? [AclReconciler.ToEverything] : [],
+        });
+        await AclCall.StoreAsync(log, stored).ConfigureAwait(false);
+        return ApiResponse.Json(request, json =>
+        {
+            json.BeginObject();
+            json.Name("ID"u8);
+            json.String(stored.SecretId);
+            json.EndObject();
+        });
+    }
+
+    private TokenRecord? Find(StateSnapshot state, string secret) => state.AclTokenBySecret(secret) is { } token && IsShown(token) ? token : null;
+
+    private bool IsShown(TokenRecord token) => token.LegacyType.Length > 0 && !token.IsExpiredAt(time.GetUtcNow());
+
+    private static ApiResponse Render(ApiRequest request, IReadOnlyList<TokenRecord> tokens) => ApiResponse.Json(request, json =>
+    {
+        json.BeginArray();
+        foreach (TokenRecord token in tokens)
+        {
+            AclJson.WriteLegacyToken(json, token);
+        }
+
+        json.EndArray();
+    });
+
+    private static string RequireId(ApiRequest request) => request.Argument.Length > 0 ? request.Argument : throw ApiRefusedException.BadRequest("Missing ACL");
+
+    private static TokenRecord Decode(ApiRequest request)
+    {
+        try
+        {
+            return AclBody.LegacyToken(request.Body.Span);
+        }
+        catch (GoJsonException error)
+        {
+            throw ApiRefusedException.BadRequest("Request decode failed: " + error.Message);
+        }
+    }
+}

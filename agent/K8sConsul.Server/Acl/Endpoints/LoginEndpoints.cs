@@ -1,0 +1,111 @@
+using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
+using K8sConsul.Contracts.GoJson;
+using K8sConsul.Server.Acl.Login;
+using K8sConsul.Server.Authorization;
+using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Reading;
+using K8sConsul.State;
+using K8sConsul.State.Acl;
+using K8sConsul.State.Commands;
+using K8sConsul.State.Records;
+
+namespace K8sConsul.Server.Acl.Endpoints;
+
+/// <summary><c>/v1/acl/login</c> and <c>logout</c>: a token for whom an auth method vouches, with what its binding rules give.</summary>
+public sealed class LoginEndpoints(StateReader reader, ICommandLog log, TokenAuthorizers authorizers, string datacenter, TimeProvider time)
+{
+    internal async ValueTask<ApiResponse> LoginAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        (string methodName, string bearer, StringMap? meta) = Decode(request);
+        AuthMethodRecord record = reader.Current.AclAuthMethod(methodName).Method ?? throw AclDenial.UnknownToken;
+        var method = AuthMethod.Of(record, time);
+        VerifiedIdentity identity = await method.VerifyAsync(bearer, cancellationToken).ConfigureAwait(false);
+
+        // The provider may take seconds. A method or a binding rule that was deleted meanwhile must not grant anything.
+        StateSnapshot state = reader.Current;
+        if (state.AclAuthMethod(methodName).Method?.CreateIndex != record.CreateIndex)
+        {
+            throw AclDenial.UnknownToken;
+        }
+
+        DateTimeOffset now = time.GetUtcNow();
+        TokenRecord token = Bind(state, method, identity, new TokenRecord
+        {
+            AccessorId = Uuid.Create(),
+            SecretId = Uuid.Create(),
+            Description = "token created via login" + (meta is { Count: > 0 } ? ": " + TextOf(meta) : string.Empty),
+            Local = record.TokenLocality != "global",
+            AuthMethod = record.Name,
+            CreateTime = now,
+            ExpirationTime = record.MaxTokenTtl > TimeSpan.Zero ? now + record.MaxTokenTtl : null,
+        });
+        if (token is { Policies: [], Roles: [], ServiceIdentities: [], NodeIdentities: [], TemplatedPolicies: [] })
+        {
+            throw new ApiRefusedException(403, AclDenial.Denied);
+        }
+
+        await AclCall.StoreAsync(log, AclContents.Hashed(token)).ConfigureAwait(false);
+        TokenRecord stored = reader.Current.AclToken(token.AccessorId).Token ?? token;
+        return ApiResponse.Json(request, json => AclJson.WriteToken(json, stored, stored.SecretId));
+    }
+
+    /// <summary>Only tokens that came by a login end this way.</summary>
+    internal ValueTask<ApiResponse> LogoutAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        TokenRecord token = (request.Token.Length == 0 ? null : authorizers.FindToken(reader.Current, request.Token)) ?? throw AclDenial.UnknownToken;
+        return token.AuthMethod.Length == 0
+            ? throw new ApiRefusedException(403, AclDenial.Denied)
+            : AclCall.DeleteAsync(log, request, CommandType.AclTokenDelete, token.AccessorId);
+    }
+
+    /// <summary>Every rule that matches adds something. One for a policy, role or template that does not exist adds nothing.</summary>
+    private TokenRecord Bind(StateSnapshot state, AuthMethod method, VerifiedIdentity identity, TokenRecord token)
+    {
+        foreach (BindingRuleRecord rule in state.AclBindingRules().Rules.Where(rule =>
+            string.Equals(rule.AuthMethod, token.AuthMethod, StringComparison.OrdinalIgnoreCase) && method.Matches(identity, rule.Selector)))
+        {
+            string name = method.Fill(identity, rule.BindName);
+            token = rule.BindType switch
+            {
+                "service" => token with { ServiceIdentities = [.. token.ServiceIdentities, new ServiceIdentity(name, [])] },
+                "node" => token with { NodeIdentities = [.. token.NodeIdentities, new NodeIdentity(name, datacenter)] },
+                BindingRuleRecord.TemplatedPolicyType when PolicyTemplate.Find(name) is not null =>
+                    token with { TemplatedPolicies = [.. token.TemplatedPolicies, new TemplatedPolicy(name, method.Fill(identity, rule.BindVariable), [])] },
+                "role" when state.AclRoleByName(name).Role is { } role => token with { Roles = [.. token.Roles, new AclLink(role.Id, role.Name)] },
+                BindingRuleRecord.PolicyType when state.AclPolicyByName(name).Policy is { } policy =>
+                    token with { Policies = [.. token.Policies, new AclLink(policy.Id, policy.Name)] },
+                _ => token,
+            };
+        }
+
+        return AclNames.Resolve(state, token, "token");
+    }
+
+    private static string TextOf(StringMap meta)
+    {
+        using var buffer = new PooledBuffer();
+        RecordJson.WriteMap(new GoJsonWriter(buffer, pretty: false), meta);
+        return System.Text.Encoding.UTF8.GetString(buffer.Span);
+    }
+
+    private static (string Method, string Bearer, StringMap? Meta) Decode(ApiRequest request) => AclCall.Decode(request, "Failed to decode request body", Read);
+
+    private static (string Method, string Bearer, StringMap? Meta) Read(ReadOnlySpan<byte> body)
+    {
+        (string Method, string Bearer, StringMap? Meta) login = (string.Empty, string.Empty, null);
+        foreach ((string name, GoJsonValue value) in JsonDecode.Object(body, "structs.ACLLoginParams").Members)
+        {
+            login = name.ToLowerInvariant() switch
+            {
+                "authmethod" => login with { Method = JsonDecode.Text(value, "ACLLoginParams.AuthMethod") },
+                "bearertoken" => login with { Bearer = JsonDecode.Text(value, "ACLLoginParams.BearerToken") },
+                "meta" => login with { Meta = JsonDecode.Map(value, "ACLLoginParams.Meta") },
+                _ => AclBody.PassOver(login, name, value),
+            };
+        }
+
+        return login;
+    }
+}

@@ -1,0 +1,270 @@
+using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Go;
+using K8sConsul.Server.Authorization;
+using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Dispatch;
+using K8sConsul.Server.Reading;
+using K8sConsul.State;
+using K8sConsul.State.Acl;
+using K8sConsul.State.Commands;
+using K8sConsul.State.Radix;
+
+namespace K8sConsul.Server.Acl.Endpoints;
+
+/// <summary><c>/v1/acl/token…</c></summary>
+public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAuthorizers authorizers, TimeProvider time)
+{
+    private const string CloneSuffix = "/clone";
+
+    private static readonly TimeSpan LifetimeMin = TimeSpan.FromMinutes(1);
+
+    internal ValueTask<ApiResponse> ListAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        string policy = request.Query["policy"];
+        string role = request.Query["role"];
+        string method = request.Query["authmethod"];
+        string service = request.Query["servicename"];
+        return reader.ReadAsync(
+            request,
+            (state, watches) =>
+            {
+                (ulong index, RadixRange<TokenRecord> tokens) = state.Whole.AclTokens(watches);
+                DateTimeOffset now = time.GetUtcNow();
+                return (index, tokens
+                    .Where(token => !token.IsExpiredAt(now) && RoleEndpoints.Has(token.Policies, policy) && RoleEndpoints.Has(token.Roles, role)
+                        && (method.Length == 0 || string.Equals(token.AuthMethod, method, StringComparison.OrdinalIgnoreCase)))
+                    .Where(token => service.Length == 0 || IsForService(token, service))
+                    .Select(token => AclNames.Present(state.Whole, token)).ToList());
+            },
+            tokens => ApiResponse.Json(request, json =>
+            {
+                json.BeginArray();
+                foreach (TokenRecord token in tokens)
+                {
+                    AclJson.WriteTokenListEntry(json, token, VisibleSecret(request, token));
+                }
+
+                json.EndArray();
+            }),
+            tellConsistency: false,
+            cancellationToken);
+    }
+
+    internal ValueTask<ApiResponse> ReadAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        string id = AclCall.RequireId(request, "token");
+        bool expands = request.Query.Has("expanded") && request.Query["expanded"] != "false";
+        return reader.ReadAsync(
+            request,
+            (state, watches) =>
+            {
+                (ulong index, TokenRecord? token) = state.Whole.AclToken(id, watches);
+                return (index, (State: state.Whole, Token: Good(state.Whole, token)));
+            },
+            static found => found.Token is null,
+            found => found.Token is not { } token ? AclDenial.NoSuchRecord() : ApiResponse.Json(request, expands
+                ? json => ExpandedTokenJson.Write(json, found.State, token, VisibleSecret(request, token), authorizers.Options)
+                : json => AclJson.WriteToken(json, token, VisibleSecret(request, token))),
+            tellConsistency: false,
+            cancellationToken);
+    }
+
+    internal ValueTask<ApiResponse> ReadSelfAsync(ApiRequest request, CancellationToken cancellationToken) => reader.ReadAsync(
+        request,
+        (state, watches) =>
+        {
+            TokenRecord? token = request.Token.Length == 0 ? null : Good(state.Whole, authorizers.FindToken(state.Whole, request.Token));
+            return (state.Whole.AclTokens(watches).Index, token);
+        },
+        token => token is null ? AclDenial.NoSuchRecord() : ApiResponse.Json(request, json => AclJson.WriteToken(json, token, token.SecretId)),
+        tellConsistency: false,
+        cancellationToken);
+
+    internal async ValueTask<ApiResponse> CreateAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        (TokenRecord token, TimeSpan lifetime) = Decode(request);
+        RequireHere(token);
+        RequireUuid(token.AccessorId, "AccessorID");
+        RequireUuid(token.SecretId, "SecretID");
+        StateSnapshot state = reader.Current;
+        RequireUnused(state, token.AccessorId, "AccessorID");
+        RequireUnused(state, token.SecretId, "SecretID");
+
+        if (token.AuthMethod.Length > 0)
+        {
+            throw ApiRefusedException.Failed("AuthMethod field is disallowed outside of Login");
+        }
+
+        DateTimeOffset now = time.GetUtcNow();
+        return await StoreAsync(request, token with
+        {
+            AccessorId = token.AccessorId.Length > 0 ? token.AccessorId : Uuid.Create(),
+            SecretId = token.SecretId.Length > 0 ? token.SecretId : Uuid.Create(),
+            CreateTime = now,
+            ExpirationTime = End(token.ExpirationTime, lifetime, now),
+        }).ConfigureAwait(false);
+    }
+
+    /// <summary>Replaces all that may change, the rules of before Consul 1.4 with nothing; <c>PUT …/clone</c> makes another token with the same rights.</summary>
+    internal async ValueTask<ApiResponse> UpdateAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        if (request.Argument.EndsWith(CloneSuffix, StringComparison.Ordinal))
+        {
+            return await CloneAsync(request, request.Argument[..^CloneSuffix.Length]).ConfigureAwait(false);
+        }
+
+        string id = AclCall.RequireId(request, "token");
+        (TokenRecord token, TimeSpan lifetime) = Decode(request);
+        if (token.AccessorId.Length > 0 && !string.Equals(token.AccessorId, id, StringComparison.OrdinalIgnoreCase))
+        {
+            throw ApiRefusedException.BadRequest("Bad request: Token Accessor ID in URL and payload do not match");
+        }
+
+        RequireHere(reader.Current.AclToken(id).Token);
+        TokenRecord present = Good(reader.Current, reader.Current.AclToken(id).Token) ?? throw ApiRefusedException.Failed($"Cannot find token {GoText.Quote(id)}");
+        string? wrong =
+            token.SecretId.Length > 0 && !string.Equals(token.SecretId, present.SecretId, StringComparison.Ordinal) ? "Changing a tokens SecretID is not permitted"
+            : token.Local != present.Local ? $"cannot toggle local mode of {id}"
+            : token.AuthMethod.Length > 0 && !string.Equals(token.AuthMethod, present.AuthMethod, StringComparison.Ordinal) ? $"Cannot change AuthMethod of {id}"
+            : lifetime != TimeSpan.Zero || (token.ExpirationTime is { } end && !IsSameSecond(end, present.ExpirationTime)) ? "Cannot change expiration time of " + id
+            : null;
+        return wrong is not null
+            ? throw ApiRefusedException.Failed(wrong)
+            : await StoreAsync(request, token with
+            {
+                AccessorId = present.AccessorId,
+                SecretId = present.SecretId,
+                AuthMethod = present.AuthMethod,
+                CreateTime = present.CreateTime,
+                ExpirationTime = present.ExpirationTime,
+            }).ConfigureAwait(false);
+    }
+
+    internal async ValueTask<ApiResponse> DeleteAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        string id = AclCall.RequireId(request, "token");
+        if (id == TokenRecord.AnonymousAccessor)
+        {
+            throw ApiRefusedException.Failed("Delete operation not permitted on the anonymous token");
+        }
+
+        RequireHere(reader.Current.AclToken(id).Token);
+        return string.Equals(id, request.Authorizer.AccessorId, StringComparison.OrdinalIgnoreCase)
+            ? throw ApiRefusedException.Failed("Deletion of the request's authorization token is not permitted")
+            : await AclCall.DeleteAsync(log, request, CommandType.AclTokenDelete, id).ConfigureAwait(false);
+    }
+
+    private async ValueTask<ApiResponse> CloneAsync(ApiRequest request, string id)
+    {
+        RequireHere(reader.Current.AclToken(id).Token);
+        TokenRecord original = Good(reader.Current, reader.Current.AclToken(id).Token) ?? throw AclDenial.UnknownToken;
+        string? wrong =
+            original.AuthMethod.Length > 0 ? "Cannot clone a token created from an auth method"
+            : original.LegacyRules.Length > 0 ? "Cannot clone a legacy ACL with this endpoint"
+            : null;
+        if (wrong is not null)
+        {
+            throw ApiRefusedException.Failed(wrong);
+        }
+
+        TokenRecord wanted = Decode(request).Token;
+        return await StoreAsync(request, original with
+        {
+            AccessorId = Uuid.Create(),
+            SecretId = Uuid.Create(),
+            Description = wanted.Description.Length > 0 ? wanted.Description : original.Description,
+            LegacyType = string.Empty,
+            CreateTime = time.GetUtcNow(),
+        }).ConfigureAwait(false);
+    }
+
+    /// <summary>A token that counts everywhere is the primary datacenter's to change, and so is one that is not known here.</summary>
+    /// <exception cref="OtherDatacenterException">That is another one.</exception>
+    private void RequireHere(TokenRecord? token)
+    {
+        AclOptions options = authorizers.Options;
+        if (options.HasPrimaryElsewhere && token is not { Local: true })
+        {
+            throw new OtherDatacenterException(options.PrimaryDatacenter);
+        }
+
+        if (options is { HasPrimaryElsewhere: true, ReplicatesTokens: false })
+        {
+            throw ApiRefusedException.Failed("Local tokens are disabled");
+        }
+    }
+
+    private async ValueTask<ApiResponse> StoreAsync(ApiRequest request, TokenRecord token)
+    {
+        StateSnapshot state = reader.Current;
+        TokenRecord resolved = AclNames.ResolveRoles(state, AclNames.Resolve(state, token, "token"));
+        await AclCall.StoreAsync(log, AclContents.Hashed(resolved)).ConfigureAwait(false);
+        TokenRecord stored = reader.Current.AclToken(token.AccessorId).Token ?? throw ApiRefusedException.Failed($"Cannot find token {GoText.Quote(token.AccessorId)}");
+        return ApiResponse.Json(request, json => AclJson.WriteToken(json, stored, stored.SecretId));
+    }
+
+    /// <summary>With links as they are now; null when it has expired.</summary>
+    private TokenRecord? Good(StateSnapshot state, TokenRecord? token) =>
+        token is null || token.IsExpiredAt(time.GetUtcNow()) ? null : AclNames.Present(state, token);
+
+    /// <summary>Only callers that could create any token see secrets.</summary>
+    private static string VisibleSecret(ApiRequest request, TokenRecord token) =>
+        request.Authorizer.May(AclAccess.Write, AclResource.Acl) ? token.SecretId : AclJson.HiddenSecret;
+
+    private static bool IsForService(TokenRecord token, string service) => token.ServiceIdentities
+        .Select(static identity => identity.ServiceName)
+        .Concat(from policy in token.TemplatedPolicies where policy.TemplateName == PolicyTemplate.Service select policy.Variable)
+        .Contains(service, StringComparer.OrdinalIgnoreCase);
+
+    private static DateTimeOffset? End(DateTimeOffset? end, TimeSpan lifetime, DateTimeOffset now)
+    {
+        if (lifetime < TimeSpan.Zero)
+        {
+            throw ApiRefusedException.Failed($"Token Expiration TTL '{GoDuration.Format(lifetime)}' should be > 0");
+        }
+
+        if (lifetime > TimeSpan.Zero && end is not null)
+        {
+            throw ApiRefusedException.Failed("Token Expiration TTL and Expiration Time cannot both be set");
+        }
+
+        DateTimeOffset? wanted = lifetime > TimeSpan.Zero ? now + lifetime : end;
+        if (wanted is null)
+        {
+            return null;
+        }
+
+        TimeSpan left = wanted.Value - now;
+        return left <= TimeSpan.Zero ? throw ApiRefusedException.Failed("ExpirationTime cannot be before CreateTime")
+            : left < LifetimeMin ? throw ApiRefusedException.Failed($"ExpirationTime cannot be less than {GoDuration.Format(LifetimeMin)} in the future (was {GoDuration.Format(left)})")
+            : wanted;
+    }
+
+    private static void RequireUuid(string text, string field)
+    {
+        if (text.Length > 0 && Uuid.Parse(text) is not null)
+        {
+            throw ApiRefusedException.Failed($"Invalid Token: {field} is not a valid UUID");
+        }
+    }
+
+    /// <summary>A secret that is another token's accessor would be shown to all who may list tokens.</summary>
+    private static void RequireUnused(StateSnapshot state, string id, string field)
+    {
+        if (id.Length > 0 && (state.AclToken(id).Token ?? state.AclTokenBySecret(id)) is not null)
+        {
+            throw ApiRefusedException.Failed($"Invalid Token: {field} is already in use");
+        }
+    }
+
+    /// <summary>Clients send a time back with fewer digits than it has.</summary>
+    private static bool IsSameSecond(DateTimeOffset left, DateTimeOffset? right) => right is { } other && (left - other).Duration() < TimeSpan.FromSeconds(1);
+
+    /// <exception cref="ApiRefusedException">400: it cannot be read; 500: it has rules of its own, which only the calls of before Consul 1.4 give a token.</exception>
+    private static TokenInput Decode(ApiRequest request)
+    {
+        TokenInput input = AclCall.Decode(request, "Token decoding failed", AclBody.Token);
+        return input.Token.LegacyRules.Length > 0 ? throw ApiRefusedException.Failed("Rules cannot be specified for this token") : input;
+    }
+}

@@ -1,0 +1,87 @@
+using K8sConsul.Acl;
+using K8sConsul.Api.Json;
+using K8sConsul.Contracts.GoJson;
+
+namespace K8sConsul.Server.Authorization;
+
+/// <summary>A token's rules as a server sends them to client agents and other datacenters.</summary>
+/// <remarks>
+/// Older agents read only <c>AccessorID</c> and <c>Rules</c>, and fail on a resource that they do not know. So rules for later resources
+/// travel in <c>LaterRules</c>, and <c>SetSizes</c> says how <c>Rules</c> splits into policies.
+/// </remarks>
+/// <param name="AccessorId">The token's.</param>
+/// <param name="RuleSets">Those that apply in the receiver's datacenter.</param>
+/// <param name="ExpiresIn">Relative, since clocks differ; null for never.</param>
+internal sealed record ResolvedToken(string AccessorId, IReadOnlyList<RuleSet> RuleSets, TimeSpan? ExpiresIn)
+{
+    public static ResolvedToken Read(GoJsonValue body)
+    {
+        AclRule[] rules = ReadRules(body["Rules"]);
+        var sets = new List<RuleSet>();
+        int start = 0;
+        foreach (GoJsonValue size in body["SetSizes"].Items)
+        {
+            int end = start + JsonDecode.Int(size, "SetSizes");
+            sets.Add(new RuleSet(rules[start..end]));
+            start = end;
+        }
+
+        sets.Add(new RuleSet([.. rules[start..], .. ReadRules(body["LaterRules"]).Where(static rule => Enum.IsDefined(rule.Resource))]));
+        GoJsonValue expiresIn = body["ExpiresInMs"];
+        return new ResolvedToken(
+            body["AccessorID"].Text, sets, expiresIn.IsNull ? null : TimeSpan.FromMilliseconds(JsonDecode.Float(expiresIn, "ExpiresInMs")));
+    }
+
+    public void Write(GoJsonWriter json)
+    {
+        json.BeginObject();
+        json.Name("AccessorID"u8);
+        json.String(AccessorId);
+        json.Name("Rules"u8);
+        WriteRules(json, RuleSets.SelectMany(static set => set.Rules).Where(IsKnownToAll));
+        json.Name("LaterRules"u8);
+        WriteRules(json, RuleSets.SelectMany(static set => set.Rules).Where(static rule => !IsKnownToAll(rule)));
+        json.Name("SetSizes"u8);
+        json.BeginArray();
+        foreach (RuleSet set in RuleSets)
+        {
+            json.Number(set.Rules.Count(IsKnownToAll));
+        }
+
+        json.EndArray();
+        if (ExpiresIn is { } left)
+        {
+            json.Name("ExpiresInMs"u8);
+            json.Number((long)left.TotalMilliseconds);
+        }
+
+        json.EndObject();
+    }
+
+    private static bool IsKnownToAll(AclRule rule) => rule.Resource <= AclResource.Session;
+
+    private static AclRule[] ReadRules(GoJsonValue rules) =>
+    [
+        .. rules.Items.Select(static rule => new AclRule(
+            (AclResource)JsonDecode.Int(rule.Items[0], "resource"),
+            rule.Items[1].Bool,
+            rule.Items[2].Text,
+            (AclAccess)JsonDecode.Int(rule.Items[3], "access"))),
+    ];
+
+    private static void WriteRules(GoJsonWriter json, IEnumerable<AclRule> rules)
+    {
+        json.BeginArray();
+        foreach (AclRule rule in rules)
+        {
+            json.BeginArray();
+            json.Number((int)rule.Resource);
+            json.Bool(rule.IsPrefix);
+            json.String(rule.Name);
+            json.Number((int)rule.Access);
+            json.EndArray();
+        }
+
+        json.EndArray();
+    }
+}

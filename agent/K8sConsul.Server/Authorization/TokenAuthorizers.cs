@@ -1,0 +1,143 @@
+using System.Runtime.CompilerServices;
+using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Api.Tokens;
+using K8sConsul.State;
+using K8sConsul.State.Acl;
+using K8sConsul.State.Watching;
+
+namespace K8sConsul.Server.Authorization;
+
+/// <summary>Resolves tokens from this server's state and, in a secondary datacenter, at the primary.</summary>
+public sealed class TokenAuthorizers(AclOptions options, StateStore store, string datacenter, TimeProvider time) : ITokenResolver
+{
+    private readonly TokenGrants _grants = new(datacenter);
+
+    /// <summary>The anonymous token before it is known: only the default policy.</summary>
+    private readonly Authorizer _default = new([], options.AllowsByDefault, TokenRecord.AnonymousAccessor);
+
+    private volatile Cache _cache = new(default, []);
+
+    public AclOptions Options => options;
+
+    public bool IsEnabled => options.IsEnabled;
+
+    /// <summary>What the primary datacenter says about tokens that are not in the state here; null in the primary itself.</summary>
+    public AclCache? Primary { get; set; }
+
+    /// <summary>Resolves a token without waiting for the primary datacenter.</summary>
+    /// <param name="secret">Empty for the anonymous token, which always resolves.</param>
+    /// <returns>Null when no token has the secret, or it has expired.</returns>
+    /// <exception cref="ApiRefusedException">One of its policies cannot be read.</exception>
+    public Authorizer? Find(string secret) => FindCurrent(secret) ?? (secret.Length == 0 ? Primary?.LastKnown(secret) ?? _default : null);
+
+    public ValueTask<Authorizer?> ResolveAsync(string secret, CancellationToken cancellationToken) =>
+        FindCurrent(secret) is { } authorizer ? new(authorizer) : FindAtPrimaryAsync(secret, cancellationToken);
+
+    public async Task WaitForChangeAsync(string secret, Authorizer? known, CancellationToken cancellationToken)
+    {
+        while (!cancellationToken.IsCancellationRequested)
+        {
+            // Watch first, then compare: a change in between fires the watch.
+            using var watches = new WatchSet();
+            StateSnapshot state = store.Current;
+            state.WatchRestore(watches);
+            TokenRecord? token = FindToken(state, secret, watches);
+            if (token is not null)
+            {
+                _ = TokenGrants.Linked(state, token, watches);
+            }
+
+            if (!await this.IsUnchangedAsync(secret, known, cancellationToken).ConfigureAwait(false))
+            {
+                return;
+            }
+
+            TimeSpan? validFor = token is null ? Primary?.ValidFor(secret) : token.ExpirationTime - time.GetUtcNow();
+            TimeSpan timeout = validFor is { } left ? AclCache.RecheckDelay(left) : Timeout.InfiniteTimeSpan;
+            await watches.Signalled.WaitAsync(timeout, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <returns>Null when no token has the secret, and in the primary datacenter itself, which has all tokens in its state.</returns>
+    public async ValueTask<Authorizer?> FindAtPrimaryAsync(string secret, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return Primary is null ? null : await Primary.ResolveAsync(secret, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ApiRefusedException) when (secret.Length == 0)
+        {
+            // A datacenter that has not reached its primary yet still serves requests without a token.
+            return _default;
+        }
+    }
+
+    /// <summary>The time until a token that has just resolved expires; null for never.</summary>
+    public TimeSpan? ExpiresIn(string secret) =>
+        store.Current.AclTokenBySecret(secret) is { } token ? token.ExpirationTime - time.GetUtcNow() : Primary?.ExpiresIn(secret);
+
+    /// <summary>Only the own datacenter knows the token: elsewhere its bearer is one without a token.</summary>
+    public bool IsLocal(string secret) =>
+        options.IsEnabled && secret.Length > 0 && store.Current.AclTokenBySecret(secret) is { Local: true };
+
+    /// <summary>The token of a secret, unless it has expired.</summary>
+    public TokenRecord? FindToken(StateSnapshot state, string secret, WatchSet? watches = null)
+    {
+        TokenRecord? token = state.AclTokenBySecret(secret.Length == 0 ? TokenRecord.AnonymousSecret : secret, watches);
+        return token is null || token.IsExpiredAt(time.GetUtcNow()) ? null : token;
+    }
+
+    /// <returns>Null when the token is unknown, or the primary datacenter must be asked.</returns>
+    internal Authorizer? FindCurrent(string secret)
+    {
+        if (!options.IsEnabled)
+        {
+            return Authorizer.Unlimited;
+        }
+
+        StateSnapshot state = store.Current;
+        if (FindToken(state, secret) is { } token)
+        {
+            return AuthorityOf(state, token);
+        }
+
+        // The configured management token works on each server that has it: while ACLs are being enabled, the leader may not have it yet.
+        return Secrets.Match(secret, options.InitialManagement) ? Authorizer.Management
+            : Primary is { } primary ? primary.Recall(secret)
+            : secret.Length == 0 ? _default
+            : null;
+    }
+
+    /// <summary>Resolves a stored token for an agent of <paramref name="target"/>.</summary>
+    /// <returns>Null when this server's state has no such token.</returns>
+    /// <exception cref="ApiRefusedException">403: it is a local token, and the agent is in another datacenter.</exception>
+    internal ResolvedToken? ResolveFor(string secret, string target)
+    {
+        StateSnapshot state = store.Current;
+        return FindToken(state, secret) is not { } token ? null
+            : token.Local && !string.Equals(target, datacenter, StringComparison.Ordinal) ? throw AclDenial.UnknownToken
+            : new ResolvedToken(token.AccessorId, _grants.Of(state, token, target), token.ExpirationTime - time.GetUtcNow());
+    }
+
+    private Authorizer AuthorityOf(StateSnapshot state, TokenRecord token)
+    {
+        Cache cache = _cache;
+        if (cache.Version != state.AclGrantsVersion)
+        {
+            _cache = cache = new Cache(state.AclGrantsVersion, []);
+        }
+
+        if (cache.Tokens.TryGetValue(token, out Authorizer? known))
+        {
+            return known;
+        }
+
+        // The replica decides from now on. What the primary said earlier must not come back when the token is deleted.
+        Primary?.Forget(token.SecretId);
+        return cache.Tokens.GetOrAdd(token, new Authorizer(_grants.Of(state, token, datacenter), options.AllowsByDefault, token.AccessorId));
+    }
+
+    /// <summary>Valid for one version of the policies and roles. An entry is collected with its token record.</summary>
+    private sealed record Cache((int Restores, ulong Index) Version, ConditionalWeakTable<TokenRecord, Authorizer> Tokens);
+}

@@ -1,0 +1,16 @@
+using K8sConsul.Metrics;
+
+namespace K8sConsul.Server.Autopilot;
+
+/// <summary><c>autopilot.*</c>, told by the leader at each look.</summary>
+public sealed class AutopilotMetrics(MetricsRegistry registry)
+{
+    private readonly Gauge _healthy = registry.Gauge("autopilot.healthy");
+    private readonly Gauge _failureTolerance = registry.Gauge("autopilot.failure_tolerance");
+
+    public void Tell(ClusterHealth health)
+    {
+        _healthy.Set(health.IsHealthy ? 1 : 0);
+        _failureTolerance.Set(health.FailureTolerance);
+    }
+}

@@ -1,0 +1,333 @@
+using System.Net;
+using K8sConsul.Api;
+using K8sConsul.Api.Filtering;
+using K8sConsul.Api.Json;
+using K8sConsul.Contracts.GoJson;
+using K8sConsul.Server.Datacenters;
+using K8sConsul.Server.Reading;
+using K8sConsul.Server.Telemetry;
+using K8sConsul.State.Commands;
+using K8sConsul.State.Radix;
+using K8sConsul.State.Records;
+
+namespace K8sConsul.Server.Catalog;
+
+/// <summary><c>/v1/catalog/…</c></summary>
+public sealed class CatalogEndpoints(
+    StateReader reader, ResponseCache repeated, CatalogWriter writer, IDatacenters datacenters, string datacenter, ServerMetrics metrics)
+{
+    /// <summary>Followed by an IP address: who has it. For the reverse look-ups of clients' DNS; the HTTP port does not serve it.</summary>
+    public const string AddressOwnerPath = "/v1/internal/address-owner/";
+
+    internal async ValueTask<ApiResponse> RegisterAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        RegisterCommand command;
+        try
+        {
+            command = RegisterBody.Decode(request.Body.Span, datacenter);
+        }
+        catch (GoJsonException error)
+        {
+            throw RegisterBody.Refused(error);
+        }
+
+        RegisterBody.Validate(command);
+        return await WriteAsync(request, command, authorizer => authorizer.Register(command), cancellationToken).ConfigureAwait(false);
+    }
+
+    internal async ValueTask<ApiResponse> DeregisterAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        DeregisterCommand command;
+        try
+        {
+            command = RegisterBody.DecodeDeregister(request.Body.Span, datacenter);
+        }
+        catch (GoJsonException error)
+        {
+            throw RegisterBody.Refused(error);
+        }
+
+        if (command.Node.Length == 0)
+        {
+            throw ApiRefusedException.Failed("Must provide node");
+        }
+
+        return await WriteAsync(request, command, authorizer => authorizer.Deregister(command), cancellationToken).ConfigureAwait(false);
+    }
+
+    private async ValueTask<ApiResponse> WriteAsync(
+        ApiRequest request, StateCommand command, Action<CatalogAuthorizer> authorize, CancellationToken cancellationToken)
+    {
+        CommandResult result = await writer.WriteAsync(request.Authorizer, command, Authorize, cancellationToken).ConfigureAwait(false);
+        return result.Refused is { } reason ? ApiResponse.Text(500, reason) : ApiResponse.Json(request, value: true);
+
+        IReadOnlyList<TxnError> Authorize(CatalogAuthorizer authorizer)
+        {
+            authorize(authorizer);
+            return [];
+        }
+    }
+
+    internal ValueTask<ApiResponse> DatacentersAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        _ = ReadOptions.ParseConsistency(request.Query);
+        return ValueTask.FromResult(ApiResponse.Json(request, json => RecordJson.WriteTexts(json, datacenters.Names)));
+    }
+
+    internal ValueTask<ApiResponse> NodesAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        Predicate<NodeRecord>? keep = FilterSchemas.Bind(FilterSchemas.Node, request);
+        IReadOnlyList<(string, string)> meta = NodeMetaFilter.Parse(request);
+        string? near = NearSorting.Source(request);
+        return reader.ReadAsync(
+            request,
+            (state, watches) =>
+            {
+                (ulong index, RadixRange<NodeRecord> nodes) = state.NodeList(watches);
+                var found = new List<NodeRecord>();
+                foreach (NodeRecord node in nodes)
+                {
+                    if (NodeMetaFilter.Matches(node, meta) && (keep is null || keep(node)))
+                    {
+                        found.Add(node);
+                    }
+                }
+
+                return (index, NearSorting.Sort(state.Whole, near, found, n => n.Node));
+            },
+            nodes => ApiResponse.Json(request, json => RecordJson.WriteList(json, WanAddresses.For(request, nodes, WanAddresses.Of), RecordJson.WriteNode)),
+            tellConsistency: true,
+            cancellationToken);
+    }
+
+    internal ValueTask<ApiResponse> ServicesAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        Predicate<CatalogRow>? keep = FilterSchemas.Bind(FilterSchemas.Catalog, request);
+        IReadOnlyList<(string, string)> meta = NodeMetaFilter.Parse(request);
+        return reader.ReadAsync(
+            request,
+            (state, watches) =>
+            {
+                (ulong index, RadixRange<ServiceRecord> services) = meta.Count == 0 && keep is null
+                    ? state.ServiceList(watches)
+                    : state.ServiceListByNodeMeta(watches);
+                var tags = new SortedDictionary<string, SortedSet<string>>(StringComparer.Ordinal);
+                foreach (ServiceRecord service in services)
+                {
+                    if (meta.Count > 0 && (state.Whole.Node(service.Node) is not { } node || !NodeMetaFilter.Matches(node, meta)))
+                    {
+                        continue;
+                    }
+
+                    // A filter must not reveal anything about a node that the token may not read.
+                    if (keep is not null && !keep(new(state.SeesNode(service.Node) ? state.Whole.Node(service.Node)! : NodeRecord.Empty, service)))
+                    {
+                        continue;
+                    }
+
+                    if (!tags.TryGetValue(service.Service, out SortedSet<string>? union))
+                    {
+                        tags.Add(service.Service, union = new SortedSet<string>(StringComparer.Ordinal));
+                    }
+
+                    union.UnionWith(service.Tags);
+                }
+
+                return (index, tags);
+            },
+            services => ApiResponse.Json(request, json =>
+            {
+                json.BeginObject();
+                foreach ((string name, SortedSet<string> tags) in services)
+                {
+                    json.Name(name);
+                    RecordJson.WriteTexts(json, [.. tags]);
+                }
+
+                json.EndObject();
+            }),
+            tellConsistency: true,
+            cancellationToken);
+    }
+
+    internal async ValueTask<ApiResponse> ServiceAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        string name = request.RequireArgument("Missing service name");
+        string[] tags = [.. request.Query.All("tag")];
+        if (repeated.Find(request) is { } known)
+        {
+            metrics.CatalogService.Answered(name, tags, isFound: true);
+            return known;
+        }
+
+        ApiResponse answer = await ListInstancesAsync(
+            request, tags, (state, watches) => state.ServiceInstances(name, watches), metrics.CatalogService, cancellationToken).ConfigureAwait(false);
+        repeated.Add(request, answer);
+        return answer;
+    }
+
+    internal ValueTask<ApiResponse> ConnectAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        string name = request.RequireArgument("Missing service name");
+        // A proxy carries its own tags, so that Consul does not look at ?tag here.
+        return ListInstancesAsync(request, tags: [], (state, watches) => state.ConnectInstances(name, watches), metrics.CatalogConnect, cancellationToken);
+    }
+
+    private ValueTask<ApiResponse> ListInstancesAsync(
+        ApiRequest request, string[] tags, StateQuery<IEnumerable<ServiceRecord>> query, ServiceQueryMetrics counters, CancellationToken cancellationToken)
+    {
+        Predicate<CatalogRow>? keep = FilterSchemas.Bind(FilterSchemas.Catalog, request);
+        IReadOnlyList<(string, string)> meta = NodeMetaFilter.Parse(request);
+        string? near = NearSorting.Source(request);
+        return reader.ReadAsync(
+            request,
+            (state, watches) =>
+            {
+                (ulong index, IEnumerable<ServiceRecord> services) = query(state, watches);
+                CentralConfig? central = CentralConfig.IfRequested(request, state.Whole, watches, ref index);
+                var rows = new List<CatalogRow>();
+                foreach (ServiceRecord service in services)
+                {
+                    NodeRecord node = state.Whole.Node(service.Node)!;
+                    var row = new CatalogRow(node, central?.Merge(service) ?? service);
+                    if (Tags.All(service, tags) && NodeMetaFilter.Matches(node, meta) && (keep is null || keep(row)))
+                    {
+                        rows.Add(row);
+                    }
+                }
+
+                return (index, NearSorting.Sort(state.Whole, near, rows, r => r.Node.Node));
+            },
+            rows => rows.Count == 0,
+            rows =>
+            {
+                counters.Answered(request.Argument, tags, isFound: rows.Count > 0);
+                IReadOnlyList<CatalogRow> shown = WanAddresses.For(
+                    request, rows, static row => new CatalogRow(WanAddresses.Of(row.Node), WanAddresses.Of(row.Service)));
+                return ApiResponse.Json(request, json => RecordJson.WriteList(json, shown, static (j, r) => RecordJson.WriteCatalogService(j, r.Node, r.Service)));
+            },
+            tellConsistency: true,
+            cancellationToken);
+    }
+
+    internal ValueTask<ApiResponse> NodeAsync(ApiRequest request, CancellationToken cancellationToken) =>
+        ListNodeAsync(
+            request,
+            (json, node, services) =>
+            {
+                if (node is null)
+                {
+                    json.Null();
+                    return;
+                }
+
+                json.BeginObject();
+                json.Name("Node"u8);
+                RecordJson.WriteNode(json, node);
+                json.Name("Services"u8);
+                json.BeginObject();
+                foreach (ServiceRecord service in (services ?? []).OrderBy(s => s.Id, StringComparer.Ordinal))
+                {
+                    json.Name(service.Id);
+                    RecordJson.WriteNodeService(json, service);
+                }
+
+                json.EndObject();
+                json.EndObject();
+            },
+            cancellationToken);
+
+    internal ValueTask<ApiResponse> NodeServicesAsync(ApiRequest request, CancellationToken cancellationToken) =>
+        ListNodeAsync(
+            request,
+            (json, node, services) =>
+            {
+                json.BeginObject();
+                json.Name("Node"u8);
+                if (node is null)
+                {
+                    json.Null();
+                }
+                else
+                {
+                    RecordJson.WriteNode(json, node);
+                }
+
+                json.Name("Services"u8);
+                if (services is null)
+                {
+                    json.Null();
+                }
+                else
+                {
+                    RecordJson.WriteList(json, services, static (j, s) => RecordJson.WriteNodeService(j, s));
+                }
+
+                json.EndObject();
+            },
+            cancellationToken);
+
+    private ValueTask<ApiResponse> ListNodeAsync(
+        ApiRequest request, Action<GoJsonWriter, NodeRecord?, List<ServiceRecord>?> write, CancellationToken cancellationToken)
+    {
+        string name = request.RequireArgument("Missing node name");
+        Predicate<ServiceRecord>? keep = FilterSchemas.Bind(FilterSchemas.Service, request);
+        ulong knownIndex = ReadOptions.Parse(request).MinIndex;
+        return reader.ReadAsync(
+            request,
+            (state, watches) =>
+            {
+                (ulong index, NodeRecord? node, RadixRange<ServiceRecord> services) = state.NodeServices(name, watches);
+                if (node is null)
+                {
+                    // Consul tells 1 as the index of an absent node: who comes back with it knows that the node is absent, and waits
+                    // for it. Any other index may be of a time when the node existed.
+                    return (knownIndex <= 1 ? 1 : index, (Node: null, Services: null));
+                }
+
+                if (request.WantsWanAddresses)
+                {
+                    node = WanAddresses.Of(node);
+                }
+
+                // A node without services has none, one without any that match has an empty list.
+                List<ServiceRecord>? kept = services.IsEmpty ? null : [];
+                CentralConfig? central = CentralConfig.IfRequested(request, state.Whole, watches, ref index);
+                foreach (ServiceRecord service in central is null ? services : services.Select(central.Merge))
+                {
+                    if (keep is null || keep(service))
+                    {
+                        kept!.Add(request.WantsWanAddresses ? WanAddresses.Of(service) : service);
+                    }
+                }
+
+                return (index, (Node: (NodeRecord?)node, Services: kept));
+            },
+            found => found.Node is null,
+            found => ApiResponse.Json(request, json => write(json, found.Node, found.Services)),
+            tellConsistency: true,
+            cancellationToken);
+    }
+
+    /// <summary>Answers <c>{"Node":"name"}</c>, <c>{"Service":"name"}</c>, or <c>{}</c> when nobody has the address.</summary>
+    internal ValueTask<ApiResponse> AddressOwnerAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        if (!IPAddress.TryParse(request.Argument, out IPAddress? address))
+        {
+            throw ApiRefusedException.BadRequest("Invalid address");
+        }
+
+        (string Name, bool IsService)? owner = new StateView(reader.Current, request.Authorizer).OwnerOfAddress(address);
+        return ValueTask.FromResult(ApiResponse.Json(request, json =>
+        {
+            json.BeginObject();
+            if (owner is { } found)
+            {
+                json.Name(found.IsService ? "Service"u8 : "Node"u8);
+                json.String(found.Name);
+            }
+
+            json.EndObject();
+        }));
+    }
+}

@@ -1,0 +1,100 @@
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
+using K8sConsul.Contracts.GoJson;
+using K8sConsul.Server.Dispatch;
+using K8sConsul.State.Commands;
+using K8sConsul.State.Records;
+
+namespace K8sConsul.Server.Catalog;
+
+/// <summary>The bodies of <c>/v1/catalog/register</c> and <c>/v1/catalog/deregister</c>.</summary>
+internal static class RegisterBody
+{
+    private const string UnknownNamespace = "json: unknown field \"Namespace\"";
+
+    /// <exception cref="GoJsonException">In the words of Go's decoder.</exception>
+    public static RegisterCommand Decode(ReadOnlySpan<byte> body, string datacenter)
+    {
+        RegisterRequest request = ApiFields.ReadRegisterRequest(JsonDecode.Object(body, "structs.RegisterRequest"), JsonPlace.Root);
+        RequireDatacenter(request.Datacenter, datacenter);
+        RegisterCommand command = (request with { Datacenter = datacenter }).ToCommand();
+        return command with
+        {
+            Service = command.Service is { } service ? Complete(service, request.PeerName) : null,
+            Checks = [.. command.Checks.Select(check => Complete(check, request.PeerName))],
+        };
+    }
+
+    /// <summary>The answer to a body that is none. Of the fields that are not known, one belongs to Consul Enterprise.</summary>
+    public static ApiRefusedException Refused(GoJsonException error) => ApiRefusedException.BadRequest(
+        "Request decode failed: " + error.Message
+        + (error.Message == UnknownNamespace ? " - Namespaces are a Consul Enterprise feature" : string.Empty));
+
+    /// <exception cref="ApiRefusedException">500 in Consul's words.</exception>
+    public static void Validate(RegisterCommand command)
+    {
+        string? refused = CatalogRules.Node(command.Node, mayLackAddress: command.SkipNodeUpdate)
+            ?? (command.Service is { } service ? CatalogRules.Service(service) : null)
+            ?? CatalogRules.Storable(command);
+        if (refused is not null)
+        {
+            throw ApiRefusedException.Failed(refused);
+        }
+    }
+
+    /// <param name="datacenter">The own one.</param>
+    /// <exception cref="OtherDatacenterException">The body names another one.</exception>
+    public static DeregisterCommand DecodeDeregister(ReadOnlySpan<byte> body, string datacenter)
+    {
+        var command = new DeregisterCommand(string.Empty, string.Empty, string.Empty);
+        string wanted = string.Empty;
+        foreach ((string name, GoJsonValue value) in JsonDecode.Object(body, "struct { Address string; *structs.Alias }").Members)
+        {
+            switch (name.ToLowerInvariant())
+            {
+                case "node":
+                    command = command with { Node = JsonDecode.Text(value, ".Node") };
+                    break;
+                case "serviceid":
+                    command = command with { ServiceId = JsonDecode.Text(value, ".ServiceID") };
+                    break;
+                case "checkid":
+                    command = command with { CheckId = JsonDecode.Text(value, ".CheckID", "types.CheckID") };
+                    break;
+                case "datacenter":
+                    wanted = JsonDecode.Text(value, ".Datacenter");
+                    break;
+                case "address" or "token":
+                    _ = JsonDecode.Text(value, ".Address");
+                    break;
+                default:
+                    throw JsonDecode.Unknown(name);
+            }
+        }
+
+        RequireDatacenter(wanted, datacenter);
+        return command;
+    }
+
+    private static void RequireDatacenter(string wanted, string own)
+    {
+        if (wanted.Length > 0 && !string.Equals(wanted, own, StringComparison.Ordinal))
+        {
+            throw new OtherDatacenterException(wanted);
+        }
+    }
+
+    private static ServiceRecord Complete(ServiceRecord service, string peer) => service with
+    {
+        PeerName = service.PeerName.Length == 0 ? peer : service.PeerName,
+        Id = service.Id.Length == 0 ? service.Service : service.Id,
+        Weights = CatalogRules.Weights(service.Weights),
+    };
+
+    private static CheckRecord Complete(CheckRecord check, string peer) => check with
+    {
+        PeerName = check.PeerName.Length == 0 ? peer : check.PeerName,
+        Type = check.Type.Length == 0 ? check.Definition?.Kind ?? string.Empty : check.Type,
+        CheckId = check.CheckId.Length == 0 ? check.Name : check.CheckId,
+    };
+}

@@ -1,0 +1,71 @@
+using System.Collections.Concurrent;
+using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Server.Reading;
+using K8sConsul.State;
+
+namespace K8sConsul.Server.Catalog;
+
+/// <summary>
+/// Encoded answers about one service's instances. An answer that is asked for a second time is kept, and given again until something about the
+/// service changes.
+/// </summary>
+public sealed class ResponseCache(StateReader reader)
+{
+    /// <summary>Together with <see cref="BytesMax"/> far more than the services that clients ask for all the time; beyond it all begins anew.</summary>
+    private const int AnswersMax = 4096;
+    private const long BytesMax = 16 * 1024 * 1024;
+
+    /// <summary>Shorter ones are made as fast as they are looked up.</summary>
+    private const int BodyBytesMin = 512;
+
+    private readonly ConcurrentDictionary<Question, Answer> _answers = new();
+    private long _bytes;
+
+    /// <returns>Null when the state has to be read.</returns>
+    public ApiResponse? Find(ApiRequest request)
+    {
+        ReadOptions options = ReadOptions.Parse(request);
+        StateSnapshot state = reader.Current;
+        return options.MinIndex == 0
+            && _answers.TryGetValue(Question.Of(request), out Answer? answer)
+            && answer.Body is { } body
+            && answer.Restores == state.Restores
+            && answer.Index == state.ServiceFamilyIndex(request.Argument)
+            ? new ApiResponse { ContentType = ApiResponse.JsonType, FixedBody = body }
+                .WithMeta(reader.Meta(state, answer.Index, options, tellConsistency: true) with { HasHidden = answer.HasHidden })
+            : null;
+    }
+
+    /// <summary>Takes note of an answer that was read from the state.</summary>
+    public void Add(ApiRequest request, ApiResponse response)
+    {
+        // Distances between nodes and config entries change without the service's index.
+        if (response.Meta is not { } meta || response.Body.Length < BodyBytesMin
+            || request.Query.Has("near") || request.Query.Has(CentralConfig.Parameter))
+        {
+            return;
+        }
+
+        var question = Question.Of(request);
+        bool isRepeated = _answers.TryGetValue(question, out Answer? former) && former.Index == meta.Index && former.Restores == meta.Restores;
+        byte[]? body = isRepeated ? response.Body.ToArray() : null;
+        long bytes = Interlocked.Add(ref _bytes, (body?.Length ?? 0) - (former?.Body?.Length ?? 0));
+        if (bytes > BytesMax || _answers.Count >= AnswersMax)
+        {
+            _answers.Clear();
+            Interlocked.Exchange(ref _bytes, body?.Length ?? 0);
+        }
+
+        _answers[question] = new Answer(meta.Index, meta.Restores, meta.HasHidden, body);
+    }
+
+    /// <summary>All that an answer depends on, besides the state.</summary>
+    private readonly record struct Question(string Path, ApiQuery Query, bool Pretty, bool WantsWanAddresses, Authorizer Authorizer)
+    {
+        public static Question Of(ApiRequest request) => new(request.Path, request.Query, request.Pretty, request.WantsWanAddresses, request.Authorizer);
+    }
+
+    /// <param name="Body">Null when it was asked for only once.</param>
+    private sealed record Answer(ulong Index, int Restores, bool HasHidden, byte[]? Body);
+}

@@ -1,0 +1,116 @@
+using System.Globalization;
+using System.Text;
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
+using K8sConsul.Contracts.GoJson;
+using K8sConsul.Server.Settings;
+using K8sConsul.State.Records;
+using Member = System.Collections.Generic.KeyValuePair<string, K8sConsul.Contracts.GoJson.GoJsonValue>;
+
+namespace K8sConsul.Server.Certificates;
+
+/// <summary>The CA configuration in requests, responses and the agent's files.</summary>
+internal static class CaConfigurationJson
+{
+    /// <summary>Replaces secrets in responses. As the private key of a request it means the stored one.</summary>
+    private const string Hidden = "hidden";
+
+    private const string Defaults = """{"IntermediateCertTTL":"8760h","LeafCertTTL":"72h","RootCertTTL":"87600h"}""";
+
+    /// <exception cref="ApiRefusedException">The settings are invalid.</exception>
+    public static CaConfigurationRecord FromOptions(MeshOptions options, bool isSecondary)
+    {
+        string provider = options.CaProvider.Length > 0 ? options.CaProvider : CaSettings.BuiltInProvider;
+        string config = Normalize(CaSettings.MembersOf(Defaults)
+            .Concat(CaSettings.MembersOf(options.CaConfig))
+            .Where(member => !isSecondary || CaSettings.CanonicalName(member.Key) is not ("PrivateKey" or "RootCert")));
+        _ = CaSettings.Parse(provider, config);
+        return new CaConfigurationRecord { Provider = provider, Config = config };
+    }
+
+    /// <exception cref="ApiRefusedException">400: the body cannot be decoded.</exception>
+    public static CaConfigurationRecord Read(ReadOnlySpan<byte> body, CaConfigurationRecord? stored)
+    {
+        var config = new CaConfigurationRecord { CreateIndex = stored?.CreateIndex ?? 0 };
+        try
+        {
+            foreach ((string name, GoJsonValue value) in JsonDecode.Object(body, "structs.CAConfiguration").Members)
+            {
+                config = name.ToLowerInvariant() switch
+                {
+                    "provider" => config with { Provider = JsonDecode.Text(value, ".Provider") },
+                    "config" => config with
+                    {
+                        Config = Normalize(JsonDecode.Members(value, ".Config", "map[string]interface {}").Select(Reveal)),
+                    },
+                    "state" => config with { State = JsonDecode.Map(value, ".State") },
+                    "forcewithoutcrosssigning" or "force_without_cross_signing" =>
+                        config with { ForceWithoutCrossSigning = JsonDecode.Bool(value, ".ForceWithoutCrossSigning") },
+                    "createindex" or "modifyindex" => config,
+                    _ => throw JsonDecode.Unknown(name),
+                };
+            }
+        }
+        catch (GoJsonException failure)
+        {
+            throw ApiRefusedException.BadRequest("Bad request: Request decode failed: " + failure.Message);
+        }
+
+        return config.State is { Count: > 0 } && !StringMap.Same(config.State, stored?.State)
+            ? throw ApiRefusedException.BadRequest(
+                "Bad request: Provider State is read-only. It must be omitted or identical to the current value")
+            : config with { State = null };
+
+        Member Reveal(Member member) =>
+            (CaSettings.CanonicalName(member.Key), member.Value.Text) is ("PrivateKey", Hidden)
+            && CaSettings.ReadStored(stored?.Config ?? string.Empty).PrivateKey is { Length: > 0 } key
+                ? new(member.Key, GoJsonValue.Of(key))
+                : member;
+    }
+
+    public static void Write(GoJsonWriter json, CaConfigurationRecord config)
+    {
+        json.BeginObject();
+        json.Name("Provider"u8);
+        json.String(config.Provider);
+        json.Name("Config"u8);
+        json.BeginObject();
+        foreach ((string name, GoJsonValue value) in CaSettings.MembersOf(config.Config))
+        {
+            // The settings of an imported external provider include its credentials.
+            bool isSecret = CaSettings.CanonicalName(name) is null || value.Text.Contains("PRIVATE KEY", StringComparison.Ordinal);
+            json.Name(name);
+            json.Value(isSecret ? GoJsonValue.Of(Hidden) : value);
+        }
+
+        json.EndObject();
+        json.Name("State"u8);
+        json.Value(config.State is { } state
+            ? GoJsonValue.Of(state.Select(static pair => new Member(pair.Key, GoJsonValue.Of(pair.Value))).ToList())
+            : GoJsonValue.Null);
+        json.Name("ForceWithoutCrossSigning"u8);
+        json.Bool(config.ForceWithoutCrossSigning);
+        json.Name("CreateIndex"u8);
+        json.Number(config.CreateIndex);
+        json.Name("ModifyIndex"u8);
+        json.Number(config.ModifyIndex);
+        json.EndObject();
+    }
+
+    /// <summary>Each setting once, under the name by which Consul would read it from a snapshot. The last value wins.</summary>
+    private static string Normalize(IEnumerable<Member> members)
+    {
+        var settings = new SortedDictionary<string, GoJsonValue>(StringComparer.Ordinal);
+        foreach ((string name, GoJsonValue value) in members)
+        {
+            // No setting takes a structure or an infinite number. They cannot always be written, so an empty list is refused instead.
+            bool isScalar = value.Kind is GoJsonKind.Null or GoJsonKind.Bool or GoJsonKind.String
+                || (value.Kind == GoJsonKind.Number && double.IsFinite(double.Parse(value.Text, CultureInfo.InvariantCulture)));
+            settings[CaSettings.CanonicalName(name) ?? name] = isScalar ? value : GoJsonValue.Of(Array.Empty<GoJsonValue>());
+        }
+
+        using var text = new PooledBuffer();
+        new GoJsonWriter(text, pretty: false).Value(GoJsonValue.Of(settings.ToList()));
+        return Encoding.UTF8.GetString(text.Memory.Span);
+    }
+}

@@ -1,0 +1,83 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace K8sConsul.Server.Certificates;
+
+/// <summary>An ECDSA or RSA private key. It is shared by running requests, so its finalizer frees it.</summary>
+internal sealed class CaKey
+{
+    private CaKey(string pem, X509SignatureGenerator generator) => (Pem, Generator) = (pem, generator);
+
+    public string Pem { get; }
+
+    public X509SignatureGenerator Generator { get; }
+
+    public PublicKey PublicKey => Generator.PublicKey;
+
+    public static CaKey Generate(CaSettings settings)
+    {
+        if (settings.KeyType == "rsa")
+        {
+            var rsa = RSA.Create(settings.KeyBits);
+            return new CaKey(rsa.ExportRSAPrivateKeyPem() + "\n", X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1));
+        }
+
+        var ecdsa = ECDsa.Create(settings.KeyBits switch
+        {
+            384 => ECCurve.NamedCurves.nistP384,
+            521 => ECCurve.NamedCurves.nistP521,
+            _ => ECCurve.NamedCurves.nistP256,
+        });
+        return new CaKey(ecdsa.ExportECPrivateKeyPem() + "\n", X509SignatureGenerator.CreateForECDsa(ecdsa));
+    }
+
+    /// <returns>Null when the text is no unencrypted ECDSA or RSA private key.</returns>
+    public static CaKey? TryImport(string pem) =>
+        TryImport(pem, ECDsa.Create(), X509SignatureGenerator.CreateForECDsa)
+        ?? TryImport(pem, RSA.Create(), static rsa => X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1));
+
+    /// <summary>The type and size as the API names them; an empty type for other algorithms and curves than NIST's.</summary>
+    public static (string Type, int Bits) Describe(PublicKey key)
+    {
+        using RSA? rsa = key.GetRSAPublicKey();
+        using ECDsa? ecdsa = key.GetECDsaPublicKey();
+        return ecdsa?.ExportParameters(includePrivateParameters: false).Curve.Oid?.Value switch
+        {
+            "1.2.840.10045.3.1.7" => ("ec", 256),
+            "1.3.132.0.34" => ("ec", 384),
+            "1.3.132.0.35" => ("ec", 521),
+            _ => rsa is null ? (string.Empty, 0) : ("rsa", rsa.KeySize),
+        };
+    }
+
+    /// <summary>Whether all TLS libraries accept the key.</summary>
+    public static bool IsSupported(PublicKey key) => Describe(key) is ("ec", _) or ("rsa", >= 2048 and <= 8192);
+
+    public bool Matches(X509Certificate2 certificate) =>
+        certificate.PublicKey.EncodedKeyValue.RawData.AsSpan().SequenceEqual(PublicKey.EncodedKeyValue.RawData);
+
+    /// <summary>PKCS #10, without names: the CA takes only the key from it.</summary>
+    public byte[] CreateSigningRequest() =>
+        new CertificateRequest(new X500DistinguishedName("CN=Consul CA"), PublicKey, HashAlgorithmName.SHA256)
+            .CreateSigningRequest(Generator);
+
+    private static CaKey? TryImport<T>(string pem, T key, Func<T, X509SignatureGenerator> createGenerator)
+        where T : AsymmetricAlgorithm
+    {
+        try
+        {
+            key.ImportFromPem(pem);
+            X509SignatureGenerator generator = createGenerator(key);
+
+            // These fail for a public key, and for a curve without a name.
+            _ = generator.SignData([0], HashAlgorithmName.SHA256);
+            _ = generator.PublicKey;
+            return new CaKey(pem, generator);
+        }
+        catch (Exception failure) when (failure is ArgumentException or CryptographicException or InvalidOperationException)
+        {
+            key.Dispose();
+            return null;
+        }
+    }
+}

@@ -1,0 +1,273 @@
+using K8sConsul.Api;
+using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Modules;
+using K8sConsul.Server.Settings;
+using K8sConsul.State.Commands;
+using K8sConsul.State.Records;
+using K8sConsul.State.Watching;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Server.Certificates;
+
+/// <summary>Makes all changes to the CA, on the leader and one at a time: those that requests ask for, and those that become due.</summary>
+/// <remarks>
+/// The mesh CA is created at its first use. Servers of earlier releases cannot read its records, so a cluster that never uses the
+/// mesh can still go back to them.
+/// </remarks>
+internal sealed partial class CaManager(ServerContext server, CaStateCache states) : IDisposable
+{
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RetryIntervalMin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryIntervalMax = TimeSpan.FromSeconds(16);
+
+    private readonly ILogger _logger = server.Loggers.CreateLogger<CaManager>();
+    private readonly PrimaryCaClient? _primary = server.Options.Acl.HasPrimaryElsewhere ? new(server) : null;
+    private readonly SemaphoreSlim _changing = new(1, 1);
+
+    /// <summary>The last version that this leader has seen, for <see cref="CarryOverAsync"/>.</summary>
+    private volatile CaState? _seen;
+
+    /// <summary>A version from an earlier term must not be carried over: it could bring back a root that was removed since.</summary>
+    private volatile bool _isLeading;
+
+    private DateTimeOffset Now => server.Time.GetUtcNow();
+
+    private MeshOptions Mesh => server.Options.Mesh;
+
+    public void Dispose() => _changing.Dispose();
+
+    /// <summary>Creates the mesh CA unless it exists.</summary>
+    /// <exception cref="ApiRefusedException">A server is not upgraded, the configuration is invalid, or the primary refuses.</exception>
+    public Task InitializeAsync(CancellationToken cancellationToken) => states.Current.IsInitialized
+        ? Task.CompletedTask
+        : ChangeAsync(ca => ca.IsInitialized ? default : ApplyAsync(ca, InitialConfiguration(), cancellationToken), cancellationToken);
+
+    /// <param name="configure">Makes the next configuration from the stored one, if any.</param>
+    /// <exception cref="ApiRefusedException">Nothing has changed.</exception>
+    public Task ConfigureAsync(Func<CaConfigurationRecord?, CaConfigurationRecord> configure, CancellationToken cancellationToken) =>
+        ChangeAsync(ca => ApplyAsync(ca, configure(ca.Records.Configuration), cancellationToken), cancellationToken);
+
+    /// <summary>The leader duty.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        TimeSpan retry = RetryIntervalMin;
+        _seen = null;
+        try
+        {
+            while (true)
+            {
+                using var watches = new WatchSet();
+                server.Store.Current.WatchRestore(watches);
+                _ = server.Store.Current.CaIndex(watches);
+                try
+                {
+                    CaStatus? primary = await ReconcileAsync(cancellationToken).ConfigureAwait(false);
+                    retry = RetryIntervalMin;
+                    await WaitAsync(watches, primary, CheckInterval, cancellationToken).ConfigureAwait(false);
+                }
+                catch (Exception failure) when (failure is ApiRefusedException or ConsensusException)
+                {
+                    cancellationToken.ThrowIfCancellationRequested();
+                    LogFailed(
+                        states.Current.IsInitialized || Mesh.CaConfig.Length > 0 ? LogLevel.Warning : LogLevel.Debug, failure.Message);
+                    await WaitAsync(watches, primary: null, retry, cancellationToken).ConfigureAwait(false);
+                    retry = retry < RetryIntervalMax ? 2 * retry : retry;
+                }
+            }
+        }
+        finally
+        {
+            _isLeading = false;
+        }
+    }
+
+    /// <summary>Does everything that is due.</summary>
+    /// <returns>In a secondary datacenter, the status of the primary that was followed.</returns>
+    public async Task<CaStatus?> ReconcileAsync(CancellationToken cancellationToken)
+    {
+        _isLeading = true;
+        try
+        {
+            if (_primary is null && Mesh is { IsEnabled: true, CaConfig.Length: > 0 })
+            {
+                await InitializeAsync(cancellationToken).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            // Client agents must not wait for an upgrade, a valid configuration or the primary datacenter.
+            await ChangeAsync(ReconcileAgentOnlyKeyAsync, cancellationToken).ConfigureAwait(false);
+        }
+
+        CaStatus? primary = null;
+        if (_primary is null)
+        {
+            await ChangeAsync(ca => new(CaTransitions.RenewRoot(ca, Now)), cancellationToken).ConfigureAwait(false);
+        }
+        else if (Mesh.IsEnabled)
+        {
+            primary = await _primary.GetStatusAsync(states.Current.IsInitialized, cancellationToken).ConfigureAwait(false);
+            await ChangeAsync(
+                ca => primary.ActiveRoot is not null && CaTransitions.NeedsIntermediate(ca, primary, Now)
+                    ? FollowAsync(ca, ca.Records.Configuration ?? InitialConfiguration(), _primary, cancellationToken)
+                    : default,
+                cancellationToken).ConfigureAwait(false);
+        }
+
+        await ChangeAsync(ca => new(CaTransitions.Prune(ca, primary?.Roots ?? [], Now)), cancellationToken).ConfigureAwait(false);
+        return primary;
+    }
+
+    /// <summary>Warns at the start. Earlier releases ignored these settings, so they must not keep a server from starting.</summary>
+    public void CheckInitialConfiguration()
+    {
+        try
+        {
+            _ = InitialConfiguration();
+            if (_primary is not null && CaSettings.ReadStored(Mesh.CaConfig).PrivateKey.Length > 0)
+            {
+                LogRootIgnored();
+            }
+        }
+        catch (ApiRefusedException refused)
+        {
+            LogInvalidConfiguration(refused.Message);
+        }
+    }
+
+    private CaConfigurationRecord InitialConfiguration() => CaConfigurationJson.FromOptions(Mesh, isSecondary: _primary is not null);
+
+    private async ValueTask<CaRecords?> ApplyAsync(CaState ca, CaConfigurationRecord config, CancellationToken cancellationToken)
+    {
+        if (_primary is null)
+        {
+            await server.Log.RequireReadersAsync(CommandType.MeshRecords, cancellationToken).ConfigureAwait(false);
+            return CaTransitions.Configure(ca, config, Now);
+        }
+
+        var settings = CaSettings.Parse(config.Provider, config.Config);
+        if (settings.PrivateKey.Length > 0)
+        {
+            throw CaSettings.Invalid("PrivateKey and RootCert can only be set in the primary datacenter");
+        }
+
+        return ca is { Signer: not null, Key: { } key, ActiveRoot: { } root } && settings.HasSameRoot(ca.Settings)
+            ? CaTransitions.Activate(ca, config with { ClusterId = ca.ClusterId }, root, key, Now)
+            : await FollowAsync(ca, config, _primary, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async ValueTask<CaRecords?> FollowAsync(
+        CaState ca, CaConfigurationRecord config, PrimaryCaClient primary, CancellationToken cancellationToken)
+    {
+        CaSettings.RequireBuiltIn(config.Provider);
+        await server.Log.RequireReadersAsync(CommandType.MeshRecords, cancellationToken).ConfigureAwait(false);
+        CaStatus status = await primary.GetStatusAsync(initialize: true, cancellationToken).ConfigureAwait(false);
+        var key = CaKey.Generate(CaSettings.ReadStored(config.Config));
+        string intermediate = await primary.SignIntermediateAsync(key, cancellationToken).ConfigureAwait(false);
+        return CaTransitions.Follow(ca, config, status, key, intermediate, Now);
+    }
+
+    /// <summary>There is an agent-only key exactly while client agents need one.</summary>
+    private async ValueTask<CaRecords?> ReconcileAgentOnlyKeyAsync(CaState ca)
+    {
+        if (ca.CanSign(Now))
+        {
+            return ca is { AgentOnlyKey: not null, Records.Configuration: { } config, ActiveRoot: { } root, Key: { } key }
+                ? CaTransitions.Activate(ca, config, root, key, Now)
+                : null;
+        }
+
+        if (server.Options.SignsForClients && ca.AgentOnlySigner?.IsPastHalfLife(Now) != false)
+        {
+            await server.Log.ApplyAsync(new AgentCaCommand(CaTransitions.CreateAgentOnlyKey(Uuid.Create(), Now))).ConfigureAwait(false);
+        }
+
+        return null;
+    }
+
+    /// <param name="change">Returns the next version, or null for no change.</param>
+    private async Task ChangeAsync(Func<CaState, ValueTask<CaRecords?>> change, CancellationToken cancellationToken)
+    {
+        await _changing.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            // The comparison fails after a restore, and on a new leader that had not yet applied its predecessor's entries.
+            CaState ca;
+            do
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                ca = await CarryOverAsync().ConfigureAwait(false);
+            }
+            while (await change(ca).ConfigureAwait(false) is { } next && !await TryStoreAsync(ca, next).ConfigureAwait(false));
+
+            await CarryOverAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            _changing.Release();
+        }
+    }
+
+    /// <summary>Puts back what a snapshot restore has removed since the last call.</summary>
+    /// <returns>The current version.</returns>
+    private async Task<CaState> CarryOverAsync()
+    {
+        CaState ca = states.Current;
+        if (_isLeading && _seen is { } before && before.Restores != ca.Restores)
+        {
+            while (CaTransitions.CarryOver(before, ca, server.Options.SignsForClients, Now) is { } next
+                && !await TryStoreAsync(ca, next).ConfigureAwait(false))
+            {
+                ca = states.Current;
+            }
+
+            if (!before.IsInitialized && !ca.IsInitialized)
+            {
+                foreach (AgentCaRecord lost in before.Records.Keys
+                    .Where(key => key.IsAgentOnly && ca.Records.Keys.All(k => k.Id != key.Id)))
+                {
+                    await server.Log.ApplyAsync(new AgentCaCommand(lost)).ConfigureAwait(false);
+                }
+            }
+
+            ca = states.Current;
+        }
+
+        _seen = ca;
+        return ca;
+    }
+
+    private async Task<bool> TryStoreAsync(CaState ca, CaRecords next)
+    {
+        ApplyOutcome outcome = await server.Log.ApplyAsync(new CaSetCommand(next, ca.Index)).ConfigureAwait(false);
+        if (outcome.Result.Succeeded && states.Current is { ActiveRoot: { } root } stored)
+        {
+            LogChanged(stored.ClusterId, root.Id, root.SigningKeyId, stored.Roots.Count);
+        }
+
+        return outcome.Result.Succeeded;
+    }
+
+    private async Task WaitAsync(WatchSet watches, CaStatus? primary, TimeSpan longest, CancellationToken cancellationToken)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task timer = Task.Delay(longest, server.Time, stop.Token);
+        Task remote = primary is null || _primary is null ? timer : _primary.WaitForChangeAsync(primary, stop.Token);
+        Task first = await Task.WhenAny(watches.Signalled, timer, remote).ConfigureAwait(false);
+        await stop.CancelAsync().ConfigureAwait(false);
+        await remote.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await first.ConfigureAwait(false);
+    }
+
+    [LoggerMessage(1171, LogLevel.Information, "CA updated: cluster_id={ClusterId} root={Root} signing_key_id={KeyId} roots={Roots}")]
+    private partial void LogChanged(string clusterId, string root, string keyId, int roots);
+
+    [LoggerMessage(EventId = 1172, Message = "cannot update the CA, will retry: error={Error}")]
+    private partial void LogFailed(LogLevel level, string error);
+
+    [LoggerMessage(1173, LogLevel.Warning, "no mesh CA can be created from connect.ca_provider and connect.ca_config: error={Error}")]
+    private partial void LogInvalidConfiguration(string error);
+
+    [LoggerMessage(1174, LogLevel.Warning, "private_key and root_cert in connect.ca_config have no effect in a secondary datacenter")]
+    private partial void LogRootIgnored();
+}

@@ -1,0 +1,136 @@
+using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Api;
+using K8sConsul.Go;
+using K8sConsul.Mesh;
+using K8sConsul.State.Records;
+
+namespace K8sConsul.Server.Certificates;
+
+/// <summary>One version of the CA, with its certificates and keys parsed. Immutable.</summary>
+/// <remarks>
+/// Until the mesh is first used, the CA is at most an agent-only key (<see cref="AgentCaRecord.IsAgentOnly"/>), which servers of
+/// earlier releases can read too.
+/// </remarks>
+internal sealed class CaState
+{
+    /// <summary>The longest TTL of a client agent's certificate.</summary>
+    public static readonly TimeSpan AgentTtlMax = TimeSpan.FromHours(72);
+
+    private readonly X509Certificate2Collection _roots;
+    private readonly X509Certificate2Collection _intermediates;
+
+    /// <summary>What follows a leaf of <see cref="Signer"/>: the intermediate, then the cross-signed root.</summary>
+    private readonly string _chain = string.Empty;
+
+    public CaState(CaRecords records, ulong index = 0, int restores = 0)
+    {
+        (Records, Index, Restores) = (records, index, restores);
+        Settings = CaSettings.ReadStored(records.Configuration?.Config ?? string.Empty);
+        AgentOnlyKey = records.Keys.LastOrDefault(static key => key.IsAgentOnly);
+        ClusterId = AgentOnlyKey is null ? string.Empty : ClusterIdOf(AgentOnlyKey);
+        AgentOnlySigner = AgentOnlyKey is null ? null : CaSigner.TryOpen(AgentOnlyKey, ClusterId);
+        if (records.Configuration is { } config && records.Roots.FirstOrDefault(static root => root.Active) is { } active)
+        {
+            ActiveRoot = active;
+            ClusterId = config.ClusterId;
+
+            // Consul's releases derive the key's ID in different ways, so the key is found by its root.
+            Key = records.Keys.LastOrDefault(key => !key.IsAgentOnly && key.Certificate.Trim() == active.RootCert.Trim());
+            if (Key is not null && config.Provider == CaSettings.BuiltInProvider)
+            {
+                Signer = CaSigner.TryOpen(Key, ClusterId);
+                _chain = CaCertificates.Concat(
+                    CrossSignedOf(active).Prepend(Key.IntermediateCertificate).Where(static pem => pem.Length > 0));
+            }
+        }
+
+        IEnumerable<CaRootRecord> agentOnly = records.Keys.Where(static key => key.IsAgentOnly).Select(key =>
+            CaCertificates.Describe(key.Certificate, ClusterIdOf(key)) with
+            {
+                Active = !IsInitialized && key == AgentOnlyKey,
+                CreateIndex = key.CreateIndex,
+                ModifyIndex = key.ModifyIndex,
+            });
+        Roots = [.. records.Roots.Concat(agentOnly).DistinctBy(static root => root.Id, StringComparer.Ordinal)];
+        _roots = CaCertificates.Parse(Roots.Select(static root => root.RootCert));
+        _intermediates = CaCertificates.Parse(Roots.SelectMany(static root => root.IntermediateCerts));
+    }
+
+    public CaRecords Records { get; }
+
+    public ulong Index { get; }
+
+    public int Restores { get; }
+
+    public CaSettings Settings { get; }
+
+    /// <summary>Empty while there is no root.</summary>
+    public string ClusterId { get; }
+
+    /// <summary>All trusted roots, including those of agent-only keys.</summary>
+    public IReadOnlyList<CaRootRecord> Roots { get; }
+
+    /// <summary>The root of new service leaves; null until the mesh is first used.</summary>
+    public CaRootRecord? ActiveRoot { get; }
+
+    public bool IsInitialized => ActiveRoot is not null;
+
+    public AgentCaRecord? Key { get; }
+
+    /// <summary>Null until the mesh is first used, and after a restore of a CA whose key is in an external provider.</summary>
+    public CaSigner? Signer { get; }
+
+    public bool HasIntermediate => Key is { IntermediateCertificate.Length: > 0 };
+
+    public AgentCaRecord? AgentOnlyKey { get; }
+
+    public CaSigner? AgentOnlySigner { get; }
+
+    /// <exception cref="ApiRefusedException">There is no <see cref="Signer"/>.</exception>
+    public CaSigner RequireSigner() => Signer ?? throw ApiRefusedException.Failed(
+        $"the servers do not have the key of the CA provider {GoText.Quote(Records.Configuration?.Provider ?? string.Empty)}; "
+        + "change to the provider \"consul\" with ForceWithoutCrossSigning");
+
+    /// <returns>The leaf and its chain, as PEM.</returns>
+    public string SignService(
+        string datacenter, string service, PublicKey key, IReadOnlyList<string> names, ulong serial, DateTimeOffset now)
+    {
+        CaSigner signer = RequireSigner();
+        var id = SpiffeId.ForService(signer.TrustDomain, datacenter, service);
+        return signer.SignLeaf(new LeafProfile(id, key, Settings.LeafTtl) { DnsNames = names, Serial = serial }, now) + _chain;
+    }
+
+    /// <returns>The leaf and its chain, as PEM.</returns>
+    public string SignAgent(CertificateSigningRequest request, DateTimeOffset now)
+    {
+        CaSigner signer = (CanSign(now) ? Signer : AgentOnlySigner)
+            ?? throw ApiRefusedException.Failed("no leader has made an authority for agents' certificates yet");
+        var id = SpiffeId.ForAgent(signer.TrustDomain, request.Datacenter, request.Node);
+        TimeSpan ttl = Settings.LeafTtl < AgentTtlMax ? Settings.LeafTtl : AgentTtlMax;
+        string leaf = signer.SignLeaf(
+            new LeafProfile(id, request.Key, ttl) { DnsNames = request.Names, Addresses = request.Addresses }, now);
+        return signer == Signer ? leaf + _chain : leaf;
+    }
+
+    /// <summary>The root of <see cref="SignAgent"/> as PEM, with the intermediate, which older agents find only here.</summary>
+    public string AgentIssuers(DateTimeOffset now) =>
+        (CanSign(now) ? Key : AgentOnlyKey) is { } key
+            ? CaCertificates.Concat([key.Certificate, key.IntermediateCertificate])
+            : string.Empty;
+
+    public bool CanSign(DateTimeOffset now) => now < Signer?.NotAfter;
+
+    /// <summary>Whether the CA issued the certificate to a client agent of this datacenter, and it is valid now.</summary>
+    public bool TrustsAgent(X509Certificate2 certificate, string datacenter, DateTimeOffset now) =>
+        CaCertificates.IdentitiesOf(certificate) is [{ Kind: SpiffeKind.Agent } id]
+        && id.Datacenter == datacenter
+        && CaCertificates.Verify(certificate, _intermediates, _roots, now);
+
+    private static string ClusterIdOf(AgentCaRecord agentOnly) => agentOnly.Id[AgentCaRecord.OwnPrefix.Length..];
+
+    private static IEnumerable<string> CrossSignedOf(CaRootRecord root)
+    {
+        string? subject = CaCertificates.Parse(root.RootCert).FirstOrDefault()?.Subject;
+        return root.IntermediateCerts.Where(pem => CaCertificates.Parse(pem).Any(copy => copy.Subject == subject));
+    }
+}

@@ -1,0 +1,225 @@
+using System.Security.Cryptography;
+using System.Text;
+using K8sConsul.Api;
+using K8sConsul.State.Records;
+
+namespace K8sConsul.Server.Certificates;
+
+/// <summary>Computes the next version of the CA. No transition removes a root while a certificate may still depend on it.</summary>
+internal static class CaTransitions
+{
+    /// <summary>Every proxy holds all roots, and one log entry carries them.</summary>
+    private const int RootsMax = 64;
+
+    public static AgentCaRecord CreateAgentOnlyKey(string clusterId, DateTimeOffset now)
+    {
+        var settings = new CaSettings();
+        var key = CaKey.Generate(settings);
+        string root = CaSigner.CreateRoot(key, clusterId, settings.RootTtl, now);
+        return new AgentCaRecord { Id = AgentCaRecord.OwnPrefix + clusterId, Certificate = root, Key = key.Pem };
+    }
+
+    /// <summary>Applies a configuration in the primary datacenter. An agent-only key becomes the first root.</summary>
+    /// <exception cref="ApiRefusedException">The configuration cannot be used.</exception>
+    public static CaRecords Configure(CaState ca, CaConfigurationRecord config, DateTimeOffset now)
+    {
+        var settings = CaSettings.Parse(config.Provider, config.Config);
+        config = config with { ClusterId = ca.ClusterId.Length > 0 ? ca.ClusterId : Uuid.Create() };
+        if (ca is { IsInitialized: false, AgentOnlyKey: { } inherited })
+        {
+            ca = new CaState(new CaRecords(config with { Config = string.Empty }, ca.Roots, [inherited with { Id = string.Empty }]));
+        }
+
+        return ca is { Signer: not null, Key: { } key, ActiveRoot: { } root } && settings.HasSameRoot(ca.Settings)
+            ? Activate(ca, config, root, key, now)
+            : Rotate(ca, config, mustCrossSign: !config.ForceWithoutCrossSigning, now);
+    }
+
+    /// <summary>Replaces a generated root before it expires; a root that the operator supplied is theirs to replace.</summary>
+    /// <returns>Null when it is not due.</returns>
+    public static CaRecords? RenewRoot(CaState ca, DateTimeOffset now)
+    {
+        if (ca is not { Signer: { } signer, Settings.RootCert: "", Records.Configuration: { } config } || !signer.IsPastHalfLife(now))
+        {
+            return null;
+        }
+
+        TimeSpan left = signer.NotAfter - now;
+        bool isDue = left < (signer.NotAfter - signer.NotBefore) / 10 || left < 2 * ca.Settings.LeafTtl;
+        return isDue ? Rotate(ca, config, mustCrossSign: false, now) : null;
+    }
+
+    /// <summary>Whether a secondary datacenter must ask the primary for a new intermediate.</summary>
+    public static bool NeedsIntermediate(CaState ca, CaStatus primary, DateTimeOffset now) =>
+        ca is not { Signer: { } signer, ActiveRoot: { } root, HasIntermediate: true }
+        || (root.Id, ca.ClusterId) != (primary.ActiveRoot?.Id, primary.ClusterId)
+        || (signer.IsPastHalfLife(now) && signer.NotAfter < root.NotAfter);
+
+    /// <summary>Takes the primary's trust domain and roots, with an intermediate that its active root has signed.</summary>
+    /// <exception cref="ApiRefusedException">The intermediate does not fit the key or the root.</exception>
+    public static CaRecords Follow(
+        CaState ca, CaConfigurationRecord config, CaStatus primary, CaKey key, string intermediate, DateTimeOffset now)
+    {
+        CaRootRecord root = primary.ActiveRoot ?? throw ApiRefusedException.Failed("the primary datacenter has no active root");
+        var record = new AgentCaRecord { Certificate = root.RootCert, IntermediateCertificate = intermediate, Key = key.Pem };
+        if (CaSigner.TryOpen(record, primary.ClusterId) is not { } signer || !signer.ChainsTo(root.RootCert, [intermediate], now))
+        {
+            throw ApiRefusedException.Failed("the intermediate from the primary datacenter is not valid for its active root");
+        }
+
+        // Earlier intermediates stay until they expire: servers verify agents' certificates with them.
+        CaRootRecord known = ca.Roots.FirstOrDefault(own => own.Id == root.Id) ?? root with { CreateIndex = 0 };
+        root = known with
+        {
+            IntermediateCerts = [.. root.IntermediateCerts.Union(known.IntermediateCerts, StringComparer.Ordinal), intermediate],
+            SigningKeyId = CaCertificates.Hex(CaCertificates.KeyId(signer.Certificate)),
+        };
+        CaRecords next = Activate(ca, config with { ClusterId = primary.ClusterId }, root, record, now);
+        return next with { Roots = Union(next.Roots, primary.Roots.Select(static other => other with { CreateIndex = 0 })) };
+    }
+
+    /// <summary>Makes a root the active one and a key the only one. All other roots stay trusted.</summary>
+    public static CaRecords Activate(CaState ca, CaConfigurationRecord config, CaRootRecord root, AgentCaRecord key, DateTimeOffset now)
+    {
+        // Consul 1.8 finds the key by this ID, and later releases migrate from it.
+        var settings = CaSettings.ReadStored(config.Config);
+        string id = $"{settings.PrivateKey},{settings.RootCert},{(key.IntermediateCertificate.Length == 0 ? "true" : "false")}";
+        key = key with { Id = CaCertificates.Hex(SHA256.HashData(Encoding.UTF8.GetBytes(id))) };
+
+        IReadOnlyList<CaRootRecord> retired = Retire(ca, now);
+        root = root with
+        {
+            Active = true,
+            RotatedOutAt = default,
+            TrustedUntil = retired.FirstOrDefault(known => known.Id == root.Id)?.TrustedUntil ?? default,
+        };
+        return new CaRecords(config, Union([root], retired), [key]);
+    }
+
+    /// <summary>Removes expired intermediates, and roots that were rotated out twice the leaf TTL ago.</summary>
+    /// <param name="kept">The roots that the primary datacenter still lists.</param>
+    /// <returns>Null when there is nothing to remove.</returns>
+    public static CaRecords? Prune(CaState ca, IReadOnlyList<CaRootRecord> kept, DateTimeOffset now)
+    {
+        List<CaRootRecord> roots =
+        [
+            .. ca.Records.Roots
+                .Where(root => root.Active
+                    || now - root.RotatedOutAt < 2 * ca.Settings.LeafTtl
+                    || now < root.TrustedUntil
+                    || kept.Any(other => other.Id == root.Id))
+                .Select(root => root with { IntermediateCerts = [.. root.IntermediateCerts.Where(IsValid)] }),
+        ];
+        return Count(roots) == Count(ca.Records.Roots) ? null : ca.Records with { Roots = roots };
+
+        bool IsValid(string pem) =>
+            CaCertificates.Parse(pem).Any(certificate => now < new DateTimeOffset(certificate.NotAfter.ToUniversalTime()));
+        static int Count(IEnumerable<CaRootRecord> all) => all.Sum(static root => 1 + root.IntermediateCerts.Count);
+    }
+
+    /// <summary>
+    /// Running agents and proxies keep their certificates through a snapshot restore. A snapshot without a mesh CA therefore does not
+    /// remove ours, and one with a CA gets our roots as rotated out.
+    /// </summary>
+    /// <param name="signsForAgents">Without agents' certificates, the roots of another trust domain are of no use.</param>
+    /// <returns>Null when nothing is lost.</returns>
+    public static CaRecords? CarryOver(CaState before, CaState restored, bool signsForAgents, DateTimeOffset now)
+    {
+        if (!restored.IsInitialized)
+        {
+            return before.IsInitialized ? before.Records with { Roots = Union(before.Records.Roots, Retire(restored, now)) } : null;
+        }
+
+        if (!signsForAgents && before.ClusterId != restored.ClusterId)
+        {
+            return null;
+        }
+
+        List<CaRootRecord> roots =
+        [
+            .. Union(restored.Records.Roots, Retire(before, now)).Select(root => root with
+            {
+                IntermediateCerts =
+                [
+                    .. root.IntermediateCerts.Union(
+                        before.Roots.FirstOrDefault(own => own.Id == root.Id)?.IntermediateCerts ?? [], StringComparer.Ordinal),
+                ],
+            }),
+        ];
+        return CaCertificates.Bundle(roots) == CaCertificates.Bundle(restored.Records.Roots)
+            ? null
+            : restored.Records with { Roots = roots };
+    }
+
+    private static CaRecords Rotate(CaState ca, CaConfigurationRecord config, bool mustCrossSign, DateTimeOffset now)
+    {
+        if (ca.Roots.Count >= RootsMax)
+        {
+            throw CaSettings.Invalid($"there are {RootsMax} roots already; wait until old ones are removed");
+        }
+
+        (AgentCaRecord key, CaSigner signer) = CreateRoot(CaSettings.ReadStored(config.Config), config.ClusterId, now);
+        CaRootRecord root = CaCertificates.Describe(key.Certificate, config.ClusterId);
+        if (ca.ActiveRoot is not { } previous || previous.Id == root.Id)
+        {
+            return Activate(ca, config, root with { IntermediateCerts = ca.ActiveRoot?.IntermediateCerts ?? [] }, key, now);
+        }
+
+        if (ca.CanSign(now)
+            && !ca.Settings.DisableCrossSigning
+            && ca.RequireSigner().CrossSign(signer.Certificate, now) is var crossSigned
+            && signer.ChainsTo(previous.RootCert, [crossSigned], now))
+        {
+            root = root with { IntermediateCerts = [crossSigned] };
+        }
+        else if (mustCrossSign)
+        {
+            throw ApiRefusedException.Failed(
+                "The current CA Provider does not support cross-signing. You can try again with ForceWithoutCrossSigning set, "
+                + "but connections may fail until all proxies have the new root.");
+        }
+
+        return Activate(ca, config, root, key, now);
+    }
+
+    private static (AgentCaRecord Key, CaSigner Signer) CreateRoot(CaSettings settings, string clusterId, DateTimeOffset now)
+    {
+        CaKey? key = settings.PrivateKey.Length == 0 ? CaKey.Generate(settings) : CaKey.TryImport(settings.PrivateKey);
+        if (key is null || !CaKey.IsSupported(key.PublicKey))
+        {
+            throw CaSettings.Invalid(
+                "PrivateKey must be an unencrypted PEM key: ECDSA on P-256, P-384 or P-521, or RSA of 2048 to 8192 bits");
+        }
+
+        // Roots are public and all of them are trusted, so neither a key nor a parent CA may come along.
+        string root = settings.RootCert.Length > 0 ? settings.RootCert : CaSigner.CreateRoot(key, clusterId, settings.RootTtl, now);
+        if (root.AsSpan().Count("-----BEGIN") != 1 || CaCertificates.Parse(root) is not [var certificate] || !key.Matches(certificate))
+        {
+            throw CaSettings.Invalid("RootCert must be one PEM certificate, for the key in PrivateKey");
+        }
+
+        var signer = new CaSigner(certificate, key, clusterId);
+        return signer.ChainsTo(root, [], now)
+            ? (new AgentCaRecord { Certificate = certificate.ExportCertificatePem() + "\n", Key = key.Pem }, signer)
+            : throw CaSettings.Invalid("RootCert is not valid now, or may not sign certificates for " + signer.TrustDomain);
+    }
+
+    /// <summary>All roots as rotated out. Each records when its last leaf expires, because the TTL may be lowered next.</summary>
+    private static List<CaRootRecord> Retire(CaState ca, DateTimeOffset now) =>
+    [
+        .. ca.Roots.Select(root =>
+        {
+            DateTimeOffset rotatedOut = root.Active || root.RotatedOutAt == default ? now : root.RotatedOutAt;
+            DateTimeOffset lastLeaf = rotatedOut + (ca.Records.Roots.Contains(root) ? ca.Settings.LeafTtl : CaState.AgentTtlMax);
+            return root with
+            {
+                Active = false,
+                RotatedOutAt = rotatedOut,
+                TrustedUntil = lastLeaf > root.TrustedUntil ? lastLeaf : root.TrustedUntil,
+            };
+        }),
+    ];
+
+    private static List<CaRootRecord> Union(IEnumerable<CaRootRecord> preferred, IEnumerable<CaRootRecord> others) =>
+        [.. preferred.UnionBy(others, static root => root.Id, StringComparer.Ordinal)];
+}

@@ -1,0 +1,96 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Go;
+using K8sConsul.Server.Rpc.Wire;
+
+namespace K8sConsul.Server.Certificates;
+
+/// <summary>What a client agent wants to have certified, after it was judged.</summary>
+/// <param name="Node">Whose token must grant <c>node:write</c> for this name.</param>
+/// <param name="Key">The sender has proved that it has the private one.</param>
+internal sealed record CertificateSigningRequest(string Node, string Datacenter, PublicKey Key, IReadOnlyList<string> Names, IReadOnlyList<IPAddress> Addresses)
+{
+    private const int NodeLengthMax = 255;
+
+    /// <summary>Of names, and of addresses.</summary>
+    private const int AlternativesMax = 64;
+
+    /// <summary>Of a host name, by RFC 1035.</summary>
+    private const int NameLengthMax = 253;
+
+    /// <param name="datacenter">Of this server.</param>
+    /// <param name="error">Why it is refused; empty when it is not.</param>
+    public static CertificateSigningRequest? TryRead(SignRequest request, string datacenter, out string error)
+    {
+        error = MistakeIn(request, datacenter) ?? string.Empty;
+        if (error.Length > 0)
+        {
+            return null;
+        }
+
+        var addresses = new List<IPAddress>();
+        foreach (string text in request.Addresses)
+        {
+            if (!IPAddress.TryParse(text, out IPAddress? address))
+            {
+                error = $"{GoText.Quote(text)} is no IP address";
+                return null;
+            }
+
+            addresses.Add(address);
+        }
+
+        return ReadKey(request.Request.ToByteArray(), out error) is { } key
+            ? new CertificateSigningRequest(request.Node, request.Datacenter, key, [.. request.Names], addresses)
+            : null;
+    }
+
+    private static string? MistakeIn(SignRequest request, string datacenter)
+    {
+        if (request.Node.Length is 0 or > NodeLengthMax)
+        {
+            return "the request names no node";
+        }
+
+        if (!string.Equals(request.Datacenter, datacenter, StringComparison.Ordinal))
+        {
+            return $"the request is for datacenter {GoText.Quote(request.Datacenter)}, and this is {GoText.Quote(datacenter)}";
+        }
+
+        if (request.Names.Count > AlternativesMax || request.Addresses.Count > AlternativesMax)
+        {
+            return $"the request has more than {AlternativesMax} names or addresses";
+        }
+
+        return request.Names.FirstOrDefault(name => !IsForClients(name, datacenter)) is { } refused
+            ? $"{GoText.Quote(refused)} is no host name that a client may have"
+            : null;
+    }
+
+    /// <summary>A name by which servers are known would let a client pass for one, and so would a wildcard for it.</summary>
+    private static bool IsForClients(string name, string datacenter)
+    {
+        string host = name.StartsWith("*.", StringComparison.Ordinal) ? "server" + name[1..] : name;
+        return host.Length is > 0 and <= NameLengthMax
+            && host.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_')
+            && !(host + ".").StartsWith($"server.{datacenter}.", StringComparison.OrdinalIgnoreCase);
+    }
+
+    private static PublicKey? ReadKey(byte[] signingRequest, out string error)
+    {
+        try
+        {
+            // Refuses a signature that is not by the key in the request. Its names are not looked at.
+            PublicKey key = CertificateRequest.LoadSigningRequest(signingRequest, HashAlgorithmName.SHA256).PublicKey;
+            using ECDsa? curve = key.GetECDsaPublicKey();
+            error = curve is null ? "the key of the signing request is not ECDSA" : string.Empty;
+            return curve is null ? null : key;
+        }
+        catch (CryptographicException)
+        {
+            error = "the signing request is damaged, or not signed by its own key";
+            return null;
+        }
+    }
+}

@@ -1,0 +1,115 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Api;
+using K8sConsul.Mesh;
+using K8sConsul.Server.Modules;
+using K8sConsul.Server.Rpc;
+using K8sConsul.State;
+using K8sConsul.State.Commands;
+
+namespace K8sConsul.Server.Certificates;
+
+/// <summary>
+/// Signs on the leader. Only the key is taken from a signing request: the name is the one that the route has authorized, and the trust
+/// domain and datacenter are this server's.
+/// </summary>
+internal sealed class SigningEndpoints(ServerContext server, CaStateCache states, CaManager manager, IngressDnsNames ingressNames)
+{
+    private readonly RpcRateLimiter _rate = new(server.Time);
+    private readonly Lock _serialLock = new();
+    private ulong _lastSerial;
+    private int _running;
+
+    public async ValueTask<ApiResponse> SignLeafAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        CaEndpoints.RequireEnabled(server);
+        string service = request.Argument;
+        CaRpc.ValidateServiceName(service);
+        if (request.IsFromRemoteDatacenter)
+        {
+            throw ApiRefusedException.BadRequest("leaves are signed only for agents of the same datacenter");
+        }
+
+        await manager.InitializeAsync(cancellationToken).ConfigureAwait(false);
+        _ = states.Current.RequireSigner();
+        try
+        {
+            CheckLimits(states.Current.Settings, Interlocked.Increment(ref _running));
+            PublicKey key = ReadKey(request);
+            ulong serial = await ReserveSerialAsync(cancellationToken).ConfigureAwait(false);
+
+            // Read after the write, which has shown that this server leads and has applied every earlier rotation.
+            StateSnapshot state = server.Store.Current;
+            CaState ca = states.In(state);
+            var gateway = state.ConfigEntry(ConfigEntryKinds.IngressGateway, service).Entry as IngressGatewayEntry;
+            IReadOnlyList<string> names = ingressNames.Of(gateway);
+            string pem = ca.SignService(server.Options.Datacenter, service, key, names, serial, server.Time.GetUtcNow());
+            var version = new LeafVersion(CaStatus.IssuerOf(ca.ClusterId, ca.ActiveRoot), CaStatus.Digest(names));
+            return CaRpc.Respond(request, new SignedLeaf(pem, version, state.AppliedIndex));
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _running);
+        }
+    }
+
+    public async ValueTask<ApiResponse> SignIntermediateAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        CaEndpoints.RequireEnabled(server);
+        await manager.InitializeAsync(cancellationToken).ConfigureAwait(false);
+        CaState ca = states.Current;
+        return ca.HasIntermediate
+            ? throw ApiRefusedException.Failed("this datacenter does not have the root's key, and cannot sign an intermediate")
+            : ApiResponse.Text(
+                200, ca.RequireSigner().SignIntermediate(ReadKey(request), ca.Settings.IntermediateTtl, server.Time.GetUtcNow()));
+    }
+
+    private static PublicKey ReadKey(ApiRequest request)
+    {
+        if (request.Body.Length > SigningCall.MessageBytesMax)
+        {
+            throw ApiRefusedException.BadRequest("the signing request is too large");
+        }
+
+        try
+        {
+            var csr = CertificateRequest.LoadSigningRequest(
+                request.Body.ToArray(), HashAlgorithmName.SHA256, CertificateRequestLoadOptions.UnsafeLoadCertificateExtensions);
+            return csr.CertificateExtensions.Count == 0 && CaKey.IsSupported(csr.PublicKey)
+                ? csr.PublicKey
+                : throw ApiRefusedException.BadRequest("the signing request has an unsupported key, or asks for names or other extensions");
+        }
+        catch (Exception failure) when (failure is CryptographicException or NotSupportedException)
+        {
+            throw ApiRefusedException.BadRequest("the signing request is damaged, or not signed by its own key");
+        }
+    }
+
+    private void CheckLimits(CaSettings settings, int running)
+    {
+        if ((settings.CsrConcurrentMax > 0 && running > settings.CsrConcurrentMax)
+            || (settings.CsrPerSecondMax > 0 && !_rate.TryTake(settings.CsrPerSecondMax, (int)Math.Ceiling(settings.CsrPerSecondMax))))
+        {
+            throw new ApiRefusedException(429, "Rate limit reached, try again later");
+        }
+    }
+
+    /// <summary>A number is refused when a higher one reached the log first; the next attempt is above both.</summary>
+    private async Task<ulong> ReserveSerialAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            ulong serial;
+            lock (_serialLock)
+            {
+                serial = _lastSerial = Math.Max(_lastSerial, server.Store.Current.CaSerial) + 1;
+            }
+
+            if ((await server.Log.ApplyAsync(new CaSerialCommand(serial)).ConfigureAwait(false)).Result.Succeeded)
+            {
+                return serial;
+            }
+        }
+    }
+}

@@ -1,0 +1,379 @@
+using Grpc.Core;
+using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Api.Tokens;
+using K8sConsul.Grpc;
+using K8sConsul.Raft;
+using K8sConsul.Server.Authorization;
+using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Datacenters;
+using K8sConsul.Server.Rpc;
+using K8sConsul.Server.Telemetry;
+
+namespace K8sConsul.Server.Dispatch;
+
+/// <summary>
+/// Answers cluster calls on a server: finds the route, makes sure that the own state is fresh enough or that the leader
+/// answers, and turns refusals into answers.
+/// </summary>
+public sealed class ServerApi(
+    RaftHost raft,
+    ApiForwarder forwarder,
+    DatacenterCalls datacenters,
+    TokenAuthorizers authorizers,
+    ServerApiOptions options,
+    TimeProvider time,
+    Func<double> random,
+    RpcMetrics metrics)
+    : IClusterApi, IConsistencyGate
+{
+    /// <summary>To the datacenter that the caller names, and from there to the one that manages access control.</summary>
+    private const int HopsMax = 2;
+
+    private ApiRouter _router = new([]);
+    private ApiRouter _agentRouter = new([]);
+
+    /// <summary>Of reads with <c>?peer=</c>, which another cluster answers.</summary>
+    private ApiOperation? _peerRead;
+
+    /// <summary>Applies rate limits: returns the response that rejects a request, or null.</summary>
+    public Func<ApiRequest, ApiRoute, ApiResponse?>? Throttle { get; set; }
+
+    /// <summary>Given after construction, because endpoints need this gate.</summary>
+    public void Use(ApiRouter router) => _router = router;
+
+    /// <inheritdoc cref="_peerRead"/>
+    public void UsePeers(ApiHandler read) =>
+        _peerRead = new ApiOperation("GET", ApiScope.Server, Permission.AskedByHandler(AclAccess.Read, AclResource.Service), read);
+
+    /// <summary>Calls that any agent answers for itself. When another datacenter is to answer them, its server does.</summary>
+    public void UseAgent(ApiRouter router) => _agentRouter = router;
+
+    public async ValueTask<ApiResponse> InvokeAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        ApiRoute? route = _router.Find(request.Path, out string argument) ?? _agentRouter.Find(request.Path, out argument);
+        if (route?.Find(request.Method) is not { } operation)
+        {
+            return ApiResponse.EmptyWithStatus(404);
+        }
+
+        if (route.NeedsAcls && !authorizers.IsEnabled)
+        {
+            return ApiResponse.Text(401, "ACL support disabled");
+        }
+
+        if (!options.HasPeering && (route.NeedsPeering || IsForPeer(request)))
+        {
+            return ApiResponse.Text(400, "Peering is disabled: set peering.enabled on the servers");
+        }
+
+        request.Argument = argument;
+        metrics.Call.Increment();
+        if (Throttle?.Invoke(request, route) is { } rejected)
+        {
+            return rejected;
+        }
+
+        try
+        {
+            if (IsForPeer(request) && _peerRead is { } peerRead)
+            {
+                return await RunAsync(request, peerRead, cancellationToken).ConfigureAwait(false);
+            }
+
+            if (DatacenterOf(request, route) is { } elsewhere)
+            {
+                return await CallDatacenterAsync(elsewhere, request, route, cancellationToken).ConfigureAwait(false);
+            }
+
+            request.IsFromRemoteDatacenter = !IsOwn(request.Source.Datacenter);
+            switch (operation.Scope)
+            {
+                case ApiScope.Leader:
+                    return await AtLeaderAsync(request, operation, cancellationToken, route).ConfigureAwait(false);
+                case ApiScope.Read when MustLeaderRead(request):
+                    return await AtLeaderAsync(request, operation, cancellationToken, route).ConfigureAwait(false);
+                case ApiScope.Read:
+                    var reading = ReadOptions.Parse(request);
+                    await EnterReadAsync(request, reading, cancellationToken).ConfigureAwait(false);
+                    ApiResponse answer = await RunAsync(request, operation, cancellationToken).ConfigureAwait(false);
+                    return reading.Allows(answer.LastContact)
+                        ? answer
+                        : await ReadAgainAsync(request, reading, operation, answer, cancellationToken).ConfigureAwait(false);
+                default:
+                    return await RunAsync(request, operation, cancellationToken).ConfigureAwait(false);
+            }
+        }
+        catch (OtherDatacenterException elsewhere)
+        {
+            return await CallDatacenterAsync(elsewhere.Datacenter, request, route, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ApiRefusedException refused)
+        {
+            ApiResponse answer = ApiResponse.Text(refused.Status, refused.Message);
+            bool isDeniedAclRead = refused.Status == 403 && route is { NeedsAcls: true, TellsFailedReads: true } && operation.Scope == ApiScope.Read;
+            return refused.WithReadMeta || isDeniedAclRead ? answer.WithMeta(NothingRead) : answer;
+        }
+        catch (ConsensusException failure)
+        {
+            ApiResponse answer = ApiResponse.Text(500, failure.Message);
+            return TellsFailedReads(route, operation.Scope) ? answer.WithMeta(NothingRead) : answer;
+        }
+    }
+
+    public ValueTask<ApiResponse> AtLeaderAsync(ApiRequest request, ApiHandler handler, CancellationToken cancellationToken) =>
+        AtLeaderAsync(
+            request, new ApiOperation(request.Method, ApiScope.Leader, Permission.AnyToken, handler), cancellationToken, route: null);
+
+    public ValueTask EnterReadAsync(ApiRequest request, ReadOptions options, CancellationToken cancellationToken) =>
+        options.Consistency == Consistency.Consistent
+            ? EnterConsistentReadAsync(options, cancellationToken)
+            : AwaitFreshnessAsync(options, cancellationToken);
+
+    /// <summary>For readers of the own state that are no API calls: waits as a default read does.</summary>
+    /// <returns>False when there is no leader, or no way to follow it.</returns>
+    public async ValueTask<bool> TryBecomeFreshAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await AwaitFreshnessAsync(default, cancellationToken).ConfigureAwait(false);
+            return true;
+        }
+        catch (ConsensusException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>For calls that this server answers as an agent: a token that was made a moment ago may not have arrived here yet.</summary>
+    /// <returns>Null when there is no such token.</returns>
+    public async ValueTask<Authorizer?> FindAuthorizerAsync(string token, CancellationToken cancellationToken) =>
+        authorizers.FindCurrent(token)
+        ?? (token.Length > 0 && await TryBecomeFreshAsync(cancellationToken).ConfigureAwait(false) ? authorizers.FindCurrent(token) : null)
+        ?? await authorizers.FindAtPrimaryAsync(token, cancellationToken).ConfigureAwait(false);
+
+    /// <summary>Where the call is answered the token is looked up, in a state that is as fresh as the answer must be.</summary>
+    private ValueTask<ApiResponse> RunAsync(ApiRequest request, ApiOperation operation, CancellationToken cancellationToken)
+    {
+        if (authorizers.FindCurrent(request.Token) is not { } authorizer)
+        {
+            return RunWithoutKnownTokenAsync(request, operation, cancellationToken);
+        }
+
+        request.Authorizer = authorizer;
+        return RevocationGuard.RunAsync(operation, request, authorizers, cancellationToken);
+    }
+
+    private async ValueTask<ApiResponse> RunWithoutKnownTokenAsync(ApiRequest request, ApiOperation operation, CancellationToken cancellationToken)
+    {
+        // What is open to everybody is open to who brings a token that has expired. Elsewhere a handler that sees to freshness itself may have
+        // been reached before the token was.
+        request.Authorizer = (operation.Permission == Permission.Open ? authorizers.Find(string.Empty) : null)
+            ?? (operation.Scope is ApiScope.Server or ApiScope.Agent
+                ? await FindAuthorizerAsync(request.Token, cancellationToken).ConfigureAwait(false)
+                : await authorizers.FindAtPrimaryAsync(request.Token, cancellationToken).ConfigureAwait(false))
+            ?? throw AclDenial.UnknownToken;
+        return await RevocationGuard.RunAsync(operation, request, authorizers, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>A follower with a full disk does not get any newer, and would wait in vain for what the leader has.</summary>
+    private bool MustLeaderRead(ApiRequest request) =>
+        raft.IsOutOfSpace && !raft.View.IsLeader && !request.Forwarded && ReadOptions.Parse(request).Consistency != Consistency.Stale;
+
+
+    /// <summary>What was read is older than the caller allows: the leader's word decides.</summary>
+    private async ValueTask<ApiResponse> ReadAgainAsync(
+        ApiRequest request, ReadOptions reading, ApiOperation operation, ApiResponse tooOld, CancellationToken cancellationToken)
+    {
+        tooOld.Dispose();
+        reading = reading with { Consistency = Consistency.Default, MaxStale = TimeSpan.Zero };
+        request.Options = reading;
+        if (MustLeaderRead(request))
+        {
+            return await AtLeaderAsync(request, operation, cancellationToken, route: null).ConfigureAwait(false);
+        }
+
+        await EnterReadAsync(request, reading, cancellationToken).ConfigureAwait(false);
+        return await RunAsync(request, operation, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async ValueTask EnterConsistentReadAsync(ReadOptions options, CancellationToken cancellationToken)
+    {
+        long started = time.GetTimestamp();
+        await AwaitFreshnessAsync(options, cancellationToken).ConfigureAwait(false);
+        metrics.ConsistentRead.Since(started);
+    }
+
+    private ValueTask AwaitFreshnessAsync(ReadOptions options, CancellationToken cancellationToken)
+    {
+        if (options.Consistency == Consistency.Stale && raft.HasKnownLeader)
+        {
+            return ValueTask.CompletedTask;
+        }
+
+        // The leader's word, protected by its lease, once it has applied what is committed.
+        return options.Consistency == Consistency.Default && raft.HoldsLease(out ulong committed)
+            ? raft.WaitAppliedAsync(committed, cancellationToken)
+            : AskForFreshnessAsync(options, cancellationToken);
+    }
+
+    private async ValueTask AskForFreshnessAsync(ReadOptions options, CancellationToken cancellationToken)
+    {
+        ReadMode mode = options.Consistency == Consistency.Consistent ? ReadMode.Quorum : ReadMode.Lease;
+        LeaderHold hold = Hold();
+        while (true)
+        {
+            Task changed = raft.NextViewAsync();
+            try
+            {
+                if (options.Consistency == Consistency.Stale && raft.HasKnownLeader)
+                {
+                    return;
+                }
+
+                if (options.Consistency != Consistency.Stale)
+                {
+                    if (raft.IsOutOfSpace && !raft.View.IsLeader)
+                    {
+                        throw ConsensusException.Of(ConsensusFailure.OutOfSpace);
+                    }
+
+                    await raft.ReadBarrierAsync(mode, cancellationToken).ConfigureAwait(false);
+                    return;
+                }
+            }
+            catch (ConsensusException failure) when (failure.Failure is ConsensusFailure.NoLeader or ConsensusFailure.NotLeader)
+            {
+                // An election is under way: wait for its end.
+            }
+
+            await hold.WaitAsync(changed, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private LeaderHold Hold() => new(options.RpcHoldTimeout, time, random);
+
+    private static ReadMeta NothingRead => new(0, KnownLeader: false, TimeSpan.Zero, Consistency: null);
+
+    /// <param name="route">The call's, where the route alone decides who answers it.</param>
+    private async ValueTask<ApiResponse> AtLeaderAsync(ApiRequest request, ApiOperation operation, CancellationToken cancellationToken, ApiRoute? route)
+    {
+        LeaderHold hold = Hold();
+        while (true)
+        {
+            Task changed = raft.NextViewAsync();
+            ConsensusView view = raft.View;
+            try
+            {
+                if (view.IsLeader)
+                {
+                    long started = time.GetTimestamp();
+                    ApiResponse answer = await RunAsync(request, operation, cancellationToken).ConfigureAwait(false);
+                    if (route is not null)
+                    {
+                        metrics.AtLeader(route.Path)?.Since(started);
+                    }
+
+                    return answer;
+                }
+
+                if (!request.Forwarded && !view.Leader.IsNone && options.RpcAddressOf(view.Leader, view) is { } address)
+                {
+                    request.IsPermissionCheckDue = false; // The leader runs the handler again, and checks.
+                    return await forwarder.SendAsync(address, request, toLeader: true, route is { StreamsBody: true }, cancellationToken).ConfigureAwait(false);
+                }
+            }
+            catch (ConsensusException failure) when (failure.Failure is ConsensusFailure.NoLeader or ConsensusFailure.NotLeader)
+            {
+                // Nothing was done; somebody else leads or will.
+            }
+            catch (RpcException failure) when (MayAskAgain(request, failure))
+            {
+                // The next leader is asked.
+            }
+            catch (RpcException failure)
+            {
+                throw ApiRefusedException.Failed($"rpc error making call: {failure.Status.Detail}");
+            }
+
+            if (request.Forwarded)
+            {
+                throw new RpcException(new Status(StatusCode.FailedPrecondition, NotLeaderDetail));
+            }
+
+            await hold.WaitAsync(changed, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private const string NotLeaderDetail = "node is not the leader";
+
+    /// <summary>
+    /// Whether another leader may be asked: the first has not seen the call, or the connection to it broke and the call only reads. A
+    /// write whose connection broke has an outcome that nobody knows, and a body that streams has been read from.
+    /// </summary>
+    private static bool MayAskAgain(ApiRequest request, RpcException failure)
+    {
+        bool isBrokenRead = failure.StatusCode == StatusCode.Unavailable && request.Method is ("GET" or "HEAD");
+        return request.BodyStream is null && (isBrokenRead || NeverReachedALeader(failure));
+    }
+
+    /// <summary>It was not connected to, or it said that it does not lead.</summary>
+    private static bool NeverReachedALeader(RpcException failure) =>
+        failure.StatusCode == StatusCode.FailedPrecondition || GrpcFailure.WasNotSent(failure);
+
+    /// <summary>Other calls do not know the parameter.</summary>
+    private static bool IsForPeer(ApiRequest request) =>
+        request.Query["peer"].Length > 0
+        && request.Method == "GET"
+        && (request.Path.StartsWith("/v1/catalog/", StringComparison.Ordinal) || request.Path.StartsWith("/v1/health/", StringComparison.Ordinal));
+
+    /// <returns>The other datacenter that has to answer, or null.</returns>
+    private string? DatacenterOf(ApiRequest request, ApiRoute route)
+    {
+        // The datacenter that the caller named may have passed the request on to the primary, which must not send it back.
+        if (request.Hops == 0 && request.Query["dc"] is { Length: > 0 } asked && !route.IgnoresDatacenter && !IsOwn(asked))
+        {
+            return asked;
+        }
+
+        AclOptions acl = authorizers.Options;
+        bool isRead = request.Method == "GET";
+        bool isOfPrimary = route.Primary switch
+        {
+            PrimaryShare.Writes => !isRead,
+            PrimaryShare.TokenReads => isRead && !acl.ReplicatesTokens,
+            _ => false,
+        };
+        return isOfPrimary && acl.HasPrimaryElsewhere ? acl.PrimaryDatacenter : null;
+    }
+
+    private bool IsOwn(string datacenter) => string.Equals(datacenter, options.Datacenter, StringComparison.Ordinal);
+
+    private async ValueTask<ApiResponse> CallDatacenterAsync(string datacenter, ApiRequest request, ApiRoute route, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (request.Hops == HopsMax)
+            {
+                throw ApiRefusedException.Failed($"datacenters pass this call on to each other, {options.Datacenter} to {datacenter}: check their primary_datacenter");
+            }
+
+            return await datacenters.InvokeAsync(
+                datacenter, request.Onward(keepsToken: !authorizers.IsLocal(request.Token)), route.StreamsBody, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ApiRefusedException refused)
+        {
+            ApiResponse answer = ApiResponse.Text(refused.Status, refused.Message);
+            return route.Find(request.Method) is { } operation && TellsFailedReads(route, operation.Scope) ? answer.WithMeta(NothingRead) : answer;
+        }
+    }
+
+    private static bool TellsFailedReads(ApiRoute route, ApiScope scope) => scope == ApiScope.Read && route.TellsFailedReads;
+}
+
+/// <summary>What the dispatcher needs to know of its server.</summary>
+/// <param name="RpcAddressOf">The RPC address of a peer, by gossip or by the configuration; null when neither knows it.</param>
+public sealed record ServerApiOptions(string Datacenter, TimeSpan RpcHoldTimeout, Func<ServerId, ConsensusView, string?> RpcAddressOf)
+{
+    public bool HasPeering { get; init; } = true;
+}

@@ -1,0 +1,6 @@
+using K8sConsul.Gossip;
+
+namespace K8sConsul.Server.Membership;
+
+/// <summary>A member of the WAN pool, with the coordinate that it last told, and whether it runs HashiCorp's Consul.</summary>
+public readonly record struct WideAreaMember(Member Member, Coordinate? Coordinate, bool IsForeign = false);

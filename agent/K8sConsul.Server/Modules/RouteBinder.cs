@@ -1,0 +1,25 @@
+using K8sConsul.Api;
+
+namespace K8sConsul.Server.Modules;
+
+/// <summary>Creates the operations of a route table.</summary>
+/// <param name="endpoints">Provides the handlers. Null on a client agent, which only needs the methods and limits.</param>
+internal sealed class RouteBinder<T>(T? endpoints)
+    where T : class
+{
+    public ApiOperation Get(ApiScope scope, Permission permission, Func<T, ApiHandler> handler) => Bind("GET", scope, permission, handler);
+
+    public ApiOperation Put(ApiScope scope, Permission permission, Func<T, ApiHandler> handler) => Bind("PUT", scope, permission, handler);
+
+    public ApiOperation Post(ApiScope scope, Permission permission, Func<T, ApiHandler> handler) =>
+        Bind("POST", scope, permission, handler);
+
+    public ApiOperation Delete(ApiScope scope, Permission permission, Func<T, ApiHandler> handler) =>
+        Bind("DELETE", scope, permission, handler);
+
+    private ApiOperation Bind(string method, ApiScope scope, Permission permission, Func<T, ApiHandler> handler) =>
+        new(method, scope, permission, endpoints is null ? OnlyAtServers : handler(endpoints));
+
+    private static ValueTask<ApiResponse> OnlyAtServers(ApiRequest request, CancellationToken cancellationToken) =>
+        throw new InvalidOperationException("a client has no handler for a cluster call");
+}

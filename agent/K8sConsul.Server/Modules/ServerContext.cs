@@ -1,0 +1,25 @@
+using K8sConsul.Api;
+using K8sConsul.Metrics;
+using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Reading;
+using K8sConsul.Server.Settings;
+using K8sConsul.State;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Server.Modules;
+
+/// <summary>The parts of a server from which a module builds its endpoints and leader duties.</summary>
+/// <param name="SendToPrimary">Sends a request to the primary datacenter. A transport failure becomes a response with status 500.</param>
+internal sealed record ServerContext(
+    ConsulServerOptions Options,
+    StateStore Store,
+    StateReader Reader,
+    ReadableLog Log,
+    ApiHandler SendToPrimary,
+    TimeProvider Time,
+    ILoggerFactory Loggers,
+    MetricsRegistry Metrics)
+{
+    /// <summary>The source of this server's own requests.</summary>
+    public ApiSource Source => new(Options.NodeName, Options.Datacenter, string.Empty);
+}

@@ -1,0 +1,136 @@
+using K8sConsul.Api;
+using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Telemetry;
+using K8sConsul.State;
+using K8sConsul.State.Watching;
+
+namespace K8sConsul.Server.Reading;
+
+/// <summary>A query's index and what it found.</summary>
+public delegate (ulong Index, T Found) StateQuery<T>(StateView state, WatchSet? watches);
+
+/// <summary>Makes the answer of what a query found.</summary>
+public delegate ApiResponse Rendering<T>(T found);
+
+/// <summary>
+/// Runs reads on the state, blocking where the caller asked for it: run on an immutable version, compare the index, wait
+/// for what the run depended on, run again.
+/// </summary>
+public sealed class StateReader(
+    StateStore store, ReadLimits limits, TimeProvider time, Func<TimeSpan, TimeSpan> jitter, Func<ReadFreshness> freshness, RpcMetrics metrics)
+{
+    /// <summary>Consul spreads the ends of blocking queries over a sixteenth of their length.</summary>
+    private const int JitterFraction = 16;
+
+    public StateSnapshot Current => store.Current;
+
+    /// <inheritdoc cref="ReadAsync{T}(ApiRequest, StateQuery{T}, Predicate{T}, Rendering{T}, bool, CancellationToken)"/>
+    public ValueTask<ApiResponse> ReadAsync<T>(
+        ApiRequest request, StateQuery<T> query, Rendering<T> render, bool tellConsistency, CancellationToken cancellationToken) =>
+        ReadAsync(request, query, static _ => false, render, tellConsistency, cancellationToken);
+
+    /// <param name="isAbsent">
+    /// Whether nothing was found. The index of what does not exist is that of a whole table, which other writes raise; a caller who
+    /// already waits for something absent is answered only when it exists, or when the time is over.
+    /// </param>
+    /// <param name="tellConsistency">Whether this endpoint sends <c>X-Consul-Effective-Consistency</c>.</param>
+    public async ValueTask<ApiResponse> ReadAsync<T>(
+        ApiRequest request, StateQuery<T> query, Predicate<T> isAbsent, Rendering<T> render, bool tellConsistency, CancellationToken cancellationToken)
+    {
+        ReadOptions options = ReadOptions.Parse(request);
+        metrics.Query.Increment();
+        if (options.MinIndex == 0)
+        {
+            return Answer(request, options, query, render, tellConsistency);
+        }
+
+        metrics.BeginBlocking();
+        try
+        {
+            return await BlockAsync(request, options, query, isAbsent, render, tellConsistency, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            metrics.EndBlocking();
+        }
+    }
+
+    private ApiResponse Answer<T>(ApiRequest request, in ReadOptions options, StateQuery<T> query, Rendering<T> render, bool tellConsistency)
+    {
+        StateSnapshot state = store.Current;
+        (ulong index, T found, StateView view) = Look(state, request, query, watches: null);
+        return render(found).WithMeta(Meta(state, index, options, tellConsistency) with { HasHidden = view.HasHidden });
+    }
+
+    private async ValueTask<ApiResponse> BlockAsync<T>(
+        ApiRequest request, ReadOptions options, StateQuery<T> query, Predicate<T> isAbsent, Rendering<T> render, bool tellConsistency, CancellationToken cancellationToken)
+    {
+        TimeSpan wait = limits.WaitOf(options);
+        TimeSpan deadlineIn = wait + jitter(wait / JitterFraction);
+        long started = time.GetTimestamp();
+        bool knownAbsent = false;
+        while (true)
+        {
+            using var watches = new WatchSet();
+            StateSnapshot state = store.Current;
+            state.WatchRestore(watches);
+            (ulong index, T found, StateView view) = Look(state, request, query, watches);
+            TimeSpan left = deadlineIn - time.GetElapsedTime(started);
+
+            bool absent = isAbsent(found);
+            if ((Math.Max(index, 1) > options.MinIndex && !(absent && knownAbsent)) || left <= TimeSpan.Zero)
+            {
+                return render(found).WithMeta(Meta(state, index, options, tellConsistency) with { HasHidden = view.HasHidden });
+            }
+
+            knownAbsent = absent;
+            await WaitAsync(watches.Signalled, left, cancellationToken).ConfigureAwait(false);
+
+            // A restore may have taken the index back; the client must learn that, so an abandoned state ends the wait.
+            if (store.IsAbandoned(state))
+            {
+                return Answer(request, options, query, render, tellConsistency);
+            }
+        }
+    }
+
+    /// <summary>Runs a query on what the caller may see. Where that is a part of the state itself, its changes are news as well.</summary>
+    private static (ulong Index, T Found, StateView View) Look<T>(StateSnapshot state, ApiRequest request, StateQuery<T> query, WatchSet? watches)
+    {
+        ulong granted = 0;
+        if (request.Grants is { } grants)
+        {
+            (granted, request.Authorizer) = grants(state, watches);
+        }
+
+        var view = new StateView(state, request.Authorizer);
+        (ulong index, T found) = query(view, watches);
+        return (Math.Max(index, granted), found, view);
+    }
+
+    private async ValueTask WaitAsync(Task signalled, TimeSpan longest, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await signalled.WaitAsync(longest, time, cancellationToken).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            // The caller runs the query a last time and answers with what is there.
+        }
+    }
+
+    internal ReadMeta Meta(StateSnapshot state, ulong index, in ReadOptions options, bool tellConsistency)
+    {
+        ReadFreshness now = freshness();
+        string? consistency = !tellConsistency ? null : options.Consistency switch
+        {
+            Consistency.Consistent => "consistent",
+            Consistency.Stale => "stale",
+            _ => "leader",
+        };
+        return options.Consistency == Consistency.Stale
+            ? new ReadMeta(index, now.KnownLeader, now.LastContact, consistency) { Restores = state.Restores }
+            : new ReadMeta(index, KnownLeader: true, TimeSpan.Zero, consistency) { Restores = state.Restores };
+    }
+}

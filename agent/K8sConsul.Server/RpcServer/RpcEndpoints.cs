@@ -1,0 +1,193 @@
+using System.Diagnostics;
+using System.IO.Pipelines;
+using Google.Protobuf;
+using Grpc.Core;
+using K8sConsul.Api;
+using K8sConsul.Raft;
+using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Dispatch;
+using K8sConsul.Server.Overview;
+using K8sConsul.Server.Rpc;
+using K8sConsul.Server.Rpc.Wire;
+using K8sConsul.Server.Telemetry;
+using K8sConsul.State.Commands;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Server.RpcServer;
+
+/// <summary>The receiving side of a server's RPC port.</summary>
+public sealed partial class RpcEndpoints(RaftHost raft, RoleHistory history, ServerApi api, ILogger<RpcEndpoints> logger, RpcMetrics metrics) : Internal.InternalBase
+{
+    public override async Task RaftBatches(IAsyncStreamReader<RaftBatch> requestStream, IServerStreamWriter<RaftAccepted> responseStream, ServerCallContext context)
+    {
+        ServerId peer = PeerOf(context);
+        try
+        {
+            await responseStream.WriteAsync(new RaftAccepted(), context.CancellationToken).ConfigureAwait(false);
+            await foreach (RaftBatch batch in requestStream.ReadAllAsync(context.CancellationToken).ConfigureAwait(false))
+            {
+                foreach (ByteString message in batch.Messages)
+                {
+                    Deliver(peer, message.Memory);
+                }
+            }
+        }
+        finally
+        {
+            raft.ConnectionLost(peer);
+        }
+    }
+
+    public override async Task Raft(IAsyncStreamReader<byte[]> requestStream, IServerStreamWriter<byte[]> responseStream, ServerCallContext context)
+    {
+        ServerId peer = PeerOf(context);
+        try
+        {
+            await foreach (byte[] message in requestStream.ReadAllAsync(context.CancellationToken).ConfigureAwait(false))
+            {
+                Deliver(peer, message);
+            }
+        }
+        finally
+        {
+            raft.ConnectionLost(peer);
+        }
+    }
+
+    private static ServerId PeerOf(ServerCallContext context) => new(
+        context.RequestHeaders.GetValue(InternalService.PeerIdKey)
+        ?? throw new RpcException(new Status(StatusCode.InvalidArgument, "a raft stream must name its peer")));
+
+    /// <summary>Whoever speaks for another peer than it named is cut off.</summary>
+    private void Deliver(ServerId peer, ReadOnlyMemory<byte> bytes)
+    {
+        if (!RaftMessageCodec.TryDecode(bytes, out RaftMessage? message, out string? problem))
+        {
+            LogBadMessage(peer.ToString(), problem);
+            throw new RpcException(new Status(StatusCode.InvalidArgument, problem));
+        }
+
+        if (message.From != peer)
+        {
+            throw new RpcException(new Status(StatusCode.PermissionDenied, $"peer {peer} sent a message of {message.From}"));
+        }
+
+        raft.Deliver(message);
+    }
+
+    public override async Task<ApiReply> Call(ApiCall request, ServerCallContext context)
+    {
+        metrics.Request.Increment();
+        using Activity? span = Spans.RpcReceived("Internal/Call", context);
+        using ApiResponse response = await api.InvokeAsync(ApiWire.FromCall(request), context.CancellationToken).ConfigureAwait(false);
+        CountIfFailed(response);
+        return ApiWire.ToReply(response);
+    }
+
+    public override async Task Transfer(IAsyncStreamReader<Piece> requestStream, IServerStreamWriter<Piece> responseStream, ServerCallContext context)
+    {
+        if (!await requestStream.MoveNext(context.CancellationToken).ConfigureAwait(false) || requestStream.Current.Call is not { } call)
+        {
+            throw new RpcException(new Status(StatusCode.InvalidArgument, "the call began without its head"));
+        }
+
+        metrics.Request.Increment();
+        await using var body = new PieceStream(requestStream);
+        using ApiResponse response = await api.InvokeAsync(ApiWire.FromCall(call, body), context.CancellationToken).ConfigureAwait(false);
+        CountIfFailed(response);
+        await responseStream.WriteAsync(new Piece { Reply = ApiWire.ToReply(response) }, context.CancellationToken).ConfigureAwait(false);
+        if (response.Stream is not { } write)
+        {
+            return;
+        }
+
+        var pipe = new Pipe();
+        Task writing = WriteAsync(write, pipe.Writer, context.CancellationToken);
+        try
+        {
+            await foreach (ByteString piece in ApiForwarder.PiecesAsync(pipe.Reader.AsStream(leaveOpen: true), context.CancellationToken).ConfigureAwait(false))
+            {
+                await responseStream.WriteAsync(new Piece { Data = piece }, context.CancellationToken).ConfigureAwait(false);
+            }
+        }
+        catch
+        {
+            // The caller is gone: the writer must not wait for a reader, and its own end is only a consequence.
+            await pipe.Reader.CompleteAsync().ConfigureAwait(false);
+            await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+
+        await pipe.Reader.CompleteAsync().ConfigureAwait(false);
+        await writing.ConfigureAwait(false);
+    }
+
+    private static async Task WriteAsync(Func<Stream, CancellationToken, Task> write, PipeWriter output, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await write(output.AsStream(leaveOpen: true), cancellationToken).ConfigureAwait(false);
+            await output.CompleteAsync().ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            await output.CompleteAsync(failure).ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    private void CountIfFailed(ApiResponse response)
+    {
+        if (response.Status >= 500)
+        {
+            metrics.RequestError.Increment();
+        }
+    }
+
+    public override async Task<PeersReply> Peers(PeersRequest request, ServerCallContext context)
+    {
+        metrics.Request.Increment();
+
+        // In this order: a log that is the first entry alone later was not more when the view was taken.
+        RaftConfiguration configuration = raft.View.Configuration;
+        var reply = new PeersReply();
+        reply.Addresses.AddRange(configuration.Servers.Select(server => server.Address));
+        if (!configuration.IsEmpty && (await RaftStatsAsync().ConfigureAwait(false)).LastEntry == RaftBootstrap.Last)
+        {
+            reply.Forming = UnsafeByteOperations.UnsafeWrap(configuration.Encode());
+        }
+
+        return reply;
+    }
+
+    public override async Task<StatsReply> Stats(StatsRequest request, ServerCallContext context)
+    {
+        metrics.Request.Increment();
+        StatsReply reply = StatsFetcher.ToWire(await RaftStatsAsync().ConfigureAwait(false));
+        reply.Commands.AddRange(Enum.GetValues<CommandType>().Select(static type => (uint)type));
+        return reply;
+    }
+
+    public override async Task<ReportReply> Report(ReportRequest request, ServerCallContext context)
+    {
+        metrics.Request.Increment();
+        return (await OrUnavailableAsync(ServerReport.OfAsync(raft, history)).ConfigureAwait(false)).ToWire();
+    }
+
+    private Task<ServerStats> RaftStatsAsync() => OrUnavailableAsync(raft.StatsAsync());
+
+    private static async Task<T> OrUnavailableAsync<T>(Task<T> answer)
+    {
+        try
+        {
+            return await answer.ConfigureAwait(false);
+        }
+        catch (ConsensusException failure)
+        {
+            throw new RpcException(new Status(StatusCode.Unavailable, failure.Message));
+        }
+    }
+
+    [LoggerMessage(1111, LogLevel.Warning, "cannot read a raft message, closing the stream: peer={Peer} error={Error}")]
+    private partial void LogBadMessage(string peer, string error);
+}

@@ -1,0 +1,58 @@
+using Grpc.Core;
+using Grpc.Core.Interceptors;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Server.RpcServer;
+
+/// <summary>Makes statuses of what handlers throw: callers show the text to their users, and ask another server when this one is stopping.</summary>
+internal sealed partial class RpcFailures(CancellationToken stopping, ILogger<RpcFailures> logger) : Interceptor
+{
+    public override async Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
+        TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
+    {
+        try
+        {
+            return await continuation(request, context).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is not RpcException)
+        {
+            throw new RpcException(StatusOf(failure, context));
+        }
+    }
+
+    public override async Task DuplexStreamingServerHandler<TRequest, TResponse>(
+        IAsyncStreamReader<TRequest> requestStream,
+        IServerStreamWriter<TResponse> responseStream,
+        ServerCallContext context,
+        DuplexStreamingServerMethod<TRequest, TResponse> continuation)
+    {
+        try
+        {
+            await continuation(requestStream, responseStream, context).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is not RpcException)
+        {
+            throw new RpcException(StatusOf(failure, context));
+        }
+    }
+
+    private Status StatusOf(Exception failure, ServerCallContext context)
+    {
+        if (stopping.IsCancellationRequested)
+        {
+            return new Status(StatusCode.Unavailable, "transport is closing");
+        }
+
+        if (context.CancellationToken.IsCancellationRequested)
+        {
+            // Nobody is left to be told; a handler's failure after that is only a consequence.
+            return new Status(StatusCode.Cancelled, "context canceled");
+        }
+
+        LogHandlerFailed(context.Method, failure);
+        return new Status(StatusCode.Unknown, failure.Message);
+    }
+
+    [LoggerMessage(1131, LogLevel.Error, "rpc handler failed: method={Method}")]
+    private partial void LogHandlerFailed(string method, Exception error);
+}

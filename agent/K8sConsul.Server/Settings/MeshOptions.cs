@@ -1,0 +1,20 @@
+namespace K8sConsul.Server.Settings;
+
+/// <summary>A server's settings for the service mesh.</summary>
+public sealed record MeshOptions
+{
+    /// <summary><c>connect.enabled</c>.</summary>
+    public bool IsEnabled { get; init; }
+
+    /// <summary>The decision where no intention applies: <c>default_intention_policy</c>, else the ACL default policy.</summary>
+    public bool AllowsByDefault { get; init; }
+
+    /// <summary><c>domain</c> and <c>alt_domain</c>, for the certificates of ingress gateways.</summary>
+    public IReadOnlyList<string> Domains { get; init; } = ["consul"];
+
+    /// <summary><c>connect.ca_provider</c>.</summary>
+    public string CaProvider { get; init; } = "consul";
+
+    /// <summary><c>connect.ca_config</c> as a JSON object, or empty. It may contain a private key.</summary>
+    public string CaConfig { get; init; } = string.Empty;
+}

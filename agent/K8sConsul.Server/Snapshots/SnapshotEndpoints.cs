@@ -1,0 +1,134 @@
+using System.Buffers;
+using System.Globalization;
+using K8sConsul.Api;
+using K8sConsul.Contracts.Snapshot;
+using K8sConsul.MessagePack;
+using K8sConsul.Raft;
+using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Dispatch;
+using K8sConsul.Server.Telemetry;
+using K8sConsul.State.Snapshots;
+using SnapshotMeta = K8sConsul.Contracts.Model.SnapshotMeta;
+using SnapshotRaftServer = K8sConsul.Contracts.Model.SnapshotRaftServer;
+
+namespace K8sConsul.Server.Snapshots;
+
+/// <summary><c>/v1/snapshot</c>: the whole state as an archive, out and in.</summary>
+public sealed class SnapshotEndpoints(RaftHost raft, ReadableLog log, IConsistencyGate gate, TimeProvider time, RaftMetrics metrics)
+{
+    /// <summary>Largest archive that is taken, and largest state that it may unpack to.</summary>
+    internal const long StateBytesMax = 16L * 1024 * 1024 * 1024;
+
+    /// <summary>GET: an archive of a state that holds everything acknowledged before; of whatever is here with <c>?stale</c>.</summary>
+    internal async ValueTask<ApiResponse> SaveAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        ReadOptions options = default(ReadOptions) with
+        {
+            Consistency = request.Query.Has("stale") ? Consistency.Stale : Consistency.Consistent,
+        };
+        await gate.EnterReadAsync(request, options, cancellationToken).ConfigureAwait(false);
+        AppliedPoint point = raft.Applied;
+        ReadFreshness now = options.Consistency == Consistency.Stale ? raft.Freshness : new ReadFreshness(KnownLeader: true, TimeSpan.Zero);
+        SnapshotMeta meta = Describe(point);
+        return new ApiResponse
+        {
+            ContentType = "application/x-gzip",
+            Stream = async (output, stop) =>
+            {
+                await using var state = new EnumeratedStream(SnapshotWriter.Write(point.State));
+                await SnapshotArchiveWriter.WriteAsync(output, meta, state, time.GetUtcNow(), stop).ConfigureAwait(false);
+            },
+        }.WithMeta(new ReadMeta(point.Last.Index.Value, now.KnownLeader, now.LastContact, Consistency: null));
+    }
+
+    private SnapshotMeta Describe(AppliedPoint point)
+    {
+        // The size stands before the state in the archive. The state is immutable, so counting it first costs time, not space.
+        long size = 0;
+        foreach (ReadOnlyMemory<byte> piece in SnapshotWriter.Write(point.State))
+        {
+            size += piece.Length;
+        }
+
+        var meta = new SnapshotMeta
+        {
+            ID = string.Create(
+                CultureInfo.InvariantCulture,
+                $"{point.Last.Term.Value}-{point.Last.Index.Value}-{time.GetUtcNow().ToUnixTimeMilliseconds()}"),
+            Index = point.Last.Index.Value,
+            Term = point.Last.Term.Value,
+            ConfigurationIndex = point.ConfigurationIndex.Value,
+            Size = size,
+            Peers = Peers(point.Configuration),
+        };
+        meta.Configuration.Servers =
+        [
+            .. point.Configuration.Servers.Select(server => new SnapshotRaftServer
+            {
+                Suffrage = (int)server.Suffrage,
+                ID = server.Id.Value!,
+                Address = server.Address,
+            }),
+        ];
+        return meta;
+    }
+
+    /// <summary>The peers' addresses in the form that Raft had before servers had IDs.</summary>
+    private static byte[] Peers(RaftConfiguration configuration)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        var writer = new MsgPackWriter(buffer);
+        writer.WriteListHeader(configuration.Servers.Count);
+        foreach (RaftServer server in configuration.Servers)
+        {
+            writer.WriteText(server.Address);
+        }
+
+        return buffer.WrittenSpan.ToArray();
+    }
+
+    /// <summary>PUT: verify the archive, then replace the state of all servers by it.</summary>
+    internal async ValueTask<ApiResponse> RestoreAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        string directory = Directory.CreateTempSubdirectory("consul-restore-").FullName;
+        try
+        {
+            await using FileStream archive = Create(directory, "archive");
+            await request.BodyStream!.CopyToAsync(archive, cancellationToken).ConfigureAwait(false);
+            archive.Position = 0;
+            await using FileStream state = Create(directory, "state");
+            SnapshotMeta? meta = SnapshotArchive.TryRead(archive, state, StateBytesMax, out string error);
+            if (meta is null)
+            {
+                return ApiResponse.Text(500, error);
+            }
+
+            await MeshRestore.RequireReadersAsync(log, state, cancellationToken).ConfigureAwait(false);
+            state.Position = 0;
+            long started = time.GetTimestamp();
+            metrics.Restore.Increment();
+            RestoreOutcome outcome = await raft.RestoreAsync(state, cancellationToken).ConfigureAwait(false);
+            if (outcome.Refused is { } refused)
+            {
+                return ApiResponse.Text(500, refused);
+            }
+
+            metrics.RestoreUserSnapshot.Since(started);
+            List<string> warnings = [.. MeshRestore.Warnings(raft.State)];
+            if (outcome.Skipped is { } skipped)
+            {
+                warnings.Add($"Warning: these records of the snapshot are not supported and were not restored: {skipped}");
+            }
+
+            return warnings.Count > 0 ? ApiResponse.Text(200, string.Join('\n', warnings)) : ApiResponse.Empty();
+        }
+        finally
+        {
+            Directory.Delete(directory, recursive: true);
+        }
+    }
+
+    private static FileStream Create(string directory, string name) => new(
+        Path.Combine(directory, name),
+        new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Options = FileOptions.DeleteOnClose });
+}

@@ -1,0 +1,107 @@
+using K8sConsul.Mesh;
+using K8sConsul.State;
+using K8sConsul.State.Records;
+
+namespace K8sConsul.Server.Summaries;
+
+/// <summary>A configured connection between two services.</summary>
+/// <param name="Source">What configures it, in Consul's words.</param>
+/// <param name="Intention">The one that decides it; null for the default policy.</param>
+internal sealed record TopologyEdge(string Caller, string Destination, string Source, Intention? Intention, SourceRules Rules);
+
+/// <summary>Who calls whom in one datacenter, according to registrations, gateways and intentions. For one version of the state.</summary>
+internal sealed class ServiceTopology
+{
+    public const string SpecificIntention = "specific-intention";
+
+    private readonly StateSnapshot _state;
+    private readonly string _datacenter;
+    private readonly bool _allowsByDefault;
+    private readonly HashSet<string> _inMesh = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _transparent = new(StringComparer.Ordinal);
+    private readonly HashSet<(string Caller, string Upstream)> _explicit = [];
+
+    public ServiceTopology(StateSnapshot state, string datacenter, bool allowsByDefault)
+    {
+        (_state, _datacenter, _allowsByDefault) = (state, datacenter, allowsByDefault);
+        var declared = new HashSet<(string Caller, string Upstream)>();
+        foreach (ServiceRecord instance in state.ServiceList().Services)
+        {
+            if (instance is { Kind: "connect-proxy", Proxy: { DestinationServiceName: var service } proxy })
+            {
+                _inMesh.Add(service);
+                declared.UnionWith(proxy.Upstreams.Where(IsLocalService).Select(upstream => (service, upstream.DestinationName)));
+                if (IsTransparent(proxy, state.ConfigEntryView()))
+                {
+                    _transparent.Add(service);
+                }
+            }
+            else if (instance.ConnectNative)
+            {
+                _inMesh.Add(instance.Service);
+            }
+        }
+
+        foreach (ConfigEntry gateway in state.ConfigEntries(ConfigEntryKinds.IngressGateway).Entries)
+        {
+            declared.UnionWith(state.GatewayServices(gateway.Name).Services.Select(linked => (gateway.Name, linked.Service)));
+        }
+
+        foreach (var callers in declared.GroupBy(static pair => pair.Upstream, static pair => pair.Caller, StringComparer.Ordinal))
+        {
+            _explicit.UnionWith(TargetsOf(callers.Key).SelectMany(target => callers.Select(caller => (caller, target))));
+        }
+    }
+
+    /// <summary>The registration's mode wins over that of service-defaults, and that over the global one.</summary>
+    public static bool IsTransparent(ProxyRecord proxy, IConfigEntries entries) =>
+        (proxy.Mode.Length > 0 ? proxy.Mode
+        : entries.ServiceDefaults(proxy.DestinationServiceName) is { Mode.Length: > 0 } defaults ? defaults.Mode
+        : entries.ProxyDefaults()?.Mode) == "transparent";
+
+    public IEnumerable<TopologyEdge> UpstreamsOf(string service) => Candidates(
+            _explicit.Where(pair => pair.Caller == service).Select(static pair => pair.Upstream),
+            _state.IntentionsFrom(service).Intentions.Select(static intention => intention.DestinationName),
+            _transparent.Contains(service) ? _inMesh : [])
+        .Select(upstream => Edge(service, upstream, _state.IntentionsTo(upstream).Intentions))
+        .OfType<TopologyEdge>();
+
+    public IEnumerable<TopologyEdge> CallersOf(string service)
+    {
+        IReadOnlyList<Intention> intentions = _state.IntentionsTo(service).Intentions;
+        return Candidates(
+                _explicit.Where(pair => pair.Upstream == service).Select(static pair => pair.Caller),
+                intentions.Select(static intention => intention.SourceName),
+                _transparent)
+            .Select(caller => Edge(caller, service, intentions))
+            .OfType<TopologyEdge>();
+    }
+
+    private static SortedSet<string> Candidates(params IEnumerable<string>[] names) =>
+        new(names.SelectMany(static part => part).Where(static name => name != MeshNames.Wildcard), StringComparer.Ordinal);
+
+    private TopologyEdge? Edge(string caller, string destination, IReadOnlyList<Intention> intentions)
+    {
+        Intention? decisive = intentions.FirstOrDefault(intention => intention.MatchesSource(caller));
+        SourceRules rules = new IntentionSet(destination, decisive is null ? [] : [decisive], _allowsByDefault).For(caller);
+        bool isImplicit = caller != destination && _transparent.Contains(caller) && _inMesh.Contains(destination)
+            && (rules.Connection.Allowed || rules.HasPermissions);
+        string? source = decisive switch
+        {
+            _ when _explicit.Contains((caller, destination)) => "proxy-registration",
+            { SourceName: not MeshNames.Wildcard, DestinationName: not MeshNames.Wildcard } => SpecificIntention,
+            _ when isImplicit => decisive is null ? "default-allow" : "wildcard-intention",
+            _ => null,
+        };
+        return source is null ? null : new TopologyEdge(caller, destination, source, decisive, rules);
+    }
+
+    private bool IsLocalService(UpstreamRecord upstream) =>
+        upstream.DestinationType != "prepared_query" && (upstream.Datacenter.Length == 0 || upstream.Datacenter == _datacenter);
+
+    /// <summary>Intentions apply to the services at the end of the chain. A chain that does not compile stands for itself.</summary>
+    private IEnumerable<string> TargetsOf(string upstream) =>
+        ChainCompiler.TryCompile(_state.ConfigEntryView(), new(upstream, _datacenter, "consul"), out DiscoveryChain? chain, out _)
+            ? chain.Targets.Values.Where(t => t.Peer.Length == 0 && t.Datacenter == _datacenter).Select(static target => target.Service)
+            : [upstream];
+}

@@ -1,0 +1,150 @@
+using K8sConsul.Api;
+using K8sConsul.Api.Filtering;
+using K8sConsul.Api.Json;
+using K8sConsul.Contracts.GoJson;
+using K8sConsul.Server.Reading;
+using K8sConsul.State;
+
+namespace K8sConsul.Server.Summaries;
+
+/// <summary>
+/// For pages about the whole catalog. <c>/v1/internal/ui/services</c>: one line for each service. <c>/v1/internal/ui/catalog-overview</c>: how many nodes,
+/// instances and checks are healthy.
+/// </summary>
+public sealed class SummaryEndpoints(StateReader reader)
+{
+    /// <summary>Only so many, and those before others that need somebody. The web page draws them while the whole list is on its way.</summary>
+    private const string First = "first";
+
+    internal ValueTask<ApiResponse> ServicesAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        Predicate<HealthRecord>? keep = FilterSchemas.Bind(FilterSchemas.Health, request);
+        int? first = request.Query[First] is { Length: > 0 } text ? CountOf(text) : null;
+        return reader.ReadAsync(
+            request,
+            (state, watches) =>
+            {
+                (ulong index, IReadOnlyList<HealthRecord> instances) = state.AllHealth(watches);
+                index = Math.Max(index, state.Whole.ConfigEntries(string.Empty, watches).Index);
+                IReadOnlyList<ServiceSummary> services =
+                    ServiceSummary.Of(keep is null ? instances : instances.Where(instance => keep(instance)), state.Whole);
+                return (index, first is { } count ? [.. services.OrderBy(static service => service.Urgency).Take(count)] : services);
+            },
+            services => ApiResponse.Json(request, json => RecordJson.WriteList(json, services, Write)),
+            tellConsistency: false,
+            cancellationToken);
+    }
+
+    internal ValueTask<ApiResponse> OverviewAsync(ApiRequest request, CancellationToken cancellationToken) => reader.ReadAsync(
+        request,
+        static (state, watches) =>
+        {
+            (ulong index, IReadOnlyList<HealthRecord> instances) = state.Whole.AllHealth(watches);
+            return (index, (Nodes: HealthTotals.OfNodes(state.Whole), Services: HealthTotals.OfServices(instances), Checks: HealthTotals.OfChecks(state.Whole)));
+        },
+        found => ApiResponse.Json(request, json =>
+        {
+            json.BeginObject();
+            json.Name("Nodes"u8);
+            RecordJson.WriteList<HealthTotals>(json, [found.Nodes], Write);
+            json.Name("Services"u8);
+            RecordJson.WriteList(json, found.Services, Write);
+            json.Name("Checks"u8);
+            RecordJson.WriteList(json, found.Checks, Write);
+            json.EndObject();
+        }),
+        tellConsistency: false,
+        cancellationToken);
+
+    private static void Write(GoJsonWriter json, HealthTotals totals)
+    {
+        json.BeginObject();
+        if (totals.Name is { } name)
+        {
+            json.Name("Name"u8);
+            json.String(name);
+        }
+
+        json.Name("Total"u8);
+        json.Number(totals.Total);
+        json.Name("Passing"u8);
+        json.Number(totals.Passing);
+        json.Name("Warning"u8);
+        json.Number(totals.Warning);
+        json.Name("Critical"u8);
+        json.Number(totals.Critical);
+        json.EndObject();
+    }
+
+    private static int CountOf(string text) =>
+        QueryNumber.TryParse(text, out ulong count, out string? error) ? (int)Math.Min(count, int.MaxValue) : throw ApiRefusedException.BadRequest(error);
+
+    private static void Write(GoJsonWriter json, ServiceSummary service)
+    {
+        json.BeginObject();
+        WriteFields(json, service, gatewayAddresses: []);
+        json.EndObject();
+    }
+
+    /// <param name="gatewayAddresses">Where an ingress gateway offers the service.</param>
+    internal static void WriteFields(GoJsonWriter json, ServiceSummary service, IReadOnlyList<string> gatewayAddresses)
+    {
+        if (service.Kind.Length > 0)
+        {
+            json.Name("Kind"u8);
+            json.String(service.Kind);
+        }
+
+        json.Name("Name"u8);
+        json.String(service.Name);
+        json.Name("Tags"u8);
+        RecordJson.WriteTags(json, service.Tags, nullable: true);
+        json.Name("Nodes"u8);
+        RecordJson.WriteTexts(json, service.Nodes);
+        json.Name("InstanceCount"u8);
+        json.Number(service.Nodes.Count);
+        if (service.ProxyFor.Count > 0)
+        {
+            json.Name("ProxyFor"u8);
+            RecordJson.WriteTexts(json, service.ProxyFor);
+        }
+
+        json.Name("ChecksPassing"u8);
+        json.Number(service.Passing);
+        json.Name("ChecksWarning"u8);
+        json.Number(service.Warning);
+        json.Name("ChecksCritical"u8);
+        json.Number(service.Critical);
+        json.Name("ExternalSources"u8);
+        RecordJson.WriteTags(json, service.ExternalSources, nullable: true);
+        json.Name("GatewayConfig"u8);
+        json.BeginObject();
+        if (service.LinkedServiceCount > 0)
+        {
+            json.Name("AssociatedServiceCount"u8);
+            json.Number(service.LinkedServiceCount);
+        }
+
+        if (gatewayAddresses.Count > 0)
+        {
+            json.Name("Addresses"u8);
+            RecordJson.WriteTexts(json, gatewayAddresses);
+        }
+
+        json.EndObject();
+        WriteIfTrue(json, "TransparentProxy"u8, service.HasTransparentProxy);
+        WriteIfTrue(json, "ConnectNative"u8, service.IsConnectNative);
+        WriteIfTrue(json, "ConnectedWithProxy"u8, service.HasProxy);
+        WriteIfTrue(json, "ConnectedWithGateway"u8, service.HasGateway);
+    }
+
+    /// <summary>Keeps the list of a catalog without a mesh short.</summary>
+    private static void WriteIfTrue(GoJsonWriter json, ReadOnlySpan<byte> name, bool value)
+    {
+        if (value)
+        {
+            json.Name(name);
+            json.Bool(value);
+        }
+    }
+}

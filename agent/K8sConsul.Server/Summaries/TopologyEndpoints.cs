@@ -1,0 +1,152 @@
+using System.Globalization;
+using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
+using K8sConsul.Contracts.GoJson;
+using K8sConsul.Go;
+using K8sConsul.Mesh;
+using K8sConsul.Server.ConfigEntries;
+using K8sConsul.Server.Reading;
+using K8sConsul.Server.Settings;
+using K8sConsul.State;
+using K8sConsul.State.Records;
+using K8sConsul.State.Watching;
+
+namespace K8sConsul.Server.Summaries;
+
+/// <summary>The mesh's endpoints below <c>/v1/internal/ui</c>. Their routes demand <c>service:read</c> for the name in the path.</summary>
+internal sealed class TopologyEndpoints(StateReader reader, string datacenter, MeshOptions mesh)
+{
+    public ValueTask<ApiResponse> TopologyAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        string service = NameOf(request, "service");
+        if (!request.Query.Has("kind"))
+        {
+            throw ApiRefusedException.BadRequest("Missing service kind");
+        }
+
+        if (request.Query["kind"] is not ("" or ConfigEntryKinds.IngressGateway) and var kind)
+        {
+            throw ApiRefusedException.BadRequest($"Unsupported service kind {GoText.Quote(kind)}");
+        }
+
+        return ReadAsync(
+            request, view => ApiResponse.Json(request, json => WriteTopology(json, service, view, request.Authorizer)), cancellationToken);
+    }
+
+    public ValueTask<ApiResponse> GatewayServicesAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        string gateway = NameOf(request, "gateway");
+        return ReadAsync(request, view => ApiResponse.Json(request, json => WriteGatewayServices(json, gateway, view)), cancellationToken);
+    }
+
+    public ValueTask<ApiResponse> GatewayIntentionsAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        string gateway = NameOf(request, "gateway");
+        return ReadAsync(
+            request,
+            view =>
+            {
+                IReadOnlyList<GatewayService> linked = view.Whole.GatewayServices(gateway).Services;
+                IEnumerable<Intention> intentions =
+                    view.Whole.Intentions().Intentions.Where(intention => linked.Any(link => intention.MatchesDestination(link.Service)));
+                return MeshResponses.ListOf(request, intentions, request.Authorizer.MayRead, filter: null);
+            },
+            cancellationToken);
+    }
+
+    private static string NameOf(ApiRequest request, string what) =>
+        request.Argument.Length > 0 ? request.Argument : throw ApiRefusedException.BadRequest($"Missing {what} name");
+
+    private ValueTask<ApiResponse> ReadAsync(ApiRequest request, Rendering<StateView> render, CancellationToken cancellationToken) =>
+        reader.ReadAsync(request, WatchCatalogAndEntries, render, tellConsistency: false, cancellationToken);
+
+    private static (ulong Index, StateView View) WatchCatalogAndEntries(StateView view, WatchSet? watches)
+    {
+        StateSnapshot state = view.Whole;
+        ulong catalog = Math.Max(state.ServiceListByNodeMeta(watches).Index, state.ChecksInState("any", watches).Index);
+        return (Math.Max(catalog, state.ConfigEntries(string.Empty, watches).Index), view);
+    }
+
+    private static Dictionary<string, ServiceSummary> Summaries(StateView view, IEnumerable<string> services)
+    {
+        HashSet<string> names = new(services, StringComparer.Ordinal);
+        IEnumerable<HealthRecord> instances = names
+            .SelectMany(name => view.ServiceHealth(name, watches: null).Instances.Concat(view.ConnectHealth(name, watches: null).Instances))
+            .DistinctBy(static instance => (instance.Node.Node, instance.Service.Id));
+        return ServiceSummary.Of(instances, view.Whole)
+            .UnionBy(names.Select(static name => new ServiceSummary(name)), static summary => summary.Name, StringComparer.Ordinal)
+            .ToDictionary(static summary => summary.Name, StringComparer.Ordinal);
+    }
+
+    private void WriteTopology(GoJsonWriter json, string service, StateView view, Authorizer authorizer)
+    {
+        var topology = new ServiceTopology(view.Whole, datacenter, mesh.AllowsByDefault);
+        List<TopologyEdge> upstreams = [.. topology.UpstreamsOf(service)];
+        List<TopologyEdge> callers = [.. topology.CallersOf(service)];
+        int hidden = upstreams.RemoveAll(IsHidden) + callers.RemoveAll(IsHidden);
+        Dictionary<string, ServiceSummary> summaries = Summaries(
+            view, [service, .. upstreams.Select(static edge => edge.Destination), .. callers.Select(static edge => edge.Caller)]);
+        json.BeginObject();
+        json.Name("Protocol"u8);
+        json.String(view.Whole.ConfigEntryView().ProtocolOf(service));
+        json.Name("TransparentProxy"u8);
+        json.Bool(summaries[service].HasTransparentProxy);
+        json.Name("Upstreams"u8);
+        RecordJson.WriteList(json, upstreams, (writer, edge) => WriteNeighbor(writer, summaries[edge.Destination], edge));
+        json.Name("Downstreams"u8);
+        RecordJson.WriteList(json, callers, (writer, edge) => WriteNeighbor(writer, summaries[edge.Caller], edge));
+        json.Name("FilteredByACLs"u8);
+        json.Bool(hidden > 0 || view.HasHidden);
+        json.EndObject();
+
+        bool IsHidden(TopologyEdge edge) =>
+            !view.SeesService(edge.Caller)
+            || !view.SeesService(edge.Destination)
+            || (edge is { Source: ServiceTopology.SpecificIntention, Intention: { } intention } && !authorizer.MayRead(intention));
+    }
+
+    private void WriteNeighbor(GoJsonWriter json, ServiceSummary summary, TopologyEdge edge)
+    {
+        json.BeginObject();
+        SummaryEndpoints.WriteFields(json, summary, gatewayAddresses: []);
+        json.Name("Datacenter"u8);
+        json.String(datacenter);
+        json.Name("Source"u8);
+        json.String(edge.Source);
+        json.Name("Intention"u8);
+        json.BeginObject();
+        json.Name("DefaultAllow"u8);
+        json.Bool(mesh.AllowsByDefault);
+        json.Name("Allowed"u8);
+        json.Bool(edge.Rules.Connection.Allowed);
+        json.Name("HasPermissions"u8);
+        json.Bool(edge.Rules.HasPermissions);
+        json.Name("ExternalSource"u8);
+        json.String(edge.Intention?.Meta.GetValueOrDefault("external-source") ?? string.Empty);
+        json.Name("HasExact"u8);
+        json.Bool(edge.Intention is { SourceName: not MeshNames.Wildcard, DestinationName: not MeshNames.Wildcard });
+        json.EndObject();
+        json.EndObject();
+    }
+
+    private void WriteGatewayServices(GoJsonWriter json, string gateway, StateView view)
+    {
+        ILookup<string, GatewayService> linked = view.Whole.GatewayServices(gateway).Services
+            .Where(link => view.SeesService(link.Service))
+            .ToLookup(static link => link.Service, StringComparer.Ordinal);
+        string[] names = [.. linked.Select(static links => links.Key).Order(StringComparer.Ordinal)];
+        Dictionary<string, ServiceSummary> summaries = Summaries(view, names);
+        RecordJson.WriteList(json, names, (writer, name) =>
+        {
+            writer.BeginObject();
+            SummaryEndpoints.WriteFields(writer, summaries[name], [.. linked[name].SelectMany(AddressesOf)]);
+            writer.EndObject();
+        });
+    }
+
+    private IEnumerable<string> AddressesOf(GatewayService link) => link.Listener is { Port: var port }
+        ? (link.Hosts.Count > 0 ? link.Hosts : mesh.Domains.Select(domain => $"{link.Service}.ingress.{datacenter}.{domain.TrimEnd('.')}"))
+            .Select(host => string.Create(CultureInfo.InvariantCulture, $"{host}:{port}"))
+        : [];
+}

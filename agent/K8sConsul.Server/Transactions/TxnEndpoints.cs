@@ -1,0 +1,171 @@
+using System.Globalization;
+using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
+using K8sConsul.Contracts.GoJson;
+using K8sConsul.Go;
+using K8sConsul.Server.Catalog;
+using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Dispatch;
+using K8sConsul.Server.Kv;
+using K8sConsul.Server.Telemetry;
+using K8sConsul.State;
+using K8sConsul.State.Commands;
+
+namespace K8sConsul.Server.Transactions;
+
+/// <summary><c>/v1/txn</c></summary>
+public sealed class TxnEndpoints(
+    StateStore store,
+    CatalogWriter writer,
+    IConsistencyGate gate,
+    Func<ReadFreshness> freshness,
+    LockDelayTable lockDelays,
+    string datacenter,
+    long valueBytesMax,
+    RpcMetrics metrics)
+{
+    internal async ValueTask<ApiResponse> RunAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        List<TxnOperation> operations = TxnBody.Decode(request.Body.Span, datacenter, valueBytesMax);
+        if (operations.Exists(TxnBody.IsWrite))
+        {
+            return await gate.AtLeaderAsync(request, (r, stop) => WriteAsync(r, operations, stop), cancellationToken).ConfigureAwait(false);
+        }
+
+        long started = metrics.Now;
+        ReadOptions options = ReadOptions.Parse(request);
+        await gate.EnterReadAsync(request, options, cancellationToken).ConfigureAwait(false);
+        List<TxnError> refused = Refuse(request.Authorizer, operations);
+        CommandResult result = refused.Count > 0 ? new CommandResult { Errors = refused } : store.Read(operations);
+        metrics.TxnRead.Since(started);
+        ReadFreshness now = options.Consistency == Consistency.Stale ? freshness() : new ReadFreshness(KnownLeader: true, TimeSpan.Zero);
+        return Answer(request, result, now)
+            .WithHeader("X-Consul-Knownleader", now.KnownLeader ? "true" : "false")
+            .WithHeader("X-Consul-Lastcontact", ((long)now.LastContact.TotalMilliseconds).ToString(CultureInfo.InvariantCulture));
+    }
+
+    private async ValueTask<ApiResponse> WriteAsync(ApiRequest request, List<TxnOperation> operations, CancellationToken cancellationToken)
+    {
+        List<TxnError> refused = Refuse(request.Authorizer, operations);
+        if (refused.Count > 0)
+        {
+            return Answer(request, new CommandResult { Errors = refused }, read: null);
+        }
+
+        long started = metrics.Now;
+        CommandResult result = await writer
+            .WriteAsync(request.Authorizer, new TxnCommand(operations), catalog => TxnRights.Refuse(catalog, operations), cancellationToken)
+            .ConfigureAwait(false);
+        metrics.TxnApply.Since(started);
+        return Answer(request, result, read: null);
+    }
+
+    private List<TxnError> Refuse(Authorizer authorizer, List<TxnOperation> operations)
+    {
+        var errors = new List<TxnError>();
+        for (int i = 0; i < operations.Count; i++)
+        {
+            if ((TxnBody.Refuse(operations[i], lockDelays) ?? TxnRights.Refuse(authorizer, operations[i])) is { } what)
+            {
+                errors.Add(new TxnError(i, what));
+            }
+        }
+
+        return errors;
+    }
+
+    /// <param name="read">Of a transaction that only reads: how fresh the state was.</param>
+    private static ApiResponse Answer(ApiRequest request, CommandResult result, ReadFreshness? read) => ApiResponse.Json(
+        request,
+        json =>
+        {
+            json.BeginObject();
+            json.Name("Results"u8);
+            WriteResults(json, result, request.Authorizer);
+            json.Name("Errors"u8);
+            WriteErrors(json, result.Errors);
+            if (read is { } age)
+            {
+                json.Name("Index"u8);
+                json.Number(0);
+                json.Name("LastContact"u8);
+                json.Number(GoDuration.FromTimeSpan(age.LastContact).Nanoseconds);
+                json.Name("KnownLeader"u8);
+                json.Bool(age.KnownLeader);
+                json.Name("ConsistencyLevel"u8);
+                json.String(string.Empty);
+            }
+
+            json.EndObject();
+        },
+        status: result.Errors.Count > 0 ? 409 : 200);
+
+    private static void WriteResults(GoJsonWriter json, CommandResult result, Authorizer authorizer)
+    {
+        if (result.Errors.Count > 0)
+        {
+            json.Null();
+            return;
+        }
+
+        json.BeginArray();
+        foreach (TxnResult row in result.Results.Where(row => authorizer.IsUnlimited || TxnRights.Sees(authorizer, row)))
+        {
+            json.BeginObject();
+            switch (row)
+            {
+                case { Kv: { } entry }:
+                    json.Name("KV"u8);
+                    RecordJson.WriteKv(json, entry);
+                    break;
+                case { Node: { } node }:
+                    json.Name("Node"u8);
+                    RecordJson.WriteNode(json, node);
+                    break;
+                case { Service: { } service }:
+                    json.Name("Service"u8);
+                    RecordJson.WriteNodeService(json, service, tagsNullable: true);
+                    break;
+                case { Check: { } check }:
+                    json.Name("Check"u8);
+                    RecordJson.WriteCheck(json, check, tagsNullable: true);
+                    break;
+                default:
+                    throw new System.Diagnostics.UnreachableException();
+            }
+
+            json.EndObject();
+        }
+
+        json.EndArray();
+    }
+
+    private static void WriteErrors(GoJsonWriter json, IReadOnlyList<TxnError> errors)
+    {
+        if (errors.Count == 0)
+        {
+            json.Null();
+            return;
+        }
+
+        json.BeginArray();
+        foreach (TxnError error in errors)
+        {
+            json.BeginObject();
+            json.Name("OpIndex"u8);
+            json.Number(error.OpIndex);
+            json.Name("What"u8);
+            json.String(error.What);
+            json.EndObject();
+        }
+
+        json.EndArray();
+    }
+
+    internal static ApiResponse Unreadable(string reason) => ApiResponse.Text(400, "Failed to parse body: " + reason);
+
+    internal static ApiResponse TooLarge(long? bytes, long bytesMax) => ApiResponse.Text(413, string.Create(
+        CultureInfo.InvariantCulture,
+        $"Request body{(bytes is { } announced ? $"({announced} bytes)" : string.Empty)} too large, max size: {bytesMax} bytes. See https://www.consul.io/docs/agent/options.html#txn_max_req_len."));
+}

@@ -1,0 +1,52 @@
+using System.IO.Pipelines;
+using System.Threading.RateLimiting;
+using K8sConsul.Acl;
+using K8sConsul.Server.Certificates;
+using K8sConsul.Server.Rpc.Wire;
+using K8sConsul.State;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace K8sConsul.Server.Tests.Certificates;
+
+public sealed class CertificateSignerTests
+{
+    [Fact]
+    public async Task Requests_beyond_the_pace_are_told_to_come_back()
+    {
+        using var desk = new CertificateSigner(
+            null!, new CaStateCache(new StateStore()), (_, _) => new(Authorizer.Unlimited), "dc1", TimeProvider.System, NullLogger<CertificateSigner>.Instance)
+        {
+            Pace = new TokenBucketRateLimiter(new TokenBucketRateLimiterOptions
+            {
+                TokenLimit = 1,
+                TokensPerPeriod = 1,
+                ReplenishmentPeriod = TimeSpan.FromDays(1),
+                AutoReplenishment = false,
+            }),
+        };
+        Assert.Equal("the request names no node", await AskAsync(desk));
+        Assert.Equal("too many requests for certificates; try again later", await AskAsync(desk));
+    }
+
+    /// <summary>On a connection whose handshake is done.</summary>
+    private static async Task<string> AskAsync(CertificateSigner desk)
+    {
+        Pipe requests = new(), replies = new();
+        var connection = new DefaultConnectionContext("c", new Ends(requests.Reader, replies.Writer), new Ends(replies.Reader, requests.Writer));
+        connection.Features.Set<ITlsApplicationProtocolFeature>(new Spoken());
+        Task serving = desk.Guard(_ => throw new InvalidOperationException("it is no call"))(connection);
+        await SigningCall.WriteAsync(requests.Writer.AsStream(), new SignRequest(), CancellationToken.None);
+        SignReply reply = await SigningCall.ReadAsync(replies.Reader.AsStream(), SignReply.Parser, CancellationToken.None).InTimeAsync();
+        await serving.InTimeAsync();
+        return reply.Refusal;
+    }
+
+    private sealed record Ends(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+
+    private sealed class Spoken : ITlsApplicationProtocolFeature
+    {
+        public ReadOnlyMemory<byte> ApplicationProtocol => SigningCall.Protocol.Protocol;
+    }
+}

@@ -1,0 +1,51 @@
+using System.Net.Sockets;
+using K8sConsul.Server.Rpc;
+using K8sConsul.Server.Rpc.Wire;
+using K8sConsul.Server.RpcServer;
+using K8sConsul.Server.Tests.Support;
+
+namespace K8sConsul.Server.Tests.RpcServer;
+
+public sealed class ConnectionGuardTests
+{
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
+
+    [Fact]
+    public async Task A_connection_that_says_nothing_is_closed()
+    {
+        await using RpcHost host = await FakePeers.StartAsync(
+            new FakePeers.Healthy(), new RpcHostOptions { EndPoint = FakePeers.AnyPort, HandshakeTimeout = TimeSpan.FromMilliseconds(50) });
+        Assert.True(await IsClosedAsync(host));
+    }
+
+    [Fact]
+    public async Task One_address_cannot_take_all_connections()
+    {
+        int most = 1;
+        await using RpcHost host = await FakePeers.StartAsync(
+            new FakePeers.Healthy(), new RpcHostOptions { EndPoint = FakePeers.AnyPort, ConnectionsPerClientMax = () => most });
+        using var pool = new RpcPool();
+        await pool.Client(host.EndPoint.ToString()).StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
+        Assert.True(await IsClosedAsync(host));
+
+        // A reload may change the limit.
+        most = 0;
+        using var another = new RpcPool();
+        await another.Client(host.EndPoint.ToString()).StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
+    }
+
+    /// <summary>Whether the server closes a connection that says nothing: orderly, by a reset, or by a reset that comes before the connect returns.</summary>
+    private static async Task<bool> IsClosedAsync(RpcHost host)
+    {
+        using var client = new TcpClient();
+        try
+        {
+            await client.ConnectAsync(host.EndPoint);
+            return await client.GetStream().ReadAsync(new byte[1]).AsTask().WaitAsync(_timeout) == 0;
+        }
+        catch (Exception e) when ((e as SocketException ?? e.InnerException) is SocketException { SocketErrorCode: SocketError.ConnectionReset })
+        {
+            return true;
+        }
+    }
+}

@@ -1,0 +1,82 @@
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+using Grpc.Core;
+using K8sConsul.Agent.Tests.Tls;
+using K8sConsul.Server.Rpc;
+using K8sConsul.Server.Rpc.Wire;
+using K8sConsul.Server.RpcServer;
+using K8sConsul.Server.Tests.Support;
+
+namespace K8sConsul.Server.Tests.RpcServer;
+
+public sealed class TlsOrPlainTests : IDisposable
+{
+    private readonly X509Certificate2 _certificate;
+
+    public TlsOrPlainTests()
+    {
+        using var authority = new TestAuthority();
+        authority.Issue("server.dc1.consul").Dispose();
+        _certificate = X509Certificate2.CreateFromPemFile(authority.PathOf("server.dc1.consul.pem"), authority.PathOf("server.dc1.consul-key.pem"));
+    }
+
+    public void Dispose() => _certificate.Dispose();
+
+    [Theory]
+    [InlineData(false, false, false, true)]
+    [InlineData(false, false, true, false)]
+    [InlineData(true, false, false, true)]
+    [InlineData(true, false, true, false)]
+    [InlineData(true, true, false, true)]
+    [InlineData(true, true, true, true)]
+    public async Task One_port_takes_whom_its_rules_allow(bool clientSpeaksTls, bool clientHasCertificate, bool serverVerifies, bool accepted)
+    {
+        var server = new Rules { Certificate = _certificate, VerifiesRpcClients = serverVerifies };
+        var client = new Rules { Certificate = clientHasCertificate ? _certificate : null, VerifiesRpcServers = clientSpeaksTls };
+        await using RpcHost host = await FakePeers.StartAsync(new FakePeers.Healthy(), new RpcHostOptions { EndPoint = FakePeers.AnyPort, Tls = server });
+        using var pool = new RpcPool(client, "dc1");
+        Task call = pool.Client(host.EndPoint.ToString()).StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
+        await (accepted ? call : Assert.ThrowsAsync<RpcException>(() => call));
+    }
+
+    [Fact]
+    public async Task A_reload_changes_new_connections_and_drops_none()
+    {
+        var server = new Rules { Certificate = _certificate };
+        await using RpcHost host = await FakePeers.StartAsync(new FakePeers.Healthy(), new RpcHostOptions { EndPoint = FakePeers.AnyPort, Tls = server });
+        using var before = new RpcPool();
+        await AskAsync(before);
+        server.VerifiesRpcClients = true;
+        await AskAsync(before);
+        using var after = new RpcPool();
+        await Assert.ThrowsAsync<RpcException>(() => AskAsync(after));
+
+        Task AskAsync(RpcPool pool) => pool.Client(host.EndPoint.ToString()).StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
+    }
+
+    /// <summary>Whoever shows the one certificate is trusted.</summary>
+    private sealed class Rules : IRpcTls
+    {
+        public X509Certificate2? Certificate { get; init; }
+
+        public bool VerifiesRpcClients { get; set; }
+
+        public bool VerifiesRpcServers { get; init; }
+
+        public bool VerifiesServerHostname => false;
+
+        public SslServerAuthenticationOptions RpcServer() => new()
+        {
+            ServerCertificate = Certificate,
+            ClientCertificateRequired = VerifiesRpcClients,
+            RemoteCertificateValidationCallback = (_, shown, _, _) => !VerifiesRpcClients || shown?.GetCertHashString() == Certificate!.GetCertHashString(),
+        };
+
+        public SslClientAuthenticationOptions RpcClient(string datacenter) => new()
+        {
+            TargetHost = $"server.{datacenter}.consul",
+            ClientCertificates = Certificate is null ? null : [Certificate],
+            RemoteCertificateValidationCallback = static (_, shown, _, _) => shown is not null,
+        };
+    }
+}
