@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using K8sConsul.Agent.Api;
+using K8sConsul.Agent.Cluster;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle.Parts;
 using K8sConsul.Agent.Lifecycle.Settings;

@@ -2,6 +2,7 @@ using K8sConsul.Agent.Acl;
 using K8sConsul.Agent.Api;
 using K8sConsul.Agent.Caching;
 using K8sConsul.Agent.Certificates;
+using K8sConsul.Agent.Cluster;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Dns;
 using K8sConsul.Agent.Events;

@@ -1,3 +1,4 @@
+using K8sConsul.Agent.Cluster;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Agent.Lifecycle.Parts;

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Agent.Lifecycle.Parts;
 using K8sConsul.Agent.Membership;
 using K8sConsul.Api;
@@ -9,7 +10,7 @@ using K8sConsul.Metrics;
 using K8sConsul.Server;
 using K8sConsul.Server.Rpc;
 
-namespace K8sConsul.Agent.Lifecycle;
+namespace K8sConsul.Agent.Cluster;
 
 /// <summary>
 /// A client's way to the cluster: the first server of a list that gossip keeps; one that fails goes to the end. Each client

@@ -1,10 +1,11 @@
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Api;
 using K8sConsul.Metrics;
 using K8sConsul.Server.Rpc;
 using Microsoft.Extensions.Logging;
 
-namespace K8sConsul.Agent.Lifecycle;
+namespace K8sConsul.Agent.Cluster;
 
 /// <summary>
 /// Rate limits of a server: <c>limits.rpc_rate</c> for requests made at this agent, <c>limits.request_limits</c> for requests from
