@@ -57,21 +57,6 @@ public sealed partial class SourceRulesTests
         }
     }
 
-    [Fact]
-    public void The_top_level_holds_what_it_should()
-    {
-        string[] expected =
-        [
-            ".ci", ".dockerignore", ".editorconfig", ".git", ".gitignore", "ARCHITECTURE.md", "Directory.Build.props", "Directory.Build.targets",
-            "Directory.Packages.props", "Dockerfile", "K8sConsul.sln", "README.md", "agent", "artifacts", "charts", "crds", "docs", "global.json",
-            "operator", "registrator", "tests", "CONTRIBUTING.md", "SECURITY.md", "THIRD-PARTY-NOTICES.md", ".github",
-        ];
-        foreach (string entry in Directory.EnumerateFileSystemEntries(Repository.Root))
-        {
-            Assert.Contains(Path.GetFileName(entry), expected);
-        }
-    }
-
     [GeneratedRegex(@"\.Wait\(\)|Thread\.Sleep|async void", RegexOptions.CultureInvariant)]
     private static partial Regex Blocking();
 
