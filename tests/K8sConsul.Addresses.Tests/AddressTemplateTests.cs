@@ -74,6 +74,59 @@ public sealed class AddressTemplateTests
         Assert.Equal(expected, expanded);
     }
 
+    [Theory]
+    [InlineData(
+        """{{ range GetAllInterfaces | include "flags" "loopback" | include "type" "IPv4" | limit 1 }}"""
+        + """{{ . | attr "address" }} {{ end }}127.0.0.2""",
+        "127.0.0.1 127.0.0.2")]
+    [InlineData("""{{ range . | include "name" "^lo$" }}{{ .Name }}={{ .SockAddr }} {{ end }}""", "lo=127.0.0.1/8 lo=::1 ")]
+    [InlineData("""{{ range $i, $a := GetPublicInterfaces }}{{ if $i }},{{ end }}{{ $a.SockAddr.NetIP }}{{ end }}""", "8.8.4.4,2600::5")]
+    [InlineData("""{{ with GetInterfaceIP "none" }}{{ . }}{{ else }}{{ GetPrivateIP }}{{ end }}""", "192.168.7.9")]
+    [InlineData("""{{ $bonds := include "name" "bond" . }}{{ if $bonds }}some{{ else }}none{{ end }} {{ len $bonds }}""", "none 0")]
+    [InlineData("""{{ or (GetInterfaceIP "none") (GetInterfaceIP "eth0") | printf "%s:8301" }}""", "10.1.2.3:8301")]
+    [InlineData("""{{ slice . 2 4 | join "address" " " }} {{ slice . 2 | attr "name" }} {{ limit 1 nil }}""", "10.1.2.3 fe80::1 eth0 []")]
+    [InlineData("""{{ range . }}{{ if eq .Type.String "IPv6" }}{{ .Interface.Name }} {{ end }}{{ end }}""", "lo eth0 eth1 ")]
+    [InlineData("""{{ with index . 0 }}{{ .Flags }} {{ .Attr "netmask" }} {{ .String }}{{ end }}""", "up|loopback 255.0.0.0 127.0.0.1/8")]
+    [InlineData("""{{ with (index . 2).SockAddr }}{{ .Network }} {{ .NetIPNet }} {{ .Maskbits }}{{ end }}""", "10.1.0.0/16 10.1.0.0/16 16")]
+    [InlineData("""{{ with (index . 2).SockAddr }}{{ .Host }} {{ .FirstUsable }}{{ end }}""", "10.1.2.3 10.1.0.1")]
+    [InlineData("""{{ with (index . 2).SockAddr }}{{ .LastUsable }} {{ .AddressHexString }}{{ end }}""", "10.1.255.254 0a010203")]
+    public void Control_structures_variables_and_fields_work(string template, string expected) => Templates_expand(template, expected);
+
+    /// <summary>The results are those of release 2.0. Go refuses these templates, or gives another result.</summary>
+    [Theory]
+    [InlineData("""{{GetInterfaceIP"eth0"}}""", "10.1.2.3")]
+    [InlineData("""{{attr"name"(include"name""eth"GetAllInterfaces|offset-1)}}""", "eth2")]
+    [InlineData("""{{ GetAllInterfaces | offset 08 | attr "name" }} {{ 010 }} {{ -00 }} {{ "010" }}""", "tun0 10 0 010")]
+    [InlineData("""{{ GetAllInterfaces | limit (2) }}""", "[127.0.0.1/8 ::1/128]")]
+    [InlineData("a{{/* b */ c */}}d", "ad")]
+    [InlineData("a\u00a0{{- `b\r` -}}\u00a0c", "ab\rc")]
+    public void Spellings_of_earlier_releases_keep_their_results(string template, string expected) => Templates_expand(template, expected);
+
+    [Theory]
+    [InlineData("""{{ range 1000000000 }}{{ $_ := GetPrivateIP }}{{ end }}""", "steps")]
+    [InlineData("""{{ $l := . }}{{ range 64 }}{{ $l = include "network" "0.0.0.0/0|0.0.0.0/0" $l }}{{ end }}""", "steps")]
+    [InlineData("""{{ $s := "x" }}{{ range 64 }}{{ $s = join "name" $s $ }}{{ end }}""", "characters")]
+    [InlineData("""{{ define "a" }}{{ template "a" }}{{ end }}{{ template "a" }}""", "depth")]
+    public void An_execution_is_bounded(string template, string limit)
+    {
+        Assert.False(new AddressTemplate(_machine).TryExpand(template, out _, out string error));
+        Assert.Contains(limit, error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_limits_leave_room_for_ten_thousand_addresses()
+    {
+        var node = new FakeMachine();
+        for (int i = 0; i < 10_000; i++)
+        {
+            node.With("kube-ipvs0", $"10.96.{i / 256}.{i % 256}/32");
+        }
+
+        const string Template = """{{ range GetPrivateInterfaces | sort "type,size" }}{{ attr "address" . }} {{ end }}""";
+        Assert.True(new AddressTemplate(node).TryExpand(Template, out string expanded, out string error), error);
+        Assert.EndsWith(" 10.96.39.15 ", expanded, StringComparison.Ordinal);
+    }
+
     /// <summary>The texts came from the real program.</summary>
     [Theory]
     [InlineData("x{{ zz }}", "unable to parse template \"x{{ zz }}\": template: sockaddr.Parse:1: function \"zz\" not defined")]
@@ -113,7 +166,12 @@ public sealed class AddressTemplateTests
     [InlineData("{{ GetAllInterfaces | include \"size\" \"33\" }}")]
     [InlineData("{{ /* open }}")]
     [InlineData("{{ 5x }}")]
-    [InlineData("{{ . }}")]
+    [InlineData("{{ .Name }}")]
+    [InlineData("{{ range . }}")]
+    [InlineData("{{ range . }}{{ .Missing }}{{ end }}")]
+    [InlineData("{{ range . }}{{ . | limit 1 }}{{ end }}")]
+    [InlineData("{{ attr \"name\" nil }}")]
+    [InlineData("{{ GetInterfaceIP `(?=eth)` }}")]
     public void Other_wrong_templates_are_refused(string template)
     {
         Assert.False(new AddressTemplate(_machine).TryExpand(template, out _, out string error));
@@ -136,7 +194,7 @@ public sealed class AddressTemplateTests
         string[] pieces =
         [
             "{{", "}}", " ", "|", "(", ")", "\"", "`", "GetAllInterfaces", "attr", "\"name\"", "limit", "1", "-", "/*", "*/", "x", "sort",
-            "GetPrivateIP", "\\", "join", "\n",
+            "GetPrivateIP", "\\", "join", "\n", "range", "end", ".", ".SockAddr", "$",
         ];
         var random = new Random(21);
         var template = new AddressTemplate(_machine);

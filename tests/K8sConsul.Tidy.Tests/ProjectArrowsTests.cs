@@ -20,7 +20,7 @@ public sealed class ProjectArrowsTests
         ["K8sConsul.Timing"] = [],
         ["K8sConsul.Metrics"] = [],
         ["K8sConsul.Tracing"] = [],
-        ["K8sConsul.Addresses"] = ["K8sConsul.Go", "K8sConsul.Hcl"],
+        ["K8sConsul.Addresses"] = ["K8sConsul.Go", "K8sConsul.Template"],
         ["K8sConsul.TemplateRunner"] =
         [
             "K8sConsul.Addresses", "K8sConsul.Contracts", "K8sConsul.Hcl", "K8sConsul.Go", "K8sConsul.Posix", "K8sConsul.Template",

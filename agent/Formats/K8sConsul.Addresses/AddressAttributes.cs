@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Numerics;
 using K8sConsul.Go;
+using K8sConsul.Template;
 
 namespace K8sConsul.Addresses;
 
@@ -57,7 +58,7 @@ internal static class AddressAttributes
             case "uint128":
                 return isFour ? string.Empty : AddressBits.ToNumber(address.Address).ToString(CultureInfo.InvariantCulture);
             default:
-                throw new TemplateException($"unsupported attribute name {GoText.Quote(name)}");
+                throw new TemplateFunctionException($"unsupported attribute name {GoText.Quote(name)}");
         }
     }
 
@@ -84,7 +85,8 @@ internal static class AddressAttributes
             case "mask":
                 if (!int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out int prefixLength) || prefixLength > width)
                 {
-                    throw new TemplateException($"parameter for operation {GoText.Quote(operation)} must be between 0 and {width}");
+                    throw new TemplateFunctionException(
+                        $"parameter for operation {GoText.Quote(operation)} must be between 0 and {width}");
                 }
 
                 return address with
@@ -93,7 +95,7 @@ internal static class AddressAttributes
                     PrefixLength = Math.Min(prefixLength, address.PrefixLength),
                 };
             default:
-                throw new TemplateException($"unsupported math operation: {GoText.Quote(operation)}");
+                throw new TemplateFunctionException($"unsupported math operation: {GoText.Quote(operation)}");
         }
     }
 
@@ -102,12 +104,13 @@ internal static class AddressAttributes
         string trimmed = value.TrimStart();
         if (trimmed.Length == 0 || trimmed[0] is not ('+' or '-'))
         {
-            throw new TemplateException($"sign (+/-) is required for operation {GoText.Quote(operation)}");
+            throw new TemplateFunctionException($"sign (+/-) is required for operation {GoText.Quote(operation)}");
         }
 
         return long.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long offset)
             ? offset
-            : throw new TemplateException($"unable to convert {GoText.Quote(value)} to int for operation {GoText.Quote(operation)}");
+            : throw new TemplateFunctionException(
+                $"unable to convert {GoText.Quote(value)} to int for operation {GoText.Quote(operation)}");
     }
 
     /// <summary>The two smallest networks have no addresses to set apart.</summary>

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using K8sConsul.Go;
+using K8sConsul.Template;
 
 namespace K8sConsul.Addresses;
 
@@ -39,7 +40,7 @@ internal static class AddressFilters
             "rfc" or "rfcs" => ByRfcs(argument, addresses),
             "size" => BySize(argument, addresses),
             "type" => ByTypes(argument, addresses),
-            _ => throw new TemplateException($"invalid {verb} selector {GoText.Quote(selector)}"),
+            _ => throw new TemplateFunctionException($"invalid {verb} selector {GoText.Quote(selector)}"),
         };
     }
 
@@ -51,9 +52,9 @@ internal static class AddressFilters
         {
             compiled = new Regex(pattern, PatternOptions, Regex.InfiniteMatchTimeout);
         }
-        catch (ArgumentException mistake)
+        catch (Exception invalid) when (invalid is ArgumentException or NotSupportedException)
         {
-            throw new TemplateException($"Unable to compile {what} regexp {GoText.Quote(pattern)}: {mistake.Message}");
+            throw new TemplateFunctionException($"Unable to compile {what} regexp {GoText.Quote(pattern)}: {invalid.Message}", invalid);
         }
 
         return Parts.Of(addresses, address => compiled.IsMatch(text(address)));
@@ -91,7 +92,7 @@ internal static class AddressFilters
             };
             if (flag is null && trait is null)
             {
-                throw new TemplateException($"Unknown interface flag: {GoText.Quote(name)}");
+                throw new TemplateFunctionException($"Unknown interface flag: {GoText.Quote(name)}");
             }
 
             checkFlags |= flag is not null;
@@ -114,7 +115,7 @@ internal static class AddressFilters
         {
             if (!TryParseNetwork(text, out IPNetwork network))
             {
-                throw new TemplateException($"unable to create an IP address from {GoText.Quote(text)}");
+                throw new TemplateFunctionException($"unable to create an IP address from {GoText.Quote(text)}");
             }
 
             parts.Add(Parts.Of(
@@ -132,12 +133,12 @@ internal static class AddressFilters
         {
             if (!ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out ulong rfc))
             {
-                throw new TemplateException($"unable to lookup RFC number {GoText.Quote(text)}: unable to parse RFC number");
+                throw new TemplateFunctionException($"unable to lookup RFC number {GoText.Quote(text)}: unable to parse RFC number");
             }
 
             if (!SpecialNetworks.TryGet(rfc, out IReadOnlyList<IPNetwork> networks))
             {
-                throw new TemplateException($"unable to lookup RFC number {GoText.Quote(text)}: unsupported RFC {rfc}");
+                throw new TemplateFunctionException($"unable to lookup RFC number {GoText.Quote(text)}: unsupported RFC {rfc}");
             }
 
             parts.Add(Parts.Of(addresses, address => networks.Any(network => network.Contains(address.Address))));
@@ -150,7 +151,7 @@ internal static class AddressFilters
     {
         if (!ulong.TryParse(argument, NumberStyles.None, CultureInfo.InvariantCulture, out ulong size))
         {
-            throw new TemplateException(
+            throw new TemplateFunctionException(
                 $"invalid exclude size argument ({GoText.Quote(argument)}): strconv.ParseUint: parsing {GoText.Quote(argument)}: "
                 + "invalid syntax");
         }
@@ -160,7 +161,7 @@ internal static class AddressFilters
             if (size > (ulong)AddressBits.WidthOf(address.Address))
             {
                 string family = address.Address.AddressFamily == AddressFamily.InterNetwork ? "IPv4" : "IPv6";
-                throw new TemplateException($"mask size out of bounds for {family} address: {size}");
+                throw new TemplateFunctionException($"mask size out of bounds for {family} address: {size}");
             }
         }
 
@@ -174,7 +175,7 @@ internal static class AddressFilters
         {
             if (type is not ("ip" or "ipv4" or "ipv6" or "unix"))
             {
-                throw new TemplateException($"unsupported type {GoText.Quote(type)} {GoText.Quote(argument)}");
+                throw new TemplateFunctionException($"unsupported type {GoText.Quote(type)} {GoText.Quote(argument)}");
             }
         }
 

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using K8sConsul.Go;
+using K8sConsul.Template;
 
 namespace K8sConsul.Addresses;
 
@@ -31,7 +32,7 @@ internal static class AddressOrder
             "private" => (left, right) => SpecialNetworks.IsSpecial(right.Address).CompareTo(SpecialNetworks.IsSpecial(left.Address)),
             "size" => CompareSize,
             "type" => (left, right) => AddressBits.WidthOf(left.Address) - AddressBits.WidthOf(right.Address),
-            _ => throw new TemplateException($"unknown sort type: {GoText.Quote(clause)}"),
+            _ => throw new TemplateFunctionException($"unknown sort type: {GoText.Quote(clause)}"),
         };
         return reversed ? (left, right) => ascending(right, left) : ascending;
 

@@ -22,7 +22,7 @@ internal sealed class MachineFunctions(EngineHost host, TemplateSource source)
         var functions = new MachineFunctions(host, source);
         return new TemplateFunctions()
             .AddVariadicWithCall<string, string, string>("plugin", functions.Plugin)
-            .AddVariadic<string, string>("sockaddr", functions.SocketAddress)
+            .AddVariadicWithCall<string, string>("sockaddr", functions.SocketAddress)
             .Add(WriteToFile, TemplateFunction.Describe(
                 [GoType.String, GoType.String, GoType.String, GoType.String, GoType.String], isVariadic: true, GoType.String, functions.Write));
     }
@@ -51,9 +51,9 @@ internal sealed class MachineFunctions(EngineHost host, TemplateSource source)
         }
     }
 
-    private string SocketAddress(IReadOnlyList<string> words)
+    private string SocketAddress(TemplateCall call, IReadOnlyList<string> words)
     {
-        return _addresses.TryExpand($"{{{{ {string.Join(' ', words)} }}}}", out string address, out string error)
+        return _addresses.TryExpand($"{{{{ {string.Join(' ', words)} }}}}", out string address, out string error, call.Cancellation)
             ? address
             : throw new TemplateFunctionException(error);
     }
