@@ -50,7 +50,7 @@ public sealed class FunctionPropertyTests
     [InlineData("{{indent 2000000000 \"a\"}}")]
     [InlineData("{{sprig_indent 9223372036854775807 \"\"}}")]
     [InlineData("{{sprig_nindent 2000000000 \"a\\nb\"}}")]
-    [InlineData("{{sprig_randAlpha 2000000000}}")]
+    [InlineData("{{range loop 1000}}{{sprig_bcrypt \"a\"}}{{end}}")]
     [InlineData("{{$s := sprig_repeat 100000 \"a\"}}{{replaceAll \"\" $s $s}}")]
     [InlineData("{{$s := sprig_repeat 100000 \"a\"}}{{replaceAll \"a\" $s $s}}")]
     [InlineData("{{$s := sprig_repeat 100000 \"a\"}}{{regexReplaceAll \"a\" $s $s}}")]

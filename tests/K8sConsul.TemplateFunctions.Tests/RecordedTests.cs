@@ -5,7 +5,11 @@ namespace K8sConsul.Template.Functions.Tests;
 /// <summary>What Go's text/template, Sprig and sigs.k8s.io/yaml themselves answered (Testdata/recorder), template by template.</summary>
 public sealed class RecordedTests
 {
-    private static readonly TemplateSet _functions = new(new TemplateFunctions().AddSprig(Sample.Host with { PrivateKey = PrivateKeys.Create }).AddWithCall("toYaml", (TemplateCall call, object? data) => ToYaml(call, data)));
+    // The recorded templates print their results with Helm's toYaml and Sprig's date, which the product does not have.
+    private static readonly TemplateSet _functions = new(new TemplateFunctions()
+        .AddSprig(Sample.Host with { PrivateKey = PrivateKeys.Create })
+        .AddWithCall("toYaml", (TemplateCall call, object? data) => ToYaml(call, data))
+        .Add("date", (string layout, object? date) => GoTimeLayout.Format(GoTime.Utc(((GoTime)date!).Time), layout)));
 
     public static TheoryData<int> Rows => [.. Enumerable.Range(0, Recorded.All.Count)];
 
@@ -14,7 +18,7 @@ public sealed class RecordedTests
     public void Functions_answer_as_the_real_ones(int row)
     {
         Recorded expected = Recorded.All[row];
-        string answer = Run(expected.Template, AsJson(DataText.ReadYaml(expected.Values)));
+        string answer = Run(expected.Template, AsJson(YamlInput.Read(call: null, expected.Values)));
         string wanted = expected.Err is null ? expected.Out! : "! " + expected.Err;
         Assert.True(wanted == answer, $"{expected.Template}\n with {expected.Values}\n wanted {wanted}\n but is {answer}");
     }
@@ -38,7 +42,7 @@ public sealed class RecordedTests
     {
         try
         {
-            string yaml = DataText.WriteYaml(call, DataText.ReadYaml(DataText.WriteJson(call, data), call));
+            string yaml = YamlOutput.Write(call, YamlInput.Read(call, JsonText.Write(call, data)));
             return yaml.EndsWith('\n') ? yaml[..^1] : yaml;
         }
         catch (TemplateFunctionException)

@@ -24,7 +24,7 @@ internal static class Sample
         .Add("uint", (nuint number) => number)
         .Add("bytes", (string text) => System.Text.Encoding.UTF8.GetBytes(text));
 
-    /// <summary>Sprig's own names, as charts use them.</summary>
+    /// <summary>Sprig's functions without the prefix.</summary>
     public static TemplateFunctions Sprig { get; } = new TemplateFunctions()
         .AddSprig(Host)
         .Add("bytes", (string text) => System.Text.Encoding.UTF8.GetBytes(text));

@@ -68,6 +68,12 @@ public sealed class SprigCertificateTests
     public void Refusals(string template, string expected) => Assert.Equal(expected, Run(template));
 
     [Fact]
+    public void An_invalid_name_is_an_error_of_the_template() => Assert.StartsWith(
+        "! error calling genSelfSignedCert: error creating certificate: ",
+        Run("""{{ genSelfSignedCert "" nil (list "") 1 }}"""),
+        StringComparison.Ordinal);
+
+    [Fact]
     public void Without_keys_of_the_host_there_are_none()
     {
         Assert.DoesNotContain("genCA", Sample.Sprig.Names);

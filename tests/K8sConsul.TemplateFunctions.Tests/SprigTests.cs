@@ -167,34 +167,25 @@ public sealed class SprigTests
     }
 
     [Theory]
-    [InlineData("{{now | date \"2006-01-02\"}} {{htmlDate 0}} {{unixEpoch now}} {{duration 95}} {{duration (int64 95)}} {{duration \"60\"}} {{ago (now | dateModify \"-1h30m\")}}", "2024-02-29 1970-01-01 1709211845 0s 1m35s 1m0s 1h30m0s")]
-    [InlineData("{{dateInZone \"15:04 MST\" now \"UTC\"}} {{now}} {{now | date_modify \"24h\" | date \"Jan 2\"}}", "13:04 UTC 2024-02-29 13:04:05 +0000 UTC Mar 1")]
-    [InlineData("{{toDate \"2006-01-02\" \"2024-02-30\" | date \"2006-01-02\"}} {{mustToDate \"2006-01-02T15:04:05Z07:00\" \"2024-01-01T01:00:00+02:00\"}}", "0001-01-01 2024-01-01 01:00:00 +0200 +0200")]
-    [InlineData("{{mustToDate \"2006-01-02T15:04:05Z07:00\" \"2024-01-01T01:00:00+02:00\" | date \"2006-01-02 15:04 MST\"}}", "2023-12-31 23:00 UTC")]
-    [InlineData("{{mustToDate \"2006-01-02T15:04:05Z07:00\" \"2024-01-01T01:00:00+02:00\" | htmlDate}}", "2023-12-31")]
-    [InlineData("{{toDate \"15:04\" \"13:05\"}}", "! error calling toDate: time: year outside of range [1,9999]")]
-    [InlineData("{{mustDateModify \"x\" now}}", "! error calling mustDateModify: time: invalid duration \"x\"")]
-    [InlineData("{{env \"SET\"}} {{expandenv \"a $SET ${HOME}/x $ $NONE.\"}}", "value a value /root/x $ .")]
-    [InlineData("{{len (randAlphaNum 5)}}{{len (randAscii 3)}}{{randNumeric 2}} {{randInt 10 20}} {{len (b64dec (randBytes 4))}} {{uuidv4}}", "5355 15 12 80808080-8080-4080-8080-808080808080")]
-    [InlineData("{{len (shuffle \"abc\")}}", "3")]
-    public void Outside(string template, string expected)
-    {
-        // Bytes of 0x80 are no UTF-8: each is decoded as a character of three bytes.
-        Assert.Equal(expected, Sample.Run(template, Sample.Sprig));
-    }
+    [InlineData("""{{duration 95}} {{duration (int64 95)}} {{duration "60"}}""", "0s 1m35s 1m0s")]
+    [InlineData("""{{$t := toDate "2006-01-02" "2024-02-29"}}{{unixEpoch $t}} {{$t.Unix}} {{ago $t}}""", "1709164800 1709164800 13h4m5s")]
+    [InlineData("""{{(toDate "2006-01-02" "2024-02-29" | mustDateModify "24h").Format "Jan 2"}}""", "Mar 1")]
+    [InlineData("""{{$t := toDate "2006-01-02" "2024-02-30"}}{{$t.IsZero}} {{ago $t}}""", "true 2562047h47m16.854775807s")]
+    [InlineData("""{{mustToDate "2006 15Z07:00" "2024 01+02:00"}}""", "2024-01-01 01:00:00 +0200 +0200")]
+    [InlineData("""{{(mustToDate "2006 15Z07:00" "2024 01+02:00").UTC.Format "2006-01-02 15:04 MST"}}""", "2023-12-31 23:00 UTC")]
+    [InlineData("""{{toDate "15:04" "13:05"}}""", "! error calling toDate: time: year outside of range [1,9999]")]
+    [InlineData("""{{toDate "2006 -07" "0001 +02"}}""", "! error calling toDate: time: year outside of range [1,9999]")]
+    [InlineData("""{{(toDate "2006 -07" "2024 +20").IsZero}}""", "true")]
+    [InlineData("""{{mustDateModify "x" (toDate "2006" "2024")}}""", "! error calling mustDateModify: time: invalid duration \"x\"")]
+    [InlineData("""{{randInt 10 20}} {{shuffle "abc"}}""", "15 acb")]
+    [InlineData("{{randInt -9223372036854775808 9223372036854775807}}", "! error calling randInt: invalid argument to Intn")]
+    public void Dates_and_random_values(string template, string expected) => Assert.Equal(expected, Sample.Run(template, Sample.Sprig));
 
-    [Theory]
-    [InlineData("now")]
-    [InlineData("env")]
-    [InlineData("randAlpha")]
-    [InlineData("uuidv4")]
-    [InlineData("genCA")]
-    [InlineData("shuffle")]
-    public void What_is_not_hermetic_is_absent_from_the_hermetic_ones(string name)
+    [Fact]
+    public void A_date_without_a_zone_is_local()
     {
-        TemplateFunctions hermetic = new TemplateFunctions().AddHermeticSprig();
-        Assert.DoesNotContain("sprig_" + name, hermetic.Names);
-        Assert.DoesNotContain(name, new TemplateFunctions().AddSprig(new FunctionHost()).Names);
-        Assert.Contains("sprig_upper", hermetic.Names);
+        TimeZoneInfo zone = TimeZoneInfo.CreateCustomTimeZone("east", TimeSpan.FromHours(2), "east", "east");
+        TemplateFunctions functions = new TemplateFunctions().AddSprig(Sample.Host with { LocalZone = zone });
+        Assert.Equal("2023-12-31 22:00:00 +0000 UTC", Sample.Run("""{{(toDate "2006" "2024").UTC}}""", functions));
     }
 }

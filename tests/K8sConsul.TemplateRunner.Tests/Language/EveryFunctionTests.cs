@@ -20,6 +20,12 @@ public sealed class EveryFunctionTests : IDisposable
         sockaddr writeToFile executeTemplate add subtract multiply divide modulo minimum maximum spew_dump spew_sdump spew_printf spew_sprintf
         """;
 
+    /// <summary>The functions that Sprig leaves out of its hermetic set, and that consul-template therefore lacks.</summary>
+    private const string NotHermetic = """
+        now date dateInZone date_in_zone dateModify date_modify htmlDate htmlDateInZone randAlphaNum randAlpha randAscii randNumeric
+        randBytes uuidv4 env expandenv getHostByName
+        """;
+
     private readonly TempFolder _folder = new();
 
     public static TheoryData<string, string> Helpers => [.. FunctionTable.Read("helpers.txt")];
@@ -56,6 +62,17 @@ public sealed class EveryFunctionTests : IDisposable
         string rows = string.Join('\n', FunctionTable.Read("helpers.txt").Concat(FunctionTable.Read("consul.txt")).Select(static row => row.Data.Item1));
         Assert.Empty(names.Where(name => !Regex.IsMatch(rows, $@"(?<![\w.]){name}(?!\w)", RegexOptions.None, TimeSpan.FromSeconds(1))).Order(StringComparer.Ordinal));
         Assert.Empty(Documented.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Except(names, StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public void Sprig_functions_outside_the_hermetic_set_are_not_defined()
+    {
+        foreach (string name in NotHermetic.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
+        {
+            var source = new TemplateSource { Text = "{{sprig_" + name + "}}" };
+            TemplateRefusedException refused = Assert.Throws<TemplateRefusedException>(() => Engine.Parse(source));
+            Assert.EndsWith($"function \"sprig_{name}\" not defined", refused.Message, StringComparison.Ordinal);
+        }
     }
 
     [Theory]

@@ -35,7 +35,7 @@ internal sealed partial class GoTimeReader
     /// <param name="text">The time.</param>
     /// <param name="local">The zone of a text that names none.</param>
     /// <exception cref="TemplateFunctionException">In Go's words: <c>parsing time "x" as "2006": cannot parse "x" as "2006"</c>.</exception>
-    public static GoTime Read(string layout, string text, TimeSpan local)
+    public static GoTime Read(string layout, string text, TimeZoneInfo local)
     {
         var reader = new GoTimeReader(layout, text);
         reader.Walk();
@@ -96,7 +96,7 @@ internal sealed partial class GoTimeReader
         }
     }
 
-    private GoTime Result(TimeSpan local)
+    private GoTime Result(TimeZoneInfo local)
     {
         int hour = _isAfternoon switch
         {
@@ -106,7 +106,7 @@ internal sealed partial class GoTimeReader
         };
         if (_year < 1)
         {
-            throw new TemplateFunctionException("time: year outside of range [1,9999]");
+            throw GoTime.OutOfRange();
         }
 
         if (_dayOfYear > 0)
@@ -120,7 +120,20 @@ internal sealed partial class GoTimeReader
         }
 
         var clock = new DateTime(_year, _month, _day, hour, _minute, _second, DateTimeKind.Unspecified);
-        var time = new DateTimeOffset(clock.AddTicks(_nanosecond / 100), _offset ?? local);
+        TimeSpan offset = _offset ?? local.GetUtcOffset(clock);
+        long utcTicks = clock.Ticks + (_nanosecond / 100) - offset.Ticks;
+        if (utcTicks < 0 || utcTicks > DateTime.MaxValue.Ticks)
+        {
+            throw GoTime.OutOfRange();
+        }
+
+        // This is the limit of DateTimeOffset. No real zone exceeds it.
+        if (offset.Duration() > TimeSpan.FromHours(14))
+        {
+            throw OutOfRange("time zone offset");
+        }
+
+        var time = new DateTimeOffset(clock.AddTicks(_nanosecond / 100), offset);
         return _zoneName.Length > 0 && _offset == TimeSpan.Zero ? new GoTime(time, _zoneName) : GoTime.Local(time);
     }
 

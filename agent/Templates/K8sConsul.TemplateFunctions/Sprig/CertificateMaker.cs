@@ -38,7 +38,11 @@ internal sealed class CertificateMaker(Func<DateTimeOffset> clock, Func<int, int
         string name, IReadOnlyList<IPAddress> addresses, IReadOnlyList<string> hosts, AsymmetricAlgorithm key, bool isAuthority)
     {
         var subject = new X500DistinguishedNameBuilder();
-        subject.AddCommonName(name);
+        if (name.Length > 0)
+        {
+            subject.AddCommonName(name);
+        }
+
         CertificateRequest request = key is RSA rsa
             ? new CertificateRequest(subject.Build(), rsa, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1)
             : new CertificateRequest(subject.Build(), (ECDsa)key, HashAlgorithmName.SHA256);

@@ -22,7 +22,7 @@ internal static class DurationRound
         {
             string text => GoDuration.TryParse(text, out GoDuration duration, out _) ? duration.Nanoseconds : 0,
             long whole => whole,
-            GoTime time => (now - time.Time).Ticks * 100,
+            GoTime time => Math.Clamp((now - time.Time).Ticks, long.MinValue / 100, long.MaxValue / 100) * 100,
             _ => 0,
         });
         foreach ((long unit, string name) in s_units)

@@ -9,6 +9,10 @@ namespace K8sConsul.Template.Functions;
 /// <summary>Private keys and certificates. What they are made of comes from the host.</summary>
 internal sealed class SprigCertificates
 {
+    // A few million steps take a second. These are about the times that the creation of a key takes.
+    private const int StepsPerCertificate = 100_000;
+    private const int StepsPerRsa4096Key = 2_000_000;
+
     private static readonly GoType s_anyList = GoType.SliceOf(GoType.Any);
 
     private readonly CertificateMaker _maker;
@@ -36,7 +40,7 @@ internal sealed class SprigCertificates
         GoType[] selfSigned = [GoType.String, s_anyList, s_anyList, GoType.Int];
         GoType[] signed = [.. selfSigned, PemCertificate.GoType];
         functions
-            .Add("genPrivateKey", (string kind) => NewKey(kind))
+            .AddWithCall("genPrivateKey", (TemplateCall call, string kind) => NewKey(call, kind))
             .Add("genCA", Function(authority, Authority))
             .Add("genCAWithKey", Function([.. authority, GoType.String], Authority))
             .Add("genSelfSignedCert", Function(selfSigned, SelfSigned))
@@ -47,17 +51,24 @@ internal sealed class SprigCertificates
 
     private static TemplateFunction Function(GoType[] parameters, Func<TemplateCall, IReadOnlyList<object?>, object?> body)
     {
-        // A key takes as long as many thousands of ordinary steps.
-        const int Steps = 100_000;
         return TemplateFunction.Describe(parameters, isVariadic: false, PemCertificate.GoType, (call, given) =>
         {
-            call.CountSteps(Steps);
-            return body(call, given);
+            call.CountSteps(StepsPerCertificate);
+            try
+            {
+                return body(call, given);
+            }
+            catch (Exception invalid) when (invalid is ArgumentException or CryptographicException)
+            {
+                // For example, a DNS name is empty or a key is too short to sign with.
+                throw new TemplateFunctionException($"error creating certificate: {invalid.Message}", invalid);
+            }
         });
     }
 
-    private string NewKey(string kind)
+    private string NewKey(TemplateCall call, string kind)
     {
+        call.CountSteps(kind is "" or "rsa" ? StepsPerRsa4096Key : StepsPerCertificate);
         switch (kind)
         {
             case "" or "rsa":

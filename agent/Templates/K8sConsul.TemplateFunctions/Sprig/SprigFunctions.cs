@@ -1,28 +1,18 @@
 namespace K8sConsul.Template.Functions;
 
-/// <summary>Sprig v3: the functions that Helm charts use, and consul-template with the prefix <c>sprig_</c>.</summary>
+/// <summary>The functions of Sprig 3.3 that consul-template offers, which are those of <c>HermeticTxtFuncMap</c>.</summary>
+/// <remarks>Despite its name, that set has functions that read the clock or are random, such as <c>ago</c> and <c>bcrypt</c>.</remarks>
 public static class SprigFunctions
 {
-    /// <summary>Adds those whose answer depends on their arguments only, and no others: what consul-template offers.</summary>
-    public static TemplateFunctions AddHermeticSprig(this TemplateFunctions functions, string prefix = "sprig_")
-    {
-        ArgumentNullException.ThrowIfNull(functions);
-        return functions.AddAll(Hermetic(), prefix);
-    }
-
-    /// <summary>Adds all, those that ask the outside as far as the host answers.</summary>
+    /// <summary>Adds the functions. One that needs a part of the host is absent if the host lacks that part.</summary>
     public static TemplateFunctions AddSprig(this TemplateFunctions functions, FunctionHost host, string prefix = "")
     {
         ArgumentNullException.ThrowIfNull(functions);
         ArgumentNullException.ThrowIfNull(host);
-        TemplateFunctions all = Hermetic();
-        SprigOutside.AddTo(all, host);
-        SprigSecrets.AddTo(all, host);
-        SprigCertificates.AddTo(all, host);
-        return functions.AddAll(all, prefix);
+        return functions.AddAll(CreateTable(host), prefix);
     }
 
-    private static TemplateFunctions Hermetic()
+    private static TemplateFunctions CreateTable(FunctionHost host)
     {
         var functions = new TemplateFunctions();
         SprigTexts.AddTo(functions);
@@ -36,6 +26,10 @@ public static class SprigFunctions
         SprigEncodings.AddTo(functions);
         SprigPaths.AddTo(functions);
         SprigVersions.AddTo(functions);
+        SprigDates.AddTo(functions, host);
+        SprigRandom.AddTo(functions, host);
+        SprigSecrets.AddTo(functions, host);
+        SprigCertificates.AddTo(functions, host);
         return functions;
     }
 }

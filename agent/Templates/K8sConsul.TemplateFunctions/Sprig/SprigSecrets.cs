@@ -41,16 +41,26 @@ internal static class SprigSecrets
     /// <summary>The vector comes first, then the blocks.</summary>
     private static string Encrypt(string password, string text, byte[] vector)
     {
+        if (text.Length == 0)
+        {
+            return "";
+        }
+
         using Aes aes = Cipher(password);
         return Convert.ToBase64String([.. vector, .. aes.EncryptCbc(Encoding.UTF8.GetBytes(text), vector)]);
     }
 
     private static string Decrypt(string password, string text)
     {
+        if (text.Length == 0)
+        {
+            return "";
+        }
+
         byte[] data = GoBase64.TryDecode(Encoding.UTF8.GetBytes(text), out string error) ?? throw new TemplateFunctionException(error);
         if (data.Length < 2 * AesBlockBytes || data.Length % AesBlockBytes != 0)
         {
-            throw new TemplateFunctionException("what is enciphered consists of a vector and of blocks of 16 bytes");
+            throw new TemplateFunctionException("the ciphertext must be an initialization vector and whole blocks of 16 bytes");
         }
 
         using Aes aes = Cipher(password);

@@ -10,7 +10,7 @@ internal static class SprigVersions
             .AddWithCall("semverCompare", (TemplateCall call, string constraint, string version) =>
             {
                 call.CountSteps(constraint.Length + version.Length);
-                return VersionConstraint.Matches(constraint, SemanticVersion.Parse, version);
+                return VersionConstraint.Matches(constraint, version);
             });
     }
 }

@@ -26,10 +26,10 @@ internal sealed partial class VersionConstraint
     }
 
     /// <exception cref="TemplateFunctionException"><c>improper constraint: …</c>, or the version is none.</exception>
-    public static bool Matches(string constraint, Func<string, SemanticVersion> parse, string version)
+    public static bool Matches(string constraint, string version)
     {
         List<List<VersionConstraint>> alternatives = Parse(constraint);
-        SemanticVersion candidate = parse(version);
+        SemanticVersion candidate = SemanticVersion.Parse(version);
         return alternatives.Exists(all => all.TrueForAll(one => one.Allows(candidate)));
     }
 

@@ -5,7 +5,7 @@ namespace K8sConsul.TemplateRunner.Language;
 /// <summary>What templates reach of this machine, besides files and programs.</summary>
 public sealed record EngineHost
 {
-    /// <summary>For <c>timestamp</c>, and the time that a plugin may take.</summary>
+    /// <summary>For <c>timestamp</c>, Sprig's dates and certificates, and the time that a plugin may take.</summary>
     public required TimeProvider Time { get; init; }
 
     /// <summary>Null for an absent variable.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
 using K8sConsul.Go;
 using K8sConsul.Template;
 using K8sConsul.Template.Functions;
@@ -11,7 +12,7 @@ namespace K8sConsul.TemplateRunner.Language;
 public sealed class GoTemplateEngine : ITemplateEngine
 {
     private readonly EngineHost _host;
-    private readonly TemplateFunctions _sprig = new TemplateFunctions().AddHermeticSprig();
+    private readonly TemplateFunctions _sprig;
     private readonly TemplateFunctions _added;
 
     // There are hundreds of functions and may be thousands of templates: those that may call the same share a table. The templates of one
@@ -29,6 +30,14 @@ public sealed class GoTemplateEngine : ITemplateEngine
     {
         _host = host;
         _added = added;
+        var sprigHost = new FunctionHost
+        {
+            Clock = host.Time.GetUtcNow,
+            LocalZone = host.Time.LocalTimeZone,
+            Random = RandomNumberGenerator.GetInt32,
+            PrivateKey = PrivateKeys.Create,
+        };
+        _sprig = new TemplateFunctions().AddSprig(sprigHost, "sprig_");
     }
 
     public IParsedTemplate Parse(TemplateSource source)
