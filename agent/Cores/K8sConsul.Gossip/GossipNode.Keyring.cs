@@ -10,7 +10,7 @@ public sealed partial class GossipNode
     /// <summary>Asks every member, ourselves included. Completes with <see cref="KeyringCompleted"/>, or with an error if it cannot be asked.</summary>
     /// <param name="operation">What to do.</param>
     /// <param name="key">Raw key; empty for a list. Members refuse what is no key.</param>
-    /// <param name="relayFactor">See <see cref="QueryRequest.RelayFactor"/>.</param>
+    /// <param name="relayFactor">0 to 5: each response is also sent through that many other members.</param>
     /// <param name="now">Monotonic time.</param>
     public OperationId BeginKeyring(KeyringOperation operation, ReadOnlySpan<byte> key, byte relayFactor, TimeSpan now)
     {
@@ -32,9 +32,9 @@ public sealed partial class GossipNode
         Action? finishEarly = null;
         string? refusal = StartQuery(
             request,
-            (response, isAck) =>
+            response =>
             {
-                if (!isAck && tally.Add(response))
+                if (tally.Add(response))
                 {
                     finishEarly?.Invoke();
                 }

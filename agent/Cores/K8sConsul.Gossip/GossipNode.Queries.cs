@@ -3,7 +3,7 @@ using K8sConsul.Gossip.Wire;
 
 namespace K8sConsul.Gossip;
 
-/// <summary>Queries: asked by us, asked by others, and answers on their way.</summary>
+/// <summary>Serf queries: sending ours, answering those of other members, and relaying responses.</summary>
 public sealed partial class GossipNode
 {
     private const string InternalPrefix = "_serf_";
@@ -13,73 +13,17 @@ public sealed partial class GossipNode
 
     private const long NanosecondsPerTick = 100;
 
-    /// <summary>Questions that wait for the application at a time; more come only from a peer gone mad.</summary>
-    private const int AnswerableCountMax = 1_024;
-
-    /// <summary>However long a peer wants to wait for an answer.</summary>
-    private static readonly TimeSpan _answerTimeMax = TimeSpan.FromHours(1);
-
     private readonly QueryBuffer _recentQueries;
 
     // Asked by us and not yet over. Go keys them by time alone, which is why a time is never used twice.
     private readonly Dictionary<ulong, RunningQuery> _running = [];
-
-    // Asked by others, given to the application, not yet answered or over.
-    private readonly Dictionary<QueryId, QueryMessage> _answerable = [];
     private ulong _queryTimeMin;
-
-    /// <summary>
-    /// Asks. Answers come as <see cref="QueryAnswered"/>, and <see cref="OperationCompleted"/> when the time is over.
-    /// </summary>
-    public OperationId BeginQuery(QueryRequest request, TimeSpan now)
-    {
-        ArgumentNullException.ThrowIfNull(request);
-        Advance(now);
-        OperationId operation = NewOperation();
-        string? refusal = StartQuery(
-            request,
-            (response, isAck) => _context.Emit(new QueryAnswered(operation, response.From, [.. response.Payload ?? []], isAck)),
-            () => Complete(operation, error: null));
-        if (refusal is not null)
-        {
-            Complete(operation, refusal);
-        }
-
-        RunImmediate();
-        return operation;
-    }
-
-    /// <summary>Answers somebody else's query, once.</summary>
-    /// <returns>Null, or why the answer was not sent.</returns>
-    public string? AnswerQuery(QueryId query, ReadOnlySpan<byte> payload, TimeSpan now)
-    {
-        Advance(now);
-        if (!_answerable.Remove(query, out QueryMessage? question))
-        {
-            return "response is past the deadline";
-        }
-
-        string? refusal = Respond(question, payload.ToArray());
-        RunImmediate();
-        return refusal;
-    }
 
     /// <summary>Asks everybody, ourselves included.</summary>
     /// <returns>Null, or why it cannot be asked.</returns>
-    private string? StartQuery(QueryRequest request, Action<QueryResponseMessage, bool> answered, Action finished, Action<RunningQuery>? started = null)
+    private string? StartQuery(QueryRequest request, Action<QueryResponseMessage> answered, Action finished, Action<RunningQuery> started)
     {
-        TimeSpan timeout = request.Timeout ?? DefaultQueryTimeout();
-        List<byte[]> filters = [];
-        if (request.Nodes.Count > 0)
-        {
-            filters.Add(QueryFilter.ForNodes(request.Nodes));
-        }
-
-        foreach ((string tag, string expression) in request.Tags.OrderBy(t => t.Key, StringComparer.Ordinal))
-        {
-            filters.Add(QueryFilter.ForTag(tag, expression));
-        }
-
+        TimeSpan timeout = QueryTimeout();
         var query = new QueryMessage
         {
             LTime = _queryClock.Time,
@@ -87,8 +31,6 @@ public sealed partial class GossipNode
             Addr = _self.Advertise.Ip.GetAddressBytes(),
             Port = _self.Advertise.Port,
             SourceNode = _self.Name,
-            Filters = filters.Count == 0 ? null : filters,
-            Flags = request.RequestAck ? QueryFlags.Ack : QueryFlags.None,
             RelayFactor = request.RelayFactor,
             TimeoutNanoseconds = timeout.Ticks * NanosecondsPerTick,
             Name = request.Name,
@@ -104,7 +46,7 @@ public sealed partial class GossipNode
         running.Timer = _context.After(timeout, () => FinishQuery(query.LTime, running));
         running.Finished = finished;
         _running[query.LTime] = running;
-        started?.Invoke(running);
+        started(running);
 
         // Hearing our own question is what moves the clock on.
         ApplyQuery(query);
@@ -122,7 +64,7 @@ public sealed partial class GossipNode
         }
     }
 
-    private TimeSpan DefaultQueryTimeout() =>
+    private TimeSpan QueryTimeout() =>
         _options.GossipInterval * _options.QueryTimeoutMult * Math.Ceiling(Math.Log10(_memberlist.AliveCount + 1));
 
     /// <summary>Takes in a question, whoever asked it.</summary>
@@ -161,32 +103,13 @@ public sealed partial class GossipNode
             SendResponse(query, new QueryResponseMessage(query.LTime, query.Id, _self.Name, QueryFlags.Ack, Payload: null));
         }
 
+        // Consul has no queries of its own. Any other query is only acknowledged and passed on.
         if (query.Name.StartsWith(InternalPrefix, StringComparison.Ordinal))
         {
             AnswerInternal(query);
         }
-        else
-        {
-            Deliver(query);
-        }
 
         return passOn;
-    }
-
-    private void Deliver(QueryMessage query)
-    {
-        if (_answerable.Count >= AnswerableCountMax)
-        {
-            _context.Warn($"serf: {AnswerableCountMax} queries are waiting, dropping '{query.Name}' of {query.SourceNode}");
-            return;
-        }
-
-        var id = new QueryId(query.LTime, query.Id);
-        long ticks = Math.Clamp(query.TimeoutNanoseconds / NanosecondsPerTick, 0, _answerTimeMax.Ticks);
-        TimeSpan timeout = TimeSpan.FromTicks(ticks);
-        _answerable[id] = query;
-        _context.After(timeout, () => _answerable.Remove(id));
-        _context.Emit(new QueryDelivered(id, query.Name, [.. query.Payload ?? []], query.SourceNode, _context.Now + timeout));
     }
 
     /// <summary>Sends our answer, with copies by way of relays if the asker wants them.</summary>
@@ -274,11 +197,10 @@ public sealed partial class GossipNode
             return;
         }
 
-        // Relays make repeats likely: one confirmation and one answer of each member count.
-        bool isAck = response.Flags.HasFlag(QueryFlags.Ack);
-        if ((isAck ? query.Acks : query.Responses).Add(response.From))
+        // Relays make duplicates likely, so only the first response of each member counts. Our queries request no acknowledgements.
+        if (!response.Flags.HasFlag(QueryFlags.Ack) && query.Responses.Add(response.From))
         {
-            query.Answered(response, isAck);
+            query.Answered(response);
         }
     }
 
@@ -299,9 +221,7 @@ public sealed partial class GossipNode
     {
         public required uint Id { get; init; }
 
-        public required Action<QueryResponseMessage, bool> Answered { get; init; }
-
-        public HashSet<string> Acks { get; } = new(StringComparer.Ordinal);
+        public required Action<QueryResponseMessage> Answered { get; init; }
 
         public HashSet<string> Responses { get; } = new(StringComparer.Ordinal);
 

@@ -21,19 +21,6 @@ public sealed record GossipOptions
         GossipToTheDeadTime = TimeSpan.FromSeconds(60),
     };
 
-    /// <summary>The profile of <c>consul agent -dev</c>, laid over <see cref="Lan"/> or <see cref="Wan"/>.</summary>
-    public static GossipOptions Dev(GossipOptions profile)
-    {
-        ArgumentNullException.ThrowIfNull(profile);
-        return profile with
-        {
-            SuspicionMult = 3,
-            ProbeInterval = TimeSpan.FromMilliseconds(100),
-            ProbeTimeout = TimeSpan.FromMilliseconds(100),
-            GossipInterval = TimeSpan.FromMilliseconds(100),
-        };
-    }
-
     /// <summary>10 s (WAN 30 s). Connect, read and write deadline of a stream. memberlist: <c>TCPTimeout</c>.</summary>
     /// <remarks>Raised: slow peers can still join; a dead address holds a join up for longer.</remarks>
     public TimeSpan StreamTimeout { get; init; } = TimeSpan.FromSeconds(10);

@@ -131,9 +131,6 @@ public sealed partial class GossipPool
             case GossipLog log:
                 Write(log);
                 break;
-            case QueryDelivered or QueryAnswered:
-                // Consul's agents ask and answer no queries of their own, only Serf's internal ones.
-                break;
             default:
                 throw new UnreachableException();
         }

@@ -27,7 +27,7 @@ public sealed record GossipPoolOptions
     /// <summary>What we say about ourselves; see <see cref="ConsulTags"/>. At most 512 bytes encoded.</summary>
     public IReadOnlyDictionary<string, string> Tags { get; init; } = GossipTags.Empty;
 
-    /// <summary>Timing, limits and protocol; begin from <see cref="GossipOptions.Lan"/>, <see cref="GossipOptions.Wan"/> or <see cref="GossipOptions.Dev"/>.</summary>
+    /// <summary>Timing, limits and protocol; begin from <see cref="GossipOptions.Lan"/> or <see cref="GossipOptions.Wan"/>.</summary>
     public GossipOptions Gossip { get; init; } = GossipOptions.Lan;
 
     /// <summary>

@@ -388,13 +388,11 @@ public sealed class GossipPoolTests
     }
 
     [Fact]
-    public async Task Stats_have_Consuls_names_and_texts()
+    public async Task A_new_pool_has_one_member_and_its_clocks_start_at_one()
     {
         await using TestPool a = await TestPool.StartAsync("a");
 
-        Assert.Equal(
-            ["coordinate_resets=0", "encrypted=false", "event_queue=0", "event_time=1", "failed=0", "health_score=0", "intent_queue=0", "left=0", "member_time=1", "members=1", "query_queue=0", "query_time=1"],
-            a.Pool.Stats.ToConsulStats().Select(s => $"{s.Key}={s.Value}"));
+        Assert.Equal(new GossipStats { Members = 1, MemberTime = 1, EventTime = 1, QueryTime = 1 }, a.Pool.Stats);
     }
 
     private static (int, int, int, int, int, int) Versions(Member m) =>

@@ -35,7 +35,14 @@ internal sealed class TestPool : IAsyncDisposable
         Name = name,
         BindAddress = IPAddress.Loopback,
         BindPort = 0,
-        Gossip = GossipOptions.Dev(GossipOptions.Lan) with { LeavePropagateDelay = TimeSpan.FromMilliseconds(500) },
+        Gossip = GossipOptions.Lan with
+        {
+            SuspicionMult = 3,
+            ProbeInterval = TimeSpan.FromMilliseconds(100),
+            ProbeTimeout = TimeSpan.FromMilliseconds(100),
+            GossipInterval = TimeSpan.FromMilliseconds(100),
+            LeavePropagateDelay = TimeSpan.FromMilliseconds(500),
+        },
     };
 
     public static async Task<TestPool> StartAsync(string name, Func<GossipPoolOptions, GossipPoolOptions>? configure = null)

@@ -34,10 +34,6 @@ internal sealed class SimulatedNode
 
     public List<UserEventDelivered> UserEvents { get; } = [];
 
-    public List<QueryDelivered> Queries { get; } = [];
-
-    public List<QueryAnswered> QueryAnswers { get; } = [];
-
     public Dictionary<OperationId, string?> Completed { get; } = [];
 
     public Dictionary<OperationId, KeyringAnswer> KeyringAnswers { get; } = [];
@@ -54,8 +50,6 @@ internal sealed class SimulatedNode
         {
             case MemberEvent e: MemberEvents.Add(e); break;
             case UserEventDelivered e: UserEvents.Add(e); break;
-            case QueryDelivered e: Queries.Add(e); break;
-            case QueryAnswered e: QueryAnswers.Add(e); break;
             case KeyringCompleted e: KeyringAnswers.Add(e.Operation, e.Answer); break;
             case AppendSnapshot e: SnapshotLines.Add(e.Line); break;
             case GossipLog e: Log.Add($"{now.TotalSeconds:0.000} {e.Level}: {e.Text}"); break;

@@ -182,12 +182,12 @@ internal sealed class TranscriptRunner
         List<byte[]> filters = [];
         if (text("for", string.Empty) is { Length: > 0 } names)
         {
-            filters.Add(QueryFilter.ForNodes(names.Split(',')));
+            filters.Add(QueryFilterEncoder.ForNodes(names.Split(',')));
         }
 
         if (text("tag", string.Empty) is { Length: > 0 } tag)
         {
-            filters.Add(QueryFilter.ForTag(tag.Split('~')[0], tag.Split('~')[1]));
+            filters.Add(QueryFilterEncoder.ForTag(tag.Split('~')[0], tag.Split('~')[1]));
         }
 
         return new QueryMessage
@@ -238,7 +238,6 @@ internal sealed class TranscriptRunner
                 case CloseStream: Write("close stream"); break;
                 case MemberEvent e: Write($"event {e.Kind.ToString().ToLowerInvariant()} {e.Member.Name}"); break;
                 case UserEventDelivered e: Write($"user event {e.Name} @{e.LTime}"); break;
-                case QueryDelivered q: Write($"query {q.Name} from {q.SourceNode}"); break;
                 case OperationCompleted done: Write($"operation {done.Operation.Value}: {done.Error ?? "done"}"); break;
                 case GossipLog { Level: not GossipLogLevel.Debug } log: Write($"{log.Level}: {log.Text}"); break;
             }

@@ -33,12 +33,6 @@ public sealed record MemberEvent(MemberEventKind Kind, Member Member) : GossipEf
 /// <summary>A user event to be given to the application.</summary>
 public sealed record UserEventDelivered(ulong LTime, string Name, ImmutableArray<byte> Payload, bool Coalesce) : GossipEffect;
 
-/// <summary>A query to be given to the application, which may answer until the deadline.</summary>
-public sealed record QueryDelivered(QueryId Query, string Name, ImmutableArray<byte> Payload, string SourceNode, TimeSpan Deadline) : GossipEffect;
-
-/// <summary>A member answered a query of ours.</summary>
-public sealed record QueryAnswered(OperationId Operation, string From, ImmutableArray<byte> Payload, bool IsAck) : GossipEffect;
-
 /// <summary>An operation that the shell began has ended; the error is null when it succeeded.</summary>
 public sealed record OperationCompleted(OperationId Operation, string? Error) : GossipEffect;
 

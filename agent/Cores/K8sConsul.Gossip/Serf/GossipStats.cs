@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace K8sConsul.Gossip;
 
 /// <summary>Figures about a pool, as Consul shows them under <c>serf_lan</c> and <c>serf_wan</c> in <c>/v1/agent/self</c>.</summary>
@@ -29,23 +27,4 @@ public sealed record GossipStats
     public bool Encrypted { get; init; }
 
     public int CoordinateResets { get; init; }
-
-    /// <summary>Consul's names and texts, sorted by name.</summary>
-    public IReadOnlyList<KeyValuePair<string, string>> ToConsulStats() =>
-    [
-        new("coordinate_resets", Text(CoordinateResets)),
-        new("encrypted", Encrypted ? "true" : "false"),
-        new("event_queue", Text(EventQueue)),
-        new("event_time", EventTime.ToString(CultureInfo.InvariantCulture)),
-        new("failed", Text(Failed)),
-        new("health_score", Text(HealthScore)),
-        new("intent_queue", Text(IntentQueue)),
-        new("left", Text(Left)),
-        new("member_time", MemberTime.ToString(CultureInfo.InvariantCulture)),
-        new("members", Text(Members)),
-        new("query_queue", Text(QueryQueue)),
-        new("query_time", QueryTime.ToString(CultureInfo.InvariantCulture)),
-    ];
-
-    private static string Text(int value) => value.ToString(CultureInfo.InvariantCulture);
 }

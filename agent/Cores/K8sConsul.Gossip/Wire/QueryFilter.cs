@@ -36,31 +36,6 @@ internal static class QueryFilter
         }
     }
 
-    public static byte[] ForNodes(IReadOnlyList<string> names)
-    {
-        var output = WireFields.Begin(NodeFilter);
-        var writer = new MsgPackWriter(output);
-        writer.WriteListHeader(names.Count);
-        foreach (string name in names)
-        {
-            writer.WriteText(name);
-        }
-
-        return output.WrittenSpan.ToArray();
-    }
-
-    public static byte[] ForTag(string tag, string expression)
-    {
-        var output = WireFields.Begin(TagFilter);
-        var writer = new MsgPackWriter(output);
-        writer.WriteMapHeader(2);
-        writer.WriteText("Expr");
-        writer.WriteText(expression);
-        writer.WriteText("Tag");
-        writer.WriteText(tag);
-        return output.WrittenSpan.ToArray();
-    }
-
     private static bool NamesContain(ReadOnlySpan<byte> list, string localName)
     {
         var reader = new MsgPackReader(list);

@@ -21,9 +21,6 @@ internal static class WireLimits
     /// <summary>memberlist's <c>maxPushPullNodes</c>.</summary>
     public const int PushPullNodeCountMax = 1_048_576;
 
-    /// <summary>memberlist answers no 128th exchange at a time.</summary>
-    public const int PushPullConcurrentMax = 127;
-
     /// <summary>Names are DNS labels in Consul; this leaves room for WAN names and for strangers' taste.</summary>
     public const int NameBytesMax = 1_024;
 
