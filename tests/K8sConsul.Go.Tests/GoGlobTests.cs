@@ -29,18 +29,4 @@ public sealed class GoGlobTests
     {
         Assert.Equal(matches, GoGlob.IsMatch(pattern, name));
     }
-
-    [Theory]
-    [InlineData("", true)]
-    [InlineData("a*?[a-c][^x]\\*", true)]
-    [InlineData("[\\]]", true)]
-    [InlineData("[a", false)]
-    [InlineData("[]a]", false)]
-    [InlineData("[a-]", false)]
-    [InlineData("a\\", false)]
-    [InlineData("\\[", true)]
-    public void Malformed_patterns_are_known(string pattern, bool isWellFormed)
-    {
-        Assert.Equal(isWellFormed, GoGlob.IsWellFormed(pattern));
-    }
 }

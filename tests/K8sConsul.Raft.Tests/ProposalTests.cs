@@ -27,9 +27,8 @@ public sealed class ProposalTests
     {
         Lone node = new Lone(options: Options with { EntryBytesMax = 10 }).LeadAndCommit();
         Assert.True(node.Node.Propose(new byte[10]).IsAccepted);
-        Assert.Equal(Refusal.TooLarge, node.Node.Propose(new byte[11]).Refusal);
         LogIndex last = node.Node.LastEntry.Index;
-        Assert.Equal(Refusal.TooLarge, node.Node.ProposeBatch([new byte[1], new byte[11]]).Refusal);
+        Assert.Equal(Refusal.TooLarge, node.Node.Propose(new byte[11]).Refusal);
         Assert.Equal(last, node.Node.LastEntry.Index);
     }
 
@@ -37,7 +36,11 @@ public sealed class ProposalTests
     public void The_queue_is_bounded_in_entries_and_bytes_and_drains_by_commits()
     {
         Lone node = new Lone(options: Options with { UncommittedEntriesMax = 3 }).LeadAndCommit();
-        Assert.True(node.Node.ProposeBatch([new byte[1], new byte[1], new byte[1]]).IsAccepted);
+        for (int i = 0; i < 3; i++)
+        {
+            Assert.True(node.Node.Propose(new byte[1]).IsAccepted);
+        }
+
         Assert.Equal(Refusal.QueueFull, node.Node.Propose(new byte[1]).Refusal);
         node.Settle();
         node.Acknowledge(A);

@@ -250,10 +250,12 @@ public sealed class RaftReplicationPaperTests
     public void Proposals_are_batched()
     {
         Lone node = new Lone().LeadAndCommit();
-        ReadOnlyMemory<byte>[] commands = [.. Enumerable.Range(0, 50).Select(i => new ReadOnlyMemory<byte>([(byte)i]))];
-        ProposeResult result = node.Node.ProposeBatch(commands);
-        Assert.Equal(Id(2, 3), result.First);
-        node.Node.Propose(new byte[] { 99 });
+        Assert.Equal(Id(2, 3), node.Node.Propose(new byte[] { 0 }).First);
+        for (byte i = 1; i <= 50; i++)
+        {
+            node.Node.Propose(new[] { i });
+        }
+
         Assert.True(node.Node.TryTakeReady(out Ready? ready));
         Assert.Equal(51, ready.Entries.Length);
         Assert.All(ready.Messages.OfType<AppendEntries>(), append => Assert.Equal(51, append.Entries.Length));

@@ -113,21 +113,25 @@ public abstract class SnapshotStoreSuite
     }
 
     [Fact]
-    public void Streams_write_and_read_the_same()
+    public void A_snapshot_is_written_and_read_in_pieces()
     {
         ISnapshotStore store = NewStore();
         byte[] data = [.. Enumerable.Range(0, 700_000).Select(i => (byte)(i * 31))];
         using ISnapshotWriter writer = store.Create(new EntryId(new Term(1), new LogIndex(1)), Servers, new LogIndex(1));
-        using (Stream stream = writer.AsStream())
+        foreach (byte[] piece in data.Chunk(1000))
         {
-            new MemoryStream(data).CopyTo(stream, 1000);
+            writer.Write(piece);
         }
 
         SnapshotMeta meta = writer.Publish();
         using ISnapshotReader reader = store.Open(meta);
-        using Stream read = reader.AsStream();
-        MemoryStream copy = new();
-        read.CopyTo(copy, 4096);
+        List<byte> copy = [];
+        byte[] buffer = new byte[4096];
+        while (reader.Read(copy.Count, buffer) is var count and > 0)
+        {
+            copy.AddRange(buffer.AsSpan(0, count));
+        }
+
         Assert.Equal(data, copy.ToArray());
         Assert.Equal(Crc32C.Append(0, data), meta.Crc32C);
     }

@@ -19,18 +19,6 @@ public sealed class TemplateSetTests
     }
 
     [Fact]
-    public void A_template_can_be_taken_out()
-    {
-        TemplateSet set = new TemplateSet().Parse("a", "{{block \"b\" .}}B{{end}}");
-        TemplateSet without = set.Without("b");
-        Assert.Equal("B", set.Execute("a", null));
-        Assert.False(without.Contains("b"));
-        Assert.Contains("template \"b\" not defined", Assert.Throws<TemplateException>(() => without.Execute("a", null)).Message, StringComparison.Ordinal);
-        Assert.Equal("again", without.Parse("b", "again").Execute("a", null));
-        Assert.True(set.Without("none").Contains("b"));
-    }
-
-    [Fact]
     public void An_error_names_the_text_and_the_template_that_it_is_in()
     {
         TemplateSet set = new TemplateSet().Parse("defs", "\n{{define \"a\"}}{{.x.y}}{{end}}").Parse("main", "{{template \"a\" 1}}");
@@ -60,34 +48,27 @@ public sealed class TemplateSetTests
     }
 
     [Fact]
-    public void A_function_can_execute_a_template_and_parse_one()
+    public void A_function_can_execute_a_template()
     {
         TemplateFunctions functions = new TemplateFunctions()
             .AddWithCall<string, object?, string>("include", (call, name, data) => call.Execute(name, data))
-            .AddWithCall<string, object?, string>("tpl", (call, text, data) => call.Execute(call.Templates.Parse("tpl", text), "tpl", data))
             .AddWithCall("state", call => call.State);
         TemplateSet set = new TemplateSet(functions)
-            .Parse("", "{{define \"t\"}}<{{.}}{{state}}>{{end}}{{include \"t\" 1 | printf \"%q\"}}{{tpl `{{include \"t\" .}}` 2}}");
-        Assert.Equal("\"<1S>\"<2S>", set.Execute("", null, new TemplateRun { State = "S" }));
+            .Parse("", "{{define \"t\"}}<{{.}}{{state}}>{{end}}{{include \"t\" 1 | printf \"%q\"}}");
+        Assert.Equal("\"<1S>\"", set.Execute("", null, new TemplateRun { State = "S" }));
         TemplateSet failing = set.Parse("", "{{define \"t\"}}{{.x}}{{end}}{{include \"t\" 1}}");
         Assert.Equal(
             "template: :1:29: executing \"\" at <include \"t\" 1>: error calling include: "
             + "template: :1:16: executing \"t\" at <.x>: can't evaluate field x in type int",
             Run(() => failing.Execute("", null)));
-        TemplateSet unparsable = set.Parse("", "{{tpl `{{` 1}}");
-        Assert.Equal(
-            "template: :1:2: executing \"\" at <tpl `{{` 1>: error calling tpl: template: tpl:1: unclosed action",
-            Run(() => unparsable.Execute("", null)));
     }
 
     [Fact]
-    public void Functions_of_a_run_take_the_place_of_those_it_was_parsed_with()
+    public void A_function_may_replace_a_built_in_one_or_have_a_prefix()
     {
         TemplateFunctions declared = new TemplateFunctions().Add("f", () => "declared").Add("len", (string text) => "len of " + text);
         TemplateSet set = new TemplateSet(declared).Parse("", "{{f}} {{len \"x\"}}");
-        var run = new TemplateRun { Functions = new TemplateFunctions().Add("f", () => "given") };
         Assert.Equal("declared len of x", set.Execute("", null));
-        Assert.Equal("given len of x", set.Execute("", null, run));
         Assert.Equal("p_f(p)", new TemplateSet(new TemplateFunctions().AddAll(new TemplateFunctions().Add("f", () => "p_f(p)"), "p_")).Parse("", "{{p_f}}").Execute("", null));
     }
 

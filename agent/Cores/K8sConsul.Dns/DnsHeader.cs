@@ -16,7 +16,6 @@ public readonly record struct DnsHeader(
     public const ushort TruncatedFlag = 0x0200;
     public const ushort RecursionDesiredFlag = 0x0100;
     public const ushort RecursionAvailableFlag = 0x0080;
-    public const ushort AuthenticDataFlag = 0x0020;
     public const ushort CheckingDisabledFlag = 0x0010;
 
     private const ushort ReservedFlag = 0x0040;

@@ -49,9 +49,6 @@ public readonly ref struct DnsQuery
 
     public ClientSubnet Subnet { get; init; }
 
-    /// <summary>Octets of the question section of a reply.</summary>
-    public int QuestionLength => Name.IsEmpty ? 0 : Name.Length + 4;
-
     /// <summary>The most octets that a UDP reply may have.</summary>
     public int UdpLengthMax => HasEdns
         ? Math.Clamp((int)UdpSize, DnsLimits.PlainUdpLengthMax, DnsLimits.UdpLengthMax)

@@ -9,27 +9,6 @@ public static class GoGlob
         return IsMatch(pattern.AsSpan(), name.AsSpan());
     }
 
-    /// <summary>Whether Go finds nothing wrong with it: classes end, and nothing ends with a backslash.</summary>
-    public static bool IsWellFormed(ReadOnlySpan<char> pattern)
-    {
-        int p = 0;
-        while (p < pattern.Length)
-        {
-            char letter = pattern[p++];
-            if ((letter == '[' && !TryTakeClass(pattern, ref p, letter: '\0', out _)) || (letter == '\\' && p == pattern.Length))
-            {
-                return false;
-            }
-
-            if (letter == '\\')
-            {
-                p++;
-            }
-        }
-
-        return true;
-    }
-
     public static bool IsAnyMatch(IEnumerable<string> patterns, string name)
     {
         return patterns.Any(pattern => IsMatch(pattern, name));

@@ -56,12 +56,11 @@ internal sealed partial class Frame
     }
 
     /// <summary>For functions that execute a template.</summary>
-    public string ExecuteToText(TemplateSet templates, string name, object? data)
+    public string ExecuteToText(string name, object? data)
     {
         CheckDepth();
         using var text = new StringWriter(CultureInfo.InvariantCulture);
-        Execution nested = Execution.Within(templates);
-        Execute(nested, templates.Find(name), Value.Of(data), new Output(text, nested.Budget), _depth + 1);
+        Execute(Execution, Execution.Templates.Find(name), Value.Of(data), new Output(text, Execution.Budget), _depth + 1);
         return text.ToString();
     }
 

@@ -16,24 +16,13 @@ public sealed class TemplateCall
     /// <summary>For a function that waits or works long.</summary>
     public CancellationToken Cancellation => _frame.Execution.Cancellation;
 
-    /// <summary>The templates that can be executed by name.</summary>
-    public TemplateSet Templates => _frame.Execution.Templates;
-
     internal Execution Execution => _frame.Execution;
 
     /// <summary>Executes a template of the same set, within the same limits, and gives what it prints.</summary>
     /// <exception cref="TemplateException">It fails; let it pass, and this call fails with its text.</exception>
     public string Execute(string name, object? data)
     {
-        return _frame.ExecuteToText(Templates, name, data);
-    }
-
-    /// <summary>Executes a template of another set, such as one parsed from a value, within the limits of this execution.</summary>
-    /// <inheritdoc cref="Execute(string, object?)"/>
-    public string Execute(TemplateSet templates, string name, object? data)
-    {
-        ArgumentNullException.ThrowIfNull(templates);
-        return _frame.ExecuteToText(templates, name, data);
+        return _frame.ExecuteToText(name, data);
     }
 
     /// <summary>A value as <c>print</c> shows it.</summary>

@@ -11,7 +11,4 @@ public sealed record TemplateRun
 
     /// <summary>What the host's functions find in <see cref="TemplateCall.State"/>.</summary>
     public object? State { get; init; }
-
-    /// <summary>Functions in place of those of the same name that the set was parsed with.</summary>
-    public TemplateFunctions? Functions { get; init; }
 }

@@ -59,13 +59,6 @@ public sealed class TemplateSet
         return new TemplateSet(trees.ToImmutable(), Functions, _limits);
     }
 
-    /// <summary>This set less one template; where others call it by name they fail.</summary>
-    public TemplateSet Without(string name)
-    {
-        ArgumentNullException.ThrowIfNull(name);
-        return new TemplateSet(_trees.Remove(name), Functions, _limits);
-    }
-
     /// <inheritdoc cref="Execute(string, object?, TextWriter, TemplateRun, CancellationToken)"/>
     /// <returns>What it prints.</returns>
     public string Execute(string name, object? data, TemplateRun? run = null, CancellationToken cancellation = default)

@@ -30,8 +30,6 @@ internal readonly record struct Value(object? Data, GoType? Type)
 
     public static Value Of(bool data) => data ? True : False;
 
-    public static Value OfAny(object? data) => new(data, GoType.Any);
-
     /// <summary>What a place declared with a type holds: an absent text is an empty one.</summary>
     public static Value Declared(object? data, GoType type)
     {

@@ -43,11 +43,5 @@ public static class KubeResources
     public static KubeResource<V1ClusterRoleBinding> ClusterRoleBindings { get; } =
         new("rbac.authorization.k8s.io", "v1", "clusterrolebindings", "ClusterRoleBinding", Namespaced: false);
 
-    public static KubeResource<V1StorageClass> StorageClasses { get; } =
-        new("storage.k8s.io", "v1", "storageclasses", "StorageClass", Namespaced: false);
-
     public static KubeResource<V1Lease> Leases { get; } = new("coordination.k8s.io", "v1", "leases", "Lease");
-
-    public static KubeResource<V1CustomResourceDefinition> CustomResourceDefinitions { get; } =
-        new("apiextensions.k8s.io", "v1", "customresourcedefinitions", "CustomResourceDefinition", Namespaced: false);
 }

@@ -32,9 +32,6 @@ internal sealed record ContainerOptions
 
     /// <summary><c>-retry-interval</c>.</summary>
     public TimeSpan RetryInterval { get; init; } = TimeSpan.FromMilliseconds(2000);
-
-    /// <summary>The registry's URI: <c>consul://localhost:8500</c>.</summary>
-    public string Registry { get; init; } = string.Empty;
 }
 
 /// <summary>The machine that the containers run on.</summary>

@@ -50,7 +50,8 @@ public sealed class StorageTests
     public async Task Volumes_grow_without_a_restart()
     {
         using TestCluster cluster = await TestCluster.CreateAsync("servers: {storage: {storageClassName: growing}}");
-        await cluster.CreateAsync(KubeResources.StorageClasses, "{metadata: {name: growing}, provisioner: p, allowVolumeExpansion: true}");
+        var storageClasses = new KubeResource<V1StorageClass>("storage.k8s.io", "v1", "storageclasses", "StorageClass", Namespaced: false);
+        await cluster.CreateAsync(storageClasses, "{metadata: {name: growing}, provisioner: p, allowVolumeExpansion: true}");
         await cluster.SettleAsync();
         await cluster.ChangeAndSettleAsync("servers: {storage: {size: 20Gi}}");
 

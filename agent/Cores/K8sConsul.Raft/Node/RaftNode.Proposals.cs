@@ -17,30 +17,6 @@ public sealed partial class RaftNode
         return new ProposeResult(AppendOwn(EntryType.Command, command), Refusal.None);
     }
 
-    /// <summary>All or none, at consecutive indexes.</summary>
-    public ProposeResult ProposeBatch(ReadOnlySpan<ReadOnlyMemory<byte>> commands)
-    {
-        int largest = 0;
-        foreach (ReadOnlyMemory<byte> command in commands)
-        {
-            largest = Math.Max(largest, command.Length);
-        }
-
-        Refusal refusal = WhyNotPropose(largest, commands.Length);
-        if (refusal != Refusal.None)
-        {
-            return Refuse(refusal);
-        }
-
-        EntryId first = new(_hard.Term, _log.Last.Index.Next);
-        foreach (ReadOnlyMemory<byte> command in commands)
-        {
-            AppendOwn(EntryType.Command, command);
-        }
-
-        return new ProposeResult(first, Refusal.None);
-    }
-
     private Refusal WhyNotPropose(int largestBytes, int count)
     {
         if (_role != RaftRole.Leader)

@@ -60,9 +60,6 @@ public sealed class Dependency : IEquatable<Dependency>, IComparable<Dependency>
     public bool IsShareable => Kind is not (DependencyKind.CatalogNode or DependencyKind.File or DependencyKind.CaLeaf)
         && Near is not "_agent";
 
-    /// <summary>Asked from Consul with blocking queries, each of which keeps a connection busy.</summary>
-    public bool IsBlockingQuery => Kind is not (DependencyKind.File or DependencyKind.CatalogDatacenters);
-
     public bool Accepts(string status)
     {
         foreach (string filter in Filters)
