@@ -5,15 +5,18 @@ using K8sConsul.State.Acl;
 
 namespace K8sConsul.Server.Acl.Endpoints;
 
-/// <summary>What a caller says about a token. The rest of the record is the server's.</summary>
-/// <param name="Token">IDs are empty where none is given.</param>
-/// <param name="Lifetime">From now on; zero for none.</param>
+/// <summary>The token fields that a client sends. The server sets the rest of the record.</summary>
+/// <param name="Token">Its IDs are empty if the request gives none.</param>
+/// <param name="Lifetime">The time from now until the token expires; zero if no TTL is given.</param>
 internal readonly record struct TokenInput(TokenRecord Token, TimeSpan Lifetime);
 
-/// <summary>The bodies of <c>/v1/acl/…</c>. A field that a later Consul has and this one lacks is refused unless it is empty.</summary>
+/// <summary>
+/// Decodes the request bodies of <c>/v1/acl/…</c>. An unknown field, such as one of a later Consul release, is refused unless its value is
+/// empty.
+/// </summary>
 internal static class AclBody
 {
-    /// <exception cref="GoJsonException">In the words of Go's decoder.</exception>
+    /// <exception cref="GoJsonException">The body is invalid. The message matches that of Go's decoder.</exception>
     public static TokenInput Token(ReadOnlySpan<byte> body)
     {
         var token = new TokenRecord { AccessorId = string.Empty, SecretId = string.Empty };
@@ -58,9 +61,9 @@ internal static class AclBody
         return new TokenInput(token, lifetime);
     }
 
-    /// <summary>A token as <see cref="AclJson.WriteLegacyToken"/> shows it. The accessor is the server's.</summary>
-    /// <param name="body">May be empty: a client's token without rules.</param>
-    /// <exception cref="GoJsonException">In the words of Go's decoder.</exception>
+    /// <summary>Decodes a token in the format of <see cref="AclJson.WriteLegacyToken"/>. The server sets the accessor ID.</summary>
+    /// <param name="body">May be empty, which means a token of type <c>client</c> without rules.</param>
+    /// <exception cref="GoJsonException">The body is invalid. The message matches that of Go's decoder.</exception>
     public static TokenRecord LegacyToken(ReadOnlySpan<byte> body)
     {
         var token = new TokenRecord { AccessorId = string.Empty, SecretId = string.Empty, LegacyType = TokenRecord.ClientType };
@@ -84,7 +87,7 @@ internal static class AclBody
         return token;
     }
 
-    /// <exception cref="GoJsonException">In the words of Go's decoder.</exception>
+    /// <exception cref="GoJsonException">The body is invalid. The message matches that of Go's decoder.</exception>
     public static PolicyRecord Policy(ReadOnlySpan<byte> body)
     {
         var policy = new PolicyRecord { Id = string.Empty, Name = string.Empty };
@@ -104,7 +107,7 @@ internal static class AclBody
         return policy;
     }
 
-    /// <exception cref="GoJsonException">In the words of Go's decoder.</exception>
+    /// <exception cref="GoJsonException">The body is invalid. The message matches that of Go's decoder.</exception>
     public static RoleRecord Role(ReadOnlySpan<byte> body)
     {
         var role = new RoleRecord { Id = string.Empty, Name = string.Empty };
@@ -121,13 +124,16 @@ internal static class AclBody
         return role;
     }
 
-    /// <summary>The variables of a templated policy.</summary>
-    /// <returns><c>Name</c>, the only one; empty when it is not given.</returns>
-    /// <exception cref="GoJsonException">In the words of Go's decoder.</exception>
+    /// <summary>Decodes the variables of a templated policy.</summary>
+    /// <returns>The value of <c>Name</c>, which is the only variable; empty if it is not given.</returns>
+    /// <exception cref="GoJsonException">The body is invalid. The message matches that of Go's decoder.</exception>
     public static string TemplateVariables(ReadOnlySpan<byte> body) =>
         TemplateVariables(JsonDecode.Object(body, "structs.ACLTemplatedPolicyVariables"));
 
-    /// <summary>The fields that the server sets, and that clients send back with what they have read.</summary>
+    /// <summary>
+    /// Ignores empty fields, and the fields that the server sets, which clients send back with a record that they have read. Refuses any
+    /// other field.
+    /// </summary>
     public static T PassOver<T>(T unchanged, string name, GoJsonValue value) => name.ToLowerInvariant() switch
     {
         "hash" or "createindex" or "modifyindex" or "namespace" or "partition" => unchanged,
@@ -232,7 +238,7 @@ internal static class AclBody
             return null;
         }
 
-        // Go's zero time stands for none.
+        // Go's zero time means that no time is set.
         return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out DateTimeOffset time)
             ? time.Year > 1 ? time : null
             : throw new GoJsonException($"parsing time \"{text}\" as \"2006-01-02T15:04:05Z07:00\": cannot parse");

@@ -6,22 +6,22 @@ using K8sConsul.State.Commands;
 
 namespace K8sConsul.Server.Acl.Endpoints;
 
-/// <summary>What the calls about access control have in common.</summary>
+/// <summary>Helpers that the ACL endpoints share.</summary>
 internal static class AclCall
 {
-    /// <summary>The UUID behind the route's path.</summary>
-    /// <param name="request">Its path ends in the ID.</param>
-    /// <param name="kind">Of the record, such as <c>binding rule</c>.</param>
-    /// <exception cref="ApiRefusedException">400: there is none; 500: it is no UUID.</exception>
+    /// <summary>Returns the UUID that follows the route's path.</summary>
+    /// <param name="request">A request whose path ends in the ID.</param>
+    /// <param name="kind">The kind of record, for error texts, such as <c>binding rule</c>.</param>
+    /// <exception cref="ApiRefusedException">400: the ID is missing; 500: it is not a UUID.</exception>
     public static string RequireId(ApiRequest request, string kind) =>
         request.Argument.Length == 0 ? throw ApiRefusedException.BadRequest($"Bad request: Missing {kind} ID")
         : Uuid.Lookup(request.Argument) is { } wrong ? throw ApiRefusedException.Failed($"failed acl {kind} lookup: index error: {wrong}")
         : request.Argument;
 
-    /// <param name="request">Its body is read.</param>
-    /// <param name="mistake">What the refusal begins with, such as <c>Token decoding failed</c>.</param>
-    /// <param name="read">Throws a <see cref="GoJsonException"/> for what it does not take.</param>
-    /// <exception cref="ApiRefusedException">400: it cannot be read.</exception>
+    /// <param name="request">The request whose body is decoded.</param>
+    /// <param name="mistake">The start of the error message, such as <c>Token decoding failed</c>.</param>
+    /// <param name="read">Decodes the body, and throws a <see cref="GoJsonException"/> if it is invalid.</param>
+    /// <exception cref="ApiRefusedException">400: the body cannot be decoded.</exception>
     public static T Decode<T>(ApiRequest request, string mistake, Func<ReadOnlySpan<byte>, T> read)
     {
         try
@@ -34,7 +34,7 @@ internal static class AclCall
         }
     }
 
-    /// <exception cref="ApiRefusedException">500: another record has its name or secret.</exception>
+    /// <exception cref="ApiRefusedException">500: another record already has the same name or secret.</exception>
     public static async ValueTask StoreAsync(ICommandLog log, AclRecord record)
     {
         ApplyOutcome outcome = await log.ApplyAsync(new AclSetCommand(record)).ConfigureAwait(false);

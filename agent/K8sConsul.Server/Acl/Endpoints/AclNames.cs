@@ -6,7 +6,7 @@ using K8sConsul.State.Acl;
 
 namespace K8sConsul.Server.Acl.Endpoints;
 
-/// <summary>What names may be like, and what links and identities must say, in Consul's words.</summary>
+/// <summary>Validates ACL names, links and identities, with Consul's error texts.</summary>
 internal static class AclNames
 {
     private const int PolicyNameMax = 128;
@@ -16,10 +16,12 @@ internal static class AclNames
 
     public static void RequireRoleName(string name) => Require("Role", name, NameMax);
 
-    /// <param name="kind">Such as <c>Auth Method</c>.</param>
-    /// <param name="name">As given.</param>
-    /// <param name="lengthMax">Longest allowed.</param>
-    /// <exception cref="ApiRefusedException">500: it is missing, or has other characters than letters, digits, - and _.</exception>
+    /// <param name="kind">The kind of record, for error texts, such as <c>Auth Method</c>.</param>
+    /// <param name="name">The name from the request.</param>
+    /// <param name="lengthMax">The maximum length of the name.</param>
+    /// <exception cref="ApiRefusedException">
+    /// 500: the name is missing, is too long, or has characters other than letters, digits, - and _.
+    /// </exception>
     public static void Require(string kind, string name, int lengthMax)
     {
         if (name.Length == 0)
@@ -33,9 +35,9 @@ internal static class AclNames
         }
     }
 
-    /// <summary>Checks what a token or a role is granted, and gives each link its ID and its name.</summary>
+    /// <summary>Validates the policies and identities of a token or role, and fills in the ID and name of each policy link.</summary>
     /// <param name="kind">For error texts: <c>token</c> or <c>role</c>.</param>
-    /// <exception cref="ApiRefusedException">500: something linked to does not exist, or an identity is not well formed.</exception>
+    /// <exception cref="ApiRefusedException">500: a linked record does not exist, or an identity is malformed.</exception>
     public static T Resolve<T>(StateSnapshot state, T grant, string kind)
         where T : GrantRecord
     {
@@ -82,7 +84,7 @@ internal static class AclNames
         static AclLink? Of(PolicyRecord? policy) => policy is null ? null : new AclLink(policy.Id, policy.Name);
     }
 
-    /// <summary>The same for the roles of a token.</summary>
+    /// <summary>Checks that the roles of a token exist, and fills in the ID and name of each role link.</summary>
     public static TokenRecord ResolveRoles(StateSnapshot state, TokenRecord token)
     {
         return token with { Roles = Links(token.Roles, "role", id => Of(state.AclRole(id).Role), name => Of(state.AclRoleByName(name).Role)) };
@@ -90,7 +92,9 @@ internal static class AclNames
         static AclLink? Of(RoleRecord? role) => role is null ? null : new AclLink(role.Id, role.Name);
     }
 
-    /// <summary>Links as they are now: what was renamed has its new name, what was deleted is gone.</summary>
+    /// <summary>
+    /// Updates the links to the current state: renamed records get their new name, and links to deleted records are dropped.
+    /// </summary>
     public static T Present<T>(StateSnapshot state, T grant)
         where T : GrantRecord
     {
@@ -106,8 +110,11 @@ internal static class AclNames
             : now;
     }
 
-    /// <summary>What is granted twice is granted once, in the datacenters of both; in all datacenters as soon as one of them is.</summary>
-    /// <param name="same">Where it is granted, each time.</param>
+    /// <summary>
+    /// Merges the datacenters of duplicate grants into their union. If one grant applies to all datacenters (an empty list), so does the
+    /// result.
+    /// </summary>
+    /// <param name="same">The list of datacenters of each duplicate.</param>
     private static IReadOnlyList<string> Merge(List<IReadOnlyList<string>> same) =>
         same is [var only] ? only
         : same.Exists(static datacenters => datacenters.Count == 0) ? []

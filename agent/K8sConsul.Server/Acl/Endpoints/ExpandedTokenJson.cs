@@ -6,7 +6,7 @@ using K8sConsul.State.Acl;
 
 namespace K8sConsul.Server.Acl.Endpoints;
 
-/// <summary>A token with everything that decides what it may do (<c>?expanded=true</c>).</summary>
+/// <summary>Writes a token with the policies, roles and defaults that determine its permissions (<c>?expanded=true</c>).</summary>
 internal static class ExpandedTokenJson
 {
     public static void Write(GoJsonWriter json, StateSnapshot state, TokenRecord token, string secret, AclOptions options)

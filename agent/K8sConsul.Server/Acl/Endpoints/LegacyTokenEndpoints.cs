@@ -12,22 +12,22 @@ using K8sConsul.State.Radix;
 namespace K8sConsul.Server.Acl.Endpoints;
 
 /// <summary>
-/// The calls of before Consul 1.4: a token has a name, a type and rules of its own, and its secret is its ID. It is a token like others, and the
-/// newer calls show it too; one that they have changed is no longer shown here.
+/// The token API from before Consul 1.4, in which a token has a name, a type and its own rules, and its ID is its secret. Legacy tokens are
+/// stored like other tokens, so the current API shows them too. Once the current API has updated a token, this API no longer shows it.
 /// </summary>
 public sealed class LegacyTokenEndpoints(StateReader reader, ICommandLog log, TimeProvider time)
 {
-    /// <summary>PUT: a new token, or another in place of the one with its ID.</summary>
+    /// <summary>PUT: creates a token, or replaces the token that has the given ID.</summary>
     internal ValueTask<ApiResponse> CreateAsync(ApiRequest request, CancellationToken cancellationToken) => SetAsync(request, Decode(request));
 
-    /// <summary>PUT: the same, but the ID must be given. A token that does not exist is made, as by Consul.</summary>
+    /// <summary>PUT: replaces the token that has the given ID, which is required. As in Consul, a missing token is created.</summary>
     internal ValueTask<ApiResponse> UpdateAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         TokenRecord token = Decode(request);
         return token.SecretId.Length > 0 ? SetAsync(request, token) : throw ApiRefusedException.BadRequest("ACL ID must be set");
     }
 
-    /// <summary>PUT: another token with the same name, type and rules.</summary>
+    /// <summary>PUT: creates another token with the same name, type and rules.</summary>
     internal ValueTask<ApiResponse> CloneAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         TokenRecord original = Find(reader.Current, RequireId(request)) ?? throw new ApiRefusedException(403, AclDenial.Denied);
@@ -41,7 +41,7 @@ public sealed class LegacyTokenEndpoints(StateReader reader, ICommandLog log, Ti
         });
     }
 
-    /// <summary>PUT: also ends tokens that the newer calls have made. One that does not exist is no error.</summary>
+    /// <summary>PUT: deletes a token, even one that the current API created. A token that does not exist is not an error.</summary>
     internal async ValueTask<ApiResponse> DestroyAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         string id = RequireId(request);
@@ -55,7 +55,7 @@ public sealed class LegacyTokenEndpoints(StateReader reader, ICommandLog log, Ti
             : ApiResponse.Json(request, value: true);
     }
 
-    /// <summary>GET: the token with this secret, as a list of one or none.</summary>
+    /// <summary>GET: a list that holds the token with this secret, or an empty list.</summary>
     internal ValueTask<ApiResponse> InfoAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         string id = RequireId(request);
@@ -79,7 +79,9 @@ public sealed class LegacyTokenEndpoints(StateReader reader, ICommandLog log, Ti
         tellConsistency: false,
         cancellationToken);
 
-    /// <summary>GET: the rules of the token with this accessor in today's words, for a policy in their place.</summary>
+    /// <summary>
+    /// GET: translates the rules of the token with this accessor ID to the current syntax, so that a policy can replace them.
+    /// </summary>
     internal ValueTask<ApiResponse> TranslateAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         TokenRecord? token = reader.Current.AclToken(AclCall.RequireId(request, "token")).Token;

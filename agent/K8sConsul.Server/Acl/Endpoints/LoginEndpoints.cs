@@ -13,7 +13,10 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Acl.Endpoints;
 
-/// <summary><c>/v1/acl/login</c> and <c>logout</c>: a token for whom an auth method vouches, with what its binding rules give.</summary>
+/// <summary>
+/// <c>/v1/acl/login</c> and <c>logout</c>. A caller whom an auth method verifies gets a token with the permissions that the method's
+/// binding rules grant.
+/// </summary>
 public sealed class LoginEndpoints(StateReader reader, ICommandLog log, TokenAuthorizers authorizers, string datacenter, TimeProvider time)
 {
     internal async ValueTask<ApiResponse> LoginAsync(ApiRequest request, CancellationToken cancellationToken)
@@ -51,7 +54,7 @@ public sealed class LoginEndpoints(StateReader reader, ICommandLog log, TokenAut
         return ApiResponse.Json(request, json => AclJson.WriteToken(json, stored, stored.SecretId));
     }
 
-    /// <summary>Only tokens that came by a login end this way.</summary>
+    /// <summary>Deletes the request's token. Only a token that a login created can be deleted this way.</summary>
     internal ValueTask<ApiResponse> LogoutAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         TokenRecord token = (request.Token.Length == 0 ? null : authorizers.FindToken(reader.Current, request.Token)) ?? throw AclDenial.UnknownToken;
@@ -60,7 +63,9 @@ public sealed class LoginEndpoints(StateReader reader, ICommandLog log, TokenAut
             : AclCall.DeleteAsync(log, request, CommandType.AclTokenDelete, token.AccessorId);
     }
 
-    /// <summary>Every rule that matches adds something. One for a policy, role or template that does not exist adds nothing.</summary>
+    /// <summary>
+    /// Adds the grant of each matching binding rule to the token. A rule that names a missing policy, role or template adds nothing.
+    /// </summary>
     private TokenRecord Bind(StateSnapshot state, AuthMethod method, VerifiedIdentity identity, TokenRecord token)
     {
         foreach (BindingRuleRecord rule in state.AclBindingRules().Rules.Where(rule =>

@@ -74,8 +74,8 @@ public sealed class RoleEndpoints(StateReader reader, ICommandLog log)
         return await AclCall.DeleteAsync(log, request, CommandType.AclRoleDelete, id).ConfigureAwait(false);
     }
 
-    /// <param name="links">Of a role or token.</param>
-    /// <param name="id">Empty matches all.</param>
+    /// <param name="links">The links of a role or token.</param>
+    /// <param name="id">The ID to look for; an empty ID always matches.</param>
     internal static bool Has(IReadOnlyList<AclLink> links, string id) =>
         id.Length == 0 || links.Any(link => string.Equals(link.Id, id, StringComparison.OrdinalIgnoreCase));
 

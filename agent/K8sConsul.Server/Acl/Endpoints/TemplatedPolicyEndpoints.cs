@@ -6,10 +6,10 @@ using K8sConsul.State.Acl;
 
 namespace K8sConsul.Server.Acl.Endpoints;
 
-/// <summary><c>/v1/acl/templated-polic…</c>: the same in every cluster, so that no state is read.</summary>
+/// <summary><c>/v1/acl/templated-polic…</c>. The templates are the same in every cluster, so no state is read.</summary>
 internal static class TemplatedPolicyEndpoints
 {
-    /// <summary>An object with a member for each template.</summary>
+    /// <summary>Responds with a JSON object that has a member for each template.</summary>
     public static ValueTask<ApiResponse> ListAsync(ApiRequest request, CancellationToken cancellationToken) => new(ApiResponse.Json(request, static json =>
     {
         json.BeginObject();
@@ -28,7 +28,9 @@ internal static class TemplatedPolicyEndpoints
         return new(ApiResponse.Json(request, json => Write(json, template)));
     }
 
-    /// <summary>The policy that a link to the template would be. It is not stored; its ID and name come from its rules.</summary>
+    /// <summary>
+    /// Responds with the policy that the template would produce. It is not stored; its ID and name are derived from its content.
+    /// </summary>
     public static ValueTask<ApiResponse> PreviewAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         PolicyTemplate template = Find(request);
@@ -73,7 +75,7 @@ internal static class TemplatedPolicyEndpoints
         json.EndObject();
     }
 
-    /// <summary>A JSON Schema of the variables; empty for none.</summary>
+    /// <summary>The JSON Schema of the template's variables; empty if it has none.</summary>
     private static string SchemaOf(PolicyTemplate template) => template.NameMeaning.Length == 0
         ? string.Empty
         : $$$"""{"type":"object","properties":{"name":{"type":"string","minLength":1,"description":"{{{template.NameMeaning}}}"}},"required":["name"]}""";
