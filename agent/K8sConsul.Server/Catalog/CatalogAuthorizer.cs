@@ -13,7 +13,7 @@ public interface ICatalogRecords
 
     NodeRecord? NodeById(string id);
 
-    /// <summary>An agent can have several whose IDs differ only in case. The catalog has at most one.</summary>
+    /// <summary>An agent can have several records whose IDs differ only in case. The catalog has at most one.</summary>
     IEnumerable<ServiceRecord> Services(string node, string id);
 
     /// <inheritdoc cref="Services"/>
@@ -77,7 +77,7 @@ public sealed class CatalogAuthorizer(Authorizer authorizer, ICatalogRecords rec
         }
     }
 
-    /// <summary>A writing operation of a transaction, as if its index matched.</summary>
+    /// <summary>Authorizes a write operation of a transaction, assuming that its check-and-set index matches.</summary>
     public void Operation(TxnCatalogOperation operation)
     {
         bool removes = operation.Verb is CatalogVerb.Delete or CatalogVerb.DeleteCas;
@@ -135,7 +135,7 @@ public sealed class CatalogAuthorizer(Authorizer authorizer, ICatalogRecords rec
 
         if (check.CheckId.Equals(CheckRecord.SerfHealthId, StringComparison.OrdinalIgnoreCase))
         {
-            // The leader removes a node that has this check and is no gossip member.
+            // The leader removes a node that has this check and is not a gossip member.
             Demand(AclResource.Node, StoredName(check.Node));
         }
 
@@ -152,7 +152,7 @@ public sealed class CatalogAuthorizer(Authorizer authorizer, ICatalogRecords rec
         ChangeCheck(check.Node, check.CheckId);
     }
 
-    /// <summary>Changes or removes the service with this ID, if there is one.</summary>
+    /// <summary>Authorizes changing or removing the service with this ID, if there is one.</summary>
     public void ChangeService(string node, string id)
     {
         foreach (ServiceRecord present in records.Services(node, id))
@@ -161,7 +161,7 @@ public sealed class CatalogAuthorizer(Authorizer authorizer, ICatalogRecords rec
         }
     }
 
-    /// <summary>Changes or removes the check with this ID, if there is one.</summary>
+    /// <summary>Authorizes changing or removing the check with this ID, if there is one.</summary>
     public void ChangeCheck(string node, string id)
     {
         foreach (CheckRecord present in records.Checks(node, id))

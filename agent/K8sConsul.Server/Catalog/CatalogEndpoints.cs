@@ -16,7 +16,10 @@ namespace K8sConsul.Server.Catalog;
 public sealed class CatalogEndpoints(
     StateReader reader, ResponseCache repeated, CatalogWriter writer, IDatacenters datacenters, string datacenter, ServerMetrics metrics)
 {
-    /// <summary>Followed by an IP address: who has it. For the reverse look-ups of clients' DNS; the HTTP port does not serve it.</summary>
+    /// <summary>
+    /// Finds the node or service that has the IP address that follows this path. Client agents use it for reverse DNS lookups. The HTTP
+    /// port does not serve it.
+    /// </summary>
     public const string AddressOwnerPath = "/v1/internal/address-owner/";
 
     internal async ValueTask<ApiResponse> RegisterAsync(ApiRequest request, CancellationToken cancellationToken)
@@ -169,7 +172,7 @@ public sealed class CatalogEndpoints(
     internal ValueTask<ApiResponse> ConnectAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         string name = request.RequireArgument("Missing service name");
-        // A proxy carries its own tags, so that Consul does not look at ?tag here.
+        // A proxy has its own tags, so Consul ignores ?tag here.
         return ListInstancesAsync(request, tags: [], (state, watches) => state.ConnectInstances(name, watches), metrics.CatalogConnect, cancellationToken);
     }
 
@@ -280,8 +283,8 @@ public sealed class CatalogEndpoints(
                 (ulong index, NodeRecord? node, RadixRange<ServiceRecord> services) = state.NodeServices(name, watches);
                 if (node is null)
                 {
-                    // Consul tells 1 as the index of an absent node: who comes back with it knows that the node is absent, and waits
-                    // for it. Any other index may be of a time when the node existed.
+                    // Consul reports index 1 for a missing node. A client that sends this index back already knows that the node is
+                    // missing, so it waits for the node. Any other index may date from a time when the node existed.
                     return (knownIndex <= 1 ? 1 : index, (Node: null, Services: null));
                 }
 
@@ -290,7 +293,7 @@ public sealed class CatalogEndpoints(
                     node = WanAddresses.Of(node);
                 }
 
-                // A node without services has none, one without any that match has an empty list.
+                // The list is null if the node has no services, and empty if none of its services matches the filter.
                 List<ServiceRecord>? kept = services.IsEmpty ? null : [];
                 CentralConfig? central = CentralConfig.IfRequested(request, state.Whole, watches, ref index);
                 foreach (ServiceRecord service in central is null ? services : services.Select(central.Merge))
@@ -309,7 +312,9 @@ public sealed class CatalogEndpoints(
             cancellationToken);
     }
 
-    /// <summary>Answers <c>{"Node":"name"}</c>, <c>{"Service":"name"}</c>, or <c>{}</c> when nobody has the address.</summary>
+    /// <summary>
+    /// Responds with <c>{"Node":"name"}</c>, <c>{"Service":"name"}</c>, or <c>{}</c> if no node or service has the address.
+    /// </summary>
     internal ValueTask<ApiResponse> AddressOwnerAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         if (!IPAddress.TryParse(request.Argument, out IPAddress? address))

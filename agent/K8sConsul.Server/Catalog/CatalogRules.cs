@@ -6,8 +6,8 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Server.Catalog;
 
 /// <summary>
-/// What registrations must keep to before they are proposed, in Consul's words and order, besides <see cref="ServiceRules"/>.
-/// Each rule returns the first violation, or null.
+/// Validates registrations before they are proposed, in addition to <see cref="ServiceRules"/>. The error texts and the order of the checks
+/// are Consul's. Each rule returns the first violation, or null.
 /// </summary>
 public static class CatalogRules
 {
@@ -41,7 +41,7 @@ public static class CatalogRules
         return ServiceRules.Address(service.Address);
     }
 
-    /// <summary>What Consul's state store refuses, in the middle of a registration of which then nothing remains.</summary>
+    /// <summary>Finds the errors that Consul's state store reports partway through a registration, which it then rolls back.</summary>
     public static string? Storable(RegisterCommand command)
     {
         if (command.Service is { } service)
@@ -62,7 +62,7 @@ public static class CatalogRules
             : null;
     }
 
-    /// <summary>Weights that make no sense are stored as the default, without a word.</summary>
+    /// <summary>Silently replaces invalid weights with the default.</summary>
     public static ServiceWeights Weights(ServiceWeights given) =>
         ServiceRules.Weights(given) is null ? given : ServiceWeights.Default;
 }

@@ -21,7 +21,7 @@ public sealed class CentralConfig(IConfigEntries entries)
         _ => null,
     };
 
-    /// <summary>The later wins: <c>proxy-defaults</c>, <c>service-defaults</c>, the registration.</summary>
+    /// <summary>Merges in this order, and later values win: <c>proxy-defaults</c>, <c>service-defaults</c>, the registration.</summary>
     public ServiceRecord Merge(ServiceRecord instance)
     {
         if (SubjectOf(instance) is not { } service)
@@ -48,10 +48,10 @@ public sealed class CentralConfig(IConfigEntries entries)
     }
 
     /// <summary>
-    /// The later wins: the global protocol, the upstream's <c>service-defaults</c>, the caller's <c>UpstreamConfig.Defaults</c>, its
-    /// <c>Overrides</c>, the upstream in the registration.
+    /// Merges in this order, and later values win: the global protocol, the upstream's <c>service-defaults</c>, the caller's
+    /// <c>UpstreamConfig.Defaults</c>, the caller's <c>Overrides</c>, the upstream in the registration.
     /// </summary>
-    /// <param name="caller">As registered.</param>
+    /// <param name="caller">The calling proxy as it was registered, without central configuration.</param>
     public UpstreamRecord Merge(ServiceRecord caller, UpstreamRecord upstream)
     {
         if (upstream.DestinationType == "prepared_query" || SubjectOf(caller) is not { } service)

@@ -21,7 +21,7 @@ internal sealed class ConfigMap()
 
     public ConfigMap Set(string key, ConfigMap? inner) => SetValue(key, inner?.ToValue());
 
-    /// <summary>The map as JSON, with the keys of a registration's <c>Config</c> in place of its own.</summary>
+    /// <summary>Returns the map as JSON. Keys in the registration's <c>Config</c> override the map's own.</summary>
     public string Under(string registeredJson)
     {
         if (_values.Count == 0)

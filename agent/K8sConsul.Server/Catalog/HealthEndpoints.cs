@@ -30,7 +30,7 @@ public sealed class HealthEndpoints(StateReader reader, ResponseCache repeated, 
             {
                 (ulong index, IEnumerable<CheckRecord> checks) = Widen(state.ChecksOfService(service, watches));
 
-                // With node-meta the answer depends on the service's nodes too.
+                // With node-meta, the response also depends on the service's nodes.
                 return (byMeta ? state.ServiceInstances(service, watches).Index : index, checks);
             },
             cancellationToken);
@@ -45,7 +45,7 @@ public sealed class HealthEndpoints(StateReader reader, ResponseCache repeated, 
             {
                 (ulong index, RadixRange<CheckRecord> checks) = state.ChecksInState(status, watches);
 
-                // Consul compares states with case.
+                // Consul compares states case-sensitively.
                 return (index, status == AnyState ? checks : checks.Where(c => string.Equals(c.Status, status, StringComparison.Ordinal)));
             },
             cancellationToken);
@@ -106,7 +106,7 @@ public sealed class HealthEndpoints(StateReader reader, ResponseCache repeated, 
     internal ValueTask<ApiResponse> ConnectAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         string name = request.RequireArgument("Missing service name");
-        // A proxy carries its own tags, so that Consul does not look at ?tag here.
+        // A proxy has its own tags, so Consul ignores ?tag here.
         return ListInstancesAsync(request, tags: [], (state, watches) => state.ConnectHealth(name, watches), metrics.HealthConnect, cancellationToken);
     }
 

@@ -4,10 +4,13 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Catalog;
 
-/// <summary>Sorting by distance (<c>?near</c>): stable, unknown nodes last.</summary>
+/// <summary>Sorts by network distance (<c>?near</c>). The sort is stable, and nodes without a coordinate come last.</summary>
 internal static class NearSorting
 {
-    /// <summary>The node to sort from, or null where the request does not ask for sorting. Distances are known within a datacenter only.</summary>
+    /// <summary>
+    /// The node to measure distances from. Null if the request does not ask for sorting, or comes from another datacenter: distances are
+    /// known only within a datacenter.
+    /// </summary>
     public static string? Source(ApiRequest request) => request.Query["near"] switch
     {
         "" => null,
@@ -16,7 +19,10 @@ internal static class NearSorting
         string node => node,
     };
 
-    /// <summary>Orders <paramref name="rows"/> by distance from <paramref name="source"/>; as they are where it is null or unknown.</summary>
+    /// <summary>
+    /// Orders <paramref name="rows"/> by distance from <paramref name="source"/>. The order is unchanged if the source is null or has no
+    /// coordinate.
+    /// </summary>
     public static IReadOnlyList<T> Sort<T>(StateSnapshot state, string? source, IReadOnlyList<T> rows, Func<T, string> nodeOf)
     {
         if (source is null || Coordinate(state, source) is not { } origin)

@@ -7,16 +7,19 @@ using K8sConsul.State;
 namespace K8sConsul.Server.Catalog;
 
 /// <summary>
-/// Encoded answers about one service's instances. An answer that is asked for a second time is kept, and given again until something about the
-/// service changes.
+/// Caches encoded responses that list the instances of one service. A response is cached when it is requested for the second time, and is
+/// reused until the service changes.
 /// </summary>
 public sealed class ResponseCache(StateReader reader)
 {
-    /// <summary>Together with <see cref="BytesMax"/> far more than the services that clients ask for all the time; beyond it all begins anew.</summary>
+    /// <summary>
+    /// This limit and <see cref="BytesMax"/> are far above what the frequently requested services need. The cache is cleared when either is
+    /// reached.
+    /// </summary>
     private const int AnswersMax = 4096;
     private const long BytesMax = 16 * 1024 * 1024;
 
-    /// <summary>Shorter ones are made as fast as they are looked up.</summary>
+    /// <summary>Shorter bodies are not cached, because encoding them is as fast as looking them up.</summary>
     private const int BodyBytesMin = 512;
 
     private readonly ConcurrentDictionary<Question, Answer> _answers = new();
@@ -37,7 +40,7 @@ public sealed class ResponseCache(StateReader reader)
             : null;
     }
 
-    /// <summary>Takes note of an answer that was read from the state.</summary>
+    /// <summary>Records a response that was read from the state.</summary>
     public void Add(ApiRequest request, ApiResponse response)
     {
         // Distances between nodes and config entries change without the service's index.
@@ -60,12 +63,12 @@ public sealed class ResponseCache(StateReader reader)
         _answers[question] = new Answer(meta.Index, meta.Restores, meta.HasHidden, body);
     }
 
-    /// <summary>All that an answer depends on, besides the state.</summary>
+    /// <summary>Everything that a response depends on, apart from the state.</summary>
     private readonly record struct Question(string Path, ApiQuery Query, bool Pretty, bool WantsWanAddresses, Authorizer Authorizer)
     {
         public static Question Of(ApiRequest request) => new(request.Path, request.Query, request.Pretty, request.WantsWanAddresses, request.Authorizer);
     }
 
-    /// <param name="Body">Null when it was asked for only once.</param>
+    /// <param name="Body">Null if the response has been requested only once.</param>
     private sealed record Answer(ulong Index, int Restores, bool HasHidden, byte[]? Body);
 }
