@@ -45,7 +45,7 @@ public static class CaCertificates
 
     public static bool HasIdentity(X509Certificate2 certificate, SpiffeKind kind) => IdentitiesOf(certificate).Any(id => id.Kind == kind);
 
-    /// <summary>Consul's form of fingerprints, key IDs and serial numbers.</summary>
+    /// <summary>Formats bytes as Consul formats fingerprints, key IDs and serial numbers.</summary>
     public static string Hex(ReadOnlySpan<byte> bytes) =>
         string.Join(':', bytes.ToArray().Select(static b => Convert.ToHexStringLower([b])));
 
@@ -61,7 +61,7 @@ public static class CaCertificates
         return certificates;
     }
 
-    /// <summary>As in Go, a root need not be self-signed.</summary>
+    /// <summary>Verifies that the certificate chains to one of the roots. As in Go, a root need not be self-signed.</summary>
     public static bool Verify(
         X509Certificate2 certificate, X509Certificate2Collection intermediates, X509Certificate2Collection roots, DateTimeOffset now)
     {
@@ -83,7 +83,7 @@ public static class CaCertificates
         certificate.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault()?.SubjectKeyIdentifierBytes.ToArray()
         ?? KeyId(certificate.PublicKey);
 
-    /// <summary>The record of an active root.</summary>
+    /// <summary>Builds the record of an active root from its certificate.</summary>
     internal static CaRootRecord Describe(string pem, string clusterId)
     {
         using var root = X509Certificate2.CreateFromPem(pem);
@@ -104,7 +104,10 @@ public static class CaCertificates
         };
     }
 
-    /// <summary>Earlier releases escaped more characters of a node's name than <see cref="SpiffeId.TryParse"/> accepts.</summary>
+    /// <summary>
+    /// Parses agent IDs itself, because earlier releases escaped more characters of a node's name than <see cref="SpiffeId.TryParse"/>
+    /// accepts.
+    /// </summary>
     private static SpiffeId? ParseIdentity(string uri) => uri.Split('/') switch
     {
         ["spiffe:", "", var domain, "agent", "client", "dc", var datacenter, "id", var node] =>

@@ -12,7 +12,7 @@ namespace K8sConsul.Server.Certificates;
 /// <summary>The CA configuration in requests, responses and the agent's files.</summary>
 internal static class CaConfigurationJson
 {
-    /// <summary>Replaces secrets in responses. As the private key of a request it means the stored one.</summary>
+    /// <summary>Replaces secrets in responses. A request that sends it as the private key keeps the stored key.</summary>
     private const string Hidden = "hidden";
 
     private const string Defaults = """{"IntermediateCertTTL":"8760h","LeafCertTTL":"72h","RootCertTTL":"87600h"}""";
@@ -97,13 +97,14 @@ internal static class CaConfigurationJson
         json.EndObject();
     }
 
-    /// <summary>Each setting once, under the name by which Consul would read it from a snapshot. The last value wins.</summary>
+    /// <summary>Writes each setting once, under the name by which Consul would read it from a snapshot. The last value wins.</summary>
     private static string Normalize(IEnumerable<Member> members)
     {
         var settings = new SortedDictionary<string, GoJsonValue>(StringComparer.Ordinal);
         foreach ((string name, GoJsonValue value) in members)
         {
-            // No setting takes a structure or an infinite number. They cannot always be written, so an empty list is refused instead.
+            // No setting takes an object, a list or an infinite number. Such values cannot always be serialized, so they are replaced with
+            // an empty list, which validation then refuses.
             bool isScalar = value.Kind is GoJsonKind.Null or GoJsonKind.Bool or GoJsonKind.String
                 || (value.Kind == GoJsonKind.Number && double.IsFinite(double.Parse(value.Text, CultureInfo.InvariantCulture)));
             settings[CaSettings.CanonicalName(name) ?? name] = isScalar ? value : GoJsonValue.Of(Array.Empty<GoJsonValue>());

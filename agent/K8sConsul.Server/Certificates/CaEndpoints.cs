@@ -12,7 +12,7 @@ using K8sConsul.State.Watching;
 namespace K8sConsul.Server.Certificates;
 
 /// <summary><c>/v1/connect/ca/roots</c>, <c>/v1/connect/ca/configuration</c> and the <see cref="CaStatus"/>.</summary>
-/// <param name="sendToLeader">Runs a request of this server in its own datacenter.</param>
+/// <param name="sendToLeader">Sends a request from this server to the leader of its own datacenter.</param>
 internal sealed class CaEndpoints(
     ServerContext server, CaStateCache states, CaManager manager, IngressDnsNames ingressNames, ApiHandler sendToLeader)
 {
@@ -29,8 +29,8 @@ internal sealed class CaEndpoints(
         }
     }
 
-    /// <summary>Has the leader create the mesh CA, and waits until this server's state has it.</summary>
-    /// <exception cref="ApiRefusedException">It cannot be created now.</exception>
+    /// <summary>Asks the leader to create the mesh CA, and waits until this server's state has it.</summary>
+    /// <exception cref="ApiRefusedException">The CA cannot be created now.</exception>
     public async Task EnsureInitializedAsync(CancellationToken cancellationToken)
     {
         RequireEnabled(server);

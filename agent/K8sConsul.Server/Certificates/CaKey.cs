@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace K8sConsul.Server.Certificates;
 
-/// <summary>An ECDSA or RSA private key. It is shared by running requests, so its finalizer frees it.</summary>
+/// <summary>An ECDSA or RSA private key. Running requests share it, so it is never disposed; finalization frees it.</summary>
 internal sealed class CaKey
 {
     private CaKey(string pem, X509SignatureGenerator generator) => (Pem, Generator) = (pem, generator);
@@ -31,12 +31,14 @@ internal sealed class CaKey
         return new CaKey(ecdsa.ExportECPrivateKeyPem() + "\n", X509SignatureGenerator.CreateForECDsa(ecdsa));
     }
 
-    /// <returns>Null when the text is no unencrypted ECDSA or RSA private key.</returns>
+    /// <returns>Null if the text is not an unencrypted ECDSA or RSA private key.</returns>
     public static CaKey? TryImport(string pem) =>
         TryImport(pem, ECDsa.Create(), X509SignatureGenerator.CreateForECDsa)
         ?? TryImport(pem, RSA.Create(), static rsa => X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1));
 
-    /// <summary>The type and size as the API names them; an empty type for other algorithms and curves than NIST's.</summary>
+    /// <summary>
+    /// The key's type and size as the API names them. The type is empty unless the key is RSA, or ECDSA on P-256, P-384 or P-521.
+    /// </summary>
     public static (string Type, int Bits) Describe(PublicKey key)
     {
         using RSA? rsa = key.GetRSAPublicKey();
@@ -56,7 +58,7 @@ internal sealed class CaKey
     public bool Matches(X509Certificate2 certificate) =>
         certificate.PublicKey.EncodedKeyValue.RawData.AsSpan().SequenceEqual(PublicKey.EncodedKeyValue.RawData);
 
-    /// <summary>PKCS #10, without names: the CA takes only the key from it.</summary>
+    /// <summary>Creates a PKCS #10 request without alternative names, because the CA takes only the key from it.</summary>
     public byte[] CreateSigningRequest() =>
         new CertificateRequest(new X500DistinguishedName("CN=Consul CA"), PublicKey, HashAlgorithmName.SHA256)
             .CreateSigningRequest(Generator);

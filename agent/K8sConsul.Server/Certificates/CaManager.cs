@@ -24,10 +24,10 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
     private readonly PrimaryCaClient? _primary = server.Options.Acl.HasPrimaryElsewhere ? new(server) : null;
     private readonly SemaphoreSlim _changing = new(1, 1);
 
-    /// <summary>The last version that this leader has seen, for <see cref="CarryOverAsync"/>.</summary>
+    /// <summary>The last version of the CA that this leader has seen, for <see cref="CarryOverAsync"/>.</summary>
     private volatile CaState? _seen;
 
-    /// <summary>A version from an earlier term must not be carried over: it could bring back a root that was removed since.</summary>
+    /// <summary>Prevents carrying over a version from an earlier term, which could bring back a root that has been removed since.</summary>
     private volatile bool _isLeading;
 
     private DateTimeOffset Now => server.Time.GetUtcNow();
@@ -42,12 +42,12 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
         ? Task.CompletedTask
         : ChangeAsync(ca => ca.IsInitialized ? default : ApplyAsync(ca, InitialConfiguration(), cancellationToken), cancellationToken);
 
-    /// <param name="configure">Makes the next configuration from the stored one, if any.</param>
-    /// <exception cref="ApiRefusedException">Nothing has changed.</exception>
+    /// <param name="configure">Builds the next configuration from the stored one, which is null if there is none.</param>
+    /// <exception cref="ApiRefusedException">The configuration was refused and has not been applied.</exception>
     public Task ConfigureAsync(Func<CaConfigurationRecord?, CaConfigurationRecord> configure, CancellationToken cancellationToken) =>
         ChangeAsync(ca => ApplyAsync(ca, configure(ca.Records.Configuration), cancellationToken), cancellationToken);
 
-    /// <summary>The leader duty.</summary>
+    /// <summary>The leader duty: reconciles the CA whenever it changes, and at regular intervals.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         TimeSpan retry = RetryIntervalMin;
@@ -81,8 +81,8 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
         }
     }
 
-    /// <summary>Does everything that is due.</summary>
-    /// <returns>In a secondary datacenter, the status of the primary that was followed.</returns>
+    /// <summary>Makes all CA changes that are due.</summary>
+    /// <returns>In a secondary datacenter, the status of the primary's CA that this reconcile used.</returns>
     public async Task<CaStatus?> ReconcileAsync(CancellationToken cancellationToken)
     {
         _isLeading = true;
@@ -118,7 +118,10 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
         return primary;
     }
 
-    /// <summary>Warns at the start. Earlier releases ignored these settings, so they must not keep a server from starting.</summary>
+    /// <summary>
+    /// Logs a warning at startup if the CA settings are invalid or have no effect. Earlier releases ignored these settings, so they must
+    /// not keep a server from starting.
+    /// </summary>
     public void CheckInitialConfiguration()
     {
         try
@@ -167,7 +170,7 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
         return CaTransitions.Follow(ca, config, status, key, intermediate, Now);
     }
 
-    /// <summary>There is an agent-only key exactly while client agents need one.</summary>
+    /// <summary>Ensures that an agent-only key exists while client agents need one, and removes it once the mesh CA can sign.</summary>
     private async ValueTask<CaRecords?> ReconcileAgentOnlyKeyAsync(CaState ca)
     {
         if (ca.CanSign(Now))
@@ -191,7 +194,7 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
         await _changing.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            // The comparison fails after a restore, and on a new leader that had not yet applied its predecessor's entries.
+            // The compare-and-set fails after a restore, and on a new leader that had not yet applied its predecessor's entries.
             CaState ca;
             do
             {

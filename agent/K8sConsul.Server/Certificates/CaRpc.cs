@@ -13,7 +13,7 @@ public static class CaRpc
     internal const string LeafPath = "/v1/internal/connect/ca/leaf/";
     internal const string IntermediatePath = "/v1/internal/connect/ca/intermediate";
 
-    /// <summary>Certificates are sent in every handshake.</summary>
+    /// <summary>Limits the size of certificates, which are sent in every handshake.</summary>
     private const int ServiceNameLengthMax = 512;
 
     /// <exception cref="ApiRefusedException">No leaf can have this name. The texts are Consul's.</exception>
@@ -30,7 +30,7 @@ public static class CaRpc
         }
     }
 
-    /// <param name="signingRequest">PKCS #10, of which only the key counts.</param>
+    /// <param name="signingRequest">A PKCS #10 request. Only its key is used.</param>
     /// <exception cref="ApiRefusedException">The leader refused, or cannot be reached.</exception>
     public static async Task<SignedLeaf> SignLeafAsync(
         ApiHandler send, ApiSource source, string service, byte[] signingRequest, string token, CancellationToken cancellationToken)

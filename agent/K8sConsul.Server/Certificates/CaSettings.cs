@@ -34,10 +34,10 @@ internal sealed record CaSettings
 
     public int KeyBits { get; init; } = 256;
 
-    /// <summary>0 is no limit.</summary>
+    /// <summary>0 means no limit.</summary>
     public double CsrPerSecondMax { get; init; } = 50;
 
-    /// <summary>0 is no limit.</summary>
+    /// <summary>0 means no limit.</summary>
     public int CsrConcurrentMax { get; init; }
 
     public bool DisableCrossSigning { get; init; }
@@ -49,7 +49,9 @@ internal sealed record CaSettings
     public static IReadOnlyList<KeyValuePair<string, GoJsonValue>> MembersOf(string json) =>
         json.Length == 0 ? [] : GoJsonParser.Parse(Encoding.UTF8.GetBytes(json)).Members;
 
-    /// <summary>Reads a stored configuration. It may come from Consul, so what is unknown or unreadable keeps its default.</summary>
+    /// <summary>
+    /// Reads a stored configuration. It may come from Consul, so unknown settings are ignored and unreadable ones keep their default.
+    /// </summary>
     public static CaSettings ReadStored(string json) =>
         MembersOf(json).Aggregate(new CaSettings(), static (settings, member) => settings.With(member.Key, member.Value) ?? settings);
 
@@ -80,13 +82,13 @@ internal sealed record CaSettings
 
     public static ApiRefusedException Invalid(string reason) => ApiRefusedException.Failed("error configuring provider: " + reason);
 
-    /// <summary>Whether a change from one to the other keeps the root.</summary>
+    /// <summary>Whether changing from these settings to the other ones keeps the root.</summary>
     public bool HasSameRoot(CaSettings other) =>
         PrivateKey.Trim() == other.PrivateKey.Trim()
         && RootCert.Trim() == other.RootCert.Trim()
         && (PrivateKey.Length > 0 || (KeyType, KeyBits) == (other.KeyType, other.KeyBits));
 
-    /// <summary>Without the key, which a log line must not show.</summary>
+    /// <summary>Omits the private key, which must not appear in a log line.</summary>
     public override string ToString() => BuiltInProvider;
 
     private CaSettings? With(string key, GoJsonValue value) => CanonicalName(key) switch
@@ -107,7 +109,7 @@ internal sealed record CaSettings
         _ => null,
     };
 
-    /// <summary>Consul also takes numbers as strings.</summary>
+    /// <summary>Reads a number. As in Consul, it may also be given as a string.</summary>
     private static double? Number(GoJsonValue value) =>
         double.TryParse(value.Text, NumberStyles.Float, CultureInfo.InvariantCulture, out double number)
         && number is >= 0 and <= long.MaxValue ? number : null;

@@ -10,21 +10,21 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Certificates;
 
-/// <summary>What a leaf certificate says.</summary>
+/// <summary>The contents of a leaf certificate.</summary>
 internal sealed record LeafProfile(SpiffeId Identity, PublicKey Key, TimeSpan Ttl)
 {
     public IReadOnlyList<string> DnsNames { get; init; } = [];
 
     public IReadOnlyList<IPAddress> Addresses { get; init; } = [];
 
-    /// <summary>Null takes a random one.</summary>
+    /// <summary>Null means a random serial number.</summary>
     public ulong? Serial { get; init; }
 }
 
-/// <summary>A CA certificate with its key. Nothing that it signs outlives it. All results are PEM.</summary>
+/// <summary>A CA certificate with its key. No certificate that it signs expires later than its own. All results are PEM.</summary>
 internal sealed class CaSigner(X509Certificate2 certificate, CaKey key, string clusterId)
 {
-    /// <summary>By RFC 5280.</summary>
+    /// <summary>The limit from RFC 5280.</summary>
     private const int CommonNameLengthMax = 64;
 
     /// <summary>Certificates are backdated, so that machines with a slow clock accept them.</summary>
@@ -89,11 +89,11 @@ internal sealed class CaSigner(X509Certificate2 certificate, CaKey key, string c
         return Sign(request, leaf.Ttl, leaf.Serial, now);
     }
 
-    /// <summary>For a secondary datacenter, which can then sign leaves but no further CA.</summary>
+    /// <summary>Signs an intermediate for a secondary datacenter, which can then sign leaves but no further CA.</summary>
     public string SignIntermediate(PublicKey subject, TimeSpan ttl, DateTimeOffset now) =>
         Sign(CaRequest(CaName("sec", clusterId), subject, CaCertificates.KeyId(subject), clusterId, pathLength: 0), ttl, serial: null, now);
 
-    /// <summary>A copy of the next root, through which its leaves chain to this one.</summary>
+    /// <summary>Signs a copy of the next root, through which the leaves of the next root chain to this root.</summary>
     public string CrossSign(X509Certificate2 next, DateTimeOffset now)
     {
         var request = new CertificateRequest(next.SubjectName, next.PublicKey, HashAlgorithmName.SHA256);
@@ -159,7 +159,9 @@ internal sealed class CaSigner(X509Certificate2 certificate, CaKey key, string c
         return name.Build();
     }
 
-    /// <summary>A random number is at least 2^62, far above the counter of leaves, and fits the signed integers of API clients.</summary>
+    /// <summary>
+    /// A random serial number is at least 2^62, far above the counter that numbers leaves, and fits the signed integers of API clients.
+    /// </summary>
     private static byte[] SerialBytes(ulong? serial)
     {
         byte[] bytes = RandomNumberGenerator.GetBytes(sizeof(ulong));
@@ -167,7 +169,9 @@ internal sealed class CaSigner(X509Certificate2 certificate, CaKey key, string c
         return bytes;
     }
 
-    /// <summary>.NET's builder takes a <see cref="Uri"/>, whose normalization could change an identity.</summary>
+    /// <summary>
+    /// Encodes the SANs directly, because .NET's builder takes a <see cref="Uri"/>, whose normalization could change an identity.
+    /// </summary>
     private static X509Extension AlternativeNames(SpiffeId id, IReadOnlyList<string> dnsNames, IReadOnlyList<IPAddress> addresses)
     {
         var writer = new AsnWriter(AsnEncodingRules.DER);

@@ -19,7 +19,7 @@ internal sealed class CaState
     private readonly X509Certificate2Collection _roots;
     private readonly X509Certificate2Collection _intermediates;
 
-    /// <summary>What follows a leaf of <see cref="Signer"/>: the intermediate, then the cross-signed root.</summary>
+    /// <summary>The chain that is appended to a leaf of <see cref="Signer"/>: the intermediate, then the cross-signed root.</summary>
     private readonly string _chain = string.Empty;
 
     public CaState(CaRecords records, ulong index = 0, int restores = 0)
@@ -112,7 +112,9 @@ internal sealed class CaState
         return signer == Signer ? leaf + _chain : leaf;
     }
 
-    /// <summary>The root of <see cref="SignAgent"/> as PEM, with the intermediate, which older agents find only here.</summary>
+    /// <summary>
+    /// The root that <see cref="SignAgent"/> signs under, as PEM. The intermediate is included, because older agents get it only from here.
+    /// </summary>
     public string AgentIssuers(DateTimeOffset now) =>
         (CanSign(now) ? Key : AgentOnlyKey) is { } key
             ? CaCertificates.Concat([key.Certificate, key.IntermediateCertificate])

@@ -10,9 +10,11 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Server.Certificates;
 
 /// <summary>The public part of the CA, which agents and secondary datacenters follow with one blocking query.</summary>
-/// <param name="Index">For the next blocking query.</param>
-/// <param name="RootsIndex">Like <paramref name="Index"/>, without the changes of gateways.</param>
-/// <param name="GatewayDigests">The <see cref="Digest"/> of the DNS names of each ingress gateway, by that of its name.</param>
+/// <param name="Index">The index for the next blocking query.</param>
+/// <param name="RootsIndex">Like <paramref name="Index"/>, but changes to ingress gateways do not raise it.</param>
+/// <param name="GatewayDigests">
+/// The <see cref="Digest"/> of each ingress gateway's DNS names, keyed by the digest of the gateway's name.
+/// </param>
 public sealed record CaStatus(
     ulong Index, ulong RootsIndex, string ClusterId, IReadOnlyList<CaRootRecord> Roots, IReadOnlyDictionary<string, string> GatewayDigests)
 {
@@ -22,12 +24,16 @@ public sealed record CaStatus(
 
     public CaRootRecord? ActiveRoot => Roots.FirstOrDefault(static root => root.Active);
 
-    /// <summary>Changes when the leaf of a service must be replaced: with the signing key, and with its DNS names.</summary>
+    /// <summary>
+    /// Changes when the leaf of a service must be replaced, that is, when the signing key or the service's DNS names change.
+    /// </summary>
     public LeafVersion VersionOf(string service) =>
         new(IssuerOf(ClusterId, ActiveRoot), GatewayDigests.GetValueOrDefault(Digest([service]), string.Empty));
 
-    /// <param name="minIndex">Blocks until the index is above it.</param>
-    /// <param name="initialize">False returns no roots while the mesh is unused.</param>
+    /// <param name="minIndex">The request blocks until the index is above this value.</param>
+    /// <param name="initialize">
+    /// Whether to create the mesh CA if it does not exist. If false, no roots are returned while the mesh is unused.
+    /// </param>
     /// <exception cref="ApiRefusedException">The request failed.</exception>
     public static async Task<CaStatus> FetchAsync(
         ApiHandler send, ApiSource source, ulong minIndex, bool initialize, CancellationToken cancellationToken)
@@ -40,11 +46,11 @@ public sealed record CaStatus(
 
     internal static string IssuerOf(string clusterId, CaRootRecord? root) => $"{clusterId}/{root?.Id}/{root?.SigningKeyId}";
 
-    /// <summary>The status needs no token, so it does not list names.</summary>
+    /// <summary>Hashes names. The status can be read without a token, so it must not list the names themselves.</summary>
     internal static string Digest(IReadOnlyList<string> names) =>
         names.Count == 0 ? string.Empty : Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', names))));
 
-    /// <summary>A MessagePack list; later releases may append to it.</summary>
+    /// <summary>Encodes the status as a MessagePack list. Later releases may append items to it.</summary>
     public byte[] Encode()
     {
         var buffer = new ArrayBufferWriter<byte>();
@@ -86,5 +92,5 @@ public sealed record CaStatus(
     }
 }
 
-/// <summary>What a leaf was signed with, as opaque texts that are only compared.</summary>
+/// <summary>The issuer and DNS names that a leaf was signed with, as opaque strings that are only compared.</summary>
 public readonly record struct LeafVersion(string Issuer, string DnsNames);

@@ -8,7 +8,7 @@ namespace K8sConsul.Server.Certificates;
 /// <summary>Computes the next version of the CA. No transition removes a root while a certificate may still depend on it.</summary>
 internal static class CaTransitions
 {
-    /// <summary>Every proxy holds all roots, and one log entry carries them.</summary>
+    /// <summary>The number of roots is limited because every proxy holds all of them, and one log entry carries them all.</summary>
     private const int RootsMax = 64;
 
     public static AgentCaRecord CreateAgentOnlyKey(string clusterId, DateTimeOffset now)
@@ -35,8 +35,8 @@ internal static class CaTransitions
             : Rotate(ca, config, mustCrossSign: !config.ForceWithoutCrossSigning, now);
     }
 
-    /// <summary>Replaces a generated root before it expires; a root that the operator supplied is theirs to replace.</summary>
-    /// <returns>Null when it is not due.</returns>
+    /// <summary>Replaces a generated root before it expires. A root that the operator supplied must be replaced by the operator.</summary>
+    /// <returns>Null if no renewal is due.</returns>
     public static CaRecords? RenewRoot(CaState ca, DateTimeOffset now)
     {
         if (ca is not { Signer: { } signer, Settings.RootCert: "", Records.Configuration: { } config } || !signer.IsPastHalfLife(now))
@@ -55,8 +55,8 @@ internal static class CaTransitions
         || (root.Id, ca.ClusterId) != (primary.ActiveRoot?.Id, primary.ClusterId)
         || (signer.IsPastHalfLife(now) && signer.NotAfter < root.NotAfter);
 
-    /// <summary>Takes the primary's trust domain and roots, with an intermediate that its active root has signed.</summary>
-    /// <exception cref="ApiRefusedException">The intermediate does not fit the key or the root.</exception>
+    /// <summary>Adopts the primary's trust domain and roots, with an intermediate that the primary's active root has signed.</summary>
+    /// <exception cref="ApiRefusedException">The intermediate does not match the key or the root.</exception>
     public static CaRecords Follow(
         CaState ca, CaConfigurationRecord config, CaStatus primary, CaKey key, string intermediate, DateTimeOffset now)
     {
@@ -78,7 +78,7 @@ internal static class CaTransitions
         return next with { Roots = Union(next.Roots, primary.Roots.Select(static other => other with { CreateIndex = 0 })) };
     }
 
-    /// <summary>Makes a root the active one and a key the only one. All other roots stay trusted.</summary>
+    /// <summary>Makes the given root the active root, and the given key the only key. All other roots stay trusted.</summary>
     public static CaRecords Activate(CaState ca, CaConfigurationRecord config, CaRootRecord root, AgentCaRecord key, DateTimeOffset now)
     {
         // Consul 1.8 finds the key by this ID, and later releases migrate from it.
@@ -118,11 +118,13 @@ internal static class CaTransitions
     }
 
     /// <summary>
-    /// Running agents and proxies keep their certificates through a snapshot restore. A snapshot without a mesh CA therefore does not
-    /// remove ours, and one with a CA gets our roots as rotated out.
+    /// Preserves trust across a snapshot restore, because running agents and proxies keep their certificates. If the snapshot has no mesh
+    /// CA, the previous CA is kept. If it has one, the previous roots are added to it as rotated out.
     /// </summary>
-    /// <param name="signsForAgents">Without agents' certificates, the roots of another trust domain are of no use.</param>
-    /// <returns>Null when nothing is lost.</returns>
+    /// <param name="signsForAgents">
+    /// Whether this server signs certificates for client agents. If not, roots of another trust domain are of no use and are not kept.
+    /// </param>
+    /// <returns>Null if the restore has lost nothing.</returns>
     public static CaRecords? CarryOver(CaState before, CaState restored, bool signsForAgents, DateTimeOffset now)
     {
         if (!restored.IsInitialized)
@@ -191,7 +193,7 @@ internal static class CaTransitions
                 "PrivateKey must be an unencrypted PEM key: ECDSA on P-256, P-384 or P-521, or RSA of 2048 to 8192 bits");
         }
 
-        // Roots are public and all of them are trusted, so neither a key nor a parent CA may come along.
+        // Roots are public and all of them are trusted, so the PEM text must not also contain a key or a parent CA.
         string root = settings.RootCert.Length > 0 ? settings.RootCert : CaSigner.CreateRoot(key, clusterId, settings.RootTtl, now);
         if (root.AsSpan().Count("-----BEGIN") != 1 || CaCertificates.Parse(root) is not [var certificate] || !key.Matches(certificate))
         {
@@ -204,7 +206,9 @@ internal static class CaTransitions
             : throw CaSettings.Invalid("RootCert is not valid now, or may not sign certificates for " + signer.TrustDomain);
     }
 
-    /// <summary>All roots as rotated out. Each records when its last leaf expires, because the TTL may be lowered next.</summary>
+    /// <summary>
+    /// Returns all roots, marked as rotated out. Each records when its last leaf expires, because the leaf TTL may be lowered later.
+    /// </summary>
     private static List<CaRootRecord> Retire(CaState ca, DateTimeOffset now) =>
     [
         .. ca.Roots.Select(root =>

@@ -13,16 +13,16 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.Server.Certificates;
 
 /// <summary>
-/// The RPC port of a server that signs certificates for client agents (<c>auto_encrypt.allow_tls</c>): it takes clients that have such a certificate, and
-/// lets those that have none ask for one, and do nothing else.
+/// Secures the RPC port of a server that signs certificates for client agents (<c>auto_encrypt.allow_tls</c>). It accepts clients that have
+/// such a certificate. A client without a certificate may request one, and do nothing else.
 /// </summary>
 /// <remarks>
-/// A TLS handshake cannot know yet what the client wants. So it lets clients without a certificate through, and <see cref="Guard"/>, which stands before
-/// all else that reads from the connection, closes those that must have one.
+/// During the TLS handshake the server does not yet know what the client wants, so it accepts clients without a certificate.
+/// <see cref="Guard"/> runs before anything else reads from the connection, and closes connections that lack a required certificate.
 /// </remarks>
-/// <param name="tls">By the files of the agent.</param>
-/// <param name="authorities">Sign and are trusted.</param>
-/// <param name="findAuthorizer">What a token grants; null for an unknown one.</param>
+/// <param name="tls">The TLS settings from the agent's certificate files.</param>
+/// <param name="authorities">The CA, which signs and verifies the certificates of client agents.</param>
+/// <param name="findAuthorizer">Resolves a token to its permissions; returns null for an unknown token.</param>
 internal sealed partial class CertificateSigner(
     IRpcTls tls,
     CaStateCache authorities,
@@ -31,13 +31,13 @@ internal sealed partial class CertificateSigner(
     TimeProvider time,
     ILogger<CertificateSigner> logger) : IRpcTls, IDisposable
 {
-    /// <summary>As Consul's <c>csr_max_per_second</c>. Clients that find no room try again later.</summary>
+    /// <summary>The default of Consul's <c>csr_max_per_second</c>. Clients that exceed the limit try again later.</summary>
     private const int RequestsPerSecond = 50;
 
-    /// <summary>For the whole exchange. It has to look a token up, for which the state may have to catch up.</summary>
+    /// <summary>The timeout of the whole exchange. It includes a token lookup, which may have to wait for the state to catch up.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Of all clients together.</summary>
+    /// <summary>Limits the signing requests of all clients together.</summary>
     public RateLimiter Pace { get; init; } = new TokenBucketRateLimiter(new TokenBucketRateLimiterOptions
     {
         TokenLimit = RequestsPerSecond,
@@ -101,7 +101,7 @@ internal sealed partial class CertificateSigner(
                     either.Token).ConfigureAwait(false)
                 : new SignReply { Refusal = "too many requests for certificates; try again later" };
 
-            // A client that has its answer may close the connection before the write ends here.
+            // A client that has its reply may close the connection before this write completes, so only the timeout cancels it.
             await SigningCall.WriteAsync(connection.Transport.Output.AsStream(leaveOpen: true), reply, limit.Token).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException)
@@ -121,7 +121,7 @@ internal sealed partial class CertificateSigner(
             string certificate = ca.SignAgent(wish, time.GetUtcNow());
             LogSigned(wish.Node);
 
-            // Only the chain of this certificate: all roots together could exceed the size of a message.
+            // Send only the chain of this certificate: all roots together could exceed the maximum size of a message.
             return new SignReply { Certificate = certificate, Roots = ca.AgentIssuers(time.GetUtcNow()) };
         }
         catch (ApiRefusedException refused)

@@ -6,21 +6,21 @@ using K8sConsul.Server.Rpc.Wire;
 
 namespace K8sConsul.Server.Certificates;
 
-/// <summary>What a client agent wants to have certified, after it was judged.</summary>
-/// <param name="Node">Whose token must grant <c>node:write</c> for this name.</param>
-/// <param name="Key">The sender has proved that it has the private one.</param>
+/// <summary>A client agent's request for a certificate, after validation.</summary>
+/// <param name="Node">The agent's node name. The request's token must grant <c>node:write</c> for it.</param>
+/// <param name="Key">The public key. The sender has proved that it has the private key.</param>
 internal sealed record CertificateSigningRequest(string Node, string Datacenter, PublicKey Key, IReadOnlyList<string> Names, IReadOnlyList<IPAddress> Addresses)
 {
     private const int NodeLengthMax = 255;
 
-    /// <summary>Of names, and of addresses.</summary>
+    /// <summary>The maximum number of DNS names, and separately of IP addresses.</summary>
     private const int AlternativesMax = 64;
 
-    /// <summary>Of a host name, by RFC 1035.</summary>
+    /// <summary>The maximum length of a host name (RFC 1035).</summary>
     private const int NameLengthMax = 253;
 
-    /// <param name="datacenter">Of this server.</param>
-    /// <param name="error">Why it is refused; empty when it is not.</param>
+    /// <param name="datacenter">This server's datacenter.</param>
+    /// <param name="error">The reason why the request is refused; empty if it is accepted.</param>
     public static CertificateSigningRequest? TryRead(SignRequest request, string datacenter, out string error)
     {
         error = MistakeIn(request, datacenter) ?? string.Empty;
@@ -68,7 +68,9 @@ internal sealed record CertificateSigningRequest(string Node, string Datacenter,
             : null;
     }
 
-    /// <summary>A name by which servers are known would let a client pass for one, and so would a wildcard for it.</summary>
+    /// <summary>
+    /// Whether a client may have this DNS name. A server's name, or a wildcard that matches it, would let the client impersonate a server.
+    /// </summary>
     private static bool IsForClients(string name, string datacenter)
     {
         string host = name.StartsWith("*.", StringComparison.Ordinal) ? "server" + name[1..] : name;
@@ -81,7 +83,7 @@ internal sealed record CertificateSigningRequest(string Node, string Datacenter,
     {
         try
         {
-            // Refuses a signature that is not by the key in the request. Its names are not looked at.
+            // This throws unless the request is signed by the key that it contains. The names in the request are ignored.
             PublicKey key = CertificateRequest.LoadSigningRequest(signingRequest, HashAlgorithmName.SHA256).PublicKey;
             using ECDsa? curve = key.GetECDsaPublicKey();
             error = curve is null ? "the key of the signing request is not ECDSA" : string.Empty;

@@ -11,7 +11,7 @@ internal sealed class IngressDnsNames(IEnumerable<string> domains, string datace
 {
     private readonly string[] _domains = [.. domains.Select(Normalize).Where(static domain => domain.Length > 0)];
 
-    /// <returns>Sorted; empty without TLS.</returns>
+    /// <returns>The sorted names; empty if the gateway does not use TLS.</returns>
     public IReadOnlyList<string> Of(IngressGatewayEntry? gateway)
     {
         List<IngressListener> listeners = [.. gateway?.Listeners.Where(one => gateway.Tls.Enabled || one.Tls is { Enabled: true }) ?? []];
@@ -35,7 +35,9 @@ internal sealed class IngressDnsNames(IEnumerable<string> domains, string datace
         .Split('.')
         .All(static label => label.Length > 0 && label.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_'));
 
-    /// <summary>HTTPS clients know agents as <c>localhost</c> and servers as <c>server.DATACENTER.DOMAIN</c>.</summary>
+    /// <summary>
+    /// Excludes the names by which HTTPS clients verify agents (<c>localhost</c>) and servers (<c>server.DATACENTER.DOMAIN</c>).
+    /// </summary>
     private bool IsAllowed(string host) => host != "localhost"
         && !(host.Split('.', 3) is ["server" or "client" or "*", _, var domain] && _domains.Contains(domain, StringComparer.Ordinal));
 }

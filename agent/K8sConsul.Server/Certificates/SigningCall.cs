@@ -9,20 +9,22 @@ using K8sConsul.Server.Rpc.Wire;
 namespace K8sConsul.Server.Certificates;
 
 /// <summary>
-/// How a client agent that has no certificate asks a server for one: on a TLS connection with a protocol of its own, which is good for one message each
-/// way. Each message has its length before it.
+/// The protocol by which a client agent without a certificate requests one from a server. It uses a TLS connection with its own ALPN
+/// protocol, which carries one message in each direction. Each message is prefixed with its length.
 /// </summary>
 public static class SigningCall
 {
     /// <summary>Far more than a key, its names and a token need.</summary>
     public const int MessageBytesMax = 16 * 1024;
 
-    /// <summary>By this a server tells the connection from others. One that does not sign refuses the handshake.</summary>
+    /// <summary>
+    /// The ALPN protocol by which a server recognizes a signing connection. A server that does not sign refuses the handshake.
+    /// </summary>
     public static readonly SslApplicationProtocol Protocol = new("k8sconsul-sign");
 
-    /// <param name="server">IP:port of its RPC port.</param>
-    /// <param name="tls">Verifies the server. Its certificate and its protocols are not used.</param>
-    /// <exception cref="DialException">Nobody answers there.</exception>
+    /// <param name="server">The IP:port of the server's RPC port.</param>
+    /// <param name="tls">The options that verify the server. Their client certificate and application protocols are overwritten.</param>
+    /// <exception cref="DialException">No connection to the server could be made.</exception>
     /// <exception cref="TlsHandshakeException">The server is not trusted, or does not sign.</exception>
     /// <exception cref="IOException">The connection broke, or its peer does not speak this protocol.</exception>
     public static async Task<SignReply> AskAsync(string server, SslClientAuthenticationOptions tls, SignRequest request, CancellationToken cancellationToken)
@@ -60,7 +62,7 @@ public static class SigningCall
         await stream.FlushAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <exception cref="IOException">The message ends early, is too long, or is none.</exception>
+    /// <exception cref="IOException">The message is truncated, too long or malformed.</exception>
     internal static async Task<T> ReadAsync<T>(Stream stream, MessageParser<T> parser, CancellationToken cancellationToken)
         where T : IMessage<T>
     {

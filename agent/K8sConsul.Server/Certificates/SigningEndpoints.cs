@@ -38,7 +38,7 @@ internal sealed class SigningEndpoints(ServerContext server, CaStateCache states
             PublicKey key = ReadKey(request);
             ulong serial = await ReserveSerialAsync(cancellationToken).ConfigureAwait(false);
 
-            // Read after the write, which has shown that this server leads and has applied every earlier rotation.
+            // Read the state only after the write, which has proved that this server is the leader and has applied every earlier rotation.
             StateSnapshot state = server.Store.Current;
             CaState ca = states.In(state);
             var gateway = state.ConfigEntry(ConfigEntryKinds.IngressGateway, service).Entry as IngressGatewayEntry;
@@ -94,7 +94,10 @@ internal sealed class SigningEndpoints(ServerContext server, CaStateCache states
         }
     }
 
-    /// <summary>A number is refused when a higher one reached the log first; the next attempt is above both.</summary>
+    /// <summary>
+    /// Reserves the next serial number in the log. A number is refused if a higher one reached the log first; the next attempt then uses a
+    /// number above both.
+    /// </summary>
     private async Task<ulong> ReserveSerialAsync(CancellationToken cancellationToken)
     {
         while (true)
