@@ -57,7 +57,7 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
 
     private ValueTask<ApiResponse> ListKeysAsync(ApiRequest request, string prefix, CancellationToken cancellationToken)
     {
-        // A misspelling that early clients used is understood as well.
+        // The misspelled parameter that early clients used is accepted too.
         string separator = request.Query["separator"] is { Length: > 0 } right ? right : request.Query["seperator"];
         return reader.ReadAsync(
             request,
@@ -74,7 +74,9 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
             cancellationToken);
     }
 
-    /// <summary>Key names in order, each cut after the first separator behind the prefix, without repetition.</summary>
+    /// <summary>
+    /// Returns the key names in order and without duplicates, each cut after the first separator that follows the prefix.
+    /// </summary>
     internal static List<string> Fold(RadixRange<KvRecord> entries, string prefix, string separator)
     {
         var keys = new List<string>();
@@ -109,16 +111,16 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
         json.EndArray();
     });
 
-    /// <summary>Stored bytes may be anything: browsers are told not to guess and not to run them.</summary>
+    /// <summary>A stored value can hold anything, so the headers tell browsers not to guess its content type and not to run it.</summary>
     private static ApiResponse Raw(KvRecord entry) =>
         ApiResponse.Bytes(200, "text/plain", entry.Value)
             .WithHeader("X-Content-Type-Options", "nosniff")
             .WithHeader("Content-Security-Policy", "sandbox");
 
-    /// <summary>PUT: store, compare-and-set, acquire or release. Answers whether it took effect.</summary>
+    /// <summary>PUT: store, compare-and-set, acquire or release. The response says whether the operation took effect.</summary>
     internal async ValueTask<ApiResponse> PutAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        // The parameters of reads mean nothing to writes, but are parsed.
+        // Read parameters have no effect on a write, but invalid ones are still refused.
         _ = ReadOptions.Parse(request);
         string key = request.Argument;
         RefuseMissingKey(key);
@@ -215,7 +217,9 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
         }
     }
 
-    /// <summary>A session that is no UUID is refused by the lookup in Consul's words, before anything is proposed.</summary>
+    /// <summary>
+    /// Refuses a session ID that is not a UUID before anything is proposed, with the error text of Consul's session lookup.
+    /// </summary>
     private static void RefuseMalformedSession(string session)
     {
         if (session.Length > 0 && Uuid.Lookup(session) is { } wrong)

@@ -4,8 +4,8 @@ using K8sConsul.State.Transactions;
 namespace K8sConsul.Server.Kv;
 
 /// <summary>
-/// Keys that cannot be acquired yet, because the session that held them was invalidated: its owner may still believe in
-/// the lock. Kept in memory on every server, asked only by the leader before it proposes a lock.
+/// Keys that cannot be acquired yet, because the session that held them was invalidated and its owner may still believe that it holds the
+/// lock. Every server keeps the table in memory, but only the leader checks it, before it proposes a lock.
 /// </summary>
 public sealed class LockDelayTable(TimeProvider time)
 {
@@ -13,10 +13,12 @@ public sealed class LockDelayTable(TimeProvider time)
     private readonly Lock _gate = new();
     private readonly PriorityQueue<string, long> _order = new();
 
-    /// <summary>Keys held; those whose time is over count until the next is added.</summary>
+    /// <summary>The number of keys in the table. Expired keys may be counted until the next key is added.</summary>
     public int Count => _until.Count;
 
-    /// <summary>Also lets go of what is over: on servers that do not lead, nobody asks.</summary>
+    /// <summary>
+    /// Adds a delay, and removes the expired ones. Followers never look keys up, so nothing else would remove them there.
+    /// </summary>
     public void Add(LockDelay delay)
     {
         long now = time.GetTimestamp();

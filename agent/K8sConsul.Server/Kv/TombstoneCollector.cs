@@ -6,17 +6,17 @@ using K8sConsul.State.Commands;
 namespace K8sConsul.Server.Kv;
 
 /// <summary>
-/// Lets the traces of deleted keys go after a while. They are gathered in bins of half a minute, so that a burst of deletions
-/// costs one entry in the log.
+/// Removes the tombstones of deleted keys after a while. Tombstones are grouped into bins of 30 seconds, so that a burst of deletions costs
+/// only one log entry.
 /// </summary>
 public sealed class TombstoneCollector(StateStore store, ICommandLog log, TimeProvider time, LeaderMetrics metrics)
 {
-    /// <summary>How long a prefix index surely does not go backwards because of a deletion.</summary>
+    /// <summary>How long a tombstone is kept. For at least this long, a deletion cannot make the index of a prefix go backwards.</summary>
     private static readonly TimeSpan Ttl = TimeSpan.FromMinutes(15);
 
     private static readonly TimeSpan Granularity = TimeSpan.FromSeconds(30);
 
-    /// <summary>Looks every half minute for new tombstones, and reaps those whose bin is a quarter of an hour old.</summary>
+    /// <summary>Checks for new tombstones every 30 seconds, and reaps those whose bin is 15 minutes old.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         var bins = new Queue<(long Due, ulong Index)>();

@@ -10,7 +10,7 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Sessions;
 
-/// <summary>Told when a session was renewed; the leader restarts its time to live.</summary>
+/// <summary>Is notified when a session is created or renewed, so that the leader restarts the session's TTL timer.</summary>
 public interface ISessionTimers
 {
     void Renew(SessionRecord session);
@@ -19,7 +19,9 @@ public interface ISessionTimers
 /// <summary><c>/v1/session/…</c></summary>
 public sealed class SessionEndpoints(StateReader reader, ICommandLog log, ISessionTimers timers, SessionLimits limits)
 {
-    /// <summary>A lock delay given as a bare number below this means seconds, else nanoseconds.</summary>
+    /// <summary>
+    /// A lock delay that is given as a bare number is in seconds if it is below this value, and otherwise in nanoseconds.
+    /// </summary>
     private const double LockDelaySecondsBelow = 1000;
 
     private static readonly TimeSpan LockDelayDefault = TimeSpan.FromSeconds(15);
@@ -106,7 +108,7 @@ public sealed class SessionEndpoints(StateReader reader, ICommandLog log, ISessi
             tellConsistency: false,
             cancellationToken);
 
-    /// <summary>The right is that of the session's node. About a session that does not exist there is nothing to refuse.</summary>
+    /// <summary>Requires <c>session:write</c> on the session's node. A session that does not exist requires no permission.</summary>
     private static void DemandWrite(Authorizer authorizer, SessionRecord? session)
     {
         if (session is not null)
@@ -162,7 +164,7 @@ public sealed class SessionEndpoints(StateReader reader, ICommandLog log, ISessi
         }
     }
 
-    /// <summary>Older clients say <c>Checks</c> for <c>NodeChecks</c>; who says both means all of them.</summary>
+    /// <summary>Older clients send <c>Checks</c> instead of <c>NodeChecks</c>. If a request has both, their union is used.</summary>
     private static SessionRecord Apply(SessionRecord session, IReadOnlyList<KeyValuePair<string, GoJsonValue>> members)
     {
         IReadOnlyList<string>? nodeChecks = null;
@@ -253,7 +255,7 @@ public sealed class SessionEndpoints(StateReader reader, ICommandLog log, ISessi
     }
 }
 
-/// <summary>Bounds of a session's time to live. The lower one is <c>session_ttl_min</c>, 10 s unless configured.</summary>
+/// <summary>The bounds of a session's TTL. The minimum is <c>session_ttl_min</c>, 10 s by default.</summary>
 public sealed record SessionLimits(GoDuration TtlMin)
 {
     public static readonly GoDuration TtlMax = new(24L * 3600 * 1_000_000_000);

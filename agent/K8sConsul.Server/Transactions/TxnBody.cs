@@ -21,8 +21,10 @@ internal static class TxnBody
         ? KvVerb.IsWrite(operation.Verb)
         : operation.Verb is not CatalogVerb.Get;
 
-    /// <param name="datacenter">Nodes that name none are of this one.</param>
-    /// <exception cref="ApiRefusedException">400 for what is no such list, 413 for one that is too long or holds too large a value.</exception>
+    /// <param name="datacenter">The datacenter for nodes that do not name one.</param>
+    /// <exception cref="ApiRefusedException">
+    /// 400: the body is not a list of operations; 413: the list is too long, or a value is too large.
+    /// </exception>
     public static List<TxnOperation> Decode(ReadOnlySpan<byte> body, string datacenter, long valueBytesMax)
     {
         List<TxnOperation> operations;
@@ -43,7 +45,7 @@ internal static class TxnBody
             throw ApiRefusedException.BadRequest("Failed to parse body: " + error.Message);
         }
 
-        // Empty ones count, as in Consul, although nothing is done for them.
+        // As in Consul, empty operations count toward the limit, although they do nothing.
         if (given > OperationsMax)
         {
             throw new ApiRefusedException(413, string.Create(
@@ -63,7 +65,10 @@ internal static class TxnBody
         return operations;
     }
 
-    /// <summary>What is refused before anything is looked at or proposed, and what must not depend on a replica's memory.</summary>
+    /// <summary>
+    /// Returns why an operation is refused before the state is read or anything is proposed, or null. Lock delays are checked here because
+    /// they exist only in each server's memory, and applying a command must not depend on that.
+    /// </summary>
     public static string? Refuse(TxnOperation operation, LockDelayTable lockDelays)
     {
         switch (operation)
@@ -79,7 +84,7 @@ internal static class TxnBody
             case TxnNodeOperation node:
                 return CatalogRules.Node(node.Node, mayLackAddress: true);
             case TxnServiceOperation { Verb: CatalogVerb.Delete or CatalogVerb.DeleteCas } service:
-                // What is deleted need not be complete for its kind.
+                // A service that is being deleted does not need the fields that its kind requires.
                 return CatalogRules.Service(service.Service with { Kind = string.Empty });
             case TxnServiceOperation service:
                 return CatalogRules.Service(service.Service);
@@ -90,7 +95,10 @@ internal static class TxnBody
         }
     }
 
-    /// <summary>Null for an object that holds no operation, which Consul passes over. Of several, the first of this order counts.</summary>
+    /// <summary>
+    /// Returns null for an object that holds no operation, which Consul skips. If the object holds several, the first in the order KV,
+    /// node, service, check is used.
+    /// </summary>
     private static TxnOperation? Operation(GoJsonValue body, string datacenter)
     {
         if (body.Kind != GoJsonKind.Object)

@@ -75,7 +75,7 @@ public sealed class TxnEndpoints(
         return errors;
     }
 
-    /// <param name="read">Of a transaction that only reads: how fresh the state was.</param>
+    /// <param name="read">How fresh the state was for a read-only transaction; null for a transaction that writes.</param>
     private static ApiResponse Answer(ApiRequest request, CommandResult result, ReadFreshness? read) => ApiResponse.Json(
         request,
         json =>

@@ -6,12 +6,12 @@ using K8sConsul.State.Commands;
 namespace K8sConsul.Server.Transactions;
 
 /// <summary>
-/// What a token must grant for the operations of a transaction. Operations that only read are always let through, and their results left out
-/// where the token may not see them; those that tell something by failing are asked for before.
+/// The permissions that the operations of a transaction require. Plain reads are always allowed, and results that the token may not see are
+/// filtered out. KV operations that assert a condition reveal information by failing, so they are authorized beforehand.
 /// </summary>
 internal static class TxnRights
 {
-    /// <returns>Why the token may not do an operation on keys; null if it may, and for all other operations.</returns>
+    /// <returns>The reason why the token may not perform a KV operation; null if it may, and for all other operations.</returns>
     public static string? Refuse(Authorizer authorizer, TxnOperation operation)
     {
         if (operation is not TxnKvOperation { Verb: not (KvVerb.Get or KvVerb.GetTree), Entry.Key: var key })
@@ -26,7 +26,7 @@ internal static class TxnRights
         return isAllowed ? null : AclDenial.Refusal(authorizer, access, AclResource.Key, key).Message;
     }
 
-    /// <returns>The catalog writes that the token may not do.</returns>
+    /// <returns>An error for each catalog write that the token may not perform.</returns>
     public static List<TxnError> Refuse(CatalogAuthorizer catalog, IReadOnlyList<TxnOperation> operations)
     {
         var errors = new List<TxnError>();
