@@ -4,18 +4,18 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Summaries;
 
-/// <summary>How many of a kind of thing there are, by health.</summary>
-/// <param name="Name">Null for all nodes together.</param>
+/// <summary>The number of nodes, service instances or checks in each health status.</summary>
+/// <param name="Name">The name of the service or check; null for the totals of all nodes.</param>
 internal sealed record HealthTotals(string? Name, int Total, int Passing, int Warning, int Critical)
 {
-    /// <summary>All nodes in one line. A node is as healthy as the worst of its own checks.</summary>
+    /// <summary>The totals of all nodes. A node's status is the worst status of its node-level checks.</summary>
     public static HealthTotals OfNodes(StateSnapshot state) => Sum(null, state.NodeList().Nodes.Select(node => Worst(state.NodeLevelChecks(node.Node))));
 
-    /// <summary>A line for each service. An instance is as healthy as the worst of its checks and of its node's.</summary>
+    /// <summary>The totals of each service. An instance's status is the worst status of its own checks and its node's checks.</summary>
     public static IReadOnlyList<HealthTotals> OfServices(IEnumerable<HealthRecord> instances) =>
         ByName(instances.Select(static instance => (instance.Service.Service, Worst(instance.Checks))));
 
-    /// <summary>A line for each name of checks.</summary>
+    /// <summary>The totals for each check name.</summary>
     public static IReadOnlyList<HealthTotals> OfChecks(StateSnapshot state) =>
         ByName(state.ChecksInState(HealthEndpoints.AnyState).Checks.Select(static check => (check.Name, check.Status)));
 

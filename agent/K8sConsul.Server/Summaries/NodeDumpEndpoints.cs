@@ -10,7 +10,7 @@ using K8sConsul.State.Watching;
 
 namespace K8sConsul.Server.Summaries;
 
-/// <summary><c>/v1/internal/ui/node…</c>: nodes with all their services and checks, as Consul's page asks for them.</summary>
+/// <summary><c>/v1/internal/ui/node…</c>: nodes with all their services and checks, in the format that Consul's web UI uses.</summary>
 public sealed class NodeDumpEndpoints(StateReader reader)
 {
     internal ValueTask<ApiResponse> ListAsync(ApiRequest request, CancellationToken cancellationToken)

@@ -5,8 +5,8 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Summaries;
 
-/// <summary>A service's instances in one line, as Consul's page lists them.</summary>
-/// <remarks>There are thousands in an answer: what most services lack costs no object.</remarks>
+/// <summary>A summary of a service's instances: one row in the service list of Consul's web UI.</summary>
+/// <remarks>A response can hold thousands of summaries, so the lists that most services do not need are allocated on first use.</remarks>
 internal sealed class ServiceSummary(string name)
 {
     private const string ProxyKind = "connect-proxy";
@@ -17,21 +17,25 @@ internal sealed class ServiceSummary(string name)
 
     public string Name => name;
 
-    /// <summary>That of the last instance.</summary>
+    /// <summary>The kind of the last instance that was added.</summary>
     public string Kind { get; private set; } = string.Empty;
 
-    /// <summary>In the order of their bytes.</summary>
+    /// <summary>The tags of all instances, without duplicates, in ordinal order.</summary>
     public List<string> Tags { get; } = [];
 
-    /// <summary>The node of each instance, so that one with two instances stands here twice.</summary>
+    /// <summary>The node of each instance. A node with two instances is listed twice.</summary>
     public List<string> Nodes { get; } = [];
 
-    /// <summary>In the order of the instances, as <see cref="ExternalSources"/>.</summary>
+    /// <summary>
+    /// The services that the instances are proxies for. Like <see cref="ExternalSources"/>, it is in the order of the instances.
+    /// </summary>
     public IReadOnlyList<string> ProxyFor => _proxyFor ?? [];
 
     public IReadOnlyList<string> ExternalSources => _externalSources ?? [];
 
-    /// <summary>Checks of a node count once for each instance on it. Those of the sidecars count too.</summary>
+    /// <summary>
+    /// The number of passing checks. A node's checks count once for each instance on the node. The checks of sidecars count too.
+    /// </summary>
     public int Passing { get; private set; }
 
     public int Warning { get; private set; }
@@ -42,19 +46,19 @@ internal sealed class ServiceSummary(string name)
 
     public bool HasProxy { get; private set; }
 
-    /// <summary>All its sidecars are transparent.</summary>
+    /// <summary>Whether the service has sidecars and all of them are transparent proxies.</summary>
     public bool HasTransparentProxy { get; private set; }
 
-    /// <summary>A terminating gateway represents it.</summary>
+    /// <summary>Whether a terminating gateway represents the service.</summary>
     public bool HasGateway { get; private set; }
 
-    /// <summary>Of a gateway: how many services it serves.</summary>
+    /// <summary>For a gateway, the number of services that it serves.</summary>
     public int LinkedServiceCount { get; private set; }
 
-    /// <summary>0 for what needs somebody at once.</summary>
+    /// <summary>A sort key that puts services with critical checks first, then those with warnings.</summary>
     public int Urgency => Critical > 0 ? 0 : Warning > 0 ? 1 : 2;
 
-    /// <summary>One for each name, in the order of their bytes.</summary>
+    /// <summary>Returns one summary for each service name, in ordinal order.</summary>
     public static IReadOnlyList<ServiceSummary> Of(IEnumerable<HealthRecord> instances, StateSnapshot state)
     {
         var sidecars = new List<HealthRecord>();

@@ -5,11 +5,14 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Server.Summaries;
 
 /// <summary>A configured connection between two services.</summary>
-/// <param name="Source">What configures it, in Consul's words.</param>
-/// <param name="Intention">The one that decides it; null for the default policy.</param>
+/// <param name="Source">What configures the connection, under Consul's name for it, such as <c>proxy-registration</c>.</param>
+/// <param name="Intention">The intention that decides the connection; null if the default policy does.</param>
 internal sealed record TopologyEdge(string Caller, string Destination, string Source, Intention? Intention, SourceRules Rules);
 
-/// <summary>Who calls whom in one datacenter, according to registrations, gateways and intentions. For one version of the state.</summary>
+/// <summary>
+/// Which services call which in one datacenter, according to registrations, gateways and intentions. An instance describes one version of
+/// the state.
+/// </summary>
 internal sealed class ServiceTopology
 {
     public const string SpecificIntention = "specific-intention";
@@ -53,7 +56,7 @@ internal sealed class ServiceTopology
         }
     }
 
-    /// <summary>The registration's mode wins over that of service-defaults, and that over the global one.</summary>
+    /// <summary>The mode in the registration overrides that in service-defaults, which overrides that in proxy-defaults.</summary>
     public static bool IsTransparent(ProxyRecord proxy, IConfigEntries entries) =>
         (proxy.Mode.Length > 0 ? proxy.Mode
         : entries.ServiceDefaults(proxy.DestinationServiceName) is { Mode.Length: > 0 } defaults ? defaults.Mode
@@ -99,7 +102,10 @@ internal sealed class ServiceTopology
     private bool IsLocalService(UpstreamRecord upstream) =>
         upstream.DestinationType != "prepared_query" && (upstream.Datacenter.Length == 0 || upstream.Datacenter == _datacenter);
 
-    /// <summary>Intentions apply to the services at the end of the chain. A chain that does not compile stands for itself.</summary>
+    /// <summary>
+    /// Returns the services at the end of the upstream's discovery chain, because intentions apply to those. If the chain does not compile,
+    /// returns the upstream itself.
+    /// </summary>
     private IEnumerable<string> TargetsOf(string upstream) =>
         ChainCompiler.TryCompile(_state.ConfigEntryView(), new(upstream, _datacenter, "consul"), out DiscoveryChain? chain, out _)
             ? chain.Targets.Values.Where(t => t.Peer.Length == 0 && t.Datacenter == _datacenter).Select(static target => target.Service)

@@ -8,12 +8,15 @@ using K8sConsul.State;
 namespace K8sConsul.Server.Summaries;
 
 /// <summary>
-/// For pages about the whole catalog. <c>/v1/internal/ui/services</c>: one line for each service. <c>/v1/internal/ui/catalog-overview</c>: how many nodes,
-/// instances and checks are healthy.
+/// Summaries of the whole catalog for the web UI. <c>/v1/internal/ui/services</c> returns one row for each service.
+/// <c>/v1/internal/ui/catalog-overview</c> returns how many nodes, instances and checks are healthy.
 /// </summary>
 public sealed class SummaryEndpoints(StateReader reader)
 {
-    /// <summary>Only so many, and those before others that need somebody. The web page draws them while the whole list is on its way.</summary>
+    /// <summary>
+    /// The query parameter that limits the number of services, and puts the unhealthy ones first. The web UI shows these while the full
+    /// list is loading.
+    /// </summary>
     private const string First = "first";
 
     internal ValueTask<ApiResponse> ServicesAsync(ApiRequest request, CancellationToken cancellationToken)
@@ -138,7 +141,7 @@ public sealed class SummaryEndpoints(StateReader reader)
         WriteIfTrue(json, "ConnectedWithGateway"u8, service.HasGateway);
     }
 
-    /// <summary>Keeps the list of a catalog without a mesh short.</summary>
+    /// <summary>Omits false values, which keeps the response short for a catalog without a mesh.</summary>
     private static void WriteIfTrue(GoJsonWriter json, ReadOnlySpan<byte> name, bool value)
     {
         if (value)
