@@ -1,4 +1,4 @@
 namespace K8sConsul.Server.Consensus;
 
-/// <summary>What a server knows about its distance to the leader.</summary>
+/// <summary>Whether a server knows a leader, and how long ago it last heard from that leader.</summary>
 public readonly record struct ReadFreshness(bool KnownLeader, TimeSpan LastContact);

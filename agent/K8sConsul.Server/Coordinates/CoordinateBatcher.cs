@@ -5,8 +5,8 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Server.Coordinates;
 
 /// <summary>
-/// Keeps the newest coordinate per node and stores them in a few batches every period. Whatever exceeds the batches of a
-/// period is dropped: the next update brings it again.
+/// Keeps the newest coordinate of each node, and stores the coordinates in a few batches every period. Coordinates that do not fit into the
+/// batches of a period are dropped; the node sends another with its next update.
 /// </summary>
 public sealed class CoordinateBatcher(ICommandLog log, TimeSpan period, TimeProvider time) : ICoordinateSink
 {
@@ -30,7 +30,7 @@ public sealed class CoordinateBatcher(ICommandLog log, TimeSpan period, TimeProv
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        // What came while another server led is old.
+        // Discard coordinates that were queued before this server became the leader; they are out of date.
         _ = Take();
         while (true)
         {

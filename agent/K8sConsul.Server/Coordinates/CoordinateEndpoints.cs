@@ -55,7 +55,8 @@ public sealed class CoordinateEndpoints(StateReader reader, ICoordinateSink sink
 
     internal ValueTask<ApiResponse> NodeAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        // The node is shown as it was asked for. Consul shows the coordinates of one segment here, of the default one unless asked.
+        // The response spells the node's name as the request did. As in Consul, it shows the coordinates of only one segment: the default
+        // segment, unless the request names another.
         string node = request.Argument;
         string segment = request.Query["segment"];
         return reader.ReadAsync(

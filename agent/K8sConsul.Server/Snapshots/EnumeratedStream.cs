@@ -2,7 +2,7 @@ using K8sConsul.Contracts;
 
 namespace K8sConsul.Server.Snapshots;
 
-/// <summary>Reads pieces, one after the other, as a stream.</summary>
+/// <summary>A read-only stream over a sequence of byte chunks.</summary>
 internal sealed class EnumeratedStream(IEnumerable<ReadOnlyMemory<byte>> pieces) : ReadOnlyStream
 {
     private readonly IEnumerator<ReadOnlyMemory<byte>> _pieces = pieces.GetEnumerator();

@@ -13,13 +13,16 @@ using SnapshotRaftServer = K8sConsul.Contracts.Model.SnapshotRaftServer;
 
 namespace K8sConsul.Server.Snapshots;
 
-/// <summary><c>/v1/snapshot</c>: the whole state as an archive, out and in.</summary>
+/// <summary><c>/v1/snapshot</c>: saves and restores the whole state as an archive.</summary>
 public sealed class SnapshotEndpoints(RaftHost raft, ReadableLog log, IConsistencyGate gate, TimeProvider time, RaftMetrics metrics)
 {
-    /// <summary>Largest archive that is taken, and largest state that it may unpack to.</summary>
+    /// <summary>The maximum size of an uploaded archive, and of the state that it unpacks to.</summary>
     internal const long StateBytesMax = 16L * 1024 * 1024 * 1024;
 
-    /// <summary>GET: an archive of a state that holds everything acknowledged before; of whatever is here with <c>?stale</c>.</summary>
+    /// <summary>
+    /// GET: an archive that includes every write acknowledged before the request. With <c>?stale</c>, an archive of this server's current
+    /// state.
+    /// </summary>
     internal async ValueTask<ApiResponse> SaveAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         ReadOptions options = default(ReadOptions) with
@@ -43,7 +46,8 @@ public sealed class SnapshotEndpoints(RaftHost raft, ReadableLog log, IConsisten
 
     private SnapshotMeta Describe(AppliedPoint point)
     {
-        // The size stands before the state in the archive. The state is immutable, so counting it first costs time, not space.
+        // In the archive, the size precedes the state. The state is immutable, so it can be encoded once just to count the bytes, which
+        // costs time but no space.
         long size = 0;
         foreach (ReadOnlyMemory<byte> piece in SnapshotWriter.Write(point.State))
         {
@@ -87,7 +91,7 @@ public sealed class SnapshotEndpoints(RaftHost raft, ReadableLog log, IConsisten
         return buffer.WrittenSpan.ToArray();
     }
 
-    /// <summary>PUT: verify the archive, then replace the state of all servers by it.</summary>
+    /// <summary>PUT: verifies the archive, then replaces the state of all servers with it.</summary>
     internal async ValueTask<ApiResponse> RestoreAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         string directory = Directory.CreateTempSubdirectory("consul-restore-").FullName;
