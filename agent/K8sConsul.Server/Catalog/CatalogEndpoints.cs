@@ -14,7 +14,7 @@ namespace K8sConsul.Server.Catalog;
 
 /// <summary><c>/v1/catalog/…</c></summary>
 public sealed class CatalogEndpoints(
-    StateReader reader, ResponseCache repeated, CatalogWriter writer, IDatacenters datacenters, string datacenter, ServerMetrics metrics)
+    StateReader reader, ResponseCache cache, CatalogWriter writer, IDatacenters datacenters, string datacenter, ServerMetrics metrics)
 {
     /// <summary>
     /// Finds the node or service that has the IP address that follows this path. Client agents use it for reverse DNS lookups. The HTTP
@@ -157,16 +157,16 @@ public sealed class CatalogEndpoints(
     {
         string name = request.RequireArgument("Missing service name");
         string[] tags = [.. request.Query.All("tag")];
-        if (repeated.Find(request) is { } known)
+        if (cache.Find(request) is { } cached)
         {
             metrics.CatalogService.Answered(name, tags, isFound: true);
-            return known;
+            return cached;
         }
 
-        ApiResponse answer = await ListInstancesAsync(
+        ApiResponse response = await ListInstancesAsync(
             request, tags, (state, watches) => state.ServiceInstances(name, watches), metrics.CatalogService, cancellationToken).ConfigureAwait(false);
-        repeated.Add(request, answer);
-        return answer;
+        cache.Add(request, response);
+        return response;
     }
 
     internal ValueTask<ApiResponse> ConnectAsync(ApiRequest request, CancellationToken cancellationToken)

@@ -23,14 +23,14 @@ public static class CatalogRules
             return "Must provide address if SkipNodeUpdate is not set";
         }
 
-        return node.Id.Length > 0 && Uuid.Parse(node.Id) is { } wrong ? "Bad node ID: " + wrong : null;
+        return node.Id.Length > 0 && Uuid.Parse(node.Id) is { } error ? "Bad node ID: " + error : null;
     }
 
     public static string? Service(ServiceRecord service)
     {
-        if ((ServiceRules.Ports(service, mayRepeatDefault: true) ?? ServiceRules.Kind(service)) is { } wrong)
+        if ((ServiceRules.Ports(service, mayRepeatDefault: true) ?? ServiceRules.Kind(service)) is { } error)
         {
-            return wrong;
+            return error;
         }
 
         if (service.Id.Length > 0 && service.Service.Length == 0)
@@ -46,9 +46,9 @@ public static class CatalogRules
     {
         if (command.Service is { } service)
         {
-            if (ServiceRules.Meta(service.Meta ?? StringMap.Empty, service.Kind) is { } wrong)
+            if (ServiceRules.Meta(service.Meta ?? StringMap.Empty, service.Kind) is { } error)
             {
-                return $"failed inserting service: Invalid Service Meta for node {command.Node.Node} and serviceID {service.Id}: {wrong}";
+                return $"failed inserting service: Invalid Service Meta for node {command.Node.Node} and serviceID {service.Id}: {error}";
             }
 
             if (service.Id.Length == 0)

@@ -18,12 +18,12 @@ public sealed class CatalogWriter(StateStore store, ICommandLog log)
 
     /// <param name="authorize">Throws, or returns the errors of a transaction. It may run several times, and not at all without ACLs.</param>
     public async ValueTask<CommandResult> WriteAsync(
-        Authorizer authority,
+        Authorizer authorizer,
         StateCommand command,
         Func<CatalogAuthorizer, IReadOnlyList<TxnError>> authorize,
         CancellationToken cancellationToken)
     {
-        if (authority.IsUnlimited)
+        if (authorizer.IsUnlimited)
         {
             return (await log.ApplyAsync(command).ConfigureAwait(false)).Result;
         }
@@ -35,13 +35,13 @@ public sealed class CatalogWriter(StateStore store, ICommandLog log)
             lock (_lock)
             {
                 write = new PendingWrite(store.Current);
-                var authorizer = new CatalogAuthorizer(authority, write);
-                if (authorize(authorizer) is { Count: > 0 } errors)
+                var catalog = new CatalogAuthorizer(authorizer, write);
+                if (authorize(catalog) is { Count: > 0 } errors)
                 {
                     return new CommandResult { Errors = errors };
                 }
 
-                write.WritesNode = authorizer.WritesNode;
+                write.WritesNode = catalog.WritesNode;
                 earlier = _pending.FindLast(write.ConflictsWith);
                 if (earlier is null)
                 {

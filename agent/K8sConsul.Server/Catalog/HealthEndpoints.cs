@@ -10,7 +10,7 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Server.Catalog;
 
 /// <summary><c>/v1/health/…</c></summary>
-public sealed class HealthEndpoints(StateReader reader, ResponseCache repeated, ServerMetrics metrics)
+public sealed class HealthEndpoints(StateReader reader, ResponseCache cache, ServerMetrics metrics)
 {
     internal const string AnyState = "any";
 
@@ -91,16 +91,16 @@ public sealed class HealthEndpoints(StateReader reader, ResponseCache repeated, 
     {
         string name = request.RequireArgument("Missing service name");
         string[] tags = [.. request.Query.All("tag")];
-        if (repeated.Find(request) is { } known)
+        if (cache.Find(request) is { } cached)
         {
             metrics.HealthService.Answered(name, tags, isFound: true);
-            return known;
+            return cached;
         }
 
-        ApiResponse answer = await ListInstancesAsync(
+        ApiResponse response = await ListInstancesAsync(
             request, tags, (state, watches) => state.ServiceHealth(name, watches), metrics.HealthService, cancellationToken).ConfigureAwait(false);
-        repeated.Add(request, answer);
-        return answer;
+        cache.Add(request, response);
+        return response;
     }
 
     internal ValueTask<ApiResponse> ConnectAsync(ApiRequest request, CancellationToken cancellationToken)

@@ -16,13 +16,13 @@ public sealed class ResponseCache(StateReader reader)
     /// This limit and <see cref="BytesMax"/> are far above what the frequently requested services need. The cache is cleared when either is
     /// reached.
     /// </summary>
-    private const int AnswersMax = 4096;
+    private const int EntriesMax = 4096;
     private const long BytesMax = 16 * 1024 * 1024;
 
     /// <summary>Shorter bodies are not cached, because encoding them is as fast as looking them up.</summary>
     private const int BodyBytesMin = 512;
 
-    private readonly ConcurrentDictionary<Question, Answer> _answers = new();
+    private readonly ConcurrentDictionary<CacheKey, CacheEntry> _entries = new();
     private long _bytes;
 
     /// <returns>Null when the state has to be read.</returns>
@@ -31,12 +31,12 @@ public sealed class ResponseCache(StateReader reader)
         ReadOptions options = ReadOptions.Parse(request);
         StateSnapshot state = reader.Current;
         return options.MinIndex == 0
-            && _answers.TryGetValue(Question.Of(request), out Answer? answer)
-            && answer.Body is { } body
-            && answer.Restores == state.Restores
-            && answer.Index == state.ServiceFamilyIndex(request.Argument)
+            && _entries.TryGetValue(CacheKey.Of(request), out CacheEntry? entry)
+            && entry.Body is { } body
+            && entry.Restores == state.Restores
+            && entry.Index == state.ServiceFamilyIndex(request.Argument)
             ? new ApiResponse { ContentType = ApiResponse.JsonType, FixedBody = body }
-                .WithMeta(reader.Meta(state, answer.Index, options, tellConsistency: true) with { HasHidden = answer.HasHidden })
+                .WithMeta(reader.Meta(state, entry.Index, options, tellConsistency: true) with { HasHidden = entry.HasHidden })
             : null;
     }
 
@@ -50,25 +50,28 @@ public sealed class ResponseCache(StateReader reader)
             return;
         }
 
-        var question = Question.Of(request);
-        bool isRepeated = _answers.TryGetValue(question, out Answer? former) && former.Index == meta.Index && former.Restores == meta.Restores;
+        var key = CacheKey.Of(request);
+        bool isRepeated = _entries.TryGetValue(key, out CacheEntry? former)
+            && former.Index == meta.Index
+            && former.Restores == meta.Restores;
         byte[]? body = isRepeated ? response.Body.ToArray() : null;
         long bytes = Interlocked.Add(ref _bytes, (body?.Length ?? 0) - (former?.Body?.Length ?? 0));
-        if (bytes > BytesMax || _answers.Count >= AnswersMax)
+        if (bytes > BytesMax || _entries.Count >= EntriesMax)
         {
-            _answers.Clear();
+            _entries.Clear();
             Interlocked.Exchange(ref _bytes, body?.Length ?? 0);
         }
 
-        _answers[question] = new Answer(meta.Index, meta.Restores, meta.HasHidden, body);
+        _entries[key] = new CacheEntry(meta.Index, meta.Restores, meta.HasHidden, body);
     }
 
     /// <summary>Everything that a response depends on, apart from the state.</summary>
-    private readonly record struct Question(string Path, ApiQuery Query, bool Pretty, bool WantsWanAddresses, Authorizer Authorizer)
+    private readonly record struct CacheKey(string Path, ApiQuery Query, bool Pretty, bool WantsWanAddresses, Authorizer Authorizer)
     {
-        public static Question Of(ApiRequest request) => new(request.Path, request.Query, request.Pretty, request.WantsWanAddresses, request.Authorizer);
+        public static CacheKey Of(ApiRequest request) =>
+            new(request.Path, request.Query, request.Pretty, request.WantsWanAddresses, request.Authorizer);
     }
 
     /// <param name="Body">Null if the response has been requested only once.</param>
-    private sealed record Answer(ulong Index, int Restores, bool HasHidden, byte[]? Body);
+    private sealed record CacheEntry(ulong Index, int Restores, bool HasHidden, byte[]? Body);
 }

@@ -21,11 +21,11 @@ namespace K8sConsul.Server.Certificates;
 /// <see cref="Guard"/> runs before anything else reads from the connection, and closes connections that lack a required certificate.
 /// </remarks>
 /// <param name="tls">The TLS settings from the agent's certificate files.</param>
-/// <param name="authorities">The CA, which signs and verifies the certificates of client agents.</param>
+/// <param name="states">The CA, which signs and verifies the certificates of client agents.</param>
 /// <param name="findAuthorizer">Resolves a token to its permissions; returns null for an unknown token.</param>
 internal sealed partial class CertificateSigner(
     IRpcTls tls,
-    CaStateCache authorities,
+    CaStateCache states,
     Func<string, CancellationToken, ValueTask<Authorizer?>> findAuthorizer,
     string datacenter,
     TimeProvider time,
@@ -63,7 +63,7 @@ internal sealed partial class CertificateSigner(
             options.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
                 certificate is null
                 || isTrusted(sender, certificate, chain, errors)
-                || authorities.Current.TrustsAgent((X509Certificate2)certificate, datacenter, time.GetUtcNow());
+                || states.Current.TrustsAgent((X509Certificate2)certificate, datacenter, time.GetUtcNow());
         }
 
         return options;
@@ -90,13 +90,13 @@ internal sealed partial class CertificateSigner(
 
     private async Task ServeAsync(ConnectionContext connection)
     {
-        using RateLimitLease room = Pace.AttemptAcquire();
+        using RateLimitLease lease = Pace.AttemptAcquire();
         using var limit = new CancellationTokenSource(RequestTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, connection.ConnectionClosed);
         try
         {
-            SignReply reply = room.IsAcquired
-                ? await AnswerAsync(
+            SignReply reply = lease.IsAcquired
+                ? await SignAsync(
                     await SigningCall.ReadAsync(connection.Transport.Input.AsStream(leaveOpen: true), SignRequest.Parser, either.Token).ConfigureAwait(false),
                     either.Token).ConfigureAwait(false)
                 : new SignReply { Refusal = "too many requests for certificates; try again later" };
@@ -110,16 +110,18 @@ internal sealed partial class CertificateSigner(
         }
     }
 
-    private async ValueTask<SignReply> AnswerAsync(SignRequest request, CancellationToken cancellationToken)
+    private async ValueTask<SignReply> SignAsync(SignRequest request, CancellationToken cancellationToken)
     {
         try
         {
-            CertificateSigningRequest wish = CertificateSigningRequest.TryRead(request, datacenter, out string error) ?? throw ApiRefusedException.BadRequest(error);
-            Authorizer authority = await findAuthorizer(request.Token, cancellationToken).ConfigureAwait(false) ?? throw AclDenial.UnknownToken;
-            authority.Demand(AclAccess.Write, AclResource.Node, wish.Node);
-            CaState ca = authorities.Current;
-            string certificate = ca.SignAgent(wish, time.GetUtcNow());
-            LogSigned(wish.Node);
+            CertificateSigningRequest csr = CertificateSigningRequest.TryRead(request, datacenter, out string error)
+                ?? throw ApiRefusedException.BadRequest(error);
+            Authorizer authorizer = await findAuthorizer(request.Token, cancellationToken).ConfigureAwait(false)
+                ?? throw AclDenial.UnknownToken;
+            authorizer.Demand(AclAccess.Write, AclResource.Node, csr.Node);
+            CaState ca = states.Current;
+            string certificate = ca.SignAgent(csr, time.GetUtcNow());
+            LogSigned(csr.Node);
 
             // Send only the chain of this certificate: all roots together could exceed the maximum size of a message.
             return new SignReply { Certificate = certificate, Roots = ca.AgentIssuers(time.GetUtcNow()) };

@@ -14,7 +14,7 @@ internal sealed record CertificateSigningRequest(string Node, string Datacenter,
     private const int NodeLengthMax = 255;
 
     /// <summary>The maximum number of DNS names, and separately of IP addresses.</summary>
-    private const int AlternativesMax = 64;
+    private const int AlternativeNamesMax = 64;
 
     /// <summary>The maximum length of a host name (RFC 1035).</summary>
     private const int NameLengthMax = 253;
@@ -23,7 +23,7 @@ internal sealed record CertificateSigningRequest(string Node, string Datacenter,
     /// <param name="error">The reason why the request is refused; empty if it is accepted.</param>
     public static CertificateSigningRequest? TryRead(SignRequest request, string datacenter, out string error)
     {
-        error = MistakeIn(request, datacenter) ?? string.Empty;
+        error = Validate(request, datacenter) ?? string.Empty;
         if (error.Length > 0)
         {
             return null;
@@ -46,7 +46,7 @@ internal sealed record CertificateSigningRequest(string Node, string Datacenter,
             : null;
     }
 
-    private static string? MistakeIn(SignRequest request, string datacenter)
+    private static string? Validate(SignRequest request, string datacenter)
     {
         if (request.Node.Length is 0 or > NodeLengthMax)
         {
@@ -58,9 +58,9 @@ internal sealed record CertificateSigningRequest(string Node, string Datacenter,
             return $"the request is for datacenter {GoText.Quote(request.Datacenter)}, and this is {GoText.Quote(datacenter)}";
         }
 
-        if (request.Names.Count > AlternativesMax || request.Addresses.Count > AlternativesMax)
+        if (request.Names.Count > AlternativeNamesMax || request.Addresses.Count > AlternativeNamesMax)
         {
-            return $"the request has more than {AlternativesMax} names or addresses";
+            return $"the request has more than {AlternativeNamesMax} names or addresses";
         }
 
         return request.Names.FirstOrDefault(name => !IsForClients(name, datacenter)) is { } refused

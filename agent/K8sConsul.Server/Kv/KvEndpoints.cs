@@ -154,7 +154,7 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
             entry = entry with { Session = request.Query["release"] };
         }
 
-        return Answer(request, await log.ApplyAsync(new KvCommand(verb, entry)).ConfigureAwait(false));
+        return Respond(request, await log.ApplyAsync(new KvCommand(verb, entry)).ConfigureAwait(false));
     }
 
     /// <summary>DELETE: one key, a tree (<c>?recurse</c>), or compare-and-delete (<c>?cas</c>).</summary>
@@ -182,10 +182,10 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
             entry = entry with { ModifyIndex = ParseUInt(request.Query["cas"]) };
         }
 
-        return Answer(request, await log.ApplyAsync(new KvCommand(verb, entry)).ConfigureAwait(false));
+        return Respond(request, await log.ApplyAsync(new KvCommand(verb, entry)).ConfigureAwait(false));
     }
 
-    private static ApiResponse Answer(ApiRequest request, ApplyOutcome outcome) => outcome.Result.Refused is { } reason
+    private static ApiResponse Respond(ApiRequest request, ApplyOutcome outcome) => outcome.Result.Refused is { } reason
         ? ApiResponse.Text(500, reason)
         : ApiResponse.Json(request, outcome.Result.Succeeded);
 
@@ -222,9 +222,9 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
     /// </summary>
     private static void RefuseMalformedSession(string session)
     {
-        if (session.Length > 0 && Uuid.Lookup(session) is { } wrong)
+        if (session.Length > 0 && Uuid.Lookup(session) is { } error)
         {
-            throw ApiRefusedException.Failed("failed session lookup: index error: " + wrong);
+            throw ApiRefusedException.Failed("failed session lookup: index error: " + error);
         }
     }
 

@@ -19,9 +19,9 @@ internal sealed record HealthTotals(string? Name, int Total, int Passing, int Wa
     public static IReadOnlyList<HealthTotals> OfChecks(StateSnapshot state) =>
         ByName(state.ChecksInState(HealthEndpoints.AnyState).Checks.Select(static check => (check.Name, check.Status)));
 
-    private static HealthTotals[] ByName(IEnumerable<(string Name, string Status)> things) =>
+    private static HealthTotals[] ByName(IEnumerable<(string Name, string Status)> items) =>
     [
-        .. things.GroupBy(static thing => thing.Name, static thing => thing.Status, StringComparer.Ordinal)
+        .. items.GroupBy(static item => item.Name, static item => item.Status, StringComparer.Ordinal)
             .OrderBy(static group => group.Key, StringComparer.Ordinal)
             .Select(static group => Sum(group.Key, group)),
     ];

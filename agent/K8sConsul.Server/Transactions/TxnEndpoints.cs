@@ -40,7 +40,7 @@ public sealed class TxnEndpoints(
         CommandResult result = refused.Count > 0 ? new CommandResult { Errors = refused } : store.Read(operations);
         metrics.TxnRead.Since(started);
         ReadFreshness now = options.Consistency == Consistency.Stale ? freshness() : new ReadFreshness(KnownLeader: true, TimeSpan.Zero);
-        return Answer(request, result, now)
+        return Respond(request, result, now)
             .WithHeader("X-Consul-Knownleader", now.KnownLeader ? "true" : "false")
             .WithHeader("X-Consul-Lastcontact", ((long)now.LastContact.TotalMilliseconds).ToString(CultureInfo.InvariantCulture));
     }
@@ -50,7 +50,7 @@ public sealed class TxnEndpoints(
         List<TxnError> refused = Refuse(request.Authorizer, operations);
         if (refused.Count > 0)
         {
-            return Answer(request, new CommandResult { Errors = refused }, read: null);
+            return Respond(request, new CommandResult { Errors = refused }, read: null);
         }
 
         long started = metrics.Now;
@@ -58,7 +58,7 @@ public sealed class TxnEndpoints(
             .WriteAsync(request.Authorizer, new TxnCommand(operations), catalog => TxnRights.Refuse(catalog, operations), cancellationToken)
             .ConfigureAwait(false);
         metrics.TxnApply.Since(started);
-        return Answer(request, result, read: null);
+        return Respond(request, result, read: null);
     }
 
     private List<TxnError> Refuse(Authorizer authorizer, List<TxnOperation> operations)
@@ -76,7 +76,7 @@ public sealed class TxnEndpoints(
     }
 
     /// <param name="read">How fresh the state was for a read-only transaction; null for a transaction that writes.</param>
-    private static ApiResponse Answer(ApiRequest request, CommandResult result, ReadFreshness? read) => ApiResponse.Json(
+    private static ApiResponse Respond(ApiRequest request, CommandResult result, ReadFreshness? read) => ApiResponse.Json(
         request,
         json =>
         {

@@ -15,14 +15,14 @@ internal static class AclCall
     /// <exception cref="ApiRefusedException">400: the ID is missing; 500: it is not a UUID.</exception>
     public static string RequireId(ApiRequest request, string kind) =>
         request.Argument.Length == 0 ? throw ApiRefusedException.BadRequest($"Bad request: Missing {kind} ID")
-        : Uuid.Lookup(request.Argument) is { } wrong ? throw ApiRefusedException.Failed($"failed acl {kind} lookup: index error: {wrong}")
+        : Uuid.Lookup(request.Argument) is { } error ? throw ApiRefusedException.Failed($"failed acl {kind} lookup: index error: {error}")
         : request.Argument;
 
     /// <param name="request">The request whose body is decoded.</param>
-    /// <param name="mistake">The start of the error message, such as <c>Token decoding failed</c>.</param>
+    /// <param name="errorPrefix">The start of the error message, such as <c>Token decoding failed</c>.</param>
     /// <param name="read">Decodes the body, and throws a <see cref="GoJsonException"/> if it is invalid.</param>
     /// <exception cref="ApiRefusedException">400: the body cannot be decoded.</exception>
-    public static T Decode<T>(ApiRequest request, string mistake, Func<ReadOnlySpan<byte>, T> read)
+    public static T Decode<T>(ApiRequest request, string errorPrefix, Func<ReadOnlySpan<byte>, T> read)
     {
         try
         {
@@ -30,7 +30,7 @@ internal static class AclCall
         }
         catch (GoJsonException error)
         {
-            throw ApiRefusedException.BadRequest($"Bad request: {mistake}: {error.Message}");
+            throw ApiRefusedException.BadRequest($"Bad request: {errorPrefix}: {error.Message}");
         }
     }
 

@@ -139,12 +139,12 @@ internal static class AclNames
 
     private static void RequireTemplate(TemplatedPolicy policy, string on)
     {
-        string? mistake = policy.TemplateName.Length == 0 ? $"Templated policy is missing the template name field on this {on}"
+        string? error = policy.TemplateName.Length == 0 ? $"Templated policy is missing the template name field on this {on}"
             : PolicyTemplate.Find(policy.TemplateName) is not { } template ? $"No such ACL templated policy with Name {GoText.Quote(policy.TemplateName)}"
             : template.MistakeIn(policy.Variable);
-        if (mistake is not null)
+        if (error is not null)
         {
-            throw ApiRefusedException.Failed(mistake);
+            throw ApiRefusedException.Failed(error);
         }
     }
 

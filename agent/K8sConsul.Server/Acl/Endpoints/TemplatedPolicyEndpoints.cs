@@ -35,9 +35,9 @@ internal static class TemplatedPolicyEndpoints
     {
         PolicyTemplate template = Find(request);
         string variable = request.Body.IsEmpty ? string.Empty : AclCall.Decode(request, "Templated policy decoding failed", AclBody.TemplateVariables);
-        if (template.MistakeIn(variable) is { } mistake)
+        if (template.MistakeIn(variable) is { } error)
         {
-            throw ApiRefusedException.BadRequest("Bad request: " + mistake);
+            throw ApiRefusedException.BadRequest("Bad request: " + error);
         }
 
         return new(ApiResponse.Json(request, json => AclJson.WritePolicy(json, Synthesize(template, variable, []), withRules: true)));
