@@ -4,10 +4,10 @@ using K8sConsul.State.Acl;
 
 namespace K8sConsul.Api;
 
-/// <summary>What callers are told who may not do what they ask for.</summary>
+/// <summary>The errors for callers whose token does not permit their request.</summary>
 public static class AclDenial
 {
-    /// <summary>What clients look for to tell this error from others.</summary>
+    /// <summary>The text that clients match on to recognise this error.</summary>
     public const string Denied = "Permission denied";
 
     public const string NotFound = "ACL not found";
@@ -15,10 +15,10 @@ public static class AclDenial
     /// <summary>The secret belongs to no token, or to one that has expired.</summary>
     public static ApiRefusedException UnknownToken => new(403, NotFound);
 
-    /// <summary>The answer to a read of a token that does not exist.</summary>
+    /// <summary>The response to a read of a token that does not exist.</summary>
     public static ApiResponse NoSuchRecord() => ApiResponse.Text(403, NotFound);
 
-    /// <exception cref="ApiRefusedException">403: the token does not grant it.</exception>
+    /// <exception cref="ApiRefusedException">403: the token does not grant the access.</exception>
     public static void Demand(this Authorizer authorizer, AclAccess access, AclResource resource, string name = "")
     {
         if (!authorizer.May(access, resource, name))
@@ -27,7 +27,10 @@ public static class AclDenial
         }
     }
 
-    /// <summary>1.8.7 says that permission is denied and no more; who must mend a policy needs to know which one is missing, as later releases tell.</summary>
+    /// <summary>
+    /// Creates the error for a missing permission. Consul 1.8.7 says only "Permission denied". Like later releases, we also name the
+    /// permission, because anyone who has to fix the policy needs to know it.
+    /// </summary>
     public static ApiRefusedException Refusal(Authorizer authorizer, AclAccess access, AclResource resource, string name = "")
     {
         bool isAnonymous = authorizer.AccessorId == TokenRecord.AnonymousAccessor;

@@ -2,18 +2,21 @@ namespace K8sConsul.Api;
 
 public delegate ValueTask<ApiResponse> ApiHandler(ApiRequest request, CancellationToken cancellationToken);
 
-/// <summary>One method of an endpoint: who answers it, what the caller's token must grant, and how.</summary>
+/// <summary>One HTTP method of a route: which agent handles it, what the caller's token must grant, and the handler.</summary>
 public sealed record ApiOperation(string Method, ApiScope Scope, Permission Permission, ApiHandler Handler)
 {
-    /// <summary>Handles a call whose <see cref="ApiRequest.Authorizer"/> is known, if it is allowed.</summary>
-    /// <exception cref="ApiRefusedException">403: it is not.</exception>
+    /// <summary>Checks the permission and runs the handler. <see cref="ApiRequest.Authorizer"/> must already be set.</summary>
+    /// <exception cref="ApiRefusedException">403: the token does not grant the permission.</exception>
     public ValueTask<ApiResponse> RunAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         Permission.Demand(request);
         return Permission.IsCheckedByHandler ? RunCheckedAsync(request, cancellationToken) : Handler(request, cancellationToken);
     }
 
-    /// <summary>Also applies with ACLs disabled, so that any test of a handler finds a forgotten check.</summary>
+    /// <summary>
+    /// Runs a handler that must check the permission itself, and throws if it succeeds without doing so. This also applies with ACLs
+    /// disabled, so that any test of a handler finds a forgotten check.
+    /// </summary>
     private async ValueTask<ApiResponse> RunCheckedAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         request.IsPermissionCheckDue = true;

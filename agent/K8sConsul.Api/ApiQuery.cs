@@ -3,7 +3,7 @@ using System.Text;
 
 namespace K8sConsul.Api;
 
-/// <summary>The query parameters of a request, decoded, in order. A parameter without a value has the empty one.</summary>
+/// <summary>The query parameters of a request, decoded, in order. A parameter without a value has the empty string.</summary>
 public sealed class ApiQuery : IEquatable<ApiQuery>
 {
     public static readonly ApiQuery Empty = new([]);
@@ -26,7 +26,7 @@ public sealed class ApiQuery : IEquatable<ApiQuery>
 
     public static ApiQuery Of(IEnumerable<KeyValuePair<string, string>> parameters) => new([.. parameters]);
 
-    /// <summary>Reads the text after the question mark, whose length the HTTP server bounds.</summary>
+    /// <summary>Parses the text after the question mark. The HTTP server has already limited its length.</summary>
     /// <returns>Null when it cannot be decoded, e.g. <c>%zz</c>.</returns>
     public static ApiQuery? Parse(ReadOnlySpan<char> text)
     {
@@ -88,7 +88,7 @@ public sealed class ApiQuery : IEquatable<ApiQuery>
         return false;
     }
 
-    /// <summary>The same parameters in the same order.</summary>
+    /// <summary>Two queries are equal when they have the same parameters in the same order.</summary>
     public bool Equals(ApiQuery? other) => other is not null && _parameters.SequenceEqual(other._parameters);
 
     public override bool Equals(object? obj) => Equals(obj as ApiQuery);

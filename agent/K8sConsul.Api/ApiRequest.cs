@@ -4,16 +4,16 @@ using K8sConsul.State.Watching;
 
 namespace K8sConsul.Api;
 
-/// <summary>The agent that a request came in at: defaults for nodes and for sorting by distance.</summary>
+/// <summary>The agent that first received a request. It supplies the default node, also for sorting by distance.</summary>
 public sealed record ApiSource(string Node, string Datacenter, string ClientAddress)
 {
-    /// <summary>What other datacenters answer is to tell the addresses by which this one reaches them (<c>translate_wan_addrs</c>).</summary>
+    /// <summary>Whether responses from other datacenters should contain WAN addresses (<c>translate_wan_addrs</c>).</summary>
     public bool TranslatesAddresses { get; init; }
 }
 
 /// <summary>
-/// An API call, free of sockets: the HTTP edge makes it, and it travels as it is between agents when another server must
-/// answer.
+/// An API request, independent of the transport. The HTTP server creates it, and agents forward it unchanged when another server must
+/// handle it.
 /// </summary>
 public sealed class ApiRequest
 {
@@ -27,16 +27,16 @@ public sealed class ApiRequest
 
     public ApiQuery Query { get => _query; init => _query = value; }
 
-    /// <summary>The whole body. Valid while the call is being handled; a handler that keeps it copies it.</summary>
+    /// <summary>The whole body. It is valid only while the request is being handled; a handler that keeps it must copy it.</summary>
     public ReadOnlyMemory<byte> Body { get; init; }
 
-    /// <summary>The body of calls that are too large to stand in memory, such as a snapshot; null for all others.</summary>
+    /// <summary>The body of a request that is too large to hold in memory, such as a snapshot; null for all other requests.</summary>
     public Stream? BodyStream { get; init; }
 
-    /// <summary>The caller's secret; empty for the anonymous one. Never logged.</summary>
+    /// <summary>The secret of the caller's token; empty for the anonymous token. Never logged.</summary>
     public string Token { get; init; } = string.Empty;
 
-    /// <summary>What <see cref="Token"/> grants. Known from the moment when an agent has looked the token up, which it does before any handler runs.</summary>
+    /// <summary>What <see cref="Token"/> grants. It is set when the agent resolves the token, before any handler runs.</summary>
     public Authorizer Authorizer
     {
         get
@@ -48,36 +48,39 @@ public sealed class ApiRequest
         set => _authorizer = value;
     }
 
-    /// <summary>The route leaves the permission to the handler, which has not consulted <see cref="Authorizer"/> yet.</summary>
+    /// <summary>True while a handler that must check the permission itself has not read <see cref="Authorizer"/> yet.</summary>
     public bool IsPermissionCheckDue { get; set; }
 
-    /// <summary>Of another cluster, which may see what is exported to it: a part of the state, with an index of its own. Null for all others.</summary>
+    /// <summary>
+    /// For a request from a peered cluster, computes its authorizer from the state; null for all other requests. A peer may see only what
+    /// is exported to it. The exports are part of the state, so the function also returns their index.
+    /// </summary>
     public Func<StateSnapshot, WatchSet?, (ulong Index, Authorizer Authorizer)>? Grants { get; init; }
 
-    /// <summary>Indent the answer.</summary>
+    /// <summary>Whether to indent the JSON of the response.</summary>
     public bool Pretty { get; init; }
 
     public required ApiSource Source { get; init; }
 
-    /// <summary>The call was forwarded here because this server is thought to lead; it is not forwarded again.</summary>
+    /// <summary>Whether another server forwarded the request here, to the presumed leader. It is not forwarded again.</summary>
     public bool Forwarded { get; init; }
 
-    /// <summary>Header values that some endpoints look at, by lower-case name.</summary>
+    /// <summary>The values of the headers that some endpoints use, by lower-case name.</summary>
     public IReadOnlyDictionary<string, string> Headers { get; init; } = NoHeaders;
 
-    /// <summary>The asker is in another datacenter.</summary>
+    /// <summary>Whether the caller is in another datacenter.</summary>
     public bool IsFromRemoteDatacenter { get; set; }
 
-    /// <summary>The asker reaches nodes and services by their WAN addresses.</summary>
+    /// <summary>Whether the caller reaches nodes and services by their WAN addresses.</summary>
     public bool WantsWanAddresses => IsFromRemoteDatacenter && Source.TranslatesAddresses;
 
-    /// <summary>What follows the route's path.</summary>
+    /// <summary>The part of the path that follows the route's path, such as the key in <c>/v1/kv/a/b</c>.</summary>
     public string Argument { get; set; } = string.Empty;
 
-    /// <summary>Kept by <see cref="ReadOptions.Parse"/>: the gate asks for them before the read does.</summary>
+    /// <summary>Cached by <see cref="ReadOptions.Parse"/>, because the dispatcher needs the options first, and the handler again.</summary>
     public ReadOptions? Options { get; set; }
 
-    /// <summary>How many datacenters have passed the call on.</summary>
+    /// <summary>How many times the request has been forwarded from one datacenter to another.</summary>
     public int Hops { get; init; }
 
     public bool MayBlock => Query.Has("index") || Query.Has("hash");
@@ -85,7 +88,7 @@ public sealed class ApiRequest
     /// <exception cref="ApiRefusedException">400 with the text <paramref name="missing"/>: nothing follows the route's path.</exception>
     public string RequireArgument(string missing) => Argument.Length > 0 ? Argument : throw ApiRefusedException.BadRequest(missing);
 
-    /// <summary>The same read, answered at once.</summary>
+    /// <summary>A copy of this read that does not block.</summary>
     internal ApiRequest WithoutBlocking()
     {
         var copy = (ApiRequest)MemberwiseClone();
@@ -94,8 +97,8 @@ public sealed class ApiRequest
         return copy;
     }
 
-    /// <summary>The same call for another datacenter.</summary>
-    /// <param name="keepsToken">False for a token that only the own one knows.</param>
+    /// <summary>A copy of this request to forward to another datacenter.</summary>
+    /// <param name="keepsToken">False for a local token, which only this datacenter knows.</param>
     public ApiRequest Onward(bool keepsToken) => new()
     {
         Method = Method,

@@ -4,7 +4,7 @@ using K8sConsul.Contracts.GoJson;
 
 namespace K8sConsul.Api;
 
-/// <summary>The answer to an <see cref="ApiRequest"/>. Owns its buffer; whoever sends it disposes it.</summary>
+/// <summary>The response to an <see cref="ApiRequest"/>. It owns its buffer, so the code that sends it must dispose it.</summary>
 public sealed class ApiResponse : IDisposable
 {
     public const string JsonType = "application/json";
@@ -16,29 +16,31 @@ public sealed class ApiResponse : IDisposable
 
     public int Status { get; init; } = 200;
 
-    /// <summary>Null for answers without one: successful writes of the agent have neither body nor type.</summary>
+    /// <summary>Null for a response without a body, such as that of a successful write to the agent.</summary>
     public string? ContentType { get; init; }
 
     public IReadOnlyList<KeyValuePair<string, string>> Headers => _headers ?? (IReadOnlyList<KeyValuePair<string, string>>)[];
 
     public ReadOnlyMemory<byte> Body => _body?.Memory ?? FixedBody;
 
-    /// <summary>A body that is not owned, such as a cached one.</summary>
+    /// <summary>A body whose memory the response does not own, such as a cached one.</summary>
     public ReadOnlyMemory<byte> FixedBody { get; init; }
 
-    /// <summary>A body of unknown length, written as it is made; then <see cref="Body"/> is empty.</summary>
+    /// <summary>Writes a body of unknown length as it is produced. When this is set, <see cref="Body"/> is empty.</summary>
     public Func<Stream, CancellationToken, Task>? Stream { get; set; }
 
-    /// <summary>The <see cref="Stream"/> has no end of its own: it is complete when the agent stops.</summary>
+    /// <summary>Whether <see cref="Stream"/> is endless. Such a body ends normally when the agent stops.</summary>
     public bool EndsWithAgent { get; init; }
 
-    /// <summary>What <see cref="Stream"/> reads from; disposed with the answer, whether or not anybody wanted the body.</summary>
+    /// <summary>
+    /// The source that <see cref="Stream"/> reads from. It is disposed with the response, even if the body was never sent.
+    /// </summary>
     public IDisposable? Resource { get; init; }
 
-    /// <summary>Of a read by this server.</summary>
+    /// <summary>The index and freshness of a read that this server performed; null for other responses.</summary>
     public ReadMeta? Meta { get; private set; }
 
-    /// <summary>The age of what was read.</summary>
+    /// <summary>How stale the data may be: the time since the server's last contact with the leader.</summary>
     public TimeSpan LastContact => Meta?.LastContact ?? TimeSpan.Zero;
 
     /// <summary>200 with neither body nor Content-Type.</summary>
@@ -46,10 +48,10 @@ public sealed class ApiResponse : IDisposable
 
     public static ApiResponse EmptyWithStatus(int status) => new() { Status = status };
 
-    /// <summary>A text answer; errors are such.</summary>
+    /// <summary>A plain-text response. Errors have this form.</summary>
     public static ApiResponse Text(int status, string text) => Owning(status, TextType, body => Encoding.UTF8.GetBytes(text, body));
 
-    /// <summary>A JSON answer that <paramref name="write"/> makes.</summary>
+    /// <summary>A JSON response whose body <paramref name="write"/> produces.</summary>
     public static ApiResponse Json(ApiRequest request, Action<GoJsonWriter> write, int status = 200, string contentType = JsonType)
     {
         var body = new PooledBuffer();
@@ -75,14 +77,14 @@ public sealed class ApiResponse : IDisposable
         return this;
     }
 
-    /// <summary>For the few reads whose answer must not carry the headers of a read.</summary>
+    /// <summary>Suppresses the headers that <c>WithMeta</c> adds. A few reads must respond without them.</summary>
     public ApiResponse WithoutMeta()
     {
         _isBare = true;
         return this;
     }
 
-    /// <summary>The headers that every read carries.</summary>
+    /// <summary>Records the metadata of a read, and adds the headers that every read carries.</summary>
     public ApiResponse WithMeta(in ReadMeta meta)
     {
         Meta = meta;
@@ -117,13 +119,13 @@ public sealed class ApiResponse : IDisposable
     }
 }
 
-/// <summary>What a read tells about its freshness.</summary>
-/// <param name="Consistency"><c>leader</c>, <c>consistent</c> or <c>stale</c>; null on endpoints that do not say.</param>
+/// <summary>The index and freshness of a read, as its response headers report them.</summary>
+/// <param name="Consistency"><c>leader</c>, <c>consistent</c> or <c>stale</c>; null on endpoints that do not report it.</param>
 public readonly record struct ReadMeta(ulong Index, bool KnownLeader, TimeSpan LastContact, string? Consistency)
 {
-    /// <summary>The token may not see all that there is.</summary>
+    /// <summary>Whether ACLs removed something from the result.</summary>
     public bool HasHidden { get; init; }
 
-    /// <summary>How often the state had been replaced as a whole: after that, the same index may stand for something else.</summary>
+    /// <summary>How often the state had been replaced by a restore. After a restore, the same index may refer to different data.</summary>
     public int Restores { get; init; }
 }

@@ -3,67 +3,74 @@ using K8sConsul.Raft;
 
 namespace K8sConsul.Api;
 
-/// <summary>An endpoint: a path (everything below it when it ends in a slash; an asterisk is any part), its methods with their permissions and handlers.</summary>
+/// <summary>
+/// An endpoint: a path, and its methods with their permissions and handlers. A path that ends in a slash matches everything below it, and
+/// an asterisk matches any part of a path.
+/// </summary>
 public sealed class ApiRoute(string path, params ApiOperation[] operations)
 {
     public string Path { get; } = path;
 
     public IReadOnlyList<ApiOperation> Operations => operations;
 
-    /// <summary>The methods in the order in which <c>Allow</c> lists them, after OPTIONS.</summary>
+    /// <summary>The value of the <c>Allow</c> header: OPTIONS, then the route's methods in order.</summary>
     public string Allow { get; } = "OPTIONS," + string.Join(',', operations.Select(o => o.Method));
 
     /// <summary>
-    /// Consul's handler looks at the method itself here: it answers OPTIONS with an empty object, and does not name it when it refuses a method.
+    /// Whether Consul's handler for this route checks the method itself. It then responds to OPTIONS with an empty JSON object, and omits
+    /// OPTIONS from <c>Allow</c> when it refuses a method.
     /// </summary>
     public bool JudgesMethods { get; init; }
 
-    /// <summary>The methods that the answer to a wrong one lists.</summary>
+    /// <summary>The value of the <c>Allow</c> header in the response to an unsupported method.</summary>
     public string AllowInstead => JudgesMethods ? string.Join(',', operations.Select(o => o.Method)) : Allow;
 
-    /// <summary>Bodies beyond this are refused before they are read.</summary>
+    /// <summary>Larger bodies are refused before they are read.</summary>
     public long BodyBytesMax { get; init; } = DefaultBodyBytesMax;
 
-    /// <summary>The answer to a body that ends in the middle of a chunk or is badly cut into chunks, given Go's reason.</summary>
+    /// <summary>Creates the response to a body whose chunked encoding is truncated or malformed, given Go's error text.</summary>
     public Func<string, ApiResponse> BodyUnreadable { get; init; } = static reason => ApiResponse.Text(400, "Request decode failed: " + reason);
 
-    /// <summary>The answer to a body that is too large, given its size where it was announced; null: <see cref="RefuseBody"/> has a text.</summary>
+    /// <summary>
+    /// Creates the response to a body that is too large, given its size if the request declared it. When this is null,
+    /// <see cref="RefuseBody"/> uses a default text.
+    /// </summary>
     public Func<long?, ApiResponse>? BodyTooLarge { get; init; }
 
-    /// <summary>The body is handed over as a stream and never held in memory.</summary>
+    /// <summary>Whether the handler gets the body as a stream, so that it is never held in memory.</summary>
     public bool StreamsBody { get; init; }
 
-    /// <summary>Agents ask it of servers; to the HTTP port it does not exist.</summary>
+    /// <summary>Whether only agents call this route, over RPC. It does not exist on the HTTP port.</summary>
     public bool IsInternal { get; init; }
 
-    /// <summary>It is about access control itself: where that is off, the answer says so.</summary>
+    /// <summary>Whether the route belongs to the ACL system. It responds with 401 while ACLs are disabled.</summary>
     public bool NeedsAcls { get; init; }
 
-    /// <summary>It is about peers: where they are switched off, the answer says so.</summary>
+    /// <summary>Whether the route belongs to cluster peering. It responds with 400 while peering is disabled.</summary>
     public bool NeedsPeering { get; init; }
 
-    /// <summary>What of it the datacenter does that manages access control.</summary>
+    /// <summary>Which of the route's requests are forwarded to the primary datacenter.</summary>
     public PrimaryShare Primary { get; init; }
 
-    /// <summary><c>?dc</c> means nothing to it.</summary>
+    /// <summary>Whether the route ignores <c>?dc</c>.</summary>
     public bool IgnoresDatacenter { get; init; }
 
-    /// <summary>A read that failed carries the headers of a read that knows nothing; key/value reads do not.</summary>
+    /// <summary>Whether a failed read still carries the headers of a read, with placeholder values. False for KV reads.</summary>
     public bool TellsFailedReads { get; init; } = true;
 
     /// <summary>
-    /// Consul has no bound outside KV and transactions, and cuts the output of a check, however long, itself. This is what a call between
-    /// agents can carry.
+    /// The most that an RPC between agents can carry. The limit is this high because Consul has none outside KV and transactions: it
+    /// accepts a check's output of any length, and truncates it itself.
     /// </summary>
     public const long DefaultBodyBytesMax = 2 * RaftLimits.EntryBytesMax;
 
-    /// <summary>The answer to a body beyond <see cref="BodyBytesMax"/>.</summary>
-    /// <param name="bytes">Its size, where it was announced.</param>
+    /// <summary>The response to a body that is larger than <see cref="BodyBytesMax"/>.</summary>
+    /// <param name="bytes">The size of the body, if the request declared it.</param>
     public ApiResponse RefuseBody(long? bytes) => BodyTooLarge?.Invoke(bytes) ?? ApiResponse.Text(413, string.Create(
         CultureInfo.InvariantCulture,
         $"Request body{(bytes is { } announced ? $" ({announced} bytes)" : string.Empty)} too large, max size: {BodyBytesMax} bytes"));
 
-    /// <returns>Null when the endpoint does not know the method.</returns>
+    /// <returns>Null when the route does not support the method.</returns>
     public ApiOperation? Find(string method)
     {
         foreach (ApiOperation operation in operations)

@@ -3,8 +3,8 @@ using System.Collections.Frozen;
 namespace K8sConsul.Api;
 
 /// <summary>
-/// Finds the route of a path: the exact one, else the longest registered prefix that ends in a slash, as Go's
-/// <c>ServeMux</c> chooses. Below such a prefix there may be routes of their own for what ends in a certain way: <c>/v1/query/*/execute</c>.
+/// Finds the route of a path as Go's <c>ServeMux</c> does: an exact match, or else the longest registered prefix that ends in a slash.
+/// Below such a prefix, paths with a certain suffix may have their own route, such as <c>/v1/query/*/execute</c>.
 /// </summary>
 public sealed class ApiRouter
 {
@@ -29,7 +29,7 @@ public sealed class ApiRouter
 
     public IEnumerable<ApiRoute> Routes => _exact.Values;
 
-    /// <summary>Only with a slash behind it is this path an endpoint: Go's <c>ServeMux</c> sends the client there.</summary>
+    /// <summary>Whether the path is a route only with a trailing slash. Go's <c>ServeMux</c> redirects the client to that form.</summary>
     public bool IsFolder(string path) => _folders.Contains(path);
 
     public ApiRoute? Find(string path, out string argument)
@@ -58,7 +58,8 @@ public sealed class ApiRouter
         {
             if (string.Equals(start, folder.Path, StringComparison.Ordinal) && path.EndsWith(end, StringComparison.Ordinal))
             {
-                // Nothing may stand between the slashes: then the end is the argument too, as in Consul.
+                // The part between prefix and suffix may be missing, as in /v1/query/execute. The suffix is then also the argument, as in
+                // Consul.
                 argument = argument.EndsWith(end, StringComparison.Ordinal) ? argument[..^end.Length] : argument;
                 return route;
             }

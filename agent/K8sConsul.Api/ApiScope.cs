@@ -1,17 +1,17 @@
 namespace K8sConsul.Api;
 
-/// <summary>Who can answer a call.</summary>
+/// <summary>Which agent can handle a request.</summary>
 public enum ApiScope
 {
-    /// <summary>The agent that the client speaks to, from what it knows itself.</summary>
+    /// <summary>The agent that received the request, from its local state.</summary>
     Agent,
 
-    /// <summary>Any server of the datacenter, once it is fresh enough for the consistency asked for.</summary>
+    /// <summary>Any server of the datacenter, once its state is fresh enough for the requested consistency mode.</summary>
     Read,
 
     /// <summary>The leader of the datacenter.</summary>
     Leader,
 
-    /// <summary>A server; the handler itself says how fresh it must be.</summary>
+    /// <summary>Any server. The handler itself decides how fresh the state must be.</summary>
     Server,
 }

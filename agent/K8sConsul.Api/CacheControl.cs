@@ -2,12 +2,12 @@ using System.Globalization;
 
 namespace K8sConsul.Api;
 
-/// <summary>What the header <c>Cache-Control</c> of a request asks of the agent's cache.</summary>
-/// <param name="MaxAge">The oldest answer that will do; null for any. Zero, and <c>must-revalidate</c>, want a fresh one.</param>
-/// <param name="StaleIfError">How old an answer may be that stands in for one that cannot be had.</param>
+/// <summary>What a request's <c>Cache-Control</c> header asks of the agent's cache.</summary>
+/// <param name="MaxAge">The maximum age of a cached response; null for any. Zero (or <c>must-revalidate</c>) demands a fresh one.</param>
+/// <param name="StaleIfError">The maximum age of a cached response that is served when fetching a fresh one fails.</param>
 public readonly record struct CacheControl(TimeSpan? MaxAge, TimeSpan StaleIfError)
 {
-    /// <exception cref="ApiRefusedException">A number is none, which is an error even for calls that have no cache.</exception>
+    /// <exception cref="ApiRefusedException">A value is not a number. This is an error even on routes without a cache.</exception>
     public static CacheControl Parse(ApiRequest request)
     {
         CacheControl control = default;

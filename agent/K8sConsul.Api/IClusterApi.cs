@@ -1,6 +1,6 @@
 namespace K8sConsul.Api;
 
-/// <summary>Answers the calls that concern the cluster: on a server itself, on a client by asking one.</summary>
+/// <summary>Handles the requests that need a server. A server handles them itself, and a client agent forwards them to one.</summary>
 public interface IClusterApi
 {
     ValueTask<ApiResponse> InvokeAsync(ApiRequest request, CancellationToken cancellationToken);

@@ -2,10 +2,10 @@ using K8sConsul.Acl;
 
 namespace K8sConsul.Api;
 
-/// <summary>What a token must grant for a call. Every line of the route table states one.</summary>
+/// <summary>What a token must grant for a request. Every operation of a route declares one.</summary>
 public sealed class Permission
 {
-    /// <summary>For everybody, with or without a token.</summary>
+    /// <summary>Allows every caller, with or without a token.</summary>
     public static readonly Permission Open = new("none");
 
     /// <summary>Needs no rule, but unlike <see cref="Open"/> refuses a token that is unknown.</summary>
@@ -23,22 +23,22 @@ public sealed class Permission
         _name = name;
     }
 
-    /// <summary>As the documentation shows it, such as <c>key:read</c>.</summary>
+    /// <summary>The permission as the documentation shows it, such as <c>key:read</c>.</summary>
     public string Text { get; }
 
     /// <summary>The handler must consult <see cref="ApiRequest.Authorizer"/> on every path that succeeds.</summary>
     internal bool IsCheckedByHandler { get; private init; }
 
-    /// <summary>Of a resource that there is one of.</summary>
+    /// <summary>Requires access to a resource that has no names, such as <c>operator</c>.</summary>
     public static Permission To(AclAccess access, AclResource resource) => To(access, resource, static _ => string.Empty);
 
-    /// <param name="access">At least this.</param>
-    /// <param name="resource">Of such a thing.</param>
-    /// <param name="name">Which one, from the path.</param>
+    /// <param name="access">The minimum access level.</param>
+    /// <param name="resource">The kind of resource.</param>
+    /// <param name="name">Gets the name of the resource from the request's path.</param>
     public static Permission To(AclAccess access, AclResource resource, Func<ApiRequest, string> name) =>
         new(AclDenial.Describe(access, resource), resource, access, name);
 
-    /// <summary>The answer leaves out what the token may not see.</summary>
+    /// <summary>The handler filters the response, leaving out what the token may not read.</summary>
     public static Permission ToSee(params ReadOnlySpan<AclResource> resources)
     {
         var parts = new List<string>();
@@ -50,7 +50,7 @@ public sealed class Permission
         return new Permission(string.Join(" + ", parts) + " (filter)") { IsCheckedByHandler = true };
     }
 
-    /// <summary>It depends on the body, or on what the call is about: the handler asks for it.</summary>
+    /// <summary>The handler checks the permission, because it depends on the body or on the record that the request refers to.</summary>
     public static Permission AskedByHandler(AclAccess access, params ReadOnlySpan<AclResource> resources)
     {
         var parts = new List<string>();
@@ -62,7 +62,7 @@ public sealed class Permission
         return new Permission(string.Join(" or ", parts)) { IsCheckedByHandler = true };
     }
 
-    /// <exception cref="ApiRefusedException">403: the token does not grant it.</exception>
+    /// <exception cref="ApiRefusedException">403: the token does not grant the permission.</exception>
     public void Demand(ApiRequest request)
     {
         if (_name is not null)

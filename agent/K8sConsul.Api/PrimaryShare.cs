@@ -1,14 +1,19 @@
 namespace K8sConsul.Api;
 
-/// <summary>What of an endpoint belongs to the datacenter that manages access control for all (<c>primary_datacenter</c>).</summary>
+/// <summary>
+/// Which requests of a route are forwarded to the primary datacenter, which manages ACLs for all datacenters (<c>primary_datacenter</c>).
+/// </summary>
 public enum PrimaryShare
 {
-    /// <summary>Each datacenter answers for itself.</summary>
+    /// <summary>None: each datacenter handles its own requests.</summary>
     Nothing,
 
-    /// <summary>Changes. All datacenters have a copy to read.</summary>
+    /// <summary>Writes. Reads are local, because every datacenter has a replica.</summary>
     Writes,
 
-    /// <summary>Reads too, in a datacenter without a copy of the tokens. Who may change a token depends on the token.</summary>
+    /// <summary>
+    /// Reads, if this datacenter does not replicate tokens. Which datacenter handles a write depends on the token, so the handler decides
+    /// that.
+    /// </summary>
     TokenReads,
 }

@@ -4,7 +4,7 @@ using K8sConsul.Go;
 
 namespace K8sConsul.Api;
 
-/// <summary>A number in a query, read as <c>strconv.ParseUint</c> reads base 10, with its words.</summary>
+/// <summary>Parses a decimal number in a query as Go's <c>strconv.ParseUint</c> does, with the same error texts.</summary>
 public static class QueryNumber
 {
     public static bool TryParse(string text, out ulong value, [NotNullWhen(false)] out string? error)

@@ -3,29 +3,29 @@ using K8sConsul.Go;
 
 namespace K8sConsul.Api;
 
-/// <summary>How fresh an answer must be.</summary>
+/// <summary>How fresh the data of a read must be.</summary>
 public enum Consistency
 {
-    /// <summary>The leader's word, protected by its lease.</summary>
+    /// <summary>As fresh as the leader's state. The leader relies on its lease instead of contacting a quorum.</summary>
     Default,
 
-    /// <summary>Confirmed by a quorum before the answer.</summary>
+    /// <summary>A quorum confirms the leadership before the read.</summary>
     Consistent,
 
-    /// <summary>Whatever the server that was asked has.</summary>
+    /// <summary>The current state of the server that received the request, however old it is.</summary>
     Stale,
 }
 
 /// <summary>The parameters that every read understands.</summary>
-/// <param name="MinIndex">Block until the index is above this; 0 answers at once.</param>
-/// <param name="Wait">How long to block, without jitter; zero stands for the default.</param>
-/// <param name="MaxStale">With <see cref="Consistency.Stale"/>: an older answer is asked for again at the leader.</param>
+/// <param name="MinIndex">Block until the index is above this; 0 does not block.</param>
+/// <param name="Wait">How long to block, without jitter; zero means the default.</param>
+/// <param name="MaxStale">With <see cref="Consistency.Stale"/>: if the data is older, the read is repeated in default mode.</param>
 public readonly record struct ReadOptions(ulong MinIndex, TimeSpan Wait, Consistency Consistency, TimeSpan MaxStale)
 {
-    /// <summary>Whether an answer of this age will do.</summary>
+    /// <summary>Whether data of this age is fresh enough.</summary>
     public bool Allows(TimeSpan age) => MaxStale <= TimeSpan.Zero || age <= MaxStale;
 
-    /// <exception cref="ApiRefusedException">In Consul's words.</exception>
+    /// <exception cref="ApiRefusedException">A parameter is invalid. The message is Consul's.</exception>
     public static ReadOptions Parse(ApiRequest request)
     {
         if (request.Options is { } known)
@@ -41,8 +41,8 @@ public readonly record struct ReadOptions(ulong MinIndex, TimeSpan Wait, Consist
         return options;
     }
 
-    /// <summary>Only what says how fresh the answer must be.</summary>
-    /// <exception cref="ApiRefusedException">In Consul's words.</exception>
+    /// <summary>Parses only the parameters that select the consistency mode.</summary>
+    /// <exception cref="ApiRefusedException">A parameter is invalid. The message is Consul's.</exception>
     public static ReadOptions ParseConsistency(ApiQuery query)
     {
         ReadOptions options = default;

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace K8sConsul.Api;
 
-/// <summary>New UUIDs, and what Consul's two readers of them say about a text that is none.</summary>
+/// <summary>Creates UUIDs, and validates them with the error texts of Consul's two UUID parsers.</summary>
 public static class Uuid
 {
     public const int Length = 36;
@@ -12,7 +12,7 @@ public static class Uuid
 
     public static string Create() => Guid.NewGuid().ToString("D", CultureInfo.InvariantCulture);
 
-    /// <summary>As node IDs are read (go-uuid). Null for a UUID.</summary>
+    /// <summary>Validates a UUID as Consul does for node IDs (go-uuid). Returns the error text, or null if it is valid.</summary>
     public static string? Parse(string text)
     {
         if (Encoding.UTF8.GetByteCount(text) != Length)
@@ -28,7 +28,10 @@ public static class Uuid
         return Hex(text[..8] + text[9..13] + text[14..18] + text[19..23] + text[24..]);
     }
 
-    /// <summary>As the state store's index of IDs reads them (go-memdb), which is laxer about hyphens. Null for an ID.</summary>
+    /// <summary>
+    /// Validates a UUID as the ID index of Consul's state store does (go-memdb), which is less strict about hyphens. Returns the error
+    /// text, or null if it is valid.
+    /// </summary>
     public static string? Lookup(string text)
     {
         if (Encoding.UTF8.GetByteCount(text) != Length)
@@ -57,7 +60,7 @@ public static class Uuid
         {
             if (!char.IsAsciiHexDigit((char)b))
             {
-                // Go prints the byte as the character of that number, and the character itself where it can be printed.
+                // Go prints the byte as a code point, followed by the character itself if it is printable.
                 bool printable = b is >= 0x20 and < 0x7f or > 0xa0 and not 0xad;
                 return string.Create(CultureInfo.InvariantCulture, $"encoding/hex: invalid byte: U+{b:X4}{(printable ? $" '{(char)b}'" : string.Empty)}");
             }

@@ -5,7 +5,7 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Api.Filtering;
 
-/// <summary>An instance with its node, as the catalog's flat listing filters it.</summary>
+/// <summary>A service instance with its node: one row of the catalog's flat listing, as a filter sees it.</summary>
 public readonly record struct CatalogRow(NodeRecord Node, ServiceRecord Service);
 
 /// <summary>What <c>?filter</c> may select on each kind of row.</summary>
@@ -28,7 +28,7 @@ public static class FilterSchemas
         .Objects("Checks", h => h.Checks, Check);
 
     /// <summary>The predicate of the request's <c>?filter</c>; null when there is none.</summary>
-    /// <exception cref="ApiRefusedException">500 with go-bexpr's text, as 1.8.7.</exception>
+    /// <exception cref="ApiRefusedException">500 with go-bexpr's error text, as in Consul 1.8.7.</exception>
     public static Predicate<T>? Bind<T>(FilterSchema<T> schema, ApiRequest request)
     {
         string text = request.Query["filter"];

@@ -2,7 +2,10 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Api.Filtering;
 
-/// <summary><c>?node-meta=key:value</c>, repeatable; all must hold. Without a colon the value is the empty one. Of two values for a key the last counts.</summary>
+/// <summary>
+/// The filter <c>?node-meta=key:value</c>. It can be repeated, and a node must match all pairs. Without a colon the value is empty. If a
+/// key is given twice, the last value is used.
+/// </summary>
 public static class NodeMetaFilter
 {
     public static IReadOnlyList<(string Key, string Value)> Parse(ApiRequest request)

@@ -57,7 +57,9 @@ internal sealed class ApiRecordsAttribute(params Type[] records) : Attribute
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class JsonLayoutAttribute : Attribute
 {
-    /// <summary>Names, separated by spaces. All other fields follow as declared, so a new field needs no change here.</summary>
+    /// <summary>
+    /// The fields to write first, separated by spaces. All others follow in declaration order, so a new field needs no change here.
+    /// </summary>
     public string First { get; set; } = string.Empty;
 
     public string Except { get; set; } = string.Empty;

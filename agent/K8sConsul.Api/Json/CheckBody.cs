@@ -3,12 +3,12 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Api.Json;
 
-/// <summary>A check as catalog registrations give it.</summary>
+/// <summary>Decodes a check in the body of a catalog registration.</summary>
 public static class CheckBody
 {
     /// <param name="body">An object, or null.</param>
     /// <param name="path">The field of the registration that holds it: <c>Check</c> or <c>Checks</c>.</param>
-    /// <param name="strict">Refuses members that it does not know.</param>
+    /// <param name="strict">Whether unknown members are refused.</param>
     public static CheckRecord Decode(GoJsonValue body, string path, bool strict = true) =>
         ApiFields.ReadCheckRecord(body, new JsonPlace("RegisterRequest." + path, path + ".", IsStrict: strict));
 

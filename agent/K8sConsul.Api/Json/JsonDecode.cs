@@ -14,7 +14,7 @@ public static class JsonDecode
     private const int ElementsMax = 65_000;
 
     /// <summary>Parses a body that must be an object.</summary>
-    /// <exception cref="GoJsonException">The body is no JSON, or no object.</exception>
+    /// <exception cref="GoJsonException">The body is not JSON, or not an object.</exception>
     public static GoJsonValue Object(ReadOnlySpan<byte> body, string goType)
     {
         GoJsonValue value = GoJsonParser.ParseRequest(body);
@@ -23,7 +23,7 @@ public static class JsonDecode
             : throw new GoJsonException($"json: cannot unmarshal {value.GoKind} into Go value of type {goType}");
     }
 
-    /// <param name="type">Go's name of the type, where it has one of its own.</param>
+    /// <param name="type">The name of the Go type for error texts, if it is a named type.</param>
     public static string Text(GoJsonValue value, string field, string type = "string") => value.Kind switch
     {
         GoJsonKind.String => value.Text,
@@ -125,8 +125,8 @@ public static class JsonDecode
     }
 
     /// <summary>
-    /// A Go duration text, or nanoseconds as a number. Consul's decoders take such a field as <c>interface{}</c> and look at
-    /// texts and numbers only, so that any other kind counts as absent.
+    /// Reads a Go duration string, or a number of nanoseconds. Consul decodes such a field as <c>interface{}</c> and handles only strings
+    /// and numbers, so a value of any other kind counts as absent.
     /// </summary>
     public static TimeSpan Duration(GoJsonValue value, string field) => value.Kind switch
     {
@@ -137,14 +137,14 @@ public static class JsonDecode
         _ => TimeSpan.Zero,
     };
 
-    /// <summary>What is not zero stays so: rules ask whether a duration was given.</summary>
+    /// <summary>Never rounds a non-zero duration to zero, because validation takes zero to mean that none was given.</summary>
     private static TimeSpan OfNanoseconds(long nanoseconds)
     {
         long ticks = nanoseconds / TimeSpan.NanosecondsPerTick;
         return TimeSpan.FromTicks(ticks == 0 ? Math.Sign(nanoseconds) : ticks);
     }
 
-    /// <summary>The members of an object; none of null.</summary>
+    /// <summary>The members of an object; empty for null.</summary>
     public static IReadOnlyList<KeyValuePair<string, GoJsonValue>> Members(GoJsonValue value, string field, string type) => value.Kind switch
     {
         GoJsonKind.Object => Bounded(value.Members, field),
@@ -152,14 +152,17 @@ public static class JsonDecode
         _ => throw Wrong(value, field, type),
     };
 
-    /// <summary>Below the bound of the log's decoder, which would stop every server at such an entry. Handlers may add a few elements.</summary>
+    /// <summary>
+    /// Keeps a collection below the limit of the Raft log's decoder, because an entry above that limit would stop every server. The margin
+    /// allows handlers to add a few elements.
+    /// </summary>
     private static IReadOnlyList<T> Bounded<T>(IReadOnlyList<T> elements, string field) =>
         elements.Count <= ElementsMax ? elements : throw new GoJsonException($"field {field} has more than {ElementsMax} elements");
 
     public static GoJsonException Wrong(GoJsonValue value, string field, string type) =>
         new($"json: cannot unmarshal {value.GoKind} into Go struct field {field} of type {type}");
 
-    /// <summary>A member that nobody knows: refused, or passed over where another release may have written it.</summary>
+    /// <summary>Handles an unknown member: refuses it, or ignores it where another release may have written the JSON.</summary>
     public static T Unknown<T>(string name, T unchanged, bool strict) => strict ? throw Unknown(name) : unchanged;
 
     public static GoJsonException Unknown(string name) => new($"json: unknown field \"{name}\"");

@@ -115,7 +115,7 @@ internal static class JsonValues
         return ServiceBody.Compact(value);
     }
 
-    /// <summary>Numbers of a free form must fit a float64, because that is how Go holds and prints them.</summary>
+    /// <summary>Numbers in free-form JSON must fit a float64, because that is how Go stores and prints them.</summary>
     private static void RequireFloats(GoJsonValue value, string field)
     {
         if (value.Kind == GoJsonKind.Number)

@@ -3,7 +3,7 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Api.Json;
 
-/// <summary>The records of the state as clients see them; members in wire order, null and empty as Consul has them.</summary>
+/// <summary>Writes state records as JSON for clients. The order of members, and the choice of null or empty, are Consul's.</summary>
 public static class RecordJson
 {
     public static void WriteKv(GoJsonWriter json, KvRecord entry)
@@ -79,7 +79,7 @@ public static class RecordJson
 
     public static void WriteNode(GoJsonWriter json, NodeRecord node) => ApiFields.Write(json, node);
 
-    /// <summary>A service as it stands inside a node, a health entry or a transaction.</summary>
+    /// <summary>Writes a service in the form that it has inside a node, a health entry or a transaction.</summary>
     /// <param name="tagsNullable">Whether absent tags are <c>null</c>, as in transactions and prepared queries, or an empty list.</param>
     public static void WriteNodeService(GoJsonWriter json, ServiceRecord service, bool tagsNullable = false) =>
         ApiFields.Write(json, service, tagsNullable ? JsonForm.NullForEmptyList : JsonForm.None);
@@ -149,7 +149,7 @@ public static class RecordJson
         json.EndObject();
     }
 
-    /// <summary>Where a node lies, without the node.</summary>
+    /// <summary>Writes a network coordinate without the name of its node.</summary>
     public static void WriteCoordinate(GoJsonWriter json, ReadOnlySpan<double> vec, double error, double adjustment, double height)
     {
         json.BeginObject();
@@ -210,7 +210,7 @@ public static class RecordJson
         json.EndObject();
     }
 
-    /// <param name="nullable">Null stands for none.</param>
+    /// <param name="nullable">Whether an empty list is written as null.</param>
     public static void WriteTags(GoJsonWriter json, IReadOnlyList<string> tags, bool nullable)
     {
         if (nullable && tags.Count == 0)

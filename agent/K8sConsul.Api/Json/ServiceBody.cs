@@ -5,18 +5,18 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Api.Json;
 
 /// <summary>
-/// A service as catalog registrations give it. The field names in errors are Go's: the struct that holds the field, then
-/// the path to it.
+/// Decodes a service in the body of a catalog registration. Errors name a field as Go does: the struct that holds the field, then the path
+/// to it.
 /// </summary>
 public static class ServiceBody
 {
     /// <param name="body">An object, or null.</param>
-    /// <param name="strict">Refuses members that it does not know.</param>
-    /// <exception cref="GoJsonException">In the words of Go's decoder.</exception>
+    /// <param name="strict">Whether unknown members are refused.</param>
+    /// <exception cref="GoJsonException">The body is invalid. The message is that of Go's decoder.</exception>
     public static ServiceRecord Decode(GoJsonValue body, bool strict = true) =>
         ApiFields.ReadServiceRecord(body, new JsonPlace("RegisterRequest.Service", "Service.", IsStrict: strict));
 
-    /// <summary>JSON that is kept as it is: compact, members in order.</summary>
+    /// <summary>Serializes JSON that is stored uninterpreted: without white space, and with members in their original order.</summary>
     public static string Compact(GoJsonValue value)
     {
         if (value.IsNull)

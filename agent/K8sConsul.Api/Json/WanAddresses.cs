@@ -3,12 +3,14 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Api.Json;
 
-/// <summary>Nodes and services as another datacenter reaches them: at their address with the tag <c>wan</c>, where they have one.</summary>
+/// <summary>
+/// Translates addresses for callers in another datacenter: a node or service gets its tagged address <c>wan</c>, if it has one.
+/// </summary>
 public static class WanAddresses
 {
     private const string Tag = "wan";
 
-    /// <summary>The rows of an answer, as its asker can use them.</summary>
+    /// <summary>Translates the rows of a response if the caller wants WAN addresses.</summary>
     public static IReadOnlyList<T> For<T>(ApiRequest request, IReadOnlyList<T> rows, Func<T, T> translate) =>
         request.WantsWanAddresses ? [.. rows.Select(translate)] : rows;
 

@@ -10,7 +10,7 @@ public interface ITokenResolver
     ValueTask<Authorizer?> ResolveAsync(string secret, CancellationToken cancellationToken);
 
     /// <summary>Completes when the token no longer resolves to <paramref name="known"/>, or on cancellation. It does not throw.</summary>
-    /// <param name="secret">The token's.</param>
+    /// <param name="secret">The token's secret.</param>
     /// <param name="known">Null for a token that did not resolve.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     Task WaitForChangeAsync(string secret, Authorizer? known, CancellationToken cancellationToken);

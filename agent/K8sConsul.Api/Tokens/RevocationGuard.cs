@@ -28,7 +28,7 @@ public static class RevocationGuard
             response = await operation.RunAsync(request, cancellationToken).ConfigureAwait(false);
         }
 
-        // An agent streams logs and metrics without an end. A server streams only snapshots, which hold no later data.
+        // An agent streams logs and metrics endlessly. A server streams only snapshots, which contain no data from after the request.
         return operation.Scope == ApiScope.Agent && response.Stream is { } write
             ? WithGuardedStream(response, write, operation.Permission, request, tokens)
             : response;
