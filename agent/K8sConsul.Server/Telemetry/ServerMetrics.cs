@@ -4,7 +4,7 @@ using K8sConsul.Raft;
 
 namespace K8sConsul.Server.Telemetry;
 
-/// <summary>What servers measure, by Consul's names without the prefix. Times are in milliseconds.</summary>
+/// <summary>The metrics of a server, with Consul's names without the prefix. Times are in milliseconds.</summary>
 public sealed class ServerMetrics(MetricsRegistry registry)
 {
     public MetricsRegistry Registry { get; } = registry;
@@ -19,7 +19,7 @@ public sealed class ServerMetrics(MetricsRegistry registry)
 
     public PreparedQueryMetrics PreparedQueries { get; } = new(registry);
 
-    /// <summary>Questions for the instances of a service, <c>catalog.service.*</c> and its like.</summary>
+    /// <summary>Counts queries for the instances of a service (<c>catalog.service.*</c>), like the three properties below.</summary>
     public ServiceQueryMetrics CatalogService { get; } = new(registry, "catalog.service");
 
     public ServiceQueryMetrics CatalogConnect { get; } = new(registry, "catalog.connect");
@@ -49,19 +49,19 @@ public sealed class RaftMetrics(MetricsRegistry registry)
 
     public Counter VerifyLeader { get; } = registry.Counter("raft.verify_leader", isHot: true);
 
-    /// <summary>From an entry's place in the log to its commit.</summary>
+    /// <summary>The time from appending an entry to the log until it is committed.</summary>
     public Sample CommitTime { get; } = registry.Sample("raft.commitTime");
 
-    /// <summary>Entries committed at once.</summary>
+    /// <summary>The number of entries in the last committed batch.</summary>
     public Gauge CommitNumLogs { get; } = registry.Gauge("raft.commitNumLogs");
 
-    /// <summary>The leader's own write of new entries, flush included.</summary>
+    /// <summary>The time that the leader takes to write new entries to its own log, including the flush.</summary>
     public Sample DispatchLog { get; } = registry.Sample("raft.leader.dispatchLog");
 
-    /// <summary>Entries written at once.</summary>
+    /// <summary>The number of entries in the last written batch.</summary>
     public Gauge DispatchNumLogs { get; } = registry.Gauge("raft.leader.dispatchNumLogs");
 
-    /// <summary>On a leader: since each follower was heard.</summary>
+    /// <summary>The time since the leader last heard from a follower, observed for each follower.</summary>
     public Sample LastContact { get; } = registry.Sample("raft.leader.lastContact");
 
     /// <summary>How long committed entries wait for the applier.</summary>
@@ -89,7 +89,7 @@ public sealed class RaftMetrics(MetricsRegistry registry)
 
     public Counter LeaderLeaseTimeout { get; } = registry.Counter("raft.transition.leader_lease_timeout");
 
-    /// <summary>The time to take a message of a peer in; null where Consul measures none.</summary>
+    /// <summary>The timer for handling this kind of Raft message; null if Consul has no such metric.</summary>
     public Sample? Receive(RaftMessage message) => message switch
     {
         AppendEntries => _appendEntries,
@@ -101,8 +101,8 @@ public sealed class RaftMetrics(MetricsRegistry registry)
     /// <summary>Every peer begins as a follower.</summary>
     public void Began() => _states[RaftRole.Follower].Increment();
 
-    /// <summary>Consul knows no pre-candidates: they are followers that have lost their leader.</summary>
-    /// <param name="hasLostQuorum">A leader that stepped down of itself, because it heard of too few.</param>
+    /// <summary>Consul has no pre-candidate state, so a pre-candidate counts as a follower that has lost its leader.</summary>
+    /// <param name="hasLostQuorum">Whether a leader stepped down because it no longer heard from a quorum.</param>
     public void Changed(StateChange change, bool hasLostQuorum)
     {
         if (change.From == change.To)
@@ -126,7 +126,7 @@ public sealed class RaftMetrics(MetricsRegistry registry)
     }
 }
 
-/// <summary>The endpoints of servers: <c>rpc.*</c> and the writes' own timings.</summary>
+/// <summary>The metrics of a server's endpoints: <c>rpc.*</c>, and the timers of individual writes.</summary>
 public sealed class RpcMetrics
 {
     private readonly MetricsRegistry _registry;
@@ -162,24 +162,24 @@ public sealed class RpcMetrics
         registry.Gauge("rpc.queries_blocking", () => Volatile.Read(ref _queriesBlocking));
     }
 
-    /// <summary>A timestamp as <see cref="Sample.Since"/> takes it.</summary>
+    /// <summary>The current timestamp, to pass to <see cref="Sample.Since"/> later.</summary>
     public long Now => _registry.Now;
 
-    /// <summary>A call of this agent to the servers, itself included.</summary>
+    /// <summary>Counts requests to the servers, including those that this server's own agent makes.</summary>
     public Counter Call { get; }
 
-    /// <summary>A call that another datacenter answers.</summary>
+    /// <summary>Counts requests that are forwarded to another datacenter.</summary>
     public Counter CrossDatacenter { get; }
 
-    /// <summary>Somebody connected to the RPC port.</summary>
+    /// <summary>Counts connections accepted on the RPC port.</summary>
     public Counter AcceptConnection { get; }
 
-    /// <summary>Somebody called at the RPC port.</summary>
+    /// <summary>Counts requests received on the RPC port.</summary>
     public Counter Request { get; }
 
     public Counter RequestError { get; }
 
-    /// <summary>A read, blocking or not.</summary>
+    /// <summary>Counts reads, blocking or not.</summary>
     public Counter Query { get; }
 
     public Sample ConsistentRead { get; }
@@ -188,7 +188,7 @@ public sealed class RpcMetrics
 
     public Sample TxnRead { get; }
 
-    /// <summary>The timing of a route's writes where the leader carries them out; null where Consul measures none.</summary>
+    /// <summary>The timer for a route's writes on the leader; null if Consul has no such metric.</summary>
     public Sample? AtLeader(string route) => _atLeader.GetValueOrDefault(route);
 
     public void BeginBlocking() => Interlocked.Increment(ref _queriesBlocking);
@@ -196,21 +196,21 @@ public sealed class RpcMetrics
     public void EndBlocking() => Interlocked.Decrement(ref _queriesBlocking);
 }
 
-/// <summary><c>prepared-query.*</c>, besides the writes.</summary>
+/// <summary>The <c>prepared-query.*</c> metrics, except for writes.</summary>
 public sealed class PreparedQueryMetrics(MetricsRegistry registry)
 {
-    /// <summary>A timestamp as <see cref="Sample.Since"/> takes it.</summary>
+    /// <summary>The current timestamp, to pass to <see cref="Sample.Since"/> later.</summary>
     public long Now => registry.Now;
 
     public Sample Execute { get; } = registry.Sample("prepared-query.execute");
 
-    /// <summary>For another datacenter.</summary>
+    /// <summary>The time to execute a query on behalf of another datacenter.</summary>
     public Sample ExecuteRemote { get; } = registry.Sample("prepared-query.execute_remote");
 
     public Sample Explain { get; } = registry.Sample("prepared-query.explain");
 }
 
-/// <summary>The leader's duties.</summary>
+/// <summary>The timers of the leader's background work.</summary>
 public sealed class LeaderMetrics(MetricsRegistry registry)
 {
     public Sample Barrier { get; } = registry.Sample("leader.barrier");
@@ -224,7 +224,7 @@ public sealed class LeaderMetrics(MetricsRegistry registry)
     public Sample SessionInvalidate { get; } = registry.Sample("session_ttl.invalidate");
 }
 
-/// <summary>Questions for the instances of a service, by its name, on the server that answers.</summary>
+/// <summary>Counts queries for the instances of a service, by service name, on the server that handles them.</summary>
 public sealed class ServiceQueryMetrics(MetricsRegistry registry, string name)
 {
     private readonly CounterFamily<string> _queries =
@@ -237,9 +237,9 @@ public sealed class ServiceQueryMetrics(MetricsRegistry registry, string name)
         registry.Counters<string>(name + ".not-found", static service => [new MetricLabel("service", service)]);
 
     /// <param name="tags">
-    /// Those asked for. Several are told in one label, sorted: Consul repeats the label, which Prometheus refuses.
+    /// The requested tags. Several tags are sorted and joined in one label. Consul repeats the label instead, which Prometheus rejects.
     /// </param>
-    /// <param name="isFound">Whether there was any.</param>
+    /// <param name="isFound">Whether any instance was found.</param>
     public void Answered(string service, IReadOnlyList<string> tags, bool isFound)
     {
         _queries.Increment(service);

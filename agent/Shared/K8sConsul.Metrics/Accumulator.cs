@@ -4,8 +4,8 @@ using System.Runtime.InteropServices;
 namespace K8sConsul.Metrics;
 
 /// <summary>
-/// Where observations add up between two drains. Hot instruments have one stripe per processor, each on cache lines of its own
-/// and with a lock that is almost never contended, so that observing costs one interlocked operation and no allocation.
+/// Sums up observations between two drains. A hot instrument has one stripe per processor. Each stripe has its own cache lines and a lock
+/// that is almost never contended, so an observation costs one interlocked operation and no allocation.
 /// </summary>
 internal sealed class Accumulator
 {
@@ -13,7 +13,7 @@ internal sealed class Accumulator
 
     private readonly Stripe[] _stripes;
 
-    /// <param name="isHot">Observed by many threads at once.</param>
+    /// <param name="isHot">Whether many threads record observations at once.</param>
     public Accumulator(bool isHot) => _stripes = new Stripe[isHot ? Width : 1];
 
     /// <summary>A power of two, so that the processor's number can be masked.</summary>
@@ -33,8 +33,8 @@ internal sealed class Accumulator
         stripe.Exit();
     }
 
-    /// <summary>What came since the last drain.</summary>
-    /// <param name="reset">Begin anew; no observation is lost or counted twice between the two.</param>
+    /// <summary>The aggregate of the observations since the last drain.</summary>
+    /// <param name="reset">Whether to reset the sums too. No observation is lost or counted twice between the read and the reset.</param>
     public Aggregate Read(bool reset)
     {
         Aggregate all = default;
@@ -67,7 +67,9 @@ internal sealed class Accumulator
         public long Updated;
         private int _isBusy;
 
-        /// <summary>Held for a few instructions that cannot fail; whoever is preempted in them is waited for by yielding.</summary>
+        /// <summary>
+        /// Takes the spin lock, which is held for a few instructions that cannot fail. If the holder is preempted, waiting threads yield.
+        /// </summary>
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
         public void Enter()
         {

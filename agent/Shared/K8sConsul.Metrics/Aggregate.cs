@@ -1,15 +1,17 @@
 namespace K8sConsul.Metrics;
 
-/// <summary>What is kept of many observations: go-metrics' <c>AggregateSample</c>.</summary>
-/// <param name="Count">How many there were.</param>
-/// <param name="SumOfSquares">For the deviation.</param>
-/// <param name="Min">0 when there were none, as <paramref name="Max"/>.</param>
-/// <param name="Updated">When the last one came, in the registry's monotonic time.</param>
+/// <summary>A summary of many observations, like go-metrics' <c>AggregateSample</c>.</summary>
+/// <param name="Count">The number of observations.</param>
+/// <param name="SumOfSquares">Needed for the standard deviation.</param>
+/// <param name="Min">0 when there were no observations, and so is <paramref name="Max"/>.</param>
+/// <param name="Updated">The time of the last observation, on the registry's monotonic clock.</param>
 public readonly record struct Aggregate(long Count, double Sum, double SumOfSquares, double Min, double Max, long Updated)
 {
     public double Mean => Count == 0 ? 0 : Sum / Count;
 
-    /// <summary>The deviation of a sample. Rounding can take the difference below zero, where go-metrics answers NaN.</summary>
+    /// <summary>
+    /// The sample standard deviation. Rounding can make the variance negative; this then returns 0, where go-metrics returns NaN.
+    /// </summary>
     public double StandardDeviation
     {
         get
@@ -19,7 +21,7 @@ public readonly record struct Aggregate(long Count, double Sum, double SumOfSqua
         }
     }
 
-    /// <summary>The sum over the seconds of an interval.</summary>
+    /// <summary>The sum per second of the interval.</summary>
     public double Rate(TimeSpan interval) => Sum / interval.TotalSeconds;
 
     public Aggregate Plus(in Aggregate other)

@@ -3,13 +3,13 @@ using System.Collections.Concurrent;
 namespace K8sConsul.Metrics;
 
 /// <summary>
-/// Counters of one name whose labels come from requests. Their number is bounded, and those that nobody uses are given up, so
-/// that asking for many names fills no memory.
+/// Counters with one name whose labels come from requests. Their number is limited and idle ones are removed, so that requests with many
+/// different label values cannot exhaust memory.
 /// </summary>
 public sealed class CounterFamily<TKey> : ICounterFamily
     where TKey : notnull
 {
-    /// <summary>Beyond it new label values are not counted until old ones have been given up.</summary>
+    /// <summary>At this limit, new label values are not counted until idle counters have been removed.</summary>
     public const int CountersMax = 4096;
 
     private readonly MetricsRegistry _registry;
@@ -18,7 +18,7 @@ public sealed class CounterFamily<TKey> : ICounterFamily
     private readonly ConcurrentDictionary<TKey, Counter> _counters = new();
     private readonly Lock _gate = new();
 
-    // Of the counters; the dictionary's own count would take all its locks.
+    // The number of counters. The dictionary's Count would take all its locks.
     private int _count;
 
     internal CounterFamily(MetricsRegistry registry, Func<TKey, string> name, Func<TKey, MetricLabel[]> labels) =>
@@ -35,7 +35,9 @@ public sealed class CounterFamily<TKey> : ICounterFamily
         Add(key)?.Increment();
     }
 
-    /// <summary>An increment that meets this may be lost: it would have been the first for a long time.</summary>
+    /// <summary>
+    /// Removes idle counters. A concurrent increment may be lost, but only on a counter that had been idle for a long time.
+    /// </summary>
     void ICounterFamily.GiveUp(Predicate<Counter> isIdle)
     {
         lock (_gate)

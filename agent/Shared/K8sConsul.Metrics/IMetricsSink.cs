@@ -1,6 +1,6 @@
 namespace K8sConsul.Metrics;
 
-/// <summary>Told of every observation, on the observer's thread: it must neither wait nor fail.</summary>
+/// <summary>Receives every observation, on the thread that records it. It must neither block nor throw.</summary>
 public interface IMetricsSink
 {
     void Observed(Instrument instrument, float value);

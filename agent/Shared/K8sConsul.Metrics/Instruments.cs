@@ -1,6 +1,6 @@
 namespace K8sConsul.Metrics;
 
-/// <summary>A handle to one metric, resolved once and used for ever. Any thread may use it.</summary>
+/// <summary>A handle to one metric, which callers look up once and keep. It is thread-safe.</summary>
 public abstract class Instrument
 {
     private volatile bool _isAllowed;
@@ -13,7 +13,7 @@ public abstract class Instrument
 
     public MetricIdentity Identity { get; }
 
-    /// <summary>Not blocked by <c>telemetry.prefix_filter</c>.</summary>
+    /// <summary>False when <c>telemetry.prefix_filter</c> blocks the metric.</summary>
     internal bool IsAllowed
     {
         get => _isAllowed;
@@ -23,13 +23,13 @@ public abstract class Instrument
     private protected MetricsRegistry Registry { get; }
 }
 
-/// <summary>Something whose observations add up. Counters and samples differ only in how they are shown.</summary>
+/// <summary>An instrument whose observations are summed up. Counters and samples differ only in how they are reported.</summary>
 public abstract class AggregateInstrument : Instrument
 {
     private readonly Accumulator _live;
     private readonly QuantileWindow? _quantiles;
 
-    // What was drained, since the start. Only the registry touches it, under its lock.
+    // The total of all drained observations. Only the registry accesses it, under its lock.
     private Aggregate _total;
 
     private protected AggregateInstrument(MetricsRegistry registry, MetricIdentity identity, bool isHot, bool hasQuantiles)
@@ -41,7 +41,7 @@ public abstract class AggregateInstrument : Instrument
 
     internal Aggregate Live() => _live.Read(reset: false);
 
-    /// <summary>Since the start, what is not drained yet included.</summary>
+    /// <summary>The total since the start, including observations that have not been drained yet.</summary>
     internal Aggregate Total() => _total.Plus(_live.Read(reset: false));
 
     internal double[] Quantiles(ReadOnlySpan<double> ranks) => _quantiles?.Quantiles(ranks) ?? [];
@@ -61,7 +61,7 @@ public abstract class AggregateInstrument : Instrument
         return drained;
     }
 
-    /// <summary>go-metrics carries 32-bit floats, and shows it.</summary>
+    /// <summary>The value is a 32-bit float because go-metrics uses those, and their rounding is visible in its output.</summary>
     private protected void Record(float value, long now)
     {
         if (!IsAllowed)
@@ -88,7 +88,7 @@ public sealed class Counter : AggregateInstrument
     public void Add(float amount) => Record(amount, Registry.Now);
 }
 
-/// <summary>Keeps count, sum, extremes and deviation of a value, usually of a time in milliseconds.</summary>
+/// <summary>Tracks the count, sum, minimum, maximum and standard deviation of a value, usually a time in milliseconds.</summary>
 public sealed class Sample : AggregateInstrument
 {
     internal Sample(MetricsRegistry registry, MetricIdentity identity, bool isHot, bool hasQuantiles)
@@ -98,7 +98,7 @@ public sealed class Sample : AggregateInstrument
 
     public void Observe(float value) => Record(value, Registry.Now);
 
-    /// <summary>The time since <paramref name="started"/>.</summary>
+    /// <summary>Records the time since <paramref name="started"/>.</summary>
     /// <param name="started">A timestamp of the registry's <see cref="TimeProvider"/>.</param>
     public void Since(long started) => Between(started, Registry.Now);
 
@@ -107,7 +107,7 @@ public sealed class Sample : AggregateInstrument
     public void Took(TimeSpan elapsed) => Record((float)elapsed.TotalMilliseconds, Registry.Now);
 }
 
-/// <summary>A value as of now: set by whoever knows it, or asked for when somebody looks.</summary>
+/// <summary>A current value. Either its owner sets it, or it is polled when the metrics are read.</summary>
 public sealed class Gauge : Instrument
 {
     private readonly Func<float?>? _read;
@@ -136,7 +136,7 @@ public sealed class Gauge : Instrument
     /// <summary>When it was set last, in the registry's monotonic time.</summary>
     internal long Updated => Volatile.Read(ref _updated);
 
-    /// <summary>A polled gauge is asked now; its value counts as set now.</summary>
+    /// <summary>If the gauge is a polled one, reads its value and sets it.</summary>
     internal void Poll()
     {
         if (_read is not null && IsAllowed && _read() is { } value)

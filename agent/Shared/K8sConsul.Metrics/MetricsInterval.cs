@@ -13,9 +13,9 @@ public readonly record struct GaugeValue(MetricIdentity Identity, float Value);
 
 public readonly record struct AggregateValue(MetricIdentity Identity, Aggregate Value);
 
-/// <summary>A metric since the start, for Prometheus.</summary>
-/// <param name="Quantiles">As asked for; empty for counters.</param>
+/// <summary>A metric's total since the start, for Prometheus.</summary>
+/// <param name="Quantiles">The values of the requested quantiles; empty for counters.</param>
 public readonly record struct TotalValue(MetricIdentity Identity, Aggregate Value, double[] Quantiles);
 
-/// <summary>Everything since the start that was observed within the retention time.</summary>
+/// <summary>The totals since the start of all metrics that were updated within the retention time.</summary>
 public sealed record MetricsTotals(IReadOnlyList<GaugeValue> Gauges, IReadOnlyList<TotalValue> Counters, IReadOnlyList<TotalValue> Samples);

@@ -2,17 +2,17 @@ using System.Runtime.CompilerServices;
 
 namespace K8sConsul.Metrics;
 
-/// <summary>Time: ending intervals, forgetting what is old, and showing the rest.</summary>
+/// <summary>The time-based part of the registry: it ends intervals, drops old data, and reports the rest.</summary>
 public sealed partial class MetricsRegistry
 {
-    // Under the gate: the finished intervals, oldest first, and the begin of the one under way.
+    // Guarded by _gate: the finished intervals, oldest first, and the start of the current one.
     private readonly Queue<MetricsInterval> _finished = new();
     private DateTimeOffset _currentStart;
     private DateTimeOffset _nextStep;
     private TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ITimer? _timer;
 
-    /// <summary>Begins to end intervals on time. Without it they end when somebody looks.</summary>
+    /// <summary>Starts the timer that ends intervals. Without it, an interval ends only when the metrics are read.</summary>
     public void Start()
     {
         _timer = _time.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -21,7 +21,7 @@ public sealed partial class MetricsRegistry
 
     public void Dispose() => _timer?.Dispose();
 
-    /// <summary>The last finished interval, or the one under way when there is no other yet.</summary>
+    /// <summary>The last finished interval, or the current one if none has finished yet.</summary>
     public MetricsInterval Latest()
     {
         lock (_gate)
@@ -41,7 +41,7 @@ public sealed partial class MetricsRegistry
         }
     }
 
-    /// <summary>Every interval that ends from now on. A reader who needs more than a minute for one misses some.</summary>
+    /// <summary>Yields every interval that ends from now on. A consumer that falls more than a minute behind misses some.</summary>
     public async IAsyncEnumerable<MetricsInterval> FollowAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         (MetricsInterval[] finished, Task ended) = Look();
@@ -67,7 +67,7 @@ public sealed partial class MetricsRegistry
         }
     }
 
-    /// <summary>What was observed since the start; what was idle for longer than the retention time is left out.</summary>
+    /// <summary>The totals since the start. Metrics that have been idle for longer than the retention time are left out.</summary>
     /// <param name="ranks">The quantiles wanted, between 0 and 1.</param>
     public MetricsTotals Totals(ReadOnlySpan<double> ranks)
     {
@@ -104,7 +104,7 @@ public sealed partial class MetricsRegistry
 
     private bool IsIdle(long updated, long now) => _time.GetElapsedTime(updated, now) > Retention;
 
-    /// <summary>One that was made a moment ago and not yet incremented is not unused.</summary>
+    /// <summary>A counter that was just created and has not been incremented yet does not count as unused.</summary>
     private bool IsUnused(Counter counter, long now)
     {
         lock (_gate)
@@ -132,7 +132,7 @@ public sealed partial class MetricsRegistry
         Rearm();
     }
 
-    /// <summary>Forgets the counters of families that nobody has used for the retention time.</summary>
+    /// <summary>Removes the counters of families that have not been incremented for the retention time.</summary>
     internal void GiveUpIdle()
     {
         ICounterFamily[] families;
@@ -148,7 +148,9 @@ public sealed partial class MetricsRegistry
         }
     }
 
-    /// <summary>At the next boundary of wall-clock time, which a clock that is being set may move.</summary>
+    /// <summary>
+    /// Sets the timer to the next boundary of wall-clock time. It is computed each time, because the clock may be adjusted.
+    /// </summary>
     private void Rearm()
     {
         TimeSpan period = ServesPrometheus ? QuantileWindow.Step : _options.Interval;
@@ -158,7 +160,7 @@ public sealed partial class MetricsRegistry
         _timer!.Change(period - TimeSpan.FromTicks(past) + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Ends the interval under way if its time is over. A clock that was set back ends it as well.</summary>
+    /// <summary>Ends the current interval if its time is over, or if the clock was set back.</summary>
     private void Advance()
     {
         DateTimeOffset now = _time.GetUtcNow();

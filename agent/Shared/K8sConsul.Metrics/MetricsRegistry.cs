@@ -3,12 +3,12 @@ using System.Globalization;
 namespace K8sConsul.Metrics;
 
 /// <summary>
-/// All metrics of one agent, in go-metrics' manner: gauges, counters and samples, summed up over intervals of ten seconds of
-/// which the last minute is kept.
+/// All metrics of one agent. As in go-metrics, gauges, counters and samples are aggregated over intervals of ten seconds, and the intervals
+/// of the last minute are kept.
 /// </summary>
 /// <remarks>
-/// An instrument is asked for once, by name and labels, and then used without a look-up. Observations add up in the instrument;
-/// the registry drains them at the end of each interval. Lock order: a family's, then the registry's.
+/// Callers get an instrument once, by name and labels, and then use it without a lookup. Observations add up in the instrument, and the
+/// registry drains them at the end of each interval. Lock order: first a counter family's lock, then the registry's.
 /// </remarks>
 public sealed partial class MetricsRegistry : IDisposable
 {
@@ -17,7 +17,7 @@ public sealed partial class MetricsRegistry : IDisposable
     private readonly double _millisecondsPerTick;
     private readonly Lock _gate = new();
 
-    // Under the gate.
+    // Guarded by _gate.
     private readonly Dictionary<string, Instrument> _instruments = new(StringComparer.Ordinal);
     private readonly List<ICounterFamily> _families = [];
     private PrefixFilter _filter;
@@ -34,20 +34,20 @@ public sealed partial class MetricsRegistry : IDisposable
         _nextStep = NextStep(time.GetUtcNow());
     }
 
-    /// <summary>A registry that nobody reads, for parts that run on their own.</summary>
+    /// <summary>Creates a registry that nobody reads, for components that run without an agent.</summary>
     public static MetricsRegistry Unread() => new(new MetricsOptions(), TimeProvider.System);
 
-    /// <summary>The moment it was made, in its monotonic time.</summary>
+    /// <summary>When the registry was created, on its monotonic clock.</summary>
     public long Started { get; }
 
-    /// <summary>Told of every observation besides; set once at start.</summary>
+    /// <summary>An optional sink that also receives every observation. It is set once at startup.</summary>
     public IMetricsSink? Sink
     {
         get => _sink;
         set => _sink = value;
     }
 
-    /// <summary>A timestamp as <see cref="Sample.Since"/> takes it.</summary>
+    /// <summary>The current timestamp, to pass to <see cref="Sample.Since"/> later.</summary>
     public long Now => _time.GetTimestamp();
 
     /// <summary>Whether totals are kept for Prometheus.</summary>
@@ -55,14 +55,14 @@ public sealed partial class MetricsRegistry : IDisposable
 
     private TimeSpan Retention => ServesPrometheus ? _options.PrometheusRetention : _options.Interval * _options.IntervalsMax;
 
-    /// <param name="isHot">Observed by many threads at once.</param>
+    /// <param name="isHot">Whether many threads record observations at once.</param>
     public Counter Counter(string name, bool isHot = false, params ReadOnlySpan<MetricLabel> labels)
     {
         var identity = new MetricIdentity(FullName(name), labels);
         return Find(identity, () => new Counter(this, identity, isHot));
     }
 
-    /// <param name="isHot">Observed by many threads at once.</param>
+    /// <param name="isHot">Whether many threads record observations at once.</param>
     public Sample Sample(string name, bool isHot = false, params ReadOnlySpan<MetricLabel> labels)
     {
         var identity = new MetricIdentity(FullName(name), labels);
@@ -72,8 +72,8 @@ public sealed partial class MetricsRegistry : IDisposable
     /// <summary>A gauge that is set by its owner.</summary>
     public Gauge Gauge(string name, params ReadOnlySpan<MetricLabel> labels) => Gauge(name, read: null, labels);
 
-    /// <summary>A gauge that is asked for its value when somebody looks.</summary>
-    /// <param name="read">Cheap and never failing; null for "nothing to tell now".</param>
+    /// <summary>A gauge that is polled when the metrics are read.</summary>
+    /// <param name="read">Must be cheap and must not throw. It returns null when there is no value at the moment.</param>
     public Gauge Gauge(string name, Func<float?>? read, params ReadOnlySpan<MetricLabel> labels)
     {
         string host = _options.HostName.Length == 0 ? string.Empty : _options.HostName + ".";
@@ -85,7 +85,7 @@ public sealed partial class MetricsRegistry : IDisposable
     public CounterFamily<TKey> Counters<TKey>(string name, Func<TKey, MetricLabel[]> labels)
         where TKey : notnull => Counters(_ => name, labels);
 
-    /// <summary>Counters whose names come from elsewhere.</summary>
+    /// <summary>Counters whose names are computed from a key at run time.</summary>
     public CounterFamily<TKey> Counters<TKey>(Func<TKey, string> name, Func<TKey, MetricLabel[]> labels)
         where TKey : notnull
     {
@@ -98,7 +98,7 @@ public sealed partial class MetricsRegistry : IDisposable
         return family;
     }
 
-    /// <summary>Lets other names through from now on.</summary>
+    /// <summary>Replaces the prefix filter, also for existing instruments.</summary>
     public void Use(PrefixFilter filter)
     {
         lock (_gate)
@@ -111,15 +111,15 @@ public sealed partial class MetricsRegistry : IDisposable
         }
     }
 
-    /// <summary>The wall-clock time of a moment of the registry's monotonic time.</summary>
+    /// <summary>Converts a timestamp of the registry's monotonic clock to wall-clock time.</summary>
     public DateTimeOffset WallClock(long timestamp) => _time.GetUtcNow() - _time.GetElapsedTime(timestamp);
 
-    /// <summary>Between two moments of the registry's monotonic time.</summary>
+    /// <summary>The time between two timestamps of the registry's monotonic clock.</summary>
     public TimeSpan Elapsed(long from, long to) => _time.GetElapsedTime(from, to);
 
     internal double Milliseconds(long ticks) => ticks * _millisecondsPerTick;
 
-    /// <summary>Called under the gate by an instrument that is being made.</summary>
+    /// <summary>Called by an instrument's constructor, while the registry's lock is held.</summary>
     internal bool Allows(MetricIdentity identity) => _filter.Allows(identity.Name);
 
     internal void Remove(Instrument instrument)

@@ -1,17 +1,20 @@
 namespace K8sConsul.Metrics;
 
-/// <summary><c>telemetry.prefix_filter</c>: of the prefixes that a name begins with, the longest decides. Letters count, not dots.</summary>
+/// <summary>
+/// <c>telemetry.prefix_filter</c>: the longest prefix that matches a name decides. Prefixes match by character, so they need not end at a
+/// dot.
+/// </summary>
 public sealed class PrefixFilter
 {
     private readonly (string Prefix, bool IsAllowed)[] _rules;
     private readonly bool _default;
 
-    /// <param name="isAllowedByDefault">What happens to names that no rule speaks of.</param>
+    /// <param name="isAllowedByDefault">Whether names that match no prefix are allowed.</param>
     public PrefixFilter(IEnumerable<string> allowed, IEnumerable<string> blocked, bool isAllowedByDefault)
     {
         _default = isAllowedByDefault;
 
-        // A prefix that is both allowed and blocked is blocked, as in Consul, which enters the blocked ones last.
+        // A prefix that is both allowed and blocked is blocked, as in Consul, which adds the blocked prefixes last.
         var rules = new Dictionary<string, bool>(StringComparer.Ordinal);
         foreach (string prefix in allowed)
         {

@@ -1,10 +1,10 @@
 namespace K8sConsul.Metrics;
 
 /// <summary>
-/// Quantiles of the last ten seconds. Values fall into bins of a sixteenth of a power of two, so that a quantile is off by at
-/// most 6 %; each bin remembers a value that was in it, so that few observations are told exactly.
+/// Quantiles of the last ten seconds. Each power of two is divided into 16 bins, so a quantile is off by at most 6 %. Each bin remembers
+/// one of its values, so the result is exact when there are few observations.
 /// </summary>
-/// <remarks>The window moves in steps of two seconds, as that of Prometheus' Go client with its defaults.</remarks>
+/// <remarks>The window moves in steps of two seconds, like that of Prometheus' Go client with its defaults.</remarks>
 internal sealed class QuantileWindow
 {
     public static readonly TimeSpan Step = TimeSpan.FromSeconds(2);
@@ -21,7 +21,7 @@ internal sealed class QuantileWindow
 
     private const int MantissaBits = 23;
 
-    // Made by the first observation: most endpoints and methods never see one.
+    // Allocated by the first observation, because most endpoints and methods never have one.
     private Bins? _bins;
     private readonly Queue<Bin[]> _past = new(StepCount);
     private int _isTouched;
@@ -47,7 +47,7 @@ internal sealed class QuantileWindow
         Volatile.Write(ref _isTouched, 1);
     }
 
-    /// <summary>Two seconds have passed: the oldest ones are forgotten.</summary>
+    /// <summary>Moves the window by one step, and drops the observations of the oldest step.</summary>
     public void Advance()
     {
         while (_past.Count >= StepCount - 1)
@@ -58,7 +58,9 @@ internal sealed class QuantileWindow
         _past.Enqueue(Interlocked.Exchange(ref _isTouched, 0) == 0 ? [] : Collect(reset: true));
     }
 
-    /// <summary>The smallest value that is not below the given part of all values; NaN when there are none.</summary>
+    /// <summary>
+    /// For each rank, the smallest value that is at least as large as that fraction of all values; NaN when there are no values.
+    /// </summary>
     public double[] Quantiles(ReadOnlySpan<double> ranks)
     {
         List<Bin> bins = [.. _past.SelectMany(step => step), .. Collect(reset: false)];
