@@ -13,8 +13,8 @@ using K8sConsul.Server.Rpc;
 namespace K8sConsul.Agent.Cluster;
 
 /// <summary>
-/// A client's way to the cluster: the first server of a list that gossip keeps; one that fails goes to the end. Each client
-/// begins with its own order, so that clients spread over the servers.
+/// Sends a client agent's requests to the servers that gossip knows. The first server in the list gets all requests, and a server that
+/// fails moves to the end. Each client starts with its own order, so that clients spread over the servers.
 /// </summary>
 internal sealed class RpcClusterApi : IClusterApi, IAgentPart
 {
@@ -51,10 +51,10 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
 
     public string Name => "connections to servers";
 
-    /// <summary>Servers that could be asked now.</summary>
+    /// <summary>The number of servers that requests can be sent to now.</summary>
     public int KnownServers => Servers().Count;
 
-    /// <summary>The calls that servers answer, as a client needs to know them.</summary>
+    /// <summary>The routes that servers handle, with what a client agent needs to know to forward requests to them.</summary>
     public static IEnumerable<ApiRoute> Routes(RuntimeConfig config) =>
         ClusterRoutes.ForClients(new ClusterLimits((long)config.Limits.KvValueBytesMax, (long)config.Limits.TxnRequestBytesMax));
 
@@ -74,7 +74,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
 
         while (true)
         {
-            // Without it servers would refuse the connection, and a write could be in doubt.
+            // Without a certificate the servers would refuse the connection, and the outcome of a write could be unknown.
             bool mustWait = _agent.Tls.AwaitsCertificate;
             IReadOnlyList<string> servers = mustWait ? [] : Servers();
             failure = mustWait ? "no server has given this agent a certificate yet (auto_encrypt)" : failure;
@@ -92,7 +92,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
                 }
                 catch (RpcException error)
                 {
-                    // The server may have done it: a write is not made twice.
+                    // The server may have executed the request, so it is not sent again.
                     _failures.Increment();
                     _order.MoveToEnd(server);
                     return ApiResponse.Text(500, $"rpc error making call: {error.Status.Detail}");
@@ -110,7 +110,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         }
     }
 
-    /// <summary>Counts a call against <c>limits.rpc_rate</c>.</summary>
+    /// <summary>Counts a request against <c>limits.rpc_rate</c>.</summary>
     /// <returns>False when the limit is exceeded.</returns>
     public bool TryStartCall()
     {
@@ -127,7 +127,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     /// <summary>The connection to one of <see cref="Servers"/>.</summary>
     public ChannelBase Channel(string server) => _pool.Channel(server);
 
-    /// <summary>Connections are made by the first call that needs them.</summary>
+    /// <summary>Does nothing: a connection is opened by the first request that needs it.</summary>
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StopAsync()
@@ -136,7 +136,10 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         return Task.CompletedTask;
     }
 
-    /// <summary>How long a server may take: a query that blocks is allowed its time and the sixteenth that servers add. Null for ever.</summary>
+    /// <summary>
+    /// How long a server may take to respond; null for no limit. A blocking query also gets <c>max_query_time</c> and the jitter of up to
+    /// one sixteenth that servers add.
+    /// </summary>
     private static TimeSpan? TimeoutFor(ApiRequest request, RuntimeConfig config)
     {
         TimeSpan timeout = config.Limits.RpcClientTimeout;
@@ -145,7 +148,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
             : timeout;
     }
 
-    /// <summary>The RPC addresses of those that live, in the order in which they are asked.</summary>
+    /// <summary>The RPC addresses of the live servers, in the order in which they are tried.</summary>
     public IReadOnlyList<string> Servers()
     {
         MemberList members = _lan.Members;

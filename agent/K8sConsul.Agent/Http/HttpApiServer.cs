@@ -21,8 +21,8 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.Agent.Http;
 
 /// <summary>
-/// The HTTP and HTTPS ports. A Kestrel without hosting, routing or dependency injection: one request is one
-/// <see cref="ApiRequest"/>, one <see cref="ApiResponse"/>.
+/// Serves the HTTP and HTTPS ports. It uses Kestrel without hosting, routing or dependency injection: each HTTP request becomes one
+/// <see cref="ApiRequest"/> and gets one <see cref="ApiResponse"/>.
 /// </summary>
 public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>, IAsyncDisposable
 {
@@ -31,7 +31,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
 
     private const int HeaderCountMax = 100_000;
 
-    /// <summary>Of HTTP/2, as in Go: each of a client's watches holds one.</summary>
+    /// <summary>The limit of HTTP/2 streams per connection, the same as Go's. Each watch of a client occupies one stream.</summary>
     private const int StreamsPerConnectionMax = 250;
 
     private readonly ApiRouter _router;
@@ -45,8 +45,8 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
     private readonly CancellationTokenSource _stopping = new();
     private KestrelServer? _kestrel;
 
-    /// <param name="router">All endpoints: the agent's own with their handlers, the cluster's for their methods and limits.</param>
-    /// <param name="source">The agent, as the origin of requests.</param>
+    /// <param name="router">All routes. The agent's own have handlers; the cluster's supply only their methods and limits.</param>
+    /// <param name="source">Returns this agent's identity, which requests carry as their origin.</param>
     internal HttpApiServer(
         HttpApiOptions options,
         ApiRouter router,
@@ -68,10 +68,10 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         _logger = loggers.CreateLogger("agent.http");
     }
 
-    /// <summary>Swapped by a reload; a request uses what it found when it began.</summary>
+    /// <summary>Replaced by a reload. A request keeps the options that were current when it began.</summary>
     public HttpApiOptions Options { get; set; }
 
-    /// <exception cref="IOException">An address is taken; the message is Go's.</exception>
+    /// <exception cref="IOException">An address is in use. The message is the same as Go's.</exception>
     public async Task StartAsync(IReadOnlyList<HttpEndpoint> listeners, CancellationToken cancellationToken)
     {
         var options = new KestrelServerOptions { AddServerHeader = false, AllowSynchronousIO = false };
@@ -81,7 +81,8 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         options.Limits.MaxRequestLineSize = 1024 * 1024;
         options.Limits.MaxRequestHeadersTotalSize = Options.HeaderBytesMax;
         options.Limits.MaxRequestBufferSize = Math.Max(2 * 1024 * 1024, 2L * Options.HeaderBytesMax);
-        // Go bounds their size and not their number, takes their bytes as they are, and a proxy's full URL for its path.
+        // Match Go: it limits the size of headers but not their number, accepts any bytes in them, and accepts a full URL (as sent to a
+        // proxy) in place of the path.
         options.Limits.MaxRequestHeaderCount = HeaderCountMax;
         options.RequestHeaderEncodingSelector = static _ => Encoding.Latin1;
         options.AllowHostHeaderOverride = true;
@@ -101,7 +102,8 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
                 }
                 else
                 {
-                    // HTTP/1 and HTTP/2 are the default. Said aloud, Kestrel warns that it does not know of the TLS.
+                    // HTTP/1 and HTTP/2 are the default. If they are set explicitly, Kestrel warns, because it does not know that the
+                    // middleware below provides TLS.
                     listen.Use(new SilentConnections(Options.HandshakeTimeout, _time).Guard);
                     listen.Use(PlainHttp.Refuse);
                     listen.Use(new TlsConnections(tls, Options.HandshakeTimeout, _time, _logger).Guard);
@@ -128,7 +130,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         }
         catch (IOException failure) when (failure.InnerException is AddressInUseException)
         {
-            // Kestrel names the address in its own words only.
+            // Kestrel reports the address only in the text of the message.
             HttpEndpoint taken = listeners.FirstOrDefault(l => failure.Message.Contains(l.EndPoint.ToString()!, StringComparison.Ordinal)) ?? listeners[0];
             throw new IOException(GoNetError.Listen(taken.Network, taken.EndPoint, SocketError.AddressAlreadyInUse), failure);
         }
@@ -162,12 +164,12 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         }
         catch (OperationCanceledException) when (IsGone(context) || deadlines is { HasExpired: true })
         {
-            // The client has gone, or we stop: there is nobody to answer.
+            // The client has disconnected, a deadline has passed or the agent is stopping, so no response is sent.
             context.Get<IHttpRequestLifetimeFeature>()?.Abort();
         }
         catch (Exception failure)
         {
-            // The loop's top: the request fails, the agent does not.
+            // The top-level handler: an unexpected exception fails this request, not the agent.
             LogFailed(context.GetRequiredFeature<IHttpRequestFeature>().Method, SafePath(context), failure);
             if (!response.HasStarted)
             {
@@ -185,7 +187,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
     {
         if (_kestrel is not null)
         {
-            // Blocking queries would hold the stop up for minutes.
+            // Cancel blocking queries, which would delay the shutdown for minutes.
             await _stopping.CancelAsync().ConfigureAwait(false);
             using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(1));
             await _kestrel.StopAsync(limit.Token).ConfigureAwait(false);
@@ -195,7 +197,9 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         _stopping.Dispose();
     }
 
-    /// <summary>Decides about one request in the order in which Consul does: path, block list, method, writers' networks, handler.</summary>
+    /// <summary>
+    /// Handles one request. The order is Consul's: path, blocked endpoints, method, networks that may write, and then the handler.
+    /// </summary>
     private async ValueTask HandleAsync(IFeatureCollection context, IHttpResponseFeature response)
     {
         HttpApiOptions options = Options;
@@ -210,7 +214,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         string? path = PercentCoding.Decode(rawPath, plusIsSpace: false);
         if (path is null)
         {
-            // Go's server cannot read the request line then, and closes the connection.
+            // Go's server treats this as a malformed request line, and closes the connection.
             using ApiResponse unread = ApiResponse.Text(400, "400 Bad Request").WithHeader("Connection", "close");
             await WriteAsync(context, response, unread, options, wrapped: false).ConfigureAwait(false);
             return;
@@ -301,7 +305,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             return ApiResponse.Text(400, refused);
         }
 
-        // Such keys can still be read and deleted.
+        // Only writes are refused: existing keys with such names can still be read and deleted.
         if (options.ValidatesKvKeys && route.Path == "/v1/kv/" && request.Method == "PUT" && argument.Trim() != argument)
         {
             return ApiResponse.Text(400, "Invalid key name: leading or trailing spaces are not allowed");
@@ -346,7 +350,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         }
         catch (IOException failure) when (body is null && failure is not ConnectionResetException && !aborted.IsCancellationRequested)
         {
-            // Kestrel's word for a chunk whose length does not fit.
+            // Kestrel throws an IOException when the length of a chunk overflows.
             return route.BodyUnreadable("http chunk length too large").WithHeader("Connection", "close");
         }
         finally
@@ -355,7 +359,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         }
     }
 
-    /// <summary>What Go's server refuses before any handler sees it, and Kestrel leaves to us.</summary>
+    /// <summary>Handles the requests that Go's server responds to before any handler runs, but that Kestrel passes on to us.</summary>
     private static ApiResponse? RefuseUnsupported(IHttpRequestFeature request, string rawPath)
     {
         if (rawPath == "*")
@@ -407,7 +411,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         bool isHttp2 = HttpProtocol.IsHttp2(context.GetRequiredFeature<IHttpRequestFeature>().Protocol);
         foreach ((string name, string value) in answer.Headers)
         {
-            // HTTP/2 has no such header; there the client ends its stream.
+            // HTTP/2 has no Connection header; there the client ends its stream.
             if (!isHttp2 || name != "Connection")
             {
                 response.Headers[name] = value;
@@ -437,7 +441,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             }
             catch (OperationCanceledException) when (answer.EndsWithAgent && !gone.IsCancellationRequested)
             {
-                // The agent stops.
+                // The agent is stopping, which is the normal end of this stream.
             }
 
             await body.CompleteAsync().ConfigureAwait(false);
@@ -508,7 +512,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
     private bool IsGone(IFeatureCollection context) =>
         _stopping.IsCancellationRequested || context.Get<IHttpRequestLifetimeFeature>() is { RequestAborted.IsCancellationRequested: true };
 
-    /// <summary>Without the query, which may hold a token.</summary>
+    /// <summary>The path for the log. It omits the query, which may contain a token.</summary>
     private static string SafePath(IFeatureCollection context) => LoggedUrl.Of(context.GetRequiredFeature<IHttpRequestFeature>().Path, "");
 
     [LoggerMessage(2001, LogLevel.Error, "Request error: method={Method} url={Path}")]
