@@ -16,13 +16,15 @@ namespace K8sConsul.Server.Authorization;
 public sealed class AclCache(
     Func<string, CancellationToken, ValueTask<ApiResponse>> ask, AclOptions options, TimeProvider time) : ITokenResolver
 {
-    /// <summary>Far more than there are tokens in use at one agent.</summary>
+    /// <summary>Far more than the number of tokens in use at one agent.</summary>
     internal const int EntriesMax = 16_384;
 
     /// <summary>Anybody can send unknown secrets, so long ones are not kept.</summary>
     private const int UnknownSecretLengthMax = 128;
 
-    /// <summary>Short, since the token may be created at any moment, and long enough to spare the servers a flood.</summary>
+    /// <summary>
+    /// Short, since the token may be created at any moment, but long enough to protect the servers from a flood of lookups.
+    /// </summary>
     private static readonly TimeSpan UnknownTtl = TimeSpan.FromSeconds(1);
 
     /// <summary>While the servers are down, an extended entry is used this long before the next attempt.</summary>
@@ -100,7 +102,7 @@ public sealed class AclCache(
                 200 => Store(secret, ResolvedToken.Read(GoJsonParser.Parse(response.Body.Span)), sent),
                 403 => Store(secret, token: null, sent),
 
-                // Any caller can exhaust a rate limit, so that must not bring the down policy into force.
+                // Any caller can exhaust a rate limit, so that must not activate the down policy.
                 429 => throw new ApiRefusedException(429, "RPC rate limit exceeded"),
                 _ => WhileDown(secret, Encoding.UTF8.GetString(response.Body.Span)),
             };
@@ -163,7 +165,10 @@ public sealed class AclCache(
         return set;
     }
 
-    /// <summary>Unknown secrets go first: a flood of them must not evict the tokens that an outage would need.</summary>
+    /// <summary>
+    /// Evicts entries when the cache is full, and drops unused policies. Unknown secrets are evicted first: a flood of them must not evict
+    /// the tokens that would be needed during an outage.
+    /// </summary>
     private void Trim()
     {
         if (_entries.Count >= EntriesMax)

@@ -9,9 +9,9 @@ namespace K8sConsul.Server.Authorization;
 /// Older agents read only <c>AccessorID</c> and <c>Rules</c>, and fail on a resource that they do not know. So rules for later resources
 /// travel in <c>LaterRules</c>, and <c>SetSizes</c> says how <c>Rules</c> splits into policies.
 /// </remarks>
-/// <param name="AccessorId">The token's.</param>
-/// <param name="RuleSets">Those that apply in the receiver's datacenter.</param>
-/// <param name="ExpiresIn">Relative, since clocks differ; null for never.</param>
+/// <param name="AccessorId">The token's accessor ID.</param>
+/// <param name="RuleSets">The rules that apply in the receiver's datacenter.</param>
+/// <param name="ExpiresIn">The time until the token expires; null for never. It is relative because clocks differ.</param>
 internal sealed record ResolvedToken(string AccessorId, IReadOnlyList<RuleSet> RuleSets, TimeSpan? ExpiresIn)
 {
     public static ResolvedToken Read(GoJsonValue body)

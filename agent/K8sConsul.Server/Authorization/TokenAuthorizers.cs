@@ -13,7 +13,7 @@ public sealed class TokenAuthorizers(AclOptions options, StateStore store, strin
 {
     private readonly TokenGrants _grants = new(datacenter);
 
-    /// <summary>The anonymous token before it is known: only the default policy.</summary>
+    /// <summary>Used for the anonymous token until that token is known. It applies only the default policy.</summary>
     private readonly Authorizer _default = new([], options.AllowsByDefault, TokenRecord.AnonymousAccessor);
 
     private volatile Cache _cache = new(default, []);
@@ -22,7 +22,9 @@ public sealed class TokenAuthorizers(AclOptions options, StateStore store, strin
 
     public bool IsEnabled => options.IsEnabled;
 
-    /// <summary>What the primary datacenter says about tokens that are not in the state here; null in the primary itself.</summary>
+    /// <summary>
+    /// Resolves and caches tokens that are not in this server's state, by asking the primary datacenter; null in the primary itself.
+    /// </summary>
     public AclCache? Primary { get; set; }
 
     /// <summary>Resolves a token without waiting for the primary datacenter.</summary>
@@ -77,7 +79,7 @@ public sealed class TokenAuthorizers(AclOptions options, StateStore store, strin
     public TimeSpan? ExpiresIn(string secret) =>
         store.Current.AclTokenBySecret(secret) is { } token ? token.ExpirationTime - time.GetUtcNow() : Primary?.ExpiresIn(secret);
 
-    /// <summary>Only the own datacenter knows the token: elsewhere its bearer is one without a token.</summary>
+    /// <summary>Whether the token is local to this datacenter. Requests to other datacenters are then forwarded without a token.</summary>
     public bool IsLocal(string secret) =>
         options.IsEnabled && secret.Length > 0 && store.Current.AclTokenBySecret(secret) is { Local: true };
 
@@ -133,7 +135,7 @@ public sealed class TokenAuthorizers(AclOptions options, StateStore store, strin
             return known;
         }
 
-        // The replica decides from now on. What the primary said earlier must not come back when the token is deleted.
+        // The replicated token is used from now on. The entry cached from the primary must not apply again when the token is deleted.
         Primary?.Forget(token.SecretId);
         return cache.Tokens.GetOrAdd(token, new Authorizer(_grants.Of(state, token, datacenter), options.AllowsByDefault, token.AccessorId));
     }

@@ -12,7 +12,9 @@ namespace K8sConsul.Server.Authorization;
 /// <param name="ownDatacenter">Roles are cached as compiled for this datacenter.</param>
 internal sealed class TokenGrants(string ownDatacenter)
 {
-    /// <summary>Policies and roles. Records are immutable, so an entry is valid for as long as its record lives.</summary>
+    /// <summary>
+    /// The compiled rules of policies and roles. Records are immutable, so an entry is valid as long as its record exists.
+    /// </summary>
     private readonly ConditionalWeakTable<AclRecord, RuleSet> _compiled = [];
 
     /// <summary>The token's roles, and the policies of both. Links to deleted records are skipped.</summary>
@@ -30,7 +32,7 @@ internal sealed class TokenGrants(string ownDatacenter)
     {
         (RoleRecord[] roles, PolicyRecord[] policies) = Linked(state, token);
 
-        // The rules of a legacy management token do not count: it may do everything.
+        // The rules of a legacy management token are ignored, because it may do everything.
         IReadOnlyList<AclRule> legacy = token.LegacyType == TokenRecord.ClientType
             ? Usable(RuleText.Read(token.LegacyRules, isLegacy: true), token.ToString())
             : [];

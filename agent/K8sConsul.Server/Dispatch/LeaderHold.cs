@@ -2,7 +2,7 @@ using K8sConsul.Server.Consensus;
 
 namespace K8sConsul.Server.Dispatch;
 
-/// <summary>One call's waiting for a leader: jittered, doubling, until <c>rpc_hold_timeout</c> has passed.</summary>
+/// <summary>Makes one request wait for a leader, with jittered exponential backoff, until <c>rpc_hold_timeout</c> has passed.</summary>
 internal sealed class LeaderHold(TimeSpan longest, TimeProvider time, Func<double> random)
 {
     /// <summary>Consul waits a sixteenth of <c>rpc_hold_timeout</c> before its first retry, then doubles.</summary>
@@ -16,7 +16,7 @@ internal sealed class LeaderHold(TimeSpan longest, TimeProvider time, Func<doubl
 
     /// <summary>Returns when it is worth trying again.</summary>
     /// <param name="changed">
-    /// Completes when the consensus has changed; taken before the attempt that failed, so that no change falls in between.
+    /// Completes when the Raft view changes. Get this task before the attempt that may fail, so that no change is missed.
     /// </param>
     public async ValueTask WaitAsync(Task changed, CancellationToken cancellationToken)
     {
@@ -33,8 +33,8 @@ internal sealed class LeaderHold(TimeSpan longest, TimeProvider time, Func<doubl
         }
         catch (TimeoutException)
         {
-            // The caller tries again anyway, a last time when the hold is over. Only what passed in vain makes the next wait longer,
-            // and none needs to be longer than the hold.
+            // The caller retries after a timeout too, for the last time when the hold is over. Only a wait that timed out makes the next
+            // one longer, and no wait needs to be longer than the hold.
             _next = _next < longest ? _next * 2 : longest;
         }
     }

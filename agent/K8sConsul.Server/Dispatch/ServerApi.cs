@@ -13,8 +13,8 @@ using K8sConsul.Server.Telemetry;
 namespace K8sConsul.Server.Dispatch;
 
 /// <summary>
-/// Answers cluster calls on a server: finds the route, makes sure that the own state is fresh enough or that the leader
-/// answers, and turns refusals into answers.
+/// Dispatches cluster requests on a server. It finds the route, waits until the local state is fresh enough or forwards the request to the
+/// leader, and turns refusals into responses.
 /// </summary>
 public sealed class ServerApi(
     RaftHost raft,
@@ -27,26 +27,26 @@ public sealed class ServerApi(
     RpcMetrics metrics)
     : IClusterApi, IConsistencyGate
 {
-    /// <summary>To the datacenter that the caller names, and from there to the one that manages access control.</summary>
+    /// <summary>One hop to the datacenter that the caller names, and one from there to the primary datacenter.</summary>
     private const int HopsMax = 2;
 
     private ApiRouter _router = new([]);
     private ApiRouter _agentRouter = new([]);
 
-    /// <summary>Of reads with <c>?peer=</c>, which another cluster answers.</summary>
+    /// <summary>The handler of reads with <c>?peer=</c>, whose data comes from a peered cluster.</summary>
     private ApiOperation? _peerRead;
 
     /// <summary>Applies rate limits: returns the response that rejects a request, or null.</summary>
     public Func<ApiRequest, ApiRoute, ApiResponse?>? Throttle { get; set; }
 
-    /// <summary>Given after construction, because endpoints need this gate.</summary>
+    /// <summary>Sets the routes. They cannot be passed to the constructor, because their handlers depend on this object.</summary>
     public void Use(ApiRouter router) => _router = router;
 
     /// <inheritdoc cref="_peerRead"/>
     public void UsePeers(ApiHandler read) =>
         _peerRead = new ApiOperation("GET", ApiScope.Server, Permission.AskedByHandler(AclAccess.Read, AclResource.Service), read);
 
-    /// <summary>Calls that any agent answers for itself. When another datacenter is to answer them, its server does.</summary>
+    /// <summary>Sets the routes that every agent handles itself. A server handles them for requests from another datacenter.</summary>
     public void UseAgent(ApiRouter router) => _agentRouter = router;
 
     public async ValueTask<ApiResponse> InvokeAsync(ApiRequest request, CancellationToken cancellationToken)
@@ -130,8 +130,8 @@ public sealed class ServerApi(
             ? EnterConsistentReadAsync(options, cancellationToken)
             : AwaitFreshnessAsync(options, cancellationToken);
 
-    /// <summary>For readers of the own state that are no API calls: waits as a default read does.</summary>
-    /// <returns>False when there is no leader, or no way to follow it.</returns>
+    /// <summary>Waits as a read in default mode does. It is for code that reads the local state outside an API request.</summary>
+    /// <returns>False when there is no leader, or this server cannot catch up with it.</returns>
     public async ValueTask<bool> TryBecomeFreshAsync(CancellationToken cancellationToken)
     {
         try
@@ -145,14 +145,20 @@ public sealed class ServerApi(
         }
     }
 
-    /// <summary>For calls that this server answers as an agent: a token that was made a moment ago may not have arrived here yet.</summary>
+    /// <summary>
+    /// Resolves the token of a request to this server's agent endpoints. If the token is unknown, it first catches up with the leader,
+    /// because a new token may not have been replicated yet.
+    /// </summary>
     /// <returns>Null when there is no such token.</returns>
     public async ValueTask<Authorizer?> FindAuthorizerAsync(string token, CancellationToken cancellationToken) =>
         authorizers.FindCurrent(token)
         ?? (token.Length > 0 && await TryBecomeFreshAsync(cancellationToken).ConfigureAwait(false) ? authorizers.FindCurrent(token) : null)
         ?? await authorizers.FindAtPrimaryAsync(token, cancellationToken).ConfigureAwait(false);
 
-    /// <summary>Where the call is answered the token is looked up, in a state that is as fresh as the answer must be.</summary>
+    /// <summary>
+    /// Resolves the token and runs the operation. The server that handles a request also resolves its token, so that the token is as fresh
+    /// as the data.
+    /// </summary>
     private ValueTask<ApiResponse> RunAsync(ApiRequest request, ApiOperation operation, CancellationToken cancellationToken)
     {
         if (authorizers.FindCurrent(request.Token) is not { } authorizer)
@@ -166,8 +172,8 @@ public sealed class ServerApi(
 
     private async ValueTask<ApiResponse> RunWithoutKnownTokenAsync(ApiRequest request, ApiOperation operation, CancellationToken cancellationToken)
     {
-        // What is open to everybody is open to who brings a token that has expired. Elsewhere a handler that sees to freshness itself may have
-        // been reached before the token was.
+        // An open route also accepts an unknown or expired token. On a route whose handler decides about freshness, nothing has waited for
+        // the leader yet, so the token may still be on its way to this server.
         request.Authorizer = (operation.Permission == Permission.Open ? authorizers.Find(string.Empty) : null)
             ?? (operation.Scope is ApiScope.Server or ApiScope.Agent
                 ? await FindAuthorizerAsync(request.Token, cancellationToken).ConfigureAwait(false)
@@ -176,12 +182,12 @@ public sealed class ServerApi(
         return await RevocationGuard.RunAsync(operation, request, authorizers, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>A follower with a full disk does not get any newer, and would wait in vain for what the leader has.</summary>
+    /// <summary>A follower with a full disk cannot catch up with the leader, so it forwards reads that need fresh data.</summary>
     private bool MustLeaderRead(ApiRequest request) =>
         raft.IsOutOfSpace && !raft.View.IsLeader && !request.Forwarded && ReadOptions.Parse(request).Consistency != Consistency.Stale;
 
 
-    /// <summary>What was read is older than the caller allows: the leader's word decides.</summary>
+    /// <summary>The data is older than <c>max_stale</c>, so repeat the read in default consistency mode.</summary>
     private async ValueTask<ApiResponse> ReadAgainAsync(
         ApiRequest request, ReadOptions reading, ApiOperation operation, ApiResponse tooOld, CancellationToken cancellationToken)
     {
@@ -211,7 +217,7 @@ public sealed class ServerApi(
             return ValueTask.CompletedTask;
         }
 
-        // The leader's word, protected by its lease, once it has applied what is committed.
+        // A leader that holds its lease can serve a default read as soon as it has applied the committed entries.
         return options.Consistency == Consistency.Default && raft.HoldsLease(out ulong committed)
             ? raft.WaitAppliedAsync(committed, cancellationToken)
             : AskForFreshnessAsync(options, cancellationToken);
@@ -244,7 +250,7 @@ public sealed class ServerApi(
             }
             catch (ConsensusException failure) when (failure.Failure is ConsensusFailure.NoLeader or ConsensusFailure.NotLeader)
             {
-                // An election is under way: wait for its end.
+                // An election is in progress: wait for its result.
             }
 
             await hold.WaitAsync(changed, cancellationToken).ConfigureAwait(false);
@@ -255,7 +261,7 @@ public sealed class ServerApi(
 
     private static ReadMeta NothingRead => new(0, KnownLeader: false, TimeSpan.Zero, Consistency: null);
 
-    /// <param name="route">The call's, where the route alone decides who answers it.</param>
+    /// <param name="route">The request's route, if the route alone requires the leader; otherwise null.</param>
     private async ValueTask<ApiResponse> AtLeaderAsync(ApiRequest request, ApiOperation operation, CancellationToken cancellationToken, ApiRoute? route)
     {
         LeaderHold hold = Hold();
@@ -285,11 +291,11 @@ public sealed class ServerApi(
             }
             catch (ConsensusException failure) when (failure.Failure is ConsensusFailure.NoLeader or ConsensusFailure.NotLeader)
             {
-                // Nothing was done; somebody else leads or will.
+                // Nothing was written. Another server is the leader, or will be, so retry.
             }
             catch (RpcException failure) when (MayAskAgain(request, failure))
             {
-                // The next leader is asked.
+                // Retry with the next leader.
             }
             catch (RpcException failure)
             {
@@ -308,8 +314,8 @@ public sealed class ServerApi(
     private const string NotLeaderDetail = "node is not the leader";
 
     /// <summary>
-    /// Whether another leader may be asked: the first has not seen the call, or the connection to it broke and the call only reads. A
-    /// write whose connection broke has an outcome that nobody knows, and a body that streams has been read from.
+    /// Whether the request may be sent to another leader: the first one never handled it, or the connection broke and the request is a
+    /// read. The outcome of a write whose connection broke is unknown, and a streamed body cannot be read twice.
     /// </summary>
     private static bool MayAskAgain(ApiRequest request, RpcException failure)
     {
@@ -317,17 +323,17 @@ public sealed class ServerApi(
         return request.BodyStream is null && (isBrokenRead || NeverReachedALeader(failure));
     }
 
-    /// <summary>It was not connected to, or it said that it does not lead.</summary>
+    /// <summary>Whether the connection could not be made, or the server responded that it is not the leader.</summary>
     private static bool NeverReachedALeader(RpcException failure) =>
         failure.StatusCode == StatusCode.FailedPrecondition || GrpcFailure.WasNotSent(failure);
 
-    /// <summary>Other calls do not know the parameter.</summary>
+    /// <summary>Only catalog and health reads support <c>?peer</c>. Other requests ignore it.</summary>
     private static bool IsForPeer(ApiRequest request) =>
         request.Query["peer"].Length > 0
         && request.Method == "GET"
         && (request.Path.StartsWith("/v1/catalog/", StringComparison.Ordinal) || request.Path.StartsWith("/v1/health/", StringComparison.Ordinal));
 
-    /// <returns>The other datacenter that has to answer, or null.</returns>
+    /// <returns>The other datacenter that must handle the request, or null for this one.</returns>
     private string? DatacenterOf(ApiRequest request, ApiRoute route)
     {
         // The datacenter that the caller named may have passed the request on to the primary, which must not send it back.
@@ -371,8 +377,8 @@ public sealed class ServerApi(
     private static bool TellsFailedReads(ApiRoute route, ApiScope scope) => scope == ApiScope.Read && route.TellsFailedReads;
 }
 
-/// <summary>What the dispatcher needs to know of its server.</summary>
-/// <param name="RpcAddressOf">The RPC address of a peer, by gossip or by the configuration; null when neither knows it.</param>
+/// <summary>The server settings that the dispatcher needs.</summary>
+/// <param name="RpcAddressOf">Gets a peer's RPC address from gossip or the Raft configuration; null when neither has it.</param>
 public sealed record ServerApiOptions(string Datacenter, TimeSpan RpcHoldTimeout, Func<ServerId, ConsensusView, string?> RpcAddressOf)
 {
     public bool HasPeering { get; init; } = true;

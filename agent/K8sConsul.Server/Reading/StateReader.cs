@@ -6,20 +6,20 @@ using K8sConsul.State.Watching;
 
 namespace K8sConsul.Server.Reading;
 
-/// <summary>A query's index and what it found.</summary>
+/// <summary>Reads from the state, and returns the result with its index.</summary>
 public delegate (ulong Index, T Found) StateQuery<T>(StateView state, WatchSet? watches);
 
-/// <summary>Makes the answer of what a query found.</summary>
+/// <summary>Creates the response from the result of a query.</summary>
 public delegate ApiResponse Rendering<T>(T found);
 
 /// <summary>
-/// Runs reads on the state, blocking where the caller asked for it: run on an immutable version, compare the index, wait
-/// for what the run depended on, run again.
+/// Runs reads on the state, including blocking queries. A blocking query runs on an immutable snapshot and compares the index. If the index
+/// is not newer, it waits for a change to the data that it read, and runs again.
 /// </summary>
 public sealed class StateReader(
     StateStore store, ReadLimits limits, TimeProvider time, Func<TimeSpan, TimeSpan> jitter, Func<ReadFreshness> freshness, RpcMetrics metrics)
 {
-    /// <summary>Consul spreads the ends of blocking queries over a sixteenth of their length.</summary>
+    /// <summary>Consul adds a jitter of up to one sixteenth to the wait time of a blocking query.</summary>
     private const int JitterFraction = 16;
 
     public StateSnapshot Current => store.Current;
@@ -30,8 +30,8 @@ public sealed class StateReader(
         ReadAsync(request, query, static _ => false, render, tellConsistency, cancellationToken);
 
     /// <param name="isAbsent">
-    /// Whether nothing was found. The index of what does not exist is that of a whole table, which other writes raise; a caller who
-    /// already waits for something absent is answered only when it exists, or when the time is over.
+    /// Whether the query found nothing. A missing record has the index of its whole table, which unrelated writes raise. So a caller that
+    /// is already waiting for a missing record gets a response only when the record exists or the wait times out.
     /// </param>
     /// <param name="tellConsistency">Whether this endpoint sends <c>X-Consul-Effective-Consistency</c>.</param>
     public async ValueTask<ApiResponse> ReadAsync<T>(
@@ -86,7 +86,7 @@ public sealed class StateReader(
             knownAbsent = absent;
             await WaitAsync(watches.Signalled, left, cancellationToken).ConfigureAwait(false);
 
-            // A restore may have taken the index back; the client must learn that, so an abandoned state ends the wait.
+            // A restore may have lowered the index. The client must learn that, so a restore ends the wait.
             if (store.IsAbandoned(state))
             {
                 return Answer(request, options, query, render, tellConsistency);
@@ -94,7 +94,10 @@ public sealed class StateReader(
         }
     }
 
-    /// <summary>Runs a query on what the caller may see. Where that is a part of the state itself, its changes are news as well.</summary>
+    /// <summary>
+    /// Runs a query on the data that the caller may see. If the caller's grants are stored in the state, as for a peered cluster, a change
+    /// to them also raises the index.
+    /// </summary>
     private static (ulong Index, T Found, StateView View) Look<T>(StateSnapshot state, ApiRequest request, StateQuery<T> query, WatchSet? watches)
     {
         ulong granted = 0;
@@ -116,7 +119,7 @@ public sealed class StateReader(
         }
         catch (TimeoutException)
         {
-            // The caller runs the query a last time and answers with what is there.
+            // The caller runs the query one last time and responds with the result.
         }
     }
 

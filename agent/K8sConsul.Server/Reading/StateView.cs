@@ -8,21 +8,21 @@ using K8sConsul.State.Watching;
 namespace K8sConsul.Server.Reading;
 
 /// <summary>
-/// One version of the state as the holder of a token sees it: lists leave out what the token may not read. For one answer, which
-/// <see cref="HasHidden"/> lets tell that there is more.
+/// One snapshot of the state, filtered by a token: results leave out what the token may not read. Use one instance per response, because
+/// <see cref="HasHidden"/> records whether anything was left out.
 /// </summary>
 public sealed class StateView(StateSnapshot state, Authorizer authorizer)
 {
     private readonly bool _seesNodes = authorizer.MayAll(AclAccess.Read, AclResource.Node);
     private readonly bool _seesServices = authorizer.MayAll(AclAccess.Read, AclResource.Service);
 
-    /// <summary>Something was left out of what was read so far.</summary>
+    /// <summary>Whether ACLs have removed anything from the results so far.</summary>
     public bool HasHidden { get; private set; }
 
-    /// <summary>Everything, for what a reader needs to know and does not tell, such as distances between nodes.</summary>
+    /// <summary>The unfiltered state, for data that a handler needs but does not return, such as the distances between nodes.</summary>
     public StateSnapshot Whole => state;
 
-    /// <summary>The route has asked whether this key may be read.</summary>
+    /// <summary>Does not filter, because the route has already checked the permission for this key.</summary>
     public (ulong Index, KvRecord? Entry) KvGet(string key, WatchSet? watches) => state.KvGet(key, watches);
 
     public (ulong Index, RadixRange<KvRecord> Entries) KvList(string prefix, WatchSet? watches)
@@ -55,7 +55,10 @@ public sealed class StateView(StateSnapshot state, Authorizer authorizer)
             : (index, Hidden<NodeRecord>(), default);
     }
 
-    /// <summary>All instances whose service may be seen, on whatever node: their names are told, and not where they are.</summary>
+    /// <summary>
+    /// All instances of the services that the token may read. Nodes are not checked, because the response has the names of the services and
+    /// not their locations.
+    /// </summary>
     public (ulong Index, RadixRange<ServiceRecord> Services) ServiceList(WatchSet? watches) => Names(state.ServiceList(watches));
 
     /// <inheritdoc cref="ServiceList"/>
@@ -101,7 +104,10 @@ public sealed class StateView(StateSnapshot state, Authorizer authorizer)
         return (index, Only(queries, authorizer.May(AclAccess.Write, AclResource.Acl), q => Sees(authorizer, q)));
     }
 
-    /// <summary>Those without a name are known to who has their ID, and shown to nobody else but who manages access control.</summary>
+    /// <summary>
+    /// Whether the token may see the query in a list. Only tokens with <c>acl:write</c> see unnamed queries, because anyone who knows the
+    /// ID of such a query can use it.
+    /// </summary>
     public static bool Sees(Authorizer authorizer, PreparedQueryRecord query) =>
         authorizer.May(AclAccess.Write, AclResource.Acl) || (query.HasRules && authorizer.May(AclAccess.Read, AclResource.Query, query.Name));
 
@@ -112,7 +118,7 @@ public sealed class StateView(StateSnapshot state, Authorizer authorizer)
 
     public bool SeesNode(string name) => _seesNodes || authorizer.May(AclAccess.Read, AclResource.Node, name);
 
-    /// <summary>Checks of nodes have no service, and are seen by who sees the node.</summary>
+    /// <summary>The empty name is always allowed: node checks have no service, and anyone who may read the node may read them.</summary>
     public bool SeesService(string name) => _seesServices || name.Length == 0 || authorizer.May(AclAccess.Read, AclResource.Service, name);
 
     private bool Sees(SessionRecord session) => authorizer.May(AclAccess.Read, AclResource.Session, session.Node);
