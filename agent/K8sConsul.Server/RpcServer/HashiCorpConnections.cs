@@ -39,7 +39,7 @@ internal sealed partial class HashiCorpConnections(IRpcTls? tls, TimeProvider ti
 
     public ConnectionDelegate Guard(ConnectionDelegate next) => async connection =>
     {
-        // Our own connections begin with HTTP/2's preface or with a TLS record, both of which are above the selectors.
+        // Our own connections begin with HTTP/2's preface or a TLS record. Both first bytes are above HashiCorp's protocol selectors.
         bool hasSelector = await FirstByte.PeekAsync(connection, connection.ConnectionClosed).ConfigureAwait(false)
             <= HashiCorpRpc.AnonymousTls;
         await (hasSelector ? RejectAsync(connection) : next(connection)).ConfigureAwait(false);

@@ -34,7 +34,7 @@ internal sealed partial class RpcAuthorization(RpcHostOptions options, ILogger<R
         [Internal + "Report"] = RpcCaller.LocalServer,
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
-    /// <summary>Runs after routing. A path without a method goes on, and gets the status Unimplemented.</summary>
+    /// <summary>Runs after routing. A path that matches no gRPC method is passed on, and gets the status Unimplemented.</summary>
     public Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
         if (context.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method.FullName is not { } method
@@ -50,7 +50,7 @@ internal sealed partial class RpcAuthorization(RpcHostOptions options, ILogger<R
         return Task.CompletedTask;
     }
 
-    /// <param name="method">Its full name.</param>
+    /// <param name="method">The full name of the gRPC method.</param>
     /// <param name="certificate">Verified by the TLS handshake; null when the caller has shown none.</param>
     /// <returns>Null when the call is allowed.</returns>
     public string? FindRefusal(string method, X509Certificate2? certificate)

@@ -58,7 +58,7 @@ public sealed partial class RpcEndpoints(RaftHost raft, RoleHistory history, Ser
         context.RequestHeaders.GetValue(InternalService.PeerIdKey)
         ?? throw new RpcException(new Status(StatusCode.InvalidArgument, "a raft stream must name its peer")));
 
-    /// <summary>Whoever speaks for another peer than it named is cut off.</summary>
+    /// <summary>Passes a message to Raft. The stream is closed if the sender is not the peer that the stream named.</summary>
     private void Deliver(ServerId peer, ReadOnlyMemory<byte> bytes)
     {
         if (!RaftMessageCodec.TryDecode(bytes, out RaftMessage? message, out string? problem))
@@ -112,7 +112,7 @@ public sealed partial class RpcEndpoints(RaftHost raft, RoleHistory history, Ser
         }
         catch
         {
-            // The caller is gone: the writer must not wait for a reader, and its own end is only a consequence.
+            // The caller has disconnected. Complete the reader so that the writer does not block, and ignore the writer's resulting error.
             await pipe.Reader.CompleteAsync().ConfigureAwait(false);
             await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
@@ -148,7 +148,7 @@ public sealed partial class RpcEndpoints(RaftHost raft, RoleHistory history, Ser
     {
         metrics.Request.Increment();
 
-        // In this order: a log that is the first entry alone later was not more when the view was taken.
+        // Read the view before the log. If the log has only the bootstrap entry afterwards, it had no more when the view was read.
         RaftConfiguration configuration = raft.View.Configuration;
         var reply = new PeersReply();
         reply.Addresses.AddRange(configuration.Servers.Select(server => server.Address));

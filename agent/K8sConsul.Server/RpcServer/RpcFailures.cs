@@ -4,7 +4,10 @@ using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.RpcServer;
 
-/// <summary>Makes statuses of what handlers throw: callers show the text to their users, and ask another server when this one is stopping.</summary>
+/// <summary>
+/// Converts the exceptions of handlers to gRPC statuses. Callers show the text to their users, and try another server when this one is
+/// stopping.
+/// </summary>
 internal sealed partial class RpcFailures(CancellationToken stopping, ILogger<RpcFailures> logger) : Interceptor
 {
     public override async Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
@@ -45,7 +48,7 @@ internal sealed partial class RpcFailures(CancellationToken stopping, ILogger<Rp
 
         if (context.CancellationToken.IsCancellationRequested)
         {
-            // Nobody is left to be told; a handler's failure after that is only a consequence.
+            // The caller has cancelled. The handler's failure is only a consequence of that, so it is not logged.
             return new Status(StatusCode.Cancelled, "context canceled");
         }
 

@@ -20,8 +20,8 @@ using Microsoft.Extensions.Options;
 namespace K8sConsul.Server.RpcServer;
 
 /// <summary>
-/// The RPC port: Grpc.AspNetCore on a Kestrel without a host. The web framework's host would read settings of its own, and end with the process's
-/// signals, which are the agent's: a server that is told to stop first hands over its lead, over this port.
+/// The RPC port: Grpc.AspNetCore on Kestrel, without the ASP.NET Core host. That host would read its own settings and stop on process
+/// signals. The agent must handle signals itself, because a stopping server first transfers its leadership over this port.
 /// </summary>
 internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
 {
@@ -31,7 +31,7 @@ internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
     private readonly RequestDelegate _pipeline;
     private readonly KestrelServer _kestrel;
 
-    /// <summary>Kestrel waits for open calls when it stops; those that would never end are told by this token.</summary>
+    /// <summary>Cancels open calls at shutdown. Kestrel waits for them when it stops, and some would never end.</summary>
     private readonly CancellationTokenSource _stopping = new();
     private int _stopped;
 
@@ -80,7 +80,7 @@ internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
 
     private ListenOptions? Listening { get; set; }
 
-    /// <summary>Listens; calls are answered from when the task completes.</summary>
+    /// <summary>Starts listening. Calls are served once the task completes.</summary>
     /// <exception cref="TcpListenException">The address cannot be listened on.</exception>
     public static async Task<RpcHost> StartAsync(RpcHostOptions options, Internal.InternalBase service, ILoggerFactory loggers, CancellationToken stop)
     {
@@ -110,10 +110,10 @@ internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
 
     public void DisposeContext(HttpContext context, Exception? exception)
     {
-        // The features belong to Kestrel, and whatever a call needs is there for all calls.
+        // Nothing to dispose: the features belong to Kestrel, and all services are shared between calls.
     }
 
-    /// <summary>Takes no more calls, cancels the open ones and waits for them, at most <see cref="StopTimeout"/>.</summary>
+    /// <summary>Stops accepting calls, cancels the open ones, and waits for them for at most <see cref="StopTimeout"/>.</summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _stopped, 1) != 0)
@@ -163,7 +163,7 @@ internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
         kestrel.Limits.Http2.KeepAlivePingTimeout = TimeSpan.FromSeconds(10);
         kestrel.Limits.MaxConcurrentConnections = 4096;
 
-        // Kestrel's guards against slow and large HTTP requests do not fit streams, whose messages have their own bound.
+        // Kestrel's limits on slow and large HTTP requests do not suit streams, whose messages have their own size limit.
         kestrel.Limits.MaxRequestBodySize = null;
         kestrel.Limits.MinRequestBodyDataRate = null;
         kestrel.Limits.MinResponseDataRate = null;

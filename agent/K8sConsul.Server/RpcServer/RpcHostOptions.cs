@@ -11,25 +11,30 @@ internal sealed record RpcHostOptions
 {
     public required IPEndPoint EndPoint { get; init; }
 
-    /// <summary>A connection that says nothing for this long after it was accepted is closed. Default 5 s, as Consul's <c>rpc_handshake_timeout</c>.</summary>
+    /// <summary>
+    /// A new connection that sends nothing for this long is closed. The default is 5 s, like Consul's <c>rpc_handshake_timeout</c>.
+    /// </summary>
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Connections from one address; further ones are closed at once. Asked for at each connection. 0: no limit, the default.</summary>
+    /// <summary>
+    /// Returns the limit of connections from one address, and is called for each new connection. Connections above the limit are closed at
+    /// once. The default, 0, means no limit.
+    /// </summary>
     public Func<int> ConnectionsPerClientMax { get; init; } = static () => 0;
 
-    /// <summary>Null takes plain connections only.</summary>
+    /// <summary>When this is null, only plaintext connections are accepted.</summary>
     public IRpcTls? Tls { get; init; }
 
     /// <summary>Part of the name that the certificates of this server's peers must have.</summary>
     public string Datacenter { get; init; } = string.Empty;
 
-    /// <summary>Whether the servers signed a certificate for a client agent (<c>auto_encrypt</c>).</summary>
+    /// <summary>Whether a certificate is one that the servers signed for a client agent (<c>auto_encrypt</c>).</summary>
     public Predicate<X509Certificate2> IsAutoEncryptCertificate { get; init; } = static _ => false;
 
-    /// <summary>Null refuses subscriptions, as servers of earlier releases do.</summary>
+    /// <summary>When this is null, subscriptions are refused, as by servers of earlier releases.</summary>
     public SubscriptionService? Subscriptions { get; init; }
 
-    /// <summary>Stands between TLS and the calls.</summary>
+    /// <summary>Connection middleware that runs after the TLS handshake and before any call.</summary>
     public Func<ConnectionDelegate, ConnectionDelegate> Guard { get; init; } = static next => next;
 
     /// <summary>Called for each connection that is accepted, before anything is read from it.</summary>

@@ -6,10 +6,10 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.Server.RpcServer;
 
 /// <summary>
-/// The RPC port takes TLS and plain connections, so that a cluster can change from one to the other without an outage. The first byte tells them
-/// apart.
+/// Lets the RPC port accept both TLS and plaintext connections, so that a cluster can switch between them without an outage. The first byte
+/// tells them apart.
 /// </summary>
-/// <param name="timeout">For a TLS handshake; zero or less waits for ever.</param>
+/// <param name="timeout">The timeout of a TLS handshake; zero or less means no limit.</param>
 internal sealed partial class TlsOrPlain(IRpcTls tls, TimeSpan timeout, ILogger<TlsOrPlain> logger)
 {
     /// <summary>The record type of a TLS handshake. Plain HTTP/2 begins with the P of PRI.</summary>

@@ -8,7 +8,7 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Settings;
 
-/// <summary>What a server is told by its agent. Defaults are Consul's; names in brackets are its configuration keys.</summary>
+/// <summary>The settings that a server gets from its agent. Defaults are Consul's; names in brackets are its configuration keys.</summary>
 public sealed record ConsulServerOptions
 {
     public required string NodeName { get; init; }
@@ -20,10 +20,10 @@ public sealed record ConsulServerOptions
     /// <summary>Where the RPC port listens (<c>bind_addr</c>, <c>ports.server</c>).</summary>
     public required IPEndPoint RpcBind { get; init; }
 
-    /// <summary>What other servers reach that port at (<c>advertise_addr</c>).</summary>
+    /// <summary>The address at which other servers reach the RPC port (<c>advertise_addr</c>).</summary>
     public required IPEndPoint RpcAdvertise { get; init; }
 
-    /// <summary>Below it stand log and snapshots; null keeps everything in memory (<c>-dev</c>).</summary>
+    /// <summary>The directory for the Raft log and snapshots; null keeps everything in memory (<c>-dev</c>).</summary>
     public string? DataDirectory { get; init; }
 
     public required RaftHostOptions Raft { get; init; }
@@ -34,16 +34,18 @@ public sealed record ConsulServerOptions
     /// <summary>Servers to wait for before the first election; 0 waits to be added to a cluster.</summary>
     public int BootstrapExpect { get; init; }
 
-    /// <summary>How long calls wait for a leader (<c>performance.rpc_hold_timeout</c>).</summary>
+    /// <summary>How long requests wait for a leader (<c>performance.rpc_hold_timeout</c>).</summary>
     public TimeSpan RpcHoldTimeout { get; init; } = TimeSpan.FromSeconds(7);
 
-    /// <summary>How long a connection may wait before it speaks (<c>limits.rpc_handshake_timeout</c>).</summary>
+    /// <summary>How long a new connection may take to send its first bytes (<c>limits.rpc_handshake_timeout</c>).</summary>
     public TimeSpan RpcHandshakeTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Connections from one address, as of now (<c>limits.rpc_max_conns_per_client</c>); 0 is no limit.</summary>
+    /// <summary>
+    /// Returns the current limit of connections from one address (<c>limits.rpc_max_conns_per_client</c>); 0 is no limit.
+    /// </summary>
     public Func<int> RpcConnectionsPerClientMax { get; init; } = () => 100;
 
-    /// <summary>Null speaks plain.</summary>
+    /// <summary>When this is null, RPC does not use TLS.</summary>
     public IRpcTls? RpcTls { get; init; }
 
     /// <summary>Sign certificates for client agents (<c>auto_encrypt.allow_tls</c>); needs <see cref="RpcTls"/>.</summary>
@@ -55,10 +57,12 @@ public sealed record ConsulServerOptions
     /// <summary>Client agents may subscribe (<c>rpc.enable_streaming</c>).</summary>
     public bool EnableStreaming { get; init; } = true;
 
-    /// <summary>The entries to create where they are missing (<c>config_entries.bootstrap</c>). A reload gives another list.</summary>
+    /// <summary>
+    /// Returns the config entries to create if they are missing (<c>config_entries.bootstrap</c>). A reload can change them.
+    /// </summary>
     public Func<IReadOnlyList<ConfigEntry>> BootstrapEntries { get; init; } = static () => [];
 
-    /// <summary>Where other clusters reach the HTTP API of the servers, as of now; null where they do not.</summary>
+    /// <summary>Returns how other clusters currently reach the HTTP API of the servers, or null if they cannot.</summary>
     public Func<PublicApi?> PublicApi { get; init; } = static () => null;
 
     public TimeSpan DefaultQueryTime { get; init; } = TimeSpan.FromSeconds(300);
@@ -75,9 +79,11 @@ public sealed record ConsulServerOptions
 
     public MeshOptions Mesh { get; init; } = new();
 
-    /// <summary>How long gathered coordinates wait to be stored.</summary>
+    /// <summary>How long coordinate updates are batched before they are stored.</summary>
     public TimeSpan CoordinatePeriod { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>What the first leader of a cluster starts autopilot with (<c>autopilot</c>); later its API decides.</summary>
+    /// <summary>
+    /// The autopilot configuration that a cluster's first leader stores (<c>autopilot</c>). Later changes go through the API.
+    /// </summary>
     public AutopilotRecord Autopilot { get; init; } = new();
 }
