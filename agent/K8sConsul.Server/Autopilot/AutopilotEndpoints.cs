@@ -14,7 +14,7 @@ namespace K8sConsul.Server.Autopilot;
 /// <summary><c>/v1/operator/autopilot/…</c></summary>
 public sealed class AutopilotEndpoints(ICommandLog log, StateStore store, Func<ClusterHealth> health)
 {
-    /// <summary>Of a server that did not answer.</summary>
+    /// <summary>The <c>LastContact</c> that is shown for a server that did not respond.</summary>
     private static readonly GoDuration UnknownContact = new(-1);
 
     internal ValueTask<ApiResponse> ConfigurationAsync(ApiRequest request, CancellationToken cancellationToken)
@@ -50,7 +50,9 @@ public sealed class AutopilotEndpoints(ICommandLog log, StateStore store, Func<C
         return ApiResponse.Json(request, outcome.Result.Succeeded);
     }
 
-    /// <summary>429 with the same body when not all is well, as load balancers and scripts ask by status alone.</summary>
+    /// <summary>
+    /// An unhealthy cluster gets status 429 with the same body, because load balancers and scripts check only the status.
+    /// </summary>
     internal ValueTask<ApiResponse> HealthAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         _ = ReadOptions.Parse(request);
@@ -141,7 +143,7 @@ public sealed class AutopilotEndpoints(ICommandLog log, StateStore store, Func<C
         json.Name("FailureTolerance"u8);
         json.Number(cluster.FailureTolerance);
 
-        // Redundancy zones would make a difference; without them the two are one.
+        // The two tolerances differ only with redundancy zones, which we do not have.
         json.Name("OptimisticFailureTolerance"u8);
         json.Number(cluster.FailureTolerance);
         json.Name("Servers"u8);
@@ -197,11 +199,11 @@ public sealed class AutopilotEndpoints(ICommandLog log, StateStore store, Func<C
         json.Number(server.Stats?.LastEntry.Index.Value ?? 0);
     }
 
-    /// <summary>To the second; Go's zero time where there is none.</summary>
+    /// <summary>Rounds to the second. Null becomes Go's zero time.</summary>
     private static string TimeText(DateTimeOffset? time) =>
         (time?.AddMilliseconds(500).UtcDateTime ?? default).ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
-    /// <summary>A write replaces the whole: what the body leaves out becomes zero, and none of the defaults.</summary>
+    /// <summary>A write replaces the whole configuration: a field that the body omits becomes zero, not its default.</summary>
     private static AutopilotRecord Decode(ReadOnlySpan<byte> body)
     {
         var config = new AutopilotRecord
@@ -229,7 +231,7 @@ public sealed class AutopilotEndpoints(ICommandLog log, StateStore store, Func<C
         return config;
     }
 
-    /// <summary>Consul's <c>ReadableDuration</c>: a text, or anything else as the nanoseconds that Go makes of it.</summary>
+    /// <summary>Reads Consul's <c>ReadableDuration</c>: a duration string, or any other value parsed as a number of nanoseconds.</summary>
     private static GoDuration Duration(GoJsonValue value)
     {
         switch (value.Kind)

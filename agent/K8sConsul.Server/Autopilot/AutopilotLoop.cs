@@ -9,12 +9,12 @@ using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Autopilot;
 
-/// <summary>Asks servers for their stats; who does not answer in time is absent.</summary>
+/// <summary>Fetches the stats of servers. A server that does not respond in time is missing from the result.</summary>
 public delegate Task<IReadOnlyDictionary<ServerId, ServerStats>> ServerStatsSource(IReadOnlyList<ServerParts> servers, CancellationToken cancellationToken);
 
 /// <summary>
-/// The leader's look at its servers: every two seconds it gathers what <see cref="AutopilotRules"/> decide by, and does what
-/// they say.
+/// Runs autopilot on the leader. Every two seconds it collects the state of the servers, passes it to <see cref="AutopilotRules"/>, and
+/// carries out the decision.
 /// </summary>
 public sealed partial class AutopilotLoop(
     RaftHost raft,
@@ -27,7 +27,7 @@ public sealed partial class AutopilotLoop(
     ILogger<AutopilotLoop> logger,
     AutopilotMetrics metrics)
 {
-    /// <summary>Between two looks; a server has half of it to answer.</summary>
+    /// <summary>The interval between health checks. Servers must respond within half of it.</summary>
     public static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan CleanUpInterval = TimeSpan.FromSeconds(10);
@@ -35,10 +35,10 @@ public sealed partial class AutopilotLoop(
     private volatile ClusterHealth _health = ClusterHealth.Unknown;
     private int _serverAdded;
 
-    /// <summary>What the last look gave; unknown on servers that do not lead.</summary>
+    /// <summary>The result of the last health check; unknown on servers that are not the leader.</summary>
     public ClusterHealth Health => _health;
 
-    /// <summary>A new server is the moment to be rid of the one that it replaces.</summary>
+    /// <summary>Makes the next health check remove dead servers, because the new server may be replacing one.</summary>
     public void NoteServerAdded() => Volatile.Write(ref _serverAdded, 1);
 
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -96,7 +96,9 @@ public sealed partial class AutopilotLoop(
         };
     }
 
-    /// <summary>The first leader's word, and again after the restore of an archive that has none.</summary>
+    /// <summary>
+    /// Stores the initial configuration. The first leader does this, and so does a leader after restoring a snapshot that has none.
+    /// </summary>
     private async Task<AutopilotRecord> CreateConfigAsync()
     {
         await raft.ApplyAsync(new AutopilotCommand(initial, IsConditional: false)).ConfigureAwait(false);
@@ -123,7 +125,9 @@ public sealed partial class AutopilotLoop(
         }
     }
 
-    /// <summary>One server that cannot be changed does not keep the others from it, unless leadership has ended.</summary>
+    /// <summary>
+    /// A refused change is only logged, so that the other servers are still changed. The loss of leadership still throws.
+    /// </summary>
     private async Task ChangeAsync(ConfigurationChangeKind kind, ServerId server, CancellationToken cancellationToken)
     {
         try

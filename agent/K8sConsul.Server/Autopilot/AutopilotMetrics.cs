@@ -2,7 +2,7 @@ using K8sConsul.Metrics;
 
 namespace K8sConsul.Server.Autopilot;
 
-/// <summary><c>autopilot.*</c>, told by the leader at each look.</summary>
+/// <summary>The <c>autopilot.*</c> gauges, which the leader sets after each health check.</summary>
 public sealed class AutopilotMetrics(MetricsRegistry registry)
 {
     private readonly Gauge _healthy = registry.Gauge("autopilot.healthy");

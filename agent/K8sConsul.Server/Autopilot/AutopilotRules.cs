@@ -6,10 +6,10 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Autopilot;
 
-/// <summary>Autopilot's rules, those of Consul 1.8: who is healthy, who gets a vote, who is taken out.</summary>
+/// <summary>The autopilot rules of Consul 1.8: which servers are healthy, which become voters, and which are removed.</summary>
 public static class AutopilotRules
 {
-    /// <param name="previous">What the last view of the same reign gave; <see cref="ClusterHealth.Unknown"/> at first.</param>
+    /// <param name="previous">The last result since this server became leader; <see cref="ClusterHealth.Unknown"/> at first.</param>
     public static AutopilotDecision Decide(AutopilotView view, ClusterHealth previous)
     {
         ClusterHealth health = Assess(view, previous);
@@ -44,13 +44,15 @@ public static class AutopilotRules
             stats,
             isHealthy,
 
-            // Who does not answer has no time at all to show.
+            // A server that did not respond has no StableSince time.
             stats is null ? null : isAsBefore ? before!.StableSince : view.Now,
             stats is null ? default : isAsBefore ? before!.StableAt : view.Elapsed,
             member is { NonVoter: false });
     }
 
-    /// <summary>Whether a server follows the leader, whose log ends with <paramref name="leaderEntry"/>, closely enough to count as healthy.</summary>
+    /// <summary>
+    /// Whether a server is close enough to the leader, whose log ends with <paramref name="leaderEntry"/>, to count as healthy.
+    /// </summary>
     public static bool IsCurrent(ServerStats stats, EntryId leaderEntry, AutopilotRecord config) =>
         stats.LastContact is { } contact
         && contact >= TimeSpan.Zero
@@ -67,8 +69,8 @@ public static class AutopilotRules
     ];
 
     /// <summary>
-    /// Failed non-voters go at once, since nothing hangs on them. All other dead servers go together or not at all: only while
-    /// they are a minority of the voters, so that those who stay held the quorum anyway.
+    /// Failed non-voters are removed at once, since the quorum does not depend on them. All other dead servers are removed together or not
+    /// at all, and only if they are a minority of the voters, so that the remaining servers already formed a quorum.
     /// </summary>
     private static AutopilotRemovals Removals(AutopilotView view)
     {
@@ -97,11 +99,11 @@ public static class AutopilotRules
             ? $"denied, because removing {dead}/{voters} servers would leave less then minimal allowed quorum of {minQuorum} servers"
             : dead > (voters - 1) / 2 ? $"denied, because removing the majority of servers {dead}/{voters} is not safe" : null;
 
-    /// <summary>A server that came back under another name leaves its old name behind as failed: it is not dead.</summary>
+    /// <summary>A server that rejoined under another name still appears as failed under its old name, but it is not dead.</summary>
     private static bool LivesElsewhere(AutopilotView view, ServerParts member) =>
         member.Id.Length > 0 && Known(view, new ServerId(member.Id)).First().Status == MemberStatus.Alive;
 
-    /// <summary>What gossip has of a server, the living first.</summary>
+    /// <summary>The gossip members with this server ID, live ones first.</summary>
     private static IEnumerable<ServerParts> Known(AutopilotView view, ServerId id) => view.Gossip
         .Where(member => string.Equals(member.Id, id.Value, StringComparison.Ordinal))
         .OrderBy(member => member.Status == MemberStatus.Alive ? 0 : 1);

@@ -5,37 +5,37 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Autopilot;
 
-/// <summary>All that autopilot decides by, at one moment on the leader.</summary>
+/// <summary>All inputs of one autopilot decision, as the leader sees them at one moment.</summary>
 public sealed record AutopilotView
 {
     public required RaftConfiguration Configuration { get; init; }
 
     public required ServerId Leader { get; init; }
 
-    /// <summary>The end of the leader's log when the others were asked for theirs.</summary>
+    /// <summary>The last entry of the leader's log at the time when the other servers were asked for their stats.</summary>
     public required EntryId LastEntry { get; init; }
 
     /// <summary>The servers of the datacenter that gossip knows, in any status.</summary>
     public required IReadOnlyList<ServerParts> Gossip { get; init; }
 
-    /// <summary>What the servers answered; who did not is absent.</summary>
+    /// <summary>The stats of the servers that responded.</summary>
     public required IReadOnlyDictionary<ServerId, ServerStats> Stats { get; init; }
 
     public required AutopilotRecord Config { get; init; }
 
-    /// <summary>For people to read.</summary>
+    /// <summary>The wall-clock time, used only for display.</summary>
     public required DateTimeOffset Now { get; init; }
 
-    /// <summary>Monotonic, since some moment that is the same for all views of one reign.</summary>
+    /// <summary>Monotonic time since this server started autopilot as the leader.</summary>
     public required TimeSpan Elapsed { get; init; }
 }
 
 /// <summary>A server's health. Consul's <c>ServerHealth</c>.</summary>
-/// <param name="Name">Empty when gossip does not know it.</param>
-/// <param name="Status">Null when gossip does not know it.</param>
-/// <param name="Stats">Null when it did not answer.</param>
-/// <param name="StableSince">When it became what it is, healthy or not; null before it first answered.</param>
-/// <param name="StableAt">The same on the clock of <see cref="AutopilotView.Elapsed"/>.</param>
+/// <param name="Name">Empty when gossip does not know the server.</param>
+/// <param name="Status">Null when gossip does not know the server.</param>
+/// <param name="Stats">Null when the server did not respond.</param>
+/// <param name="StableSince">When the server last became healthy or unhealthy; null while it does not respond.</param>
+/// <param name="StableAt">The same moment on the clock of <see cref="AutopilotView.Elapsed"/>.</param>
 /// <param name="WantsVote">False for read replicas.</param>
 public sealed record ServerHealth(
     ServerId Id,
@@ -52,22 +52,22 @@ public sealed record ServerHealth(
     bool WantsVote);
 
 /// <summary>The health of the servers in Raft's configuration, in its order.</summary>
-/// <param name="FailureTolerance">How many healthy voters can be lost with a quorum left.</param>
+/// <param name="FailureTolerance">How many healthy voters can fail without losing the quorum.</param>
 public sealed record ClusterHealth(bool IsHealthy, int FailureTolerance, IReadOnlyList<ServerHealth> Servers)
 {
-    /// <summary>Before the first look.</summary>
+    /// <summary>The health before the first check.</summary>
     public static readonly ClusterHealth Unknown = new(IsHealthy: false, 0, []);
 }
 
-/// <summary>Who is to be taken out of the cluster.</summary>
-/// <param name="ForceLeaves">Names of failed members: gossip is told that they left, whereupon they leave Raft too.</param>
-/// <param name="Peers">Peers that gossip does not know.</param>
-/// <param name="Denied">Why dead servers stay, or null.</param>
+/// <summary>The servers to remove from the cluster.</summary>
+/// <param name="ForceLeaves">The names of failed members. Gossip marks them as left, which then removes them from Raft too.</param>
+/// <param name="Peers">Raft peers that gossip does not know.</param>
+/// <param name="Denied">The reason why dead servers cannot be removed, or null.</param>
 public sealed record AutopilotRemovals(IReadOnlyList<string> ForceLeaves, IReadOnlyList<ServerId> Peers, string? Denied)
 {
     public static readonly AutopilotRemovals None = new([], [], Denied: null);
 }
 
-/// <summary>What autopilot makes of a view.</summary>
-/// <param name="Promotions">Non-voters that get their vote.</param>
+/// <summary>What autopilot decides for one view.</summary>
+/// <param name="Promotions">The non-voters to promote to voters.</param>
 public sealed record AutopilotDecision(ClusterHealth Health, IReadOnlyList<ServerHealth> Promotions, AutopilotRemovals Removals);

@@ -2,15 +2,15 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Datacenters;
 
-/// <summary>The servers of a datacenter with their places in the WAN pool.</summary>
+/// <summary>The servers of a datacenter with their network coordinates in the WAN pool.</summary>
 public sealed record DatacenterMap(string Datacenter, IReadOnlyList<CoordinateRecord> Coordinates);
 
 /// <summary>What is known about all datacenters.</summary>
 public interface IDatacenters
 {
-    /// <summary>The own one, then the others from near to far.</summary>
+    /// <summary>This datacenter first, then the others from nearest to farthest.</summary>
     IReadOnlyList<string> Names { get; }
 
-    /// <summary>In the order of their names; empty without a WAN pool.</summary>
+    /// <summary>Sorted by the name of the datacenter; empty without a WAN pool.</summary>
     IReadOnlyList<DatacenterMap> Maps { get; }
 }

@@ -12,10 +12,10 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.Server.Leader;
 
 /// <summary>
-/// Forms a new cluster once as many servers as expected have found each other by gossip. Every server does so for itself
-/// with the same list, which is safe; none does so when any of them belongs to a cluster already. Who comes late, when others
-/// have written the list and no leader was ever elected, writes theirs: until a majority has it, the election waits for the votes of all
-/// servers (see VoteRule in K8sConsul.Raft).
+/// Forms a new cluster once the expected number of servers have found each other by gossip. Each server writes the initial Raft
+/// configuration itself, which is safe because all write the same list. No server does so if any of them already belongs to a cluster. A
+/// server that arrives after others have written the list, but before any leader was elected, copies their list. Until a majority has the
+/// list, an election needs the votes of all servers (see VoteRule in K8sConsul.Raft).
 /// </summary>
 public sealed partial class Bootstrapper(
     ConsulServerOptions options, RaftHost raft, RpcPool pool, Func<MemberList> members, TimeProvider time, ILogger<Bootstrapper> logger) : IAsyncDisposable
@@ -26,7 +26,7 @@ public sealed partial class Bootstrapper(
 
     private readonly CancellationTokenSource _stopping = new();
 
-    /// <summary>One look covers all changes before it.</summary>
+    /// <summary>Holds at most one signal, because one attempt covers all earlier changes.</summary>
     private readonly Channel<bool> _changed = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
     private Task _running = Task.CompletedTask;
     private long _told;
@@ -35,10 +35,10 @@ public sealed partial class Bootstrapper(
     /// <summary>There is nothing left to do: a cluster was formed or found, or the server stops.</summary>
     internal bool HasEnded => _running.IsCompleted;
 
-    /// <summary>All changes so far were looked at.</summary>
+    /// <summary>Whether all changes so far have been processed.</summary>
     internal bool IsIdle => Volatile.Read(ref _looked) == Volatile.Read(ref _told);
 
-    /// <summary>A cluster of this server alone.</summary>
+    /// <summary>The Raft configuration of a cluster that consists only of this server.</summary>
     public RaftConfiguration Alone() => new([new RaftServer(options.Raft.Self, options.RpcAdvertise.ToString())]);
 
     public void Start()
@@ -49,7 +49,7 @@ public sealed partial class Bootstrapper(
         }
     }
 
-    /// <summary>A member of the pool changed: perhaps all are here now.</summary>
+    /// <summary>Signals that a gossip member has changed, so all expected servers may now be present.</summary>
     public void Notify()
     {
         Interlocked.Increment(ref _told);
@@ -82,11 +82,11 @@ public sealed partial class Bootstrapper(
         }
         catch (OperationCanceledException)
         {
-            // Stopping was asked for.
+            // The server is stopping.
         }
         catch (ConsensusException)
         {
-            // The Raft loop has ended; its own task carries the reason.
+            // The Raft loop has ended, and its own task reports the reason.
         }
     }
 
@@ -137,7 +137,7 @@ public sealed partial class Bootstrapper(
             PeersReply? peers = await AskAsync(server, cancellationToken).ConfigureAwait(false);
             if (peers is null)
             {
-                // It may belong to a cluster, so nothing is safe but to ask again.
+                // The unreachable server may already belong to a cluster, so the only safe choice is to ask again.
                 Notify();
                 return false;
             }
@@ -156,7 +156,8 @@ public sealed partial class Bootstrapper(
             forming ??= theirs;
         }
 
-        // All must write the same list, whichever read replicas each has seen so far. The leader adds those.
+        // All servers must write the same list, but each may have seen different read replicas. So the list has only voters, and the leader
+        // adds the replicas later.
         RaftConfiguration configuration = forming ?? new RaftConfiguration(servers
             .Where(server => !server.NonVoter)
             .Select(server => new RaftServer(new ServerId(server.Id), server.RpcAddress.ToString())));
@@ -165,7 +166,7 @@ public sealed partial class Bootstrapper(
         return true;
     }
 
-    /// <returns>Null when the server cannot be asked.</returns>
+    /// <returns>Null when the server cannot be reached.</returns>
     private async Task<PeersReply?> AskAsync(ServerParts server, CancellationToken cancellationToken)
     {
         for (int attempt = 0; attempt < PeerAttemptsMax; attempt++)

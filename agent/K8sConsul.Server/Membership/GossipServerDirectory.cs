@@ -2,7 +2,7 @@ using K8sConsul.Gossip;
 
 namespace K8sConsul.Server.Membership;
 
-/// <summary>The servers of the own datacenter, by what the LAN pool says.</summary>
+/// <summary>The servers of this datacenter, according to the LAN pool.</summary>
 public sealed class GossipServerDirectory(Func<MemberList> members, string datacenter) : IServerDirectory
 {
     private volatile View _view = new(MemberList.Empty, []);
@@ -24,10 +24,10 @@ public sealed class GossipServerDirectory(Func<MemberList> members, string datac
         }
     }
 
-    /// <summary>The same as gossip has them.</summary>
+    /// <summary>The same servers, with all the details that gossip has.</summary>
     public IReadOnlyList<ServerParts> Members => [.. Parts(members())];
 
-    /// <summary>A server that came back under another name is there twice for a while: then the one that lives.</summary>
+    /// <summary>A server that rejoined under another name is listed twice for a while. The live entry is then returned.</summary>
     public ServerInfo? FindById(string id)
     {
         ServerInfo? found = null;

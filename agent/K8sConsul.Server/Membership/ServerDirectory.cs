@@ -1,6 +1,6 @@
 namespace K8sConsul.Server.Membership;
 
-/// <summary>A server of the own datacenter as gossip knows it.</summary>
+/// <summary>A server of this datacenter, as gossip knows it.</summary>
 /// <param name="Id">Node ID, which is also its name in the Raft configuration.</param>
 /// <param name="RpcAddress">host:port of the server RPC port.</param>
 public sealed record ServerInfo(string Id, string Name, string RpcAddress, bool IsAlive);

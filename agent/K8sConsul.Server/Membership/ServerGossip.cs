@@ -2,14 +2,14 @@ using K8sConsul.Gossip;
 
 namespace K8sConsul.Server.Membership;
 
-/// <summary>What a server asks of the agent's gossip pools.</summary>
+/// <summary>What a server needs from the agent's gossip pools.</summary>
 /// <param name="Lan">The LAN pool as it is now.</param>
 /// <param name="Suspects">By name, the members of the LAN pool that are suspected to have failed, and since when.</param>
 /// <param name="NextMembersAsync">Completes when <paramref name="Lan"/> or <paramref name="Suspects"/> change next.</param>
 /// <param name="Wan">The WAN pool as it is now; empty without one.</param>
 /// <param name="AnnounceLeadershipAsync">Tells the LAN pool that this server was elected.</param>
 /// <param name="ForceLeaveAsync">Tells all pools that the failed member of this name, without its datacenter, has left.</param>
-/// <param name="IsForeignAsync">Whether a server runs HashiCorp's Consul; null if none can.</param>
+/// <param name="IsForeignAsync">Whether a server runs HashiCorp's Consul; null if no server can be one.</param>
 public sealed record ServerGossip(
     Func<MemberList> Lan,
     Func<IReadOnlyDictionary<string, DateTimeOffset>> Suspects,

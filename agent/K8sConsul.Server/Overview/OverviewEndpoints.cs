@@ -13,19 +13,21 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Server.Overview;
 
 /// <summary>
-/// <c>/v1/operator/cluster</c>, which Consul does not have: the servers, the LAN pool and the last elections. It needs no leader, because
-/// that is when people look.
+/// <c>/v1/operator/cluster</c>, which Consul does not have: the servers, the LAN pool and the last elections. It works without a leader,
+/// because that is when operators need it most.
 /// </summary>
 public sealed class OverviewEndpoints(
     RaftHost raft, StateStore store, GossipServerDirectory directory, ServerGossip gossip, ReportFetcher reports, OperatorNotes notes, ReadLimits limits, TimeProvider time)
 {
-    /// <summary>Other servers are asked again after this time, because their changes are not told here.</summary>
+    /// <summary>How often a blocking query polls the other servers, which do not notify this one of their changes.</summary>
     private static readonly TimeSpan _refreshInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Changes come in groups. One answer tells a group.</summary>
+    /// <summary>Changes come in bursts. This delay lets one response report a whole burst.</summary>
     private static readonly TimeSpan _groupTime = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The index stands for what the answer says, whichever server made it: a caller waits while it is the same.</summary>
+    /// <summary>
+    /// The index is a hash of the content, so it does not depend on which server responds. A blocking query waits until the hash changes.
+    /// </summary>
     internal async ValueTask<ApiResponse> ReadAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         ReadOptions options = ReadOptions.Parse(request);
@@ -71,7 +73,7 @@ public sealed class OverviewEndpoints(
         };
     }
 
-    /// <summary>FNV-1a, in the 53 bits that a number of JavaScript holds.</summary>
+    /// <summary>An FNV-1a hash, cut to the 53 bits that a JavaScript number holds exactly.</summary>
     private static ulong IndexOf(ClusterOverview overview)
     {
         var settled = new ArrayBufferWriter<byte>();

@@ -14,7 +14,9 @@ public sealed class OperatorEndpoints(RaftHost raft, IServerDirectory directory,
     /// <summary>Autopilot's last view of the servers. Only the leader has one; elsewhere each <c>LastIndex</c> is 0.</summary>
     public Func<ClusterHealth> Health { get; init; } = static () => ClusterHealth.Unknown;
 
-    /// <summary>With <c>?stale</c> as this server has it in its log, which is all that an operator has while there is no leader.</summary>
+    /// <summary>
+    /// With <c>?stale</c>, returns the Raft configuration in this server's log. That is the only one available while there is no leader.
+    /// </summary>
     internal ValueTask<ApiResponse> ConfigurationAsync(ApiRequest request, CancellationToken cancellationToken) =>
         ReadOptions.Parse(request).Consistency == Consistency.Stale
             ? DescribeAsync(request, cancellationToken)

@@ -6,7 +6,7 @@ using K8sConsul.Server.Membership;
 
 namespace K8sConsul.Server.RaftPeers;
 
-/// <summary><c>/v1/status/…</c>: from the answering server's own view, whether or not there is a leader.</summary>
+/// <summary><c>/v1/status/…</c>. A server responds from its own view, whether or not there is a leader.</summary>
 public sealed class StatusEndpoints(RaftHost raft, IServerDirectory directory)
 {
     internal ValueTask<ApiResponse> LeaderAsync(ApiRequest request, CancellationToken cancellationToken)
@@ -24,7 +24,7 @@ public sealed class StatusEndpoints(RaftHost raft, IServerDirectory directory)
         return ValueTask.FromResult(ApiResponse.Json(request, json => RecordJson.WriteTexts(json, peers)));
     }
 
-    /// <summary>Gossip knows a server's newest address; the configuration the one it was added with.</summary>
+    /// <summary>The address in the Raft configuration or, for a server that is not in it, the address that gossip knows.</summary>
     private string Address(ConsensusView view, ServerId id) =>
         view.Configuration.Find(id)?.Address ?? directory.FindById(id.Value!)?.RpcAddress ?? string.Empty;
 }

@@ -12,8 +12,8 @@ using ApiRequest = K8sConsul.Api.ApiRequest;
 namespace K8sConsul.Server.Usage;
 
 /// <summary><c>/v1/operator/usage</c>: how many nodes, services and instances are registered.</summary>
-/// <param name="cluster">Asks the other datacenters.</param>
-/// <param name="datacenter">The own one.</param>
+/// <param name="cluster">Sends the requests to other datacenters.</param>
+/// <param name="datacenter">The name of this datacenter.</param>
 public sealed class UsageEndpoints(StateReader reader, IClusterApi cluster, IDatacenters datacenters, string datacenter)
 {
     private const string Path = "/v1/operator/usage";
@@ -21,7 +21,9 @@ public sealed class UsageEndpoints(StateReader reader, IClusterApi cluster, IDat
 
     private static readonly string[] _meshKinds = ["api-gateway", "connect-proxy", "ingress-gateway", "mesh-gateway", "terminating-gateway"];
 
-    /// <summary>A caller with an index waits for the own datacenter. With <c>?global</c> the others are asked after that.</summary>
+    /// <summary>
+    /// A blocking query waits only for changes in this datacenter. With <c>?global</c>, the others are queried afterwards.
+    /// </summary>
     internal async ValueTask<ApiResponse> ReadAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         var usage = new SortedDictionary<string, ServiceUsage>(StringComparer.Ordinal);
@@ -75,7 +77,7 @@ public sealed class UsageEndpoints(StateReader reader, IClusterApi cluster, IDat
         return usage;
     }
 
-    /// <exception cref="ApiRefusedException">The datacenter cannot be asked: a sum without it would be wrong.</exception>
+    /// <exception cref="ApiRefusedException">The datacenter's usage is unavailable, and a total without it would be wrong.</exception>
     private async Task<ServiceUsage> AskAsync(string name, ApiRequest request, CancellationToken cancellationToken)
     {
         var question = new ApiRequest
@@ -123,7 +125,7 @@ public sealed class UsageEndpoints(StateReader reader, IClusterApi cluster, IDat
         json.Name("ConsistencyLevel"u8);
         json.String(meta.Consistency ?? string.Empty);
 
-        // Consul has these in all answers of its servers; nothing here makes them differ.
+        // Consul's servers include these fields in every response. NotModified and Backend are constant here.
         json.Name("NotModified"u8);
         json.Bool(value: false);
         json.Name("Backend"u8);
