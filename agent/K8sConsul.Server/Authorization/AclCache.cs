@@ -12,9 +12,9 @@ namespace K8sConsul.Server.Authorization;
 /// <see cref="AclOptions.TokenTtl"/>, longer while no server responds (<see cref="AclOptions.DownPolicy"/>), and never after its token
 /// expires.
 /// </summary>
-/// <param name="ask">Asks a server what the token with this secret grants.</param>
+/// <param name="fetch">Asks a server what the token with this secret grants.</param>
 public sealed class AclCache(
-    Func<string, CancellationToken, ValueTask<ApiResponse>> ask, AclOptions options, TimeProvider time) : ITokenResolver
+    Func<string, CancellationToken, ValueTask<ApiResponse>> fetch, AclOptions options, TimeProvider time) : ITokenResolver
 {
     /// <summary>Far more than the number of tokens in use at one agent.</summary>
     internal const int EntriesMax = 16_384;
@@ -96,7 +96,7 @@ public sealed class AclCache(
         using var timeout = new CancellationTokenSource(LookupTimeout, time);
         try
         {
-            using ApiResponse response = await ask(secret, timeout.Token).ConfigureAwait(false);
+            using ApiResponse response = await fetch(secret, timeout.Token).ConfigureAwait(false);
             return response.Status switch
             {
                 200 => Store(secret, ResolvedToken.Read(GoJsonParser.Parse(response.Body.Span)), sent),

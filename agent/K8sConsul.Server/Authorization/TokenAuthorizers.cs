@@ -101,7 +101,7 @@ public sealed class TokenAuthorizers(AclOptions options, StateStore store, strin
         StateSnapshot state = store.Current;
         if (FindToken(state, secret) is { } token)
         {
-            return AuthorityOf(state, token);
+            return AuthorizerOf(state, token);
         }
 
         // The configured management token works on each server that has it: while ACLs are being enabled, the leader may not have it yet.
@@ -122,7 +122,7 @@ public sealed class TokenAuthorizers(AclOptions options, StateStore store, strin
             : new ResolvedToken(token.AccessorId, _grants.Of(state, token, target), token.ExpirationTime - time.GetUtcNow());
     }
 
-    private Authorizer AuthorityOf(StateSnapshot state, TokenRecord token)
+    private Authorizer AuthorizerOf(StateSnapshot state, TokenRecord token)
     {
         Cache cache = _cache;
         if (cache.Version != state.AclGrantsVersion)

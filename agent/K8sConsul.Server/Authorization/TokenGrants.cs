@@ -38,7 +38,7 @@ internal sealed class TokenGrants(string ownDatacenter)
             : [];
         return
         [
-            .. policies.Where(policy => HoldsIn(policy.Datacenters, datacenter)).Select(Compile),
+            .. policies.Where(policy => AppliesIn(policy.Datacenters, datacenter)).Select(Compile),
             .. roles.Select(role => Compile(role, datacenter)),
             new RuleSet(OfIdentities(token, datacenter).Concat(legacy)),
         ];
@@ -53,9 +53,9 @@ internal sealed class TokenGrants(string ownDatacenter)
 
     private static IEnumerable<AclRule> OfIdentities(GrantRecord grant, string datacenter) =>
     [
-        .. grant.ServiceIdentities.Where(identity => HoldsIn(identity.Datacenters, datacenter)).SelectMany(identity => Identities.Service(identity.ServiceName)),
+        .. grant.ServiceIdentities.Where(identity => AppliesIn(identity.Datacenters, datacenter)).SelectMany(identity => Identities.Service(identity.ServiceName)),
         .. grant.NodeIdentities.Where(identity => IsSame(identity.Datacenter, datacenter)).SelectMany(identity => Identities.Node(identity.NodeName)),
-        .. grant.TemplatedPolicies.Where(policy => HoldsIn(policy.Datacenters, datacenter)).SelectMany(policy => PolicyTemplate.RulesOf(policy.TemplateName, policy.Variable)),
+        .. grant.TemplatedPolicies.Where(policy => AppliesIn(policy.Datacenters, datacenter)).SelectMany(policy => PolicyTemplate.RulesOf(policy.TemplateName, policy.Variable)),
     ];
 
     private static IReadOnlyList<AclRule> Usable(ParsedPolicy parsed, string owner) =>
@@ -63,7 +63,7 @@ internal sealed class TokenGrants(string ownDatacenter)
             ? throw ApiRefusedException.Failed($"{owner}: {error}")
             : parsed.Rules;
 
-    private static bool HoldsIn(IReadOnlyList<string> datacenters, string datacenter) =>
+    private static bool AppliesIn(IReadOnlyList<string> datacenters, string datacenter) =>
         datacenters.Count == 0 || datacenters.Any(named => IsSame(named, datacenter));
 
     private static bool IsSame(string left, string right) => string.Equals(left, right, StringComparison.OrdinalIgnoreCase);

@@ -242,11 +242,11 @@ public sealed class AutopilotEndpoints(ICommandLog log, StateStore store, Func<C
                 return GoDuration.TryParse(value.Text, out GoDuration duration, out string error) ? duration : throw new GoJsonException(error);
             case GoJsonKind.Number:
                 double number = double.Parse(value.Text, CultureInfo.InvariantCulture);
-                return double.IsFinite(number) ? new GoDuration((long)number) : throw NoNumber(value.Text, "value out of range");
+                return double.IsFinite(number) ? new GoDuration((long)number) : throw NotANumber(value.Text, "value out of range");
             default:
-                throw NoNumber(value.Kind == GoJsonKind.Bool ? value.Bool ? "true" : "false" : value.Kind == GoJsonKind.Array ? "[]" : "{}", "invalid syntax");
+                throw NotANumber(value.Kind == GoJsonKind.Bool ? value.Bool ? "true" : "false" : value.Kind == GoJsonKind.Array ? "[]" : "{}", "invalid syntax");
         }
     }
 
-    private static GoJsonException NoNumber(string text, string why) => new($"strconv.ParseFloat: parsing {GoText.Quote(text)}: {why}");
+    private static GoJsonException NotANumber(string text, string why) => new($"strconv.ParseFloat: parsing {GoText.Quote(text)}: {why}");
 }

@@ -50,7 +50,7 @@ public sealed partial class AutopilotLoop(
             while (true)
             {
                 bool isAdded = Interlocked.Exchange(ref _serverAdded, 0) == 1;
-                AutopilotView view = await LookAsync(began, cancellationToken).ConfigureAwait(false);
+                AutopilotView view = await CollectViewAsync(began, cancellationToken).ConfigureAwait(false);
                 AutopilotDecision decision = AutopilotRules.Decide(view, _health);
                 _health = decision.Health;
                 metrics.Tell(decision.Health);
@@ -75,7 +75,7 @@ public sealed partial class AutopilotLoop(
         }
     }
 
-    private async Task<AutopilotView> LookAsync(long began, CancellationToken cancellationToken)
+    private async Task<AutopilotView> CollectViewAsync(long began, CancellationToken cancellationToken)
     {
         AutopilotRecord config = store.Current.Autopilot ?? await CreateConfigAsync().ConfigureAwait(false);
         RaftStats raftStats = await raft.CallAsync(static node => node.Stats()).ConfigureAwait(false);

@@ -29,7 +29,7 @@ public static class AutopilotRules
 
     private static ServerHealth Assess(AutopilotView view, RaftServer server, ServerHealth? before)
     {
-        ServerParts? member = Known(view, server.Id).FirstOrDefault(parts => parts.Status != MemberStatus.Left);
+        ServerParts? member = MembersWithId(view, server.Id).FirstOrDefault(parts => parts.Status != MemberStatus.Left);
         ServerStats? stats = member is null ? null : view.Stats.GetValueOrDefault(server.Id);
         bool isHealthy = stats is not null && member!.Status == MemberStatus.Alive && IsCurrent(stats, view.LastEntry, view.Config);
         bool isAsBefore = stats is null || (before is not null && before.IsHealthy == isHealthy);
@@ -79,32 +79,32 @@ public static class AutopilotRules
             return AutopilotRemovals.None;
         }
 
-        List<ServerId> stale = [.. view.Configuration.Servers.Select(server => server.Id).Where(id => id != view.Leader && !Known(view, id).Any())];
+        List<ServerId> stale = [.. view.Configuration.Servers.Select(server => server.Id).Where(id => id != view.Leader && !MembersWithId(view, id).Any())];
         var nonVoters = new List<string>();
         var failed = new List<string>();
-        foreach (ServerParts member in view.Gossip.Where(member => member.Status == MemberStatus.Failed && !LivesElsewhere(view, member)))
+        foreach (ServerParts member in view.Gossip.Where(member => member.Status == MemberStatus.Failed && !IsRenamed(view, member)))
         {
             bool isNonVoter = member.Id.Length > 0 && view.Configuration.Find(new ServerId(member.Id)) is { IsVoter: false };
             (isNonVoter ? nonVoters : failed).Add(member.Name);
         }
 
         int dead = failed.Count + stale.Count;
-        return dead > 0 && WhyNot(view.Configuration.VoterCount, dead, view.Config.MinQuorum) is { } denied
+        return dead > 0 && FindDenial(view.Configuration.VoterCount, dead, view.Config.MinQuorum) is { } denied
             ? new AutopilotRemovals(nonVoters, [], denied)
             : new AutopilotRemovals([.. nonVoters, .. failed], stale, Denied: null);
     }
 
-    private static string? WhyNot(int voters, int dead, ulong minQuorum) =>
+    private static string? FindDenial(int voters, int dead, ulong minQuorum) =>
         (ulong)Math.Max(0, voters - dead) < minQuorum
             ? $"denied, because removing {dead}/{voters} servers would leave less then minimal allowed quorum of {minQuorum} servers"
             : dead > (voters - 1) / 2 ? $"denied, because removing the majority of servers {dead}/{voters} is not safe" : null;
 
     /// <summary>A server that rejoined under another name still appears as failed under its old name, but it is not dead.</summary>
-    private static bool LivesElsewhere(AutopilotView view, ServerParts member) =>
-        member.Id.Length > 0 && Known(view, new ServerId(member.Id)).First().Status == MemberStatus.Alive;
+    private static bool IsRenamed(AutopilotView view, ServerParts member) =>
+        member.Id.Length > 0 && MembersWithId(view, new ServerId(member.Id)).First().Status == MemberStatus.Alive;
 
     /// <summary>The gossip members with this server ID, live ones first.</summary>
-    private static IEnumerable<ServerParts> Known(AutopilotView view, ServerId id) => view.Gossip
+    private static IEnumerable<ServerParts> MembersWithId(AutopilotView view, ServerId id) => view.Gossip
         .Where(member => string.Equals(member.Id, id.Value, StringComparison.Ordinal))
         .OrderBy(member => member.Status == MemberStatus.Alive ? 0 : 1);
 }

@@ -23,7 +23,7 @@ public sealed class OverviewEndpoints(
     private static readonly TimeSpan _refreshInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Changes come in bursts. This delay lets one response report a whole burst.</summary>
-    private static readonly TimeSpan _groupTime = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan _debounceDelay = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
     /// The index is a hash of the content, so it does not depend on which server responds. A blocking query waits until the hash changes.
@@ -36,7 +36,7 @@ public sealed class OverviewEndpoints(
         while (true)
         {
             (Task view, Task members, Task note) = (raft.NextViewAsync(), gossip.NextMembersAsync(), notes.NextAsync());
-            ClusterOverview overview = await LookAsync(cancellationToken).ConfigureAwait(false);
+            ClusterOverview overview = await CollectAsync(cancellationToken).ConfigureAwait(false);
             ulong index = IndexOf(overview);
             TimeSpan left = wait - time.GetElapsedTime(started);
             if (index != options.MinIndex || left <= TimeSpan.Zero)
@@ -50,20 +50,20 @@ public sealed class OverviewEndpoints(
             await ended.ConfigureAwait(false);
             if (ended == view || ended == members)
             {
-                await Task.Delay(_groupTime, time, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(_debounceDelay, time, cancellationToken).ConfigureAwait(false);
             }
         }
     }
 
-    private async Task<ClusterOverview> LookAsync(CancellationToken cancellationToken)
+    private async Task<ClusterOverview> CollectAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<ServerParts> servers = directory.Members;
-        IReadOnlyDictionary<string, ServerReport> answers = await reports.FetchAsync(servers, cancellationToken).ConfigureAwait(false);
+        IReadOnlyDictionary<string, ServerReport> fetched = await reports.FetchAsync(servers, cancellationToken).ConfigureAwait(false);
         return ClusterOverview.Of(new OverviewSources
         {
             Configuration = raft.View.Configuration,
             Gossip = servers,
-            Reports = answers,
+            Reports = fetched,
             Members = gossip.Lan(),
             Suspects = gossip.Suspects(),
             Autopilot = store.Current.Autopilot ?? new AutopilotRecord(),
@@ -143,9 +143,9 @@ public sealed class OverviewEndpoints(
         json.EndObject();
     }
 
-    private static void Write(GoJsonWriter json, OperatorNotes.Told? told)
+    private static void Write(GoJsonWriter json, OperatorNotes.Told? stored)
     {
-        if (told is null)
+        if (stored is null)
         {
             json.Null();
             return;
@@ -153,16 +153,16 @@ public sealed class OverviewEndpoints(
 
         json.BeginObject();
         json.Name("Phase"u8);
-        json.String(told.Note.Phase);
+        json.String(stored.Note.Phase);
         json.Name("Step"u8);
-        json.String(told.Note.Step);
+        json.String(stored.Note.Step);
         json.Name("Message"u8);
-        json.String(told.Note.Message);
+        json.String(stored.Note.Message);
         json.Name("Updated"u8);
-        WriteTime(json, told.Updated);
+        WriteTime(json, stored.Updated);
         json.Name("Backups"u8);
         json.BeginArray();
-        foreach (KubernetesBackup backup in told.Note.Backups)
+        foreach (KubernetesBackup backup in stored.Note.Backups)
         {
             json.BeginObject();
             json.Name("Name"u8);

@@ -41,7 +41,7 @@ public sealed class StateReader(
         metrics.Query.Increment();
         if (options.MinIndex == 0)
         {
-            return Answer(request, options, query, render, tellConsistency);
+            return ReadOnce(request, options, query, render, tellConsistency);
         }
 
         metrics.BeginBlocking();
@@ -55,10 +55,10 @@ public sealed class StateReader(
         }
     }
 
-    private ApiResponse Answer<T>(ApiRequest request, in ReadOptions options, StateQuery<T> query, Rendering<T> render, bool tellConsistency)
+    private ApiResponse ReadOnce<T>(ApiRequest request, in ReadOptions options, StateQuery<T> query, Rendering<T> render, bool tellConsistency)
     {
         StateSnapshot state = store.Current;
-        (ulong index, T found, StateView view) = Look(state, request, query, watches: null);
+        (ulong index, T found, StateView view) = RunQuery(state, request, query, watches: null);
         return render(found).WithMeta(Meta(state, index, options, tellConsistency) with { HasHidden = view.HasHidden });
     }
 
@@ -74,7 +74,7 @@ public sealed class StateReader(
             using var watches = new WatchSet();
             StateSnapshot state = store.Current;
             state.WatchRestore(watches);
-            (ulong index, T found, StateView view) = Look(state, request, query, watches);
+            (ulong index, T found, StateView view) = RunQuery(state, request, query, watches);
             TimeSpan left = deadlineIn - time.GetElapsedTime(started);
 
             bool absent = isAbsent(found);
@@ -89,7 +89,7 @@ public sealed class StateReader(
             // A restore may have lowered the index. The client must learn that, so a restore ends the wait.
             if (store.IsAbandoned(state))
             {
-                return Answer(request, options, query, render, tellConsistency);
+                return ReadOnce(request, options, query, render, tellConsistency);
             }
         }
     }
@@ -98,7 +98,7 @@ public sealed class StateReader(
     /// Runs a query on the data that the caller may see. If the caller's grants are stored in the state, as for a peered cluster, a change
     /// to them also raises the index.
     /// </summary>
-    private static (ulong Index, T Found, StateView View) Look<T>(StateSnapshot state, ApiRequest request, StateQuery<T> query, WatchSet? watches)
+    private static (ulong Index, T Found, StateView View) RunQuery<T>(StateSnapshot state, ApiRequest request, StateQuery<T> query, WatchSet? watches)
     {
         ulong granted = 0;
         if (request.Grants is { } grants)
@@ -111,11 +111,11 @@ public sealed class StateReader(
         return (Math.Max(index, granted), found, view);
     }
 
-    private async ValueTask WaitAsync(Task signalled, TimeSpan longest, CancellationToken cancellationToken)
+    private async ValueTask WaitAsync(Task signalled, TimeSpan timeout, CancellationToken cancellationToken)
     {
         try
         {
-            await signalled.WaitAsync(longest, time, cancellationToken).ConfigureAwait(false);
+            await signalled.WaitAsync(timeout, time, cancellationToken).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

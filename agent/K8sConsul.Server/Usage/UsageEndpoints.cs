@@ -44,7 +44,7 @@ public sealed class UsageEndpoints(StateReader reader, IClusterApi cluster, IDat
         if (request.Query.Has("global"))
         {
             string[] others = [.. datacenters.Names.Where(name => name != datacenter)];
-            ServiceUsage[] found = await Task.WhenAll(others.Select(name => AskAsync(name, request, cancellationToken))).ConfigureAwait(false);
+            ServiceUsage[] found = await Task.WhenAll(others.Select(name => FetchAsync(name, request, cancellationToken))).ConfigureAwait(false);
             for (int i = 0; i < others.Length; i++)
             {
                 usage[others[i]] = found[i];
@@ -78,9 +78,9 @@ public sealed class UsageEndpoints(StateReader reader, IClusterApi cluster, IDat
     }
 
     /// <exception cref="ApiRefusedException">The datacenter's usage is unavailable, and a total without it would be wrong.</exception>
-    private async Task<ServiceUsage> AskAsync(string name, ApiRequest request, CancellationToken cancellationToken)
+    private async Task<ServiceUsage> FetchAsync(string name, ApiRequest request, CancellationToken cancellationToken)
     {
-        var question = new ApiRequest
+        var remoteRequest = new ApiRequest
         {
             Method = "GET",
             Path = Path,
@@ -88,19 +88,19 @@ public sealed class UsageEndpoints(StateReader reader, IClusterApi cluster, IDat
             Token = request.Token,
             Source = request.Source,
         };
-        using ApiResponse answer = await cluster.InvokeAsync(question, cancellationToken).ConfigureAwait(false);
-        if (answer.Status != 200)
+        using ApiResponse response = await cluster.InvokeAsync(remoteRequest, cancellationToken).ConfigureAwait(false);
+        if (response.Status != 200)
         {
-            throw new ApiRefusedException(answer.Status == 403 ? 403 : 500, $"datacenter {name}: {System.Text.Encoding.UTF8.GetString(answer.Body.Span)}");
+            throw new ApiRefusedException(response.Status == 403 ? 403 : 500, $"datacenter {name}: {System.Text.Encoding.UTF8.GetString(response.Body.Span)}");
         }
 
         try
         {
-            return JsonSerializer.Deserialize(answer.Body.Span, ConsulJsonContext.Default.OperatorUsage)!.Usage[name];
+            return JsonSerializer.Deserialize(response.Body.Span, ConsulJsonContext.Default.OperatorUsage)!.Usage[name];
         }
-        catch (Exception mistake) when (mistake is JsonException or KeyNotFoundException)
+        catch (Exception error) when (error is JsonException or KeyNotFoundException)
         {
-            throw ApiRefusedException.Failed($"datacenter {name}: the answer does not tell its usage: {mistake.Message}");
+            throw ApiRefusedException.Failed($"datacenter {name}: the answer does not tell its usage: {error.Message}");
         }
     }
 

@@ -41,7 +41,7 @@ internal sealed class QuantileWindow
         int index = value > 0
             ? Math.Clamp((BitConverter.SingleToInt32Bits(value) >> (MantissaBits - BinsPerOctaveBits)) - FirstBin, 0, BinCount - 1)
             : 0;
-        Bins bins = Volatile.Read(ref _bins) ?? Make();
+        Bins bins = Volatile.Read(ref _bins) ?? CreateBins();
         bins.Values[index] = value;
         Interlocked.Increment(ref bins.Counts[index]);
         Volatile.Write(ref _isTouched, 1);
@@ -89,7 +89,7 @@ internal sealed class QuantileWindow
         return bins[^1].Value;
     }
 
-    private Bins Make()
+    private Bins CreateBins()
     {
         var made = new Bins();
         return Interlocked.CompareExchange(ref _bins, made, null) ?? made;
