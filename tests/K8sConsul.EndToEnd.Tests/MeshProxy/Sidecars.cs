@@ -19,6 +19,9 @@ internal sealed class Sidecars : IAsyncDisposable
               "Address": "127.0.0.1", "Port": {{Ports.Take()}},
               "Check": {"TTL": "1h", "Status": "passing"}, "Proxy": {"Upstreams": [{{upstreams}}]} } } }
             """);
+
+        // A restarted agent restores the last update of a check, and not the status in its registration.
+        await agent.PutAsync($"agent/check/pass/service:{service}-sidecar-proxy", "");
         string[] arguments = ["connect", "proxy", "-sidecar-for=" + service, "-http-addr=" + agent.Http.BaseAddress!.Authority];
         _proxies.Add(new BackgroundProcess(new ProcessStartInfo(program ?? AgentProcess.Program, arguments)
         {

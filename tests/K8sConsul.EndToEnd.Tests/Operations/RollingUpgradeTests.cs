@@ -71,8 +71,10 @@ public sealed class RollingUpgradeTests
         string upstreams = $$"""
             {"DestinationName": "db-old", "LocalBindPort": {{toOld}}}, {"DestinationName": "db-new", "LocalBindPort": {{toNew}}}
             """;
-        await sidecars.StartAsync(agent, "db-" + suffix, program: program, token: await CreateTokenAsync(agent, "db-" + suffix));
-        await sidecars.StartAsync(agent, "web-" + suffix, upstreams, program: program, token: await CreateTokenAsync(agent, "web-" + suffix));
+        string callee = "db-" + suffix;
+        string caller = "web-" + suffix;
+        await sidecars.StartAsync(agent, callee, program: program, token: await CreateTokenAsync(agent, callee));
+        await sidecars.StartAsync(agent, caller, upstreams, program: program, token: await CreateTokenAsync(agent, caller));
     }
 
     private static async Task<string> CreateTokenAsync(AgentProcess agent, string service)
