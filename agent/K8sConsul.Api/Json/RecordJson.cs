@@ -1,3 +1,4 @@
+using System.Globalization;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.State.Records;
 
@@ -169,6 +170,10 @@ public static class RecordJson
         json.Number(height);
         json.EndObject();
     }
+
+    /// <summary>Formats a time as Go does: RFC 3339 in UTC, without trailing zeros in the fraction.</summary>
+    public static string Time(DateTimeOffset time) =>
+        time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", CultureInfo.InvariantCulture);
 
     public static void WriteList<T>(GoJsonWriter json, IReadOnlyList<T> rows, Action<GoJsonWriter, T> write)
     {

@@ -1,5 +1,5 @@
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
-using K8sConsul.Server.Acl.Endpoints;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Certificates;
@@ -39,9 +39,9 @@ public static class CaRootsJson
         json.Name("ExternalTrustDomain"u8);
         json.String(root.ExternalTrustDomain);
         json.Name("NotBefore"u8);
-        json.String(AclJson.Time(root.NotBefore));
+        json.String(RecordJson.Time(root.NotBefore));
         json.Name("NotAfter"u8);
-        json.String(AclJson.Time(root.NotAfter));
+        json.String(RecordJson.Time(root.NotAfter));
         json.Name("RootCert"u8);
         json.String(root.RootCert);
         json.Name("IntermediateCerts"u8);

@@ -4,7 +4,6 @@ using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;
-using K8sConsul.Server.Acl.Endpoints;
 using K8sConsul.Server.Consensus;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
@@ -290,7 +289,7 @@ internal sealed partial class PeeringEndpoints(
     {
         if (time is { } known)
         {
-            json.String(AclJson.Time(known));
+            json.String(RecordJson.Time(known));
         }
         else
         {

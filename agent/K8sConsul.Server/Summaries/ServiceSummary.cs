@@ -1,4 +1,3 @@
-using K8sConsul.Api.Filtering;
 using K8sConsul.Mesh;
 using K8sConsul.State;
 using K8sConsul.State.Records;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.State.Acl;
@@ -75,11 +74,11 @@ internal static class AclJson
         if (token.ExpirationTime is { } end)
         {
             json.Name("ExpirationTime"u8);
-            json.String(Time(end));
+            json.String(RecordJson.Time(end));
         }
 
         json.Name("CreateTime"u8);
-        json.String(Time(token.CreateTime));
+        json.String(RecordJson.Time(token.CreateTime));
         json.Name("Hash"u8);
         json.Base64(token.Hash);
         WriteIndexes(json, token);
@@ -160,9 +159,6 @@ internal static class AclJson
         json.String(variable);
         json.EndObject();
     }
-
-    /// <summary>As Go writes times: no more digits than there are.</summary>
-    public static string Time(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", CultureInfo.InvariantCulture);
 
     private static void WriteLinks(GoJsonWriter json, ReadOnlySpan<byte> name, IReadOnlyList<AclLink> links)
     {
