@@ -5,6 +5,12 @@ public delegate ValueTask<ApiResponse> ApiHandler(ApiRequest request, Cancellati
 /// <summary>One HTTP method of a route: which agent handles it, what the caller's token must grant, and the handler.</summary>
 public sealed record ApiOperation(string Method, ApiScope Scope, Permission Permission, ApiHandler Handler)
 {
+    /// <summary>
+    /// Says what is wrong with <see cref="ApiRequest.Argument"/>, or returns null. The HTTP port calls it before it reads the body, and
+    /// responds with status 400.
+    /// </summary>
+    public Func<string, string?>? ValidateArgument { get; init; }
+
     /// <summary>Checks the permission and runs the handler. <see cref="ApiRequest.Authorizer"/> must already be set.</summary>
     /// <exception cref="ApiRefusedException">403: the token does not grant the permission.</exception>
     public ValueTask<ApiResponse> RunAsync(ApiRequest request, CancellationToken cancellationToken)

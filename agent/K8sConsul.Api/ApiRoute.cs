@@ -52,6 +52,11 @@ public sealed class ApiRoute(string path, params ApiOperation[] operations)
     /// <summary>Which of the route's requests are forwarded to the primary datacenter.</summary>
     public PrimaryShare Primary { get; init; }
 
+    /// <summary>
+    /// Says why the agent's configuration turns this route off, or returns null. The HTTP port then responds with status 401.
+    /// </summary>
+    public Func<string?>? DisabledReason { get; init; }
+
     /// <summary>Whether the route ignores <c>?dc</c>.</summary>
     public bool IgnoresDatacenter { get; init; }
 

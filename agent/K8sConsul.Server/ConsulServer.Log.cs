@@ -5,7 +5,7 @@ namespace K8sConsul.Server;
 
 public sealed partial class ConsulServer
 {
-    /// <summary>What had to be mended in the data, so that an operator can tell a crash from a failing disk.</summary>
+    /// <summary>Logs what was repaired at the start, so that an operator can tell a crash from a failing disk.</summary>
     private static void LogRepairs(RaftStorage storage, ILogger logger)
     {
         if (storage.TornTail is { } torn)

@@ -55,7 +55,7 @@ internal sealed class AgentAuthorizers(
     {
         if (options.IsEnabled && known != _recovery)
         {
-            ITokenResolver resolver = server is null ? _remembered : server.Authorities;
+            ITokenResolver resolver = server is null ? _remembered : server.Authorizers;
             await resolver.WaitForChangeAsync(secret, known, cancellationToken).ConfigureAwait(false);
             return;
         }

@@ -2,6 +2,7 @@ using Grpc.Core;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Agent.Lifecycle.Parts;
+using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Membership;
 using K8sConsul.Api;
 using K8sConsul.Gossip;
@@ -22,7 +23,6 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
 
     private readonly RpcPool _pool;
     private readonly ApiForwarder _forwarder;
-    private readonly ApiRouter _router;
     private readonly AgentContext _agent;
     private readonly GossipPool _lan;
     private readonly RpcRateLimiter _pace;
@@ -41,7 +41,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         _time = agent.Time;
         _pool = new RpcPool(agent.Tls, agent.Source.Datacenter);
         _forwarder = new ApiForwarder(_pool);
-        _router = new ApiRouter(Routes(agent.Config));
+        Router = new ApiRouter(ServerModules.RoutesForClients(ServerSettings.Routes(agent)));
         _pace = new RpcRateLimiter(_time);
         MetricsRegistry metrics = agent.Telemetry.Registry;
         _calls = metrics.Counter("client.rpc", isHot: true);
@@ -54,13 +54,12 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     /// <summary>The number of servers that requests can be sent to now.</summary>
     public int KnownServers => Servers().Count;
 
-    /// <summary>The routes that servers handle, with what a client agent needs to know to forward requests to them.</summary>
-    public static IEnumerable<ApiRoute> Routes(RuntimeConfig config) =>
-        ClusterRoutes.ForClients(new ClusterLimits((long)config.Limits.KvValueBytesMax, (long)config.Limits.TxnRequestBytesMax));
+    /// <summary>The routes that servers handle, without their handlers.</summary>
+    public ApiRouter Router { get; }
 
     public async ValueTask<ApiResponse> InvokeAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        bool streamed = _router.Find(request.Path, out _) is { StreamsBody: true };
+        bool streamed = Router.Find(request.Path, out _) is { StreamsBody: true };
         bool isRead = string.Equals(request.Method, "GET", StringComparison.Ordinal);
         long started = _time.GetTimestamp();
         RuntimeConfig config = _agent.Config;

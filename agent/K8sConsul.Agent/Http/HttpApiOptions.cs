@@ -38,9 +38,6 @@ public sealed record HttpApiOptions
     /// <summary>Clients are told that addresses of other datacenters are theirs to reach (<c>translate_wan_addrs</c>).</summary>
     public bool TranslatesAddresses { get; init; }
 
-    /// <summary>No answers about network coordinates (<c>disable_coordinates</c>).</summary>
-    public bool WithoutCoordinates { get; init; }
-
     /// <summary>Bytes of a request's headers (<c>http_config.max_header_bytes</c>); read at the start.</summary>
     public int HeaderBytesMax { get; init; } = HeaderBytesUsual;
 
@@ -48,9 +45,6 @@ public sealed record HttpApiOptions
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     public HttpTimeouts Timeouts { get; init; } = HttpTimeouts.Default;
-
-    /// <inheritdoc cref="HttpConfig.ValidatesKvKeys"/>
-    public bool ValidatesKvKeys { get; init; }
 
     /// <summary>For the header <c>X-Consul-Default-ACL-Policy</c>.</summary>
     public string DefaultAclPolicy { get; init; } = "allow";

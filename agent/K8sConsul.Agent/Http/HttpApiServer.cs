@@ -294,9 +294,9 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             return ApiResponse.EmptyWithStatus(500);
         }
 
-        if (options.WithoutCoordinates && path.StartsWith("/v1/coordinate/", StringComparison.Ordinal))
+        if (route.DisabledReason?.Invoke() is { } disabled)
         {
-            return ApiResponse.Text(401, "Coordinate support disabled");
+            return ApiResponse.Text(401, disabled);
         }
 
         query = DiscoveryAge.Apply(query, path, options.DiscoveryMaxStale);
@@ -305,10 +305,9 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             return ApiResponse.Text(400, refused);
         }
 
-        // Only writes are refused: existing keys with such names can still be read and deleted.
-        if (options.ValidatesKvKeys && route.Path == "/v1/kv/" && request.Method == "PUT" && argument.Trim() != argument)
+        if (operation.ValidateArgument?.Invoke(argument) is { } invalid)
         {
-            return ApiResponse.Text(400, "Invalid key name: leading or trailing spaces are not allowed");
+            return ApiResponse.Text(400, invalid);
         }
 
         CancellationToken aborted = context.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;

@@ -78,7 +78,7 @@ internal sealed class AgentParts
             [.. ofPools, .. ofMesh, .. registrator?.Routes() ?? []],
             _dns,
             new ReadinessGate(reads, started, () => Departure.IsDraining),
-            server?.Router.Routes ?? RpcClusterApi.Routes(config),
+            (server?.Api.Router ?? client!.Router).Routes,
             authorities);
         _watches = new ConfiguredWatches(agent);
         FloodJoin? flood = gossip.Wan is { } wan ? new FloodJoin(agent, gossip.Lan, wan) : null;

@@ -1,28 +1,38 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Server.Modules;
+using K8sConsul.Server.Settings;
+using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Certificates;
 
-/// <summary>The routes, the leader duty and the metrics of the CA.</summary>
-internal sealed class CaModule : IDisposable
+/// <summary>The CA, which signs the certificates of mesh services and of client agents.</summary>
+internal sealed class CaModule : IServerModule<CaModule>, IDisposable
 {
     /// <summary>Several times an RSA key of 8192 bits with its certificate.</summary>
     private const long BodyBytesMax = 32 * 1024;
 
+    private readonly ConsulServerOptions _options;
     private readonly SigningEndpoints _signing;
 
     /// <param name="sendToLeader">Runs a request of this server in its own datacenter.</param>
-    public CaModule(ServerContext server, ApiHandler sendToLeader)
+    /// <param name="findAuthorizer">Resolves a token; returns null for an unknown one.</param>
+    public CaModule(ServerContext server, ApiHandler sendToLeader, Func<string, CancellationToken, ValueTask<Authorizer?>> findAuthorizer)
     {
+        _options = server.Options;
         var ingressNames = new IngressDnsNames(server.Options.Mesh.Domains, server.Options.Datacenter);
         States = new CaStateCache(server.Store);
         Manager = new CaManager(server, States);
         Endpoints = new CaEndpoints(server, States, Manager, ingressNames, sendToLeader);
         _signing = new SigningEndpoints(server, States, Manager, ingressNames);
         Manager.CheckInitialConfiguration();
-        server.Metrics.Gauge("mesh.active-root-ca.expiry", () => SecondsUntil(States.Current.ActiveRoot?.NotAfter));
-        server.Metrics.Gauge("mesh.active-signing-ca.expiry", () => SecondsUntil(States.Current.Signer?.NotAfter));
+        server.Metrics.Registry.Gauge("mesh.active-root-ca.expiry", () => SecondsUntil(States.Current.ActiveRoot?.NotAfter));
+        server.Metrics.Registry.Gauge("mesh.active-signing-ca.expiry", () => SecondsUntil(States.Current.Signer?.NotAfter));
+        if (_options is { SignsForClients: true, RpcTls: { } tls })
+        {
+            AgentSigner = new CertificateSigner(
+                tls, States, findAuthorizer, _options.Datacenter, server.Time, server.Loggers.CreateLogger<CertificateSigner>());
+        }
 
         float? SecondsUntil(DateTimeOffset? expiry) => (float?)(expiry - server.Time.GetUtcNow())?.TotalSeconds;
     }
@@ -32,6 +42,9 @@ internal sealed class CaModule : IDisposable
     public CaManager Manager { get; }
 
     public CaEndpoints Endpoints { get; }
+
+    /// <summary>Null unless this server signs certificates for client agents (<c>auto_encrypt.allow_tls</c>).</summary>
+    public CertificateSigner? AgentSigner { get; }
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<CaModule> bind)
     {
@@ -61,5 +74,12 @@ internal sealed class CaModule : IDisposable
             new(path, operation) { IsInternal = true, BodyBytesMax = BodyBytesMax };
     }
 
-    public void Dispose() => Manager.Dispose();
+    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() =>
+        _options.Mesh.IsEnabled || _options.SignsForClients ? [Manager.RunAsync] : [];
+
+    public void Dispose()
+    {
+        AgentSigner?.Dispose();
+        Manager.Dispose();
+    }
 }

@@ -1,14 +1,12 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Server.Modules;
-using K8sConsul.Server.Peering;
-using K8sConsul.Server.Summaries;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.ConfigEntries;
 
 /// <summary>The routes and leader duties of config entries, intentions and discovery chains.</summary>
-internal sealed class ConfigEntryModule
+internal sealed class ConfigEntryModule : IServerModule<ConfigEntryModule>
 {
     private const int BodyBytesMax = 1024 * 1024;
 
@@ -16,27 +14,23 @@ internal sealed class ConfigEntryModule
     private readonly ConfigEntryWriter _writer;
     private readonly ConfigEntryEndpoints _entries;
     private readonly ConfigEntryReplicaEndpoint _replica;
-    private readonly ExportEndpoints _exports;
     private readonly IntentionReadEndpoints _intentionReads;
     private readonly IntentionWriteEndpoints _intentionWrites;
     private readonly DiscoveryChainEndpoint _chains;
-    private readonly TopologyEndpoints _topology;
 
-    public ConfigEntryModule(ServerContext server, PeerGrants grants, Func<CancellationToken, Task> ensureCa)
+    public ConfigEntryModule(ServerContext server, Func<CancellationToken, Task> ensureCa)
     {
         _server = server;
         _writer = new ConfigEntryWriter(server.Store, server.Log);
         _entries = new ConfigEntryEndpoints(server.Reader, _writer, server.Options.Acl);
         _replica = new ConfigEntryReplicaEndpoint(server.Reader);
-        _exports = new ExportEndpoints(server.Reader, grants, server.Options.Datacenter);
         _intentionReads = new IntentionReadEndpoints(server.Reader, server.Options.Mesh.AllowsByDefault);
         _intentionWrites = new IntentionWriteEndpoints(_writer, server.Time);
         _chains = new DiscoveryChainEndpoint(server.Reader, server.Options.Datacenter, ensureCa);
-        _topology = new TopologyEndpoints(server.Reader, server.Options.Datacenter, server.Options.Mesh);
     }
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<ConfigEntryModule> bind) =>
-        [.. EntryRoutes(bind), .. IntentionRoutes(bind), .. ServiceRoutes(bind)];
+        [.. EntryRoutes(bind), .. IntentionRoutes(bind), .. ChainRoutes(bind)];
 
     public IEnumerable<Func<CancellationToken, Task>> LeaderDuties()
     {
@@ -49,8 +43,8 @@ internal sealed class ConfigEntryModule
         }
 
         var replicator = new ConfigEntryReplicator(ReadReplicaPageAsync, _server.Store, _server.Log, _server.Time, logger);
-        _server.Metrics.Gauge("leader.replication.config-entries.status", () => replicator.Index > 0 ? 1 : 0);
-        _server.Metrics.Gauge("leader.replication.config-entries.index", () => replicator.Index);
+        _server.Metrics.Registry.Gauge("leader.replication.config-entries.status", () => replicator.Index > 0 ? 1 : 0);
+        _server.Metrics.Registry.Gauge("leader.replication.config-entries.index", () => replicator.Index);
         return [bootstrap.RunAsync, replicator.RunAsync];
     }
 
@@ -66,15 +60,6 @@ internal sealed class ConfigEntryModule
                 bind.Get(ApiScope.Read, read, static m => m._entries.ReadAsync),
                 bind.Delete(ApiScope.Leader, write, static m => m._entries.DeleteAsync)),
             new(ConfigEntryReplicaEndpoint.Path, bind.Get(ApiScope.Read, read, static m => m._replica.ReadAsync)) { IsInternal = true },
-            new(
-                "/v1/exported-services",
-                bind.Get(ApiScope.Read, Permission.To(AclAccess.Read, AclResource.Mesh), static m => m._exports.ResolveAsync)),
-            new(
-                "/v1/internal/ui/exported-services",
-                bind.Get(ApiScope.Read, Permission.ToSee(AclResource.Service), static m => m._exports.ForPeerAsync))
-            {
-                NeedsPeering = true,
-            },
         ];
     }
 
@@ -107,7 +92,7 @@ internal sealed class ConfigEntryModule
             new("/v1/connect/intentions" + path, operations) { BodyBytesMax = BodyBytesMax, Primary = PrimaryShare.Writes };
     }
 
-    private static ApiRoute[] ServiceRoutes(RouteBinder<ConfigEntryModule> bind)
+    private static ApiRoute[] ChainRoutes(RouteBinder<ConfigEntryModule> bind)
     {
         Permission read = Permission.To(AclAccess.Read, AclResource.Service, static request => request.Argument);
         return
@@ -119,9 +104,6 @@ internal sealed class ConfigEntryModule
             {
                 BodyBytesMax = BodyBytesMax,
             },
-            new("/v1/internal/ui/service-topology/", bind.Get(ApiScope.Read, read, static m => m._topology.TopologyAsync)),
-            new("/v1/internal/ui/gateway-services-nodes/", bind.Get(ApiScope.Read, read, static m => m._topology.GatewayServicesAsync)),
-            new("/v1/internal/ui/gateway-intentions/", bind.Get(ApiScope.Read, read, static m => m._topology.GatewayIntentionsAsync)),
         ];
     }
 

@@ -39,6 +39,9 @@ public sealed class ServerApi(
     /// <summary>Applies rate limits: returns the response that rejects a request, or null.</summary>
     public Func<ApiRequest, ApiRoute, ApiResponse?>? Throttle { get; set; }
 
+    /// <summary>The routes of all modules.</summary>
+    public ApiRouter Router => _router;
+
     /// <summary>Sets the routes. They cannot be passed to the constructor, because their handlers depend on this object.</summary>
     public void Use(ApiRouter router) => _router = router;
 

@@ -8,7 +8,7 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Server.MeshCatalog;
 
 /// <summary>The routes that the service mesh adds to the catalog.</summary>
-internal sealed class MeshCatalogModule(ServerContext server)
+internal sealed class MeshCatalogModule(ServerContext server) : IServerModule<MeshCatalogModule>
 {
     private readonly ProxyInputTopic _inputs = new(server.Options.Mesh);
 

@@ -1,12 +1,15 @@
 using K8sConsul.Api;
+using K8sConsul.Server.Settings;
 
 namespace K8sConsul.Server.Modules;
 
 /// <summary>Creates the operations of a route table.</summary>
-/// <param name="endpoints">Provides the handlers. Null on a client agent, which only needs the methods and limits.</param>
-internal sealed class RouteBinder<T>(T? endpoints)
+/// <param name="module">Provides the handlers. Null on a client agent, which only needs the methods and limits.</param>
+internal sealed class RouteBinder<T>(T? module, RouteSettings settings)
     where T : class
 {
+    public RouteSettings Settings => settings;
+
     public ApiOperation Get(ApiScope scope, Permission permission, Func<T, ApiHandler> handler) => Bind("GET", scope, permission, handler);
 
     public ApiOperation Put(ApiScope scope, Permission permission, Func<T, ApiHandler> handler) => Bind("PUT", scope, permission, handler);
@@ -18,7 +21,7 @@ internal sealed class RouteBinder<T>(T? endpoints)
         Bind("DELETE", scope, permission, handler);
 
     private ApiOperation Bind(string method, ApiScope scope, Permission permission, Func<T, ApiHandler> handler) =>
-        new(method, scope, permission, endpoints is null ? OnlyAtServers : handler(endpoints));
+        new(method, scope, permission, module is null ? OnlyAtServers : handler(module));
 
     private static ValueTask<ApiResponse> OnlyAtServers(ApiRequest request, CancellationToken cancellationToken) =>
         throw new InvalidOperationException("a client has no handler for a cluster call");

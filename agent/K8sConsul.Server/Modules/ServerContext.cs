@@ -1,8 +1,8 @@
 using K8sConsul.Api;
-using K8sConsul.Metrics;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Reading;
 using K8sConsul.Server.Settings;
+using K8sConsul.Server.Telemetry;
 using K8sConsul.State;
 using Microsoft.Extensions.Logging;
 
@@ -18,7 +18,7 @@ internal sealed record ServerContext(
     ApiHandler SendToPrimary,
     TimeProvider Time,
     ILoggerFactory Loggers,
-    MetricsRegistry Metrics)
+    ServerMetrics Metrics)
 {
     /// <summary>The source of this server's own requests.</summary>
     public ApiSource Source => new(Options.NodeName, Options.Datacenter, string.Empty);

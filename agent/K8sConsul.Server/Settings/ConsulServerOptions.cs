@@ -1,4 +1,5 @@
 using System.Net;
+using K8sConsul.Api;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Authorization;
@@ -65,15 +66,11 @@ public sealed record ConsulServerOptions
     /// <summary>Returns how other clusters currently reach the HTTP API of the servers, or null if they cannot.</summary>
     public Func<PublicApi?> PublicApi { get; init; } = static () => null;
 
-    public TimeSpan DefaultQueryTime { get; init; } = TimeSpan.FromSeconds(300);
-
-    public TimeSpan MaxQueryTime { get; init; } = TimeSpan.FromSeconds(600);
+    public ReadLimits ReadLimits { get; init; } = new(TimeSpan.FromSeconds(300), TimeSpan.FromSeconds(600));
 
     public GoDuration SessionTtlMin { get; init; } = new(10_000_000_000);
 
-    public long KvValueBytesMax { get; init; } = 512 * 1024;
-
-    public long TxnBytesMax { get; init; } = 512 * 1024;
+    public RouteSettings Routes { get; init; } = new();
 
     public AclOptions Acl { get; init; } = new();
 

@@ -9,6 +9,7 @@ using K8sConsul.Agent.Telemetry;
 using K8sConsul.Agent.Tests.Telemetry;
 using K8sConsul.Api;
 using K8sConsul.Server;
+using K8sConsul.Server.Settings;
 
 namespace K8sConsul.Agent.Tests.Acl;
 
@@ -86,7 +87,7 @@ public sealed class PermissionTests
 
     /// <summary>Every method of every endpoint that an agent has.</summary>
     internal static IEnumerable<(ApiRoute Route, ApiOperation Operation)> Operations() =>
-        ClusterRoutes.ForClients(new ClusterLimits(1, 1))
+        ServerModules.RoutesForClients(new RouteSettings())
             .Where(route => !route.IsInternal)
             .Concat(new AgentEndpoints(null!, null!).Routes())
             .Concat(((MeshCertificates)RuntimeHelpers.GetUninitializedObject(typeof(MeshCertificates))).Routes())

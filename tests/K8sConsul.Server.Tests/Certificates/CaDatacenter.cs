@@ -48,10 +48,10 @@ internal sealed class CaDatacenter : IDisposable
         };
         var readable = new ReadableLog(Log, Log.Store, (_, _) => new(HasOldServer ? "upgrade all servers first" : null));
         var context = new ServerContext(
-            options, Log.Store, Log.NewReader(), readable, (primary ?? this).InvokeAsync, time, NullLoggerFactory.Instance, _metrics);
+            options, Log.Store, Log.NewReader(), readable, (primary ?? this).InvokeAsync, time, NullLoggerFactory.Instance, new(_metrics));
         _source = context.Source;
-        Module = new CaModule(context, InvokeAsync);
-        _router = new ApiRouter(CaModule.Routes(new(Module)));
+        Module = new CaModule(context, InvokeAsync, static (_, _) => default);
+        _router = new ApiRouter(CaModule.Routes(new(Module, options.Routes)));
     }
 
     public StoreLog Log { get; } = new();

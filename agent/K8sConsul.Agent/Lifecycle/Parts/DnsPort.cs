@@ -96,7 +96,7 @@ internal sealed partial class DnsPort : IAgentPart
             return views is null ? remote : new ViewDnsCatalog(views, Token, datacenter, remote);
         }
 
-        var rights = new DnsAuthorizer(server.Authorities, Token, _agent.Time);
+        var rights = new DnsAuthorizer(server.Authorizers, Token, _agent.Time);
         return new FreshDnsCatalog(
             new StoreDnsCatalog(server.Store, rights, () => server.Raft.Freshness.LastContact, datacenter, remote),
             server.Api.TryBecomeFreshAsync);

@@ -1,5 +1,6 @@
 using System.Net;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Api;
 using K8sConsul.Go;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
@@ -47,13 +48,11 @@ internal static class ServerSettings
             EnableStreaming = config.EnableStreaming,
             BootstrapEntries = () => agent.Config.Server.BootstrapEntries,
             PublicApi = () => PublicApiOf(agent.Config),
-            DefaultQueryTime = config.Queries.DefaultQueryTime,
-            MaxQueryTime = config.Queries.MaxQueryTime,
+            ReadLimits = new ReadLimits(config.Queries.DefaultQueryTime, config.Queries.MaxQueryTime),
             SessionTtlMin = config.Queries.SessionTtlMin > TimeSpan.Zero
                 ? GoDuration.FromTimeSpan(config.Queries.SessionTtlMin)
                 : new GoDuration(10_000_000_000),
-            KvValueBytesMax = (long)config.Limits.KvValueBytesMax,
-            TxnBytesMax = (long)config.Limits.TxnRequestBytesMax,
+            Routes = Routes(agent),
             Mesh = new MeshOptions
             {
                 IsEnabled = config.Mesh.Enabled,
@@ -74,6 +73,15 @@ internal static class ServerSettings
             },
         };
     }
+
+    /// <summary>Client agents need these too, for the routes that they forward.</summary>
+    public static RouteSettings Routes(AgentContext agent) => new()
+    {
+        KvValueBytesMax = (long)agent.Config.Limits.KvValueBytesMax,
+        TxnBytesMax = (long)agent.Config.Limits.TxnRequestBytesMax,
+        ValidatesKvKeys = () => agent.Config.Http.ValidatesKvKeys,
+        HasCoordinates = () => !agent.Config.Gossip.DisableCoordinates,
+    };
 
     /// <summary>
     /// The HTTPS port, unless it wants certificates, which other clusters do not have; else the HTTP port. One that listens on loopback is reached by agents on

@@ -1,0 +1,179 @@
+using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Server.Acl.Endpoints;
+using K8sConsul.Server.Acl.Replication;
+using K8sConsul.Server.Authorization;
+using K8sConsul.Server.Modules;
+using K8sConsul.Server.Settings;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Server.Acl;
+
+/// <summary>Manages ACL tokens, policies, roles and auth methods, and replicates them from the primary datacenter.</summary>
+internal sealed class AclModule : IServerModule<AclModule>
+{
+    /// <summary>The largest policy, with room for JSON escapes.</summary>
+    private const long BodyBytesMax = 2 * RuleText.BytesMax;
+
+    private static readonly Permission Read = Permission.To(AclAccess.Read, AclResource.Acl);
+    private static readonly Permission Write = Permission.To(AclAccess.Write, AclResource.Acl);
+
+    private readonly ServerContext _server;
+    private readonly ReplicationStatus _replication;
+    private readonly TokenEndpoints _tokens;
+    private readonly LegacyTokenEndpoints _legacyTokens;
+    private readonly PolicyEndpoints _policies;
+    private readonly RoleEndpoints _roles;
+    private readonly AuthMethodEndpoints _authMethods;
+    private readonly BindingRuleEndpoints _bindingRules;
+    private readonly LoginEndpoints _logins;
+    private readonly AclSystemEndpoints _system;
+    private readonly AclReplicaEndpoints _replica;
+
+    public AclModule(ServerContext server, TokenAuthorizers authorizers)
+    {
+        ConsulServerOptions options = server.Options;
+        _server = server;
+        _replication = new ReplicationStatus(server.Time);
+        _tokens = new TokenEndpoints(server.Reader, server.Log, authorizers, server.Time);
+        _legacyTokens = new LegacyTokenEndpoints(server.Reader, server.Log, server.Time);
+        _policies = new PolicyEndpoints(server.Reader, server.Log);
+        _roles = new RoleEndpoints(server.Reader, server.Log);
+        _authMethods = new AuthMethodEndpoints(server.Reader, server.Log, options.Acl, server.Time);
+        _bindingRules = new BindingRuleEndpoints(server.Reader, server.Log, server.Time);
+        _logins = new LoginEndpoints(server.Reader, server.Log, authorizers, options.Datacenter, server.Time);
+        _system = new AclSystemEndpoints(
+            server.Reader, server.Log, authorizers, options.DataDirectory, server.Time, options.Datacenter, _replication);
+        _replica = new AclReplicaEndpoints(server.Reader);
+        if (options.Acl.HasPrimaryElsewhere)
+        {
+            authorizers.Primary = new AclCache(ResolveAtPrimaryAsync, options.Acl, server.Time);
+        }
+    }
+
+    public static IEnumerable<ApiRoute> Routes(RouteBinder<AclModule> bind) =>
+        [.. SystemRoutes(bind), .. TokenRoutes(bind), .. LegacyTokenRoutes(bind), .. PolicyRoutes(bind), .. LoginRoutes(bind)];
+
+    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties()
+    {
+        AclOptions options = _server.Options.Acl;
+        var reconciler = new AclReconciler(
+            options, _server.Store, _server.Log, _server.Time, _server.Loggers.CreateLogger<AclReconciler>());
+        var replicator = new AclReplicator(
+            options,
+            _server.SendToPrimary.Invoke,
+            _server.Source,
+            _server.Store,
+            _server.Log,
+            _replication,
+            _server.Time,
+            _server.Loggers.CreateLogger<AclReplicator>());
+        return [reconciler.RunAsync, replicator.RunAsync];
+    }
+
+    private static ApiRoute[] SystemRoutes(RouteBinder<AclModule> bind) =>
+    [
+        Replicated("bootstrap", bind.Put(ApiScope.Leader, Permission.Open, static m => m._system.BootstrapAsync)),
+        Local("replication", bind.Get(ApiScope.Server, Permission.Open, static m => m._system.ReplicationAsync)),
+        Local("rules/translate", bind.Post(ApiScope.Server, Read, static m => m._system.TranslateAsync)),
+        new("/v1/internal/acl/authorize", bind.Post(ApiScope.Server, Permission.Open, static m => m._system.AuthorizeAsync))
+        {
+            NeedsAcls = true,
+        },
+        Internal(AclReplicaEndpoints.Path, bind.Get(ApiScope.Read, Read, static m => m._replica.ReadAsync)),
+        Internal(AclSystemEndpoints.GrantsPath, bind.Get(ApiScope.Server, Permission.AnyToken, static m => m._system.GrantsAsync)),
+    ];
+
+    private static ApiRoute[] TokenRoutes(RouteBinder<AclModule> bind) =>
+    [
+        Token("tokens", bind.Get(ApiScope.Read, Read, static m => m._tokens.ListAsync)),
+        Local("token", bind.Put(ApiScope.Leader, Write, static m => m._tokens.CreateAsync)),
+        Token("token/self", bind.Get(ApiScope.Read, Permission.Open, static m => m._tokens.ReadSelfAsync)),
+        Token(
+            "token/",
+            bind.Get(ApiScope.Read, Read, static m => m._tokens.ReadAsync),
+            bind.Put(ApiScope.Leader, Write, static m => m._tokens.UpdateAsync),
+            bind.Delete(ApiScope.Leader, Write, static m => m._tokens.DeleteAsync)),
+    ];
+
+    /// <summary>The API from before Consul 1.4. Its list shows secrets, and its other reads name a token by its secret.</summary>
+    private static ApiRoute[] LegacyTokenRoutes(RouteBinder<AclModule> bind) =>
+    [
+        Replicated("create", bind.Put(ApiScope.Leader, Write, static m => m._legacyTokens.CreateAsync)),
+        Replicated("update", bind.Put(ApiScope.Leader, Write, static m => m._legacyTokens.UpdateAsync)),
+        Replicated("destroy/", bind.Put(ApiScope.Leader, Write, static m => m._legacyTokens.DestroyAsync)),
+        Replicated("clone/", bind.Put(ApiScope.Leader, Write, static m => m._legacyTokens.CloneAsync)),
+        Local("info/", bind.Get(ApiScope.Read, Permission.Open, static m => m._legacyTokens.InfoAsync)),
+        Local("list", bind.Get(ApiScope.Read, Write, static m => m._legacyTokens.ListAsync)),
+        new("/v1/acl/rules/translate/", bind.Get(ApiScope.Read, Read, static m => m._legacyTokens.TranslateAsync))
+        {
+            NeedsAcls = true,
+            TellsFailedReads = false,
+        },
+    ];
+
+    private static ApiRoute[] PolicyRoutes(RouteBinder<AclModule> bind) =>
+    [
+        Local("policies", bind.Get(ApiScope.Read, Read, static m => m._policies.ListAsync)),
+        Replicated("policy", bind.Put(ApiScope.Leader, Write, static m => m._policies.CreateAsync)),
+        Local("policy/name/", bind.Get(ApiScope.Read, Read, static m => m._policies.ReadByNameAsync)),
+        Replicated(
+            "policy/",
+            bind.Get(ApiScope.Read, Read, static m => m._policies.ReadAsync),
+            bind.Put(ApiScope.Leader, Write, static m => m._policies.UpdateAsync),
+            bind.Delete(ApiScope.Leader, Write, static m => m._policies.DeleteAsync)),
+
+        Local("roles", bind.Get(ApiScope.Read, Read, static m => m._roles.ListAsync)),
+        Replicated("role", bind.Put(ApiScope.Leader, Write, static m => m._roles.CreateAsync)),
+        Local("role/name/", bind.Get(ApiScope.Read, Read, static m => m._roles.ReadByNameAsync)),
+        Replicated(
+            "role/",
+            bind.Get(ApiScope.Read, Read, static m => m._roles.ReadAsync),
+            bind.Put(ApiScope.Leader, Write, static m => m._roles.UpdateAsync),
+            bind.Delete(ApiScope.Leader, Write, static m => m._roles.DeleteAsync)),
+
+        Local("templated-policies", bind.Get(ApiScope.Server, Read, static _ => TemplatedPolicyEndpoints.ListAsync)),
+        Local("templated-policy/name/", bind.Get(ApiScope.Server, Read, static _ => TemplatedPolicyEndpoints.ReadAsync)),
+        Local("templated-policy/preview/", bind.Post(ApiScope.Server, Read, static _ => TemplatedPolicyEndpoints.PreviewAsync)),
+    ];
+
+    private static ApiRoute[] LoginRoutes(RouteBinder<AclModule> bind) =>
+    [
+        Local("auth-methods", bind.Get(ApiScope.Read, Read, static m => m._authMethods.ListAsync)),
+        Local("auth-method", bind.Put(ApiScope.Leader, Write, static m => m._authMethods.CreateAsync)),
+        Local(
+            "auth-method/",
+            bind.Get(ApiScope.Read, Read, static m => m._authMethods.ReadAsync),
+            bind.Put(ApiScope.Leader, Write, static m => m._authMethods.UpdateAsync),
+            bind.Delete(ApiScope.Leader, Write, static m => m._authMethods.DeleteAsync)),
+
+        Local("binding-rules", bind.Get(ApiScope.Read, Read, static m => m._bindingRules.ListAsync)),
+        Local("binding-rule", bind.Put(ApiScope.Leader, Write, static m => m._bindingRules.CreateAsync)),
+        Local(
+            "binding-rule/",
+            bind.Get(ApiScope.Read, Read, static m => m._bindingRules.ReadAsync),
+            bind.Put(ApiScope.Leader, Write, static m => m._bindingRules.UpdateAsync),
+            bind.Delete(ApiScope.Leader, Write, static m => m._bindingRules.DeleteAsync)),
+
+        Local("login", bind.Post(ApiScope.Leader, Permission.Open, static m => m._logins.LoginAsync)),
+        Local("logout", bind.Post(ApiScope.Leader, Permission.Open, static m => m._logins.LogoutAsync)),
+    ];
+
+    /// <summary>A route that each datacenter serves itself.</summary>
+    private static ApiRoute Local(string path, params ApiOperation[] operations) => Route(path, PrimaryShare.Nothing, operations);
+
+    /// <summary>A route whose writes go to the primary datacenter.</summary>
+    private static ApiRoute Replicated(string path, params ApiOperation[] operations) => Route(path, PrimaryShare.Writes, operations);
+
+    /// <summary>A route whose reads go to the primary datacenter, unless tokens are replicated.</summary>
+    private static ApiRoute Token(string path, params ApiOperation[] operations) => Route(path, PrimaryShare.TokenReads, operations);
+
+    private static ApiRoute Route(string path, PrimaryShare primary, ApiOperation[] operations) =>
+        new("/v1/acl/" + path, operations) { NeedsAcls = true, BodyBytesMax = BodyBytesMax, Primary = primary };
+
+    private static ApiRoute Internal(string path, ApiOperation operation) => new(path, operation) { IsInternal = true, NeedsAcls = true };
+
+    private ValueTask<ApiResponse> ResolveAtPrimaryAsync(string secret, CancellationToken cancellationToken) => _server.SendToPrimary(
+        new ApiRequest { Method = "GET", Path = AclSystemEndpoints.GrantsPath, Token = secret, Source = _server.Source },
+        cancellationToken);
+}

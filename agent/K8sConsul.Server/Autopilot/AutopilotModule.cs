@@ -1,0 +1,56 @@
+using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Server.Modules;
+using K8sConsul.Server.Rpc;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Server.Autopilot;
+
+/// <summary>Autopilot, which promotes healthy servers to voters and removes dead ones.</summary>
+internal sealed class AutopilotModule : IServerModule<AutopilotModule>
+{
+    private readonly AutopilotEndpoints _autopilot;
+
+    public AutopilotModule(ServerContext server, ClusterParts cluster)
+    {
+        var stats = new StatsFetcher(
+            cluster.Raft,
+            server.Options.Raft.Self,
+            cluster.Pool,
+            AutopilotLoop.PollInterval / 2,
+            server.Loggers.CreateLogger<StatsFetcher>());
+        Loop = new AutopilotLoop(
+            cluster.Raft,
+            server.Store,
+            cluster.Directory,
+            server.Options.Autopilot,
+            stats.FetchAsync,
+            cluster.Gossip.ForceLeaveAsync,
+            server.Time,
+            server.Loggers.CreateLogger<AutopilotLoop>(),
+            new AutopilotMetrics(server.Metrics.Registry));
+        _autopilot = new AutopilotEndpoints(server.Log, server.Store, () => Loop.Health);
+    }
+
+    public AutopilotLoop Loop { get; }
+
+    public static IEnumerable<ApiRoute> Routes(RouteBinder<AutopilotModule> bind)
+    {
+        Permission read = Permission.To(AclAccess.Read, AclResource.Operator);
+        Permission write = Permission.To(AclAccess.Write, AclResource.Operator);
+        return
+        [
+            new(
+                "/v1/operator/autopilot/configuration",
+                bind.Get(ApiScope.Read, read, static m => m._autopilot.ConfigurationAsync),
+                bind.Put(ApiScope.Leader, write, static m => m._autopilot.ConfigureAsync))
+            {
+                TellsFailedReads = false,
+            },
+            new("/v1/operator/autopilot/health", bind.Get(ApiScope.Leader, read, static m => m._autopilot.HealthAsync)),
+            new("/v1/operator/autopilot/state", bind.Get(ApiScope.Leader, read, static m => m._autopilot.StateAsync)),
+        ];
+    }
+
+    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() => [Loop.RunAsync];
+}

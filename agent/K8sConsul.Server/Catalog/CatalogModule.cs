@@ -1,0 +1,65 @@
+using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Server.Datacenters;
+using K8sConsul.Server.Modules;
+
+namespace K8sConsul.Server.Catalog;
+
+/// <summary>The catalog of nodes, services and checks, and the health queries on it.</summary>
+internal sealed class CatalogModule : IServerModule<CatalogModule>
+{
+    private readonly CatalogEndpoints _catalog;
+    private readonly HealthEndpoints _health;
+
+    public CatalogModule(ServerContext server, IDatacenters datacenters)
+    {
+        var responses = new ResponseCache(server.Reader);
+        Writer = new CatalogWriter(server.Store, server.Log);
+        _catalog = new CatalogEndpoints(server.Reader, responses, Writer, datacenters, server.Options.Datacenter, server.Metrics);
+        _health = new HealthEndpoints(server.Reader, responses, server.Metrics);
+    }
+
+    public CatalogWriter Writer { get; }
+
+    public static IEnumerable<ApiRoute> Routes(RouteBinder<CatalogModule> bind)
+    {
+        Permission write = Permission.AskedByHandler(AclAccess.Write, AclResource.Node, AclResource.Service);
+        Permission see = Permission.ToSee(AclResource.Node, AclResource.Service);
+        return
+        [
+            // The first two name the datacenter in their body, and the third is about all datacenters.
+            new("/v1/catalog/register", bind.Put(ApiScope.Leader, write, static m => m._catalog.RegisterAsync))
+            {
+                IgnoresDatacenter = true,
+            },
+            new("/v1/catalog/deregister", bind.Put(ApiScope.Leader, write, static m => m._catalog.DeregisterAsync))
+            {
+                IgnoresDatacenter = true,
+            },
+            new("/v1/catalog/datacenters", bind.Get(ApiScope.Server, Permission.Open, static m => m._catalog.DatacentersAsync))
+            {
+                IgnoresDatacenter = true,
+            },
+
+            new("/v1/catalog/nodes", bind.Get(ApiScope.Read, Permission.ToSee(AclResource.Node), static m => m._catalog.NodesAsync)),
+            new(
+                "/v1/catalog/services",
+                bind.Get(ApiScope.Read, Permission.ToSee(AclResource.Service), static m => m._catalog.ServicesAsync)),
+            new("/v1/catalog/service/", bind.Get(ApiScope.Read, see, static m => m._catalog.ServiceAsync)),
+            new("/v1/catalog/connect/", bind.Get(ApiScope.Read, see, static m => m._catalog.ConnectAsync)),
+            new("/v1/catalog/node/", bind.Get(ApiScope.Read, see, static m => m._catalog.NodeAsync)),
+            new("/v1/catalog/node-services/", bind.Get(ApiScope.Read, see, static m => m._catalog.NodeServicesAsync)),
+            new(CatalogEndpoints.AddressOwnerPath, bind.Get(ApiScope.Read, see, static m => m._catalog.AddressOwnerAsync))
+            {
+                IsInternal = true,
+            },
+
+            new("/v1/health/node/", bind.Get(ApiScope.Read, see, static m => m._health.NodeAsync)),
+            new("/v1/health/checks/", bind.Get(ApiScope.Read, see, static m => m._health.ChecksAsync)),
+            new("/v1/health/state/", bind.Get(ApiScope.Read, see, static m => m._health.StateAsync)),
+            new("/v1/health/service/", bind.Get(ApiScope.Read, see, static m => m._health.ServiceAsync)),
+            new("/v1/health/connect/", bind.Get(ApiScope.Read, see, static m => m._health.ConnectAsync)),
+            new("/v1/health/ingress/", bind.Get(ApiScope.Read, see, static m => m._health.IngressAsync)),
+        ];
+    }
+}

@@ -1,0 +1,91 @@
+using K8sConsul.Raft;
+using K8sConsul.Server.Authorization;
+using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Datacenters;
+using K8sConsul.Server.Dispatch;
+using K8sConsul.Server.Membership;
+using K8sConsul.Server.Reading;
+using K8sConsul.Server.Rpc;
+using K8sConsul.Server.Settings;
+using K8sConsul.Server.Telemetry;
+using K8sConsul.State;
+using K8sConsul.Storage;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Server.Modules;
+
+/// <summary>
+/// The parts of a server that involve other servers: Raft, gossip, RPC connections and the dispatcher. A module that needs none of them
+/// takes only a <see cref="ServerContext"/>, and can be tested without a network.
+/// </summary>
+internal sealed class ClusterParts : IAsyncDisposable
+{
+    private readonly RaftTransport _transport;
+    private readonly DatacenterCalls _datacenters;
+
+    public ClusterParts(
+        ConsulServerOptions options,
+        RaftStorage storage,
+        ServerGossip gossip,
+        TimeProvider time,
+        ILoggerFactory loggers,
+        ServerMetrics metrics)
+    {
+        // Request threads share this generator, so it must be the thread-safe one.
+        Random random = Random.Shared;
+        var store = new StateStore();
+        Gossip = gossip;
+        Directory = new GossipServerDirectory(gossip.Lan, options.Datacenter);
+        WideArea = new WideArea(gossip.Wan, options.NodeName, options.Datacenter);
+        Pool = new RpcPool(options.RpcTls, options.Datacenter);
+        Authorizers = new TokenAuthorizers(options.Acl, store, options.Datacenter, time);
+
+        var addresses = new PeerAddresses(Directory, gossip);
+        _transport = new RaftTransport(options.Raft.Self, Pool, addresses.Of, time, loggers.CreateLogger<RaftTransport>());
+        Raft = new RaftHost(options.Raft, storage, store, _transport, time, loggers.CreateLogger<RaftHost>(), metrics);
+
+        _datacenters = new DatacenterCalls(
+            WideArea.ServersOf, options.RpcTls, (ulong)random.NextInt64(), time, metrics.Rpc, loggers.CreateLogger<DatacenterCalls>());
+        var apiOptions = new ServerApiOptions(options.Datacenter, options.RpcHoldTimeout, RpcAddressOf) { HasPeering = options.HasPeering };
+        Api = new ServerApi(Raft, new ApiForwarder(Pool), _datacenters, Authorizers, apiOptions, time, random.NextDouble, metrics.Rpc);
+
+        Context = new ServerContext(
+            options,
+            store,
+            new StateReader(store, options.ReadLimits, time, longest => longest * random.NextDouble(), () => Raft.Freshness, metrics.Rpc),
+            new ReadableLog(Raft, store, new EntryReaders(Raft, options.Raft.Self, Pool, RpcAddressOf, time).FindObstacleAsync),
+            (request, cancellationToken) => _datacenters.AskAsync(options.Acl.PrimaryDatacenter, request, cancellationToken),
+            time,
+            loggers,
+            metrics);
+
+        string? RpcAddressOf(ServerId id, ConsensusView view) => addresses.Of(id, view.Configuration);
+    }
+
+    /// <summary>The state and the log, backed by these parts.</summary>
+    public ServerContext Context { get; }
+
+    /// <summary>Modules propose commands through <see cref="ServerContext.Log"/>, which checks that all servers can read them.</summary>
+    public RaftHost Raft { get; }
+
+    public ServerApi Api { get; }
+
+    public TokenAuthorizers Authorizers { get; }
+
+    public ServerGossip Gossip { get; }
+
+    public GossipServerDirectory Directory { get; }
+
+    public WideArea WideArea { get; }
+
+    /// <summary>Connections to the servers of this datacenter.</summary>
+    public RpcPool Pool { get; }
+
+    /// <summary>Closes the connections. <see cref="Raft"/> must have been stopped before.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _transport.DisposeAsync().ConfigureAwait(false);
+        Pool.Dispose();
+        _datacenters.Dispose();
+    }
+}

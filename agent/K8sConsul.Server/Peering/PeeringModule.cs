@@ -1,0 +1,88 @@
+using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Contracts.Api;
+using K8sConsul.Contracts.Model;
+using K8sConsul.Server.Modules;
+using K8sConsul.Server.Settings;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Server.Peering;
+
+/// <summary>Peerings with other clusters, the services exported to them, and reads from them.</summary>
+internal sealed class PeeringModule : IServerModule<PeeringModule>
+{
+    private readonly PeeringEndpoints _peerings;
+    private readonly PeerExchange _exchange;
+    private readonly ExportEndpoints _exports;
+
+    public PeeringModule(ServerContext server, ClusterParts cluster)
+    {
+        ConsulServerOptions options = server.Options;
+        var grants = new PeerGrants();
+        var links = new PeerLinks((ulong)Random.Shared.NextInt64(), server.Time);
+        var reads = new PeerReads(server.Reader, links, options.ReadLimits);
+        cluster.Api.UsePeers(reads.ReadAsync);
+        _exchange = new PeerExchange(server.Store, server.Log, grants, () => cluster.Api.Router, options.Datacenter, server.Time);
+        _exports = new ExportEndpoints(server.Reader, grants, options.Datacenter);
+        _peerings = new PeeringEndpoints(
+            server.Store, server.Log, links, reads, _exchange, grants, Invite, server.Time, server.Loggers.CreateLogger<PeeringEndpoints>());
+
+        PeeringInvitation? Invite() => PeeringBody.Invite(
+            options.PublicApi(), cluster.WideArea.ServersOf(options.Datacenter) ?? [options.RpcAdvertise.ToString()], options.Datacenter);
+    }
+
+    public static IEnumerable<ApiRoute> Routes(RouteBinder<PeeringModule> bind) => [.. UserRoutes(bind), .. PeerRoutes(bind)];
+
+    private static ApiRoute[] UserRoutes(RouteBinder<PeeringModule> bind)
+    {
+        Permission read = Permission.To(AclAccess.Read, AclResource.Peering);
+        Permission write = Permission.To(AclAccess.Write, AclResource.Peering);
+        Permission readMesh = Permission.To(AclAccess.Read, AclResource.Mesh);
+        return
+        [
+            new("/v1/peering/token", bind.Post(ApiScope.Leader, write, static m => m._peerings.TokenAsync))
+            {
+                NeedsPeering = true,
+                BodyBytesMax = PeeringBody.BytesMax,
+            },
+            new("/v1/peering/establish", bind.Post(ApiScope.Leader, write, static m => m._peerings.EstablishAsync))
+            {
+                NeedsPeering = true,
+                BodyBytesMax = PeeringBody.BytesMax,
+            },
+            new("/v1/peerings", bind.Get(ApiScope.Leader, read, static m => m._peerings.ListAsync)) { NeedsPeering = true },
+            new(
+                "/v1/peering/",
+                bind.Get(ApiScope.Leader, read, static m => m._peerings.ReadAsync),
+                bind.Delete(ApiScope.Leader, write, static m => m._peerings.DeleteAsync))
+            {
+                NeedsPeering = true,
+            },
+            new("/v1/imported-services", bind.Get(ApiScope.Leader, readMesh, static m => m._peerings.ImportedAsync))
+            {
+                NeedsPeering = true,
+            },
+            new("/v1/exported-services", bind.Get(ApiScope.Read, readMesh, static m => m._exports.ResolveAsync)),
+            new(
+                "/v1/internal/ui/exported-services",
+                bind.Get(ApiScope.Read, Permission.ToSee(AclResource.Service), static m => m._exports.ForPeerAsync))
+            {
+                NeedsPeering = true,
+            },
+        ];
+    }
+
+    /// <summary>Other clusters call these. They present the peering's secret instead of a token, and the handlers check it.</summary>
+    private static ApiRoute[] PeerRoutes(RouteBinder<PeeringModule> bind)
+    {
+        return
+        [
+            Route("introduce", bind.Post(ApiScope.Leader, Permission.Open, static m => m._exchange.IntroduceAsync), PeeringBody.BytesMax),
+            Route("end", bind.Post(ApiScope.Leader, Permission.Open, static m => m._exchange.EndAsync), bodyBytesMax: 0),
+            Route("read/", bind.Get(ApiScope.Read, Permission.Open, static m => m._exchange.ReadAsync), ApiRoute.DefaultBodyBytesMax),
+        ];
+
+        static ApiRoute Route(string path, ApiOperation operation, long bodyBytesMax) =>
+            new(PeeringApi.BetweenPeers + path, operation) { NeedsPeering = true, IgnoresDatacenter = true, BodyBytesMax = bodyBytesMax };
+    }
+}

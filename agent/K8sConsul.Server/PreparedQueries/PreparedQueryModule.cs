@@ -1,0 +1,61 @@
+using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Server.Modules;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Server.PreparedQueries;
+
+/// <summary>Prepared queries: their definitions and their execution.</summary>
+internal sealed class PreparedQueryModule : IServerModule<PreparedQueryModule>
+{
+    /// <summary>A definition holds only some names and tags.</summary>
+    private const long BodyBytesMax = 512 * 1024;
+
+    private readonly PreparedQueryEndpoints _queries;
+
+    public PreparedQueryModule(ServerContext server, ClusterParts cluster)
+    {
+        var executor = new QueryExecutor(
+            server.Reader,
+            cluster.Authorizers.ResolveAsync,
+            cluster.Api,
+            cluster.WideArea,
+            server.Options.Datacenter,
+            Random.Shared.Shuffle,
+            server.Loggers.CreateLogger<QueryExecutor>());
+        _queries = new PreparedQueryEndpoints(server.Reader, server.Log, executor, server.Metrics.PreparedQueries);
+    }
+
+    public static IEnumerable<ApiRoute> Routes(RouteBinder<PreparedQueryModule> bind)
+    {
+        Permission read = Permission.AskedByHandler(AclAccess.Read, AclResource.Query);
+        Permission write = Permission.AskedByHandler(AclAccess.Write, AclResource.Query);
+        Permission seeInstances = Permission.ToSee(AclResource.Node, AclResource.Service);
+        return
+        [
+            new(
+                "/v1/query",
+                bind.Get(ApiScope.Read, Permission.ToSee(AclResource.Query), static m => m._queries.ListAsync),
+                bind.Post(ApiScope.Leader, write, static m => m._queries.CreateAsync))
+            {
+                BodyBytesMax = BodyBytesMax,
+            },
+            new(
+                "/v1/query/",
+                bind.Get(ApiScope.Read, read, static m => m._queries.ReadAsync),
+                bind.Put(ApiScope.Leader, write, static m => m._queries.UpdateAsync),
+                bind.Delete(ApiScope.Leader, write, static m => m._queries.DeleteAsync))
+            {
+                BodyBytesMax = BodyBytesMax,
+                JudgesMethods = true,
+            },
+            new("/v1/query/*/execute", bind.Get(ApiScope.Read, seeInstances, static m => m._queries.ExecuteAsync)) { JudgesMethods = true },
+            new("/v1/query/*/explain", bind.Get(ApiScope.Read, read, static m => m._queries.ExplainAsync)) { JudgesMethods = true },
+            new(QueryExecutor.RemotePath, bind.Post(ApiScope.Read, seeInstances, static m => m._queries.ExecuteForOthersAsync))
+            {
+                BodyBytesMax = BodyBytesMax,
+                IsInternal = true,
+            },
+        ];
+    }
+}

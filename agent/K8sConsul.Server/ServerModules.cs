@@ -1,0 +1,65 @@
+using K8sConsul.Api;
+using K8sConsul.Server.Acl;
+using K8sConsul.Server.Autopilot;
+using K8sConsul.Server.Catalog;
+using K8sConsul.Server.Certificates;
+using K8sConsul.Server.ConfigEntries;
+using K8sConsul.Server.Coordinates;
+using K8sConsul.Server.Kv;
+using K8sConsul.Server.MeshCatalog;
+using K8sConsul.Server.Modules;
+using K8sConsul.Server.Overview;
+using K8sConsul.Server.Peering;
+using K8sConsul.Server.PreparedQueries;
+using K8sConsul.Server.RaftPeers;
+using K8sConsul.Server.Sessions;
+using K8sConsul.Server.Settings;
+using K8sConsul.Server.Snapshots;
+using K8sConsul.Server.Subscriptions;
+using K8sConsul.Server.Summaries;
+using K8sConsul.Server.Transactions;
+using K8sConsul.Server.Usage;
+
+namespace K8sConsul.Server;
+
+/// <summary>The list of a server's features.</summary>
+public static class ServerModules
+{
+    /// <summary>The routes of all features, without handlers. A client agent needs their methods and limits at its HTTP port.</summary>
+    public static IEnumerable<ApiRoute> RoutesForClients(RouteSettings settings)
+    {
+        using var modules = new ModuleList(settings, parts: null);
+        AddAll(modules);
+        return modules.Routes;
+    }
+
+    internal static ModuleList Create(ServerContext server, ClusterParts cluster)
+    {
+        var modules = new ModuleList(server.Options.Routes, (server, cluster));
+        AddAll(modules);
+        return modules;
+    }
+
+    /// <summary>A module may use those above it.</summary>
+    private static void AddAll(ModuleList modules)
+    {
+        modules.Add((server, cluster) => new AclModule(server, cluster.Authorizers));
+        modules.Add((server, cluster) => new SessionModule(server));
+        modules.Add((server, cluster) => new KvModule(server, cluster.Raft));
+        modules.Add((server, cluster) => new CatalogModule(server, cluster.WideArea));
+        modules.Add((server, cluster) => new TxnModule(server, cluster, modules.Get<KvModule>(), modules.Get<CatalogModule>()));
+        modules.Add((server, cluster) => new CoordinateModule(server, cluster.WideArea));
+        modules.Add((server, cluster) => new PreparedQueryModule(server, cluster));
+        modules.Add((server, cluster) => new AutopilotModule(server, cluster));
+        modules.Add((server, cluster) => new RaftPeerModule(cluster, modules.Get<AutopilotModule>()));
+        modules.Add((server, cluster) => new OverviewModule(server, cluster));
+        modules.Add((server, cluster) => new UsageModule(server, cluster));
+        modules.Add((server, cluster) => new SnapshotModule(server, cluster));
+        modules.Add((server, cluster) => new PeeringModule(server, cluster));
+        modules.Add((server, cluster) => new CaModule(server, cluster.Api.InvokeAsync, cluster.Api.FindAuthorizerAsync));
+        modules.Add((server, cluster) => new ConfigEntryModule(server, modules.Get<CaModule>().Endpoints.EnsureInitializedAsync));
+        modules.Add((server, cluster) => new MeshCatalogModule(server));
+        modules.Add((server, cluster) => new SummaryModule(server));
+        modules.Add((server, cluster) => new SubscriptionModule(server, cluster));
+    }
+}

@@ -1,0 +1,28 @@
+using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Server.Modules;
+
+namespace K8sConsul.Server.Snapshots;
+
+/// <summary>Saves and restores the whole state as an archive.</summary>
+internal sealed class SnapshotModule(ServerContext server, ClusterParts cluster) : IServerModule<SnapshotModule>
+{
+    private readonly SnapshotEndpoints _snapshots = new(cluster.Raft, server.Log, cluster.Api, server.Time, server.Metrics.Raft);
+
+    public static IEnumerable<ApiRoute> Routes(RouteBinder<SnapshotModule> bind)
+    {
+        // The state holds every secret, so even reading it needs the right to manage ACLs.
+        Permission manage = Permission.To(AclAccess.Write, AclResource.Acl);
+        return
+        [
+            new(
+                "/v1/snapshot",
+                bind.Get(ApiScope.Server, manage, static m => m._snapshots.SaveAsync),
+                bind.Put(ApiScope.Leader, manage, static m => m._snapshots.RestoreAsync))
+            {
+                BodyBytesMax = SnapshotEndpoints.StateBytesMax,
+                StreamsBody = true,
+            },
+        ];
+    }
+}

@@ -1,0 +1,30 @@
+using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Server.Modules;
+
+namespace K8sConsul.Server.Summaries;
+
+/// <summary>The summaries of services, nodes and mesh topology that the web UI shows.</summary>
+internal sealed class SummaryModule(ServerContext server) : IServerModule<SummaryModule>
+{
+    private readonly SummaryEndpoints _summaries = new(server.Reader);
+    private readonly NodeDumpEndpoints _nodes = new(server.Reader);
+    private readonly TopologyEndpoints _topology = new(server.Reader, server.Options.Datacenter, server.Options.Mesh);
+
+    public static IEnumerable<ApiRoute> Routes(RouteBinder<SummaryModule> bind)
+    {
+        Permission see = Permission.ToSee(AclResource.Node, AclResource.Service);
+        Permission readOperator = Permission.To(AclAccess.Read, AclResource.Operator);
+        Permission read = Permission.To(AclAccess.Read, AclResource.Service, static request => request.Argument);
+        return
+        [
+            new("/v1/internal/ui/services", bind.Get(ApiScope.Read, see, static m => m._summaries.ServicesAsync)),
+            new("/v1/internal/ui/catalog-overview", bind.Get(ApiScope.Read, readOperator, static m => m._summaries.OverviewAsync)),
+            new("/v1/internal/ui/nodes", bind.Get(ApiScope.Read, see, static m => m._nodes.ListAsync)),
+            new("/v1/internal/ui/node/", bind.Get(ApiScope.Read, see, static m => m._nodes.ReadAsync)),
+            new("/v1/internal/ui/service-topology/", bind.Get(ApiScope.Read, read, static m => m._topology.TopologyAsync)),
+            new("/v1/internal/ui/gateway-services-nodes/", bind.Get(ApiScope.Read, read, static m => m._topology.GatewayServicesAsync)),
+            new("/v1/internal/ui/gateway-intentions/", bind.Get(ApiScope.Read, read, static m => m._topology.GatewayIntentionsAsync)),
+        ];
+    }
+}

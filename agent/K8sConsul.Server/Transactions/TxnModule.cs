@@ -1,0 +1,36 @@
+using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Server.Catalog;
+using K8sConsul.Server.Kv;
+using K8sConsul.Server.Modules;
+
+namespace K8sConsul.Server.Transactions;
+
+/// <summary>Transactions over keys and the catalog.</summary>
+internal sealed class TxnModule(ServerContext server, ClusterParts cluster, KvModule keys, CatalogModule catalog) : IServerModule<TxnModule>
+{
+    private readonly TxnEndpoints _transactions = new(
+        server.Store,
+        catalog.Writer,
+        cluster.Api,
+        () => cluster.Raft.Freshness,
+        keys.LockDelays,
+        server.Options.Datacenter,
+        server.Options.Routes.KvValueBytesMax,
+        server.Metrics.Rpc);
+
+    public static IEnumerable<ApiRoute> Routes(RouteBinder<TxnModule> bind)
+    {
+        long bytesMax = Math.Max(bind.Settings.TxnBytesMax, bind.Settings.KvValueBytesMax);
+        Permission write = Permission.AskedByHandler(AclAccess.Write, AclResource.Key, AclResource.Node, AclResource.Service);
+        return
+        [
+            new("/v1/txn", bind.Put(ApiScope.Server, write, static m => m._transactions.RunAsync))
+            {
+                BodyBytesMax = bytesMax,
+                BodyTooLarge = bytes => TxnEndpoints.TooLarge(bytes, bytesMax),
+                BodyUnreadable = TxnEndpoints.Unreadable,
+            },
+        ];
+    }
+}
