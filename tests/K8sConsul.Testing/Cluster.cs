@@ -105,13 +105,22 @@ public sealed class Cluster : IAsyncDisposable
 
     private static async Task<Cluster> StartAgentsAsync(Cluster cluster)
     {
-        foreach (AgentProcess agent in cluster.All)
+        try
         {
-            agent.Start();
-        }
+            foreach (AgentProcess agent in cluster.All)
+            {
+                agent.Start();
+            }
 
-        await cluster.WaitUntilWholeAsync();
-        return cluster;
+            await cluster.WaitUntilWholeAsync();
+            return cluster;
+        }
+        catch
+        {
+            // The caller never gets the cluster, so it cannot stop the agents.
+            await cluster.DisposeAsync();
+            throw;
+        }
     }
 
     public sealed record Member(string Name, int Status);
