@@ -24,7 +24,7 @@ public sealed class ProjectArrowsTests
         ["K8sConsul.TemplateRunner"] =
         [
             "K8sConsul.Addresses", "K8sConsul.Contracts", "K8sConsul.Hcl", "K8sConsul.Go", "K8sConsul.Posix", "K8sConsul.Template",
-            "K8sConsul.TemplateFunctions",
+            "K8sConsul.TemplateFunctions", "K8sConsul.Timing",
         ],
         ["K8sConsul.TemplateFunctions"] = ["K8sConsul.Template", "K8sConsul.Contracts", "K8sConsul.Go"],
         ["K8sConsul.Grpc"] = [],

@@ -10,6 +10,7 @@ using K8sConsul.Grpc;
 using K8sConsul.Metrics;
 using K8sConsul.Server;
 using K8sConsul.Server.Rpc;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Cluster;
 
@@ -64,7 +65,8 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         long started = _time.GetTimestamp();
         RuntimeConfig config = _agent.Config;
         TimeSpan holdTimeout = config.Server.RpcHoldTimeout;
-        TimeSpan wait = holdTimeout / HoldFraction;
+        var backoff = new ExponentialBackoff(holdTimeout / HoldFraction, holdTimeout);
+        int retries = 0;
         string failure = "No known Consul servers";
         if (!TryStartCall())
         {
@@ -98,6 +100,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
                 }
             }
 
+            TimeSpan wait = backoff.Pause(retries++);
             if ((servers.Count == 0 && !mustWait) || _time.GetElapsedTime(started) + wait > holdTimeout)
             {
                 string? foreign = KnownServers == 0 ? _lan.ForeignServers?.LastFound : null;
@@ -105,7 +108,6 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
             }
 
             await Task.Delay(wait, _time, cancellationToken).ConfigureAwait(false);
-            wait *= 2;
         }
     }
 

@@ -1,4 +1,5 @@
 using K8sConsul.Server.Consensus;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Dispatch;
 
@@ -12,7 +13,7 @@ internal sealed class LeaderHold(TimeSpan longest, TimeProvider time, Func<doubl
     private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(1);
 
     private readonly long _started = time.GetTimestamp();
-    private TimeSpan _next = longest / Fraction;
+    private int _timeouts;
 
     /// <summary>Returns when it is worth trying again.</summary>
     /// <param name="changed">
@@ -26,7 +27,8 @@ internal sealed class LeaderHold(TimeSpan longest, TimeProvider time, Func<doubl
             throw ConsensusException.Of(ConsensusFailure.NoLeader);
         }
 
-        TimeSpan wait = TimeSpan.FromTicks(Math.Clamp((_next * (0.5 + random())).Ticks, Shortest.Ticks, Math.Max(left.Ticks, Shortest.Ticks)));
+        TimeSpan pause = new ExponentialBackoff(longest / Fraction, longest).Pause(_timeouts) * (0.5 + random());
+        TimeSpan wait = TimeSpan.FromTicks(Math.Clamp(pause.Ticks, Shortest.Ticks, Math.Max(left.Ticks, Shortest.Ticks)));
         try
         {
             await changed.WaitAsync(wait, time, cancellationToken).ConfigureAwait(false);
@@ -35,7 +37,7 @@ internal sealed class LeaderHold(TimeSpan longest, TimeProvider time, Func<doubl
         {
             // The caller retries after a timeout too, for the last time when the hold is over. Only a wait that timed out makes the next
             // one longer, and no wait needs to be longer than the hold.
-            _next = _next < longest ? _next * 2 : longest;
+            _timeouts++;
         }
     }
 }

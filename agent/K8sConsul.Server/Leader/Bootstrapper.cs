@@ -7,6 +7,7 @@ using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.Settings;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Leader;
@@ -23,6 +24,7 @@ public sealed partial class Bootstrapper(
     private const int PeerAttemptsMax = 6;
 
     private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(5);
+    private static readonly ExponentialBackoff PeerBackoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(32));
 
     private readonly CancellationTokenSource _stopping = new();
 
@@ -180,7 +182,7 @@ public sealed partial class Bootstrapper(
             catch (RpcException failure)
             {
                 LogPeerUnreachable(server.Name, failure.Status.Detail);
-                await Task.Delay(TimeSpan.FromSeconds(1 << attempt), time, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(PeerBackoff.Pause(attempt), time, cancellationToken).ConfigureAwait(false);
             }
         }
 

@@ -5,6 +5,7 @@ using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 using K8sConsul.State.Watching;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Sessions;
@@ -22,13 +23,10 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
     /// <summary>Sessions that end together share the log's flushes; one after the other the last would be seconds late.</summary>
     private const int DestroysAtOnce = 256;
 
-    /// <summary>Waits for a failed destroy to be tried again double up to this exponent.</summary>
-    private const int AttemptsCounted = 5;
-
     /// <summary>Entries of ended sessions that the queue may hold before they are looked for.</summary>
     private const int EndedMax = 1024;
 
-    private static readonly TimeSpan RetryWait = TimeSpan.FromSeconds(10);
+    private static readonly ExponentialBackoff DestroyBackoff = new(TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(320));
 
     /// <summary>Beyond this nothing is waited for at once: timers have a limit, and a restored archive may hold any TTL.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromDays(1);
@@ -262,8 +260,8 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
                 int failures = _failures.GetValueOrDefault(id);
                 if (_leading && !_deadlines.ContainsKey(id))
                 {
-                    Arm(id, RetryWait * (1 << failures));
-                    _failures[id] = Math.Min(failures + 1, AttemptsCounted);
+                    Arm(id, DestroyBackoff.Pause(failures));
+                    _failures[id] = failures + 1;
                 }
             }
         }

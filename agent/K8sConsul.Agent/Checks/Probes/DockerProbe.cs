@@ -12,8 +12,7 @@ namespace K8sConsul.Agent.Checks.Probes;
 /// <param name="time">For the time limit.</param>
 public sealed class DockerProbe(string? host, TimeProvider time) : IProbe, IDisposable
 {
-    private static readonly TimeSpan PollMin = TimeSpan.FromMilliseconds(1);
-    private static readonly TimeSpan PollMax = TimeSpan.FromSeconds(1);
+    private static readonly ExponentialBackoff PollBackoff = new(TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(1));
 
     private readonly DockerExecApi? _docker = DockerHost.Parse(host) is { } found ? new DockerExecApi(found) : null;
 
@@ -80,7 +79,7 @@ public sealed class DockerProbe(string? host, TimeProvider time) : IProbe, IDisp
     /// <summary>The output may end before the program does, and the engine learns of the end a little later still.</summary>
     private async Task<int> ExitCodeAsync(DockerExecApi docker, string container, string run, CancellationToken stop)
     {
-        TimeSpan pause = PollMin;
+        int polls = 0;
         while (true)
         {
             if (await docker.ExitCodeAsync(container, run, stop).ConfigureAwait(false) is { } exitCode)
@@ -88,8 +87,7 @@ public sealed class DockerProbe(string? host, TimeProvider time) : IProbe, IDisp
                 return exitCode;
             }
 
-            await Task.Delay(pause, time, stop).ConfigureAwait(false);
-            pause = pause * 2 < PollMax ? pause * 2 : PollMax;
+            await Task.Delay(PollBackoff.Pause(polls++), time, stop).ConfigureAwait(false);
         }
     }
 }

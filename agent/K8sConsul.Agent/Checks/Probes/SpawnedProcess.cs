@@ -1,4 +1,5 @@
 using K8sConsul.Posix;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Checks.Probes;
 
@@ -8,8 +9,7 @@ namespace K8sConsul.Agent.Checks.Probes;
 /// </summary>
 internal sealed class SpawnedProcess : IAsyncDisposable
 {
-    private static readonly TimeSpan PollMin = TimeSpan.FromMilliseconds(1);
-    private static readonly TimeSpan PollMax = TimeSpan.FromMilliseconds(100);
+    private static readonly ExponentialBackoff PollBackoff = new(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(100));
 
     private readonly int _pid;
     private readonly OutputPipe _output;
@@ -66,7 +66,7 @@ internal sealed class SpawnedProcess : IAsyncDisposable
     /// <remarks>Asked for again and again, with a growing pause: the output has usually ended by now, and the program with it.</remarks>
     public async Task<int> WaitAsync(CancellationToken stop)
     {
-        TimeSpan pause = PollMin;
+        int polls = 0;
         while (true)
         {
             if (Programs.TryReap(_pid, out ExitStatus? status))
@@ -75,8 +75,7 @@ internal sealed class SpawnedProcess : IAsyncDisposable
                 return status is { Signal: 0 } ended ? ended.Code : -1;
             }
 
-            await Task.Delay(pause, TimeProvider.System, stop).ConfigureAwait(false);
-            pause = pause * 2 < PollMax ? pause * 2 : PollMax;
+            await Task.Delay(PollBackoff.Pause(polls++), TimeProvider.System, stop).ConfigureAwait(false);
         }
     }
 

@@ -1,13 +1,11 @@
 using K8sConsul.TemplateRunner.Configuration;
+using K8sConsul.Timing;
 
 namespace K8sConsul.TemplateRunner.Watching;
 
 /// <summary>When a failed request is repeated: backoff · 2ⁿ, up to a longest pause and a number of times.</summary>
 internal static class RetryRule
 {
-    /// <summary>Twice as many steps would overflow long before they were waited for.</summary>
-    private const int DoublingsMax = 30;
-
     private static readonly TimeSpan PauseMax = TimeSpan.FromDays(1);
 
     /// <param name="config">The rule's numbers.</param>
@@ -21,7 +19,6 @@ internal static class RetryRule
         }
 
         TimeSpan longest = config.MaxBackoff > TimeSpan.Zero && config.MaxBackoff < PauseMax ? config.MaxBackoff : PauseMax;
-        double pause = config.Backoff.TotalMilliseconds * Math.Pow(2, Math.Min(failures, DoublingsMax));
-        return pause < longest.TotalMilliseconds ? TimeSpan.FromMilliseconds(pause) : longest;
+        return new ExponentialBackoff(config.Backoff, longest).Pause(failures);
     }
 }
