@@ -48,7 +48,7 @@ public sealed class ProjectArrowsTests
             "K8sConsul.Grpc", "K8sConsul.MessagePack", "K8sConsul.Fields.Generator", "K8sConsul.Timing", "K8sConsul.Metrics", "K8sConsul.Api",
         ],
         ["K8sConsul.Kubernetes"] = [],
-        ["K8sConsul.Controllers"] = [],
+        ["K8sConsul.Controllers"] = ["K8sConsul.Timing"],
         ["K8sConsul.Entities"] = ["K8sConsul.Controllers"],
         ["K8sConsul.Crds"] = ["K8sConsul.Entities", "K8sConsul.Operator"],
         ["K8sConsul.Operator"] = ["K8sConsul.Controllers", "K8sConsul.Entities", "K8sConsul.Contracts", "K8sConsul.Mesh", "K8sConsul.Tracing"],
@@ -62,7 +62,7 @@ public sealed class ProjectArrowsTests
         ["K8sConsul.Registrator"] =
         [
             "K8sConsul.Controllers", "K8sConsul.Contracts", "K8sConsul.Go", "K8sConsul.Logging", "K8sConsul.Template", "K8sConsul.Tracing",
-            "K8sConsul.Entities",
+            "K8sConsul.Entities", "K8sConsul.Timing",
         ],
     };
 

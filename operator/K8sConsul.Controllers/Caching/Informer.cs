@@ -3,6 +3,7 @@ using System.Net;
 using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Controllers.Caching;
@@ -25,9 +26,10 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
 
     private readonly ObjectCache<T> _cache = new();
     private readonly TaskCompletionSource _synced = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Backoff _backoff = new(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(15), random ?? Random.Shared);
+    private readonly ExponentialBackoff _backoff = new(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(15));
     private volatile ImmutableSortedDictionary<ObjectKey, T> _objects = ImmutableSortedDictionary<ObjectKey, T>.Empty;
     private volatile ImmutableDictionary<ObjectKey, UnreadableObject<T>> _unreadable = [];
+    private int _failures;
     private long _lastContact;
     private long _listedAt;
 
@@ -80,14 +82,16 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
 
             if (time.GetElapsedTime(start) >= UsualWatch)
             {
-                _backoff.Reset();
+                _failures = 0;
                 if (trouble is null)
                 {
                     continue;
                 }
             }
 
-            TimeSpan pause = _backoff.Next((trouble as KubeApiException)?.RetryAfter ?? TimeSpan.Zero);
+            // The backoff is added to the delay that the server asked for, which keeps the jitter.
+            TimeSpan retryAfter = (trouble as KubeApiException)?.RetryAfter ?? TimeSpan.Zero;
+            TimeSpan pause = retryAfter + _backoff.PauseWithJitter(_failures++, random ?? Random.Shared);
             LogTrouble(typeof(T).Name, trouble?.Message ?? "the watch ended at once", pause);
             await Task.Delay(pause, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

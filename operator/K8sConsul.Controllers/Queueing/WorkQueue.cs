@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Controllers.Queueing;
 
@@ -12,7 +13,7 @@ public sealed class WorkQueue<TKey>(TimeProvider time, Random? jitter = null) : 
 {
     private readonly Channel<TKey> _ready = Channel.CreateUnbounded<TKey>();
     private readonly Dictionary<TKey, Entry> _entries = [];
-    private readonly Backoff _backoff = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(60), jitter);
+    private readonly ExponentialBackoff _backoff = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(60));
     private readonly Lock _lock = new();
 
     /// <summary>Keys that wait for a worker now.</summary>
@@ -74,7 +75,7 @@ public sealed class WorkQueue<TKey>(TimeProvider time, Random? jitter = null) : 
     /// <returns>The pause.</returns>
     public TimeSpan Failed(TKey key, TimeSpan retryAfter = default)
     {
-        TimeSpan pause = _backoff.For(Release(key, failed: true) - 1, retryAfter);
+        TimeSpan pause = retryAfter + _backoff.PauseWithJitter(Release(key, failed: true) - 1, jitter);
         AddAfter(key, pause);
         return pause;
     }

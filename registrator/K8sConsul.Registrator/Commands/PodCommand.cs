@@ -10,6 +10,7 @@ using K8sConsul.Entities.Injection;
 using K8sConsul.Go;
 using K8sConsul.Registrator.Reconciliation;
 using K8sConsul.Registrator.Pods;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Registrator.Commands;
@@ -149,7 +150,8 @@ internal sealed partial class PodCommand(Surroundings surroundings)
     /// <summary>Waits for the API server: without it nothing can be registered anyway.</summary>
     private async Task<string> ReadClusterIdAsync(KubeApi kube, ILogger logger, CancellationToken stop)
     {
-        var pauses = new Controllers.Backoff(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(5));
+        var backoff = new ExponentialBackoff(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(5));
+        int failures = 0;
         while (true)
         {
             try
@@ -166,7 +168,7 @@ internal sealed partial class PodCommand(Surroundings surroundings)
                 LogWaiting(logger, trouble.Message);
             }
 
-            await Task.Delay(pauses.Next(), surroundings.Time, stop).ConfigureAwait(false);
+            await Task.Delay(backoff.Pause(failures++), surroundings.Time, stop).ConfigureAwait(false);
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Threading.Channels;
 using K8sConsul.Registrator.Reconciliation;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Registrator.Containers;
@@ -16,8 +17,9 @@ internal sealed partial class DockerSource(
     IContainerEngine engine, ContainerOptions options, string hostName, Func<CancellationToken, Task<string>> resolve, TimeProvider time, ILogger logger)
     : IServiceSource
 {
-    private readonly Controllers.Backoff _backoff = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(1));
+    private readonly ExponentialBackoff _backoff = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(1));
     private volatile DesiredState? _desired;
+    private int _failures;
 
     public DesiredState? Read(DateTimeOffset now) => _desired;
 
@@ -37,7 +39,7 @@ internal sealed partial class DockerSource(
             catch (EngineException trouble)
             {
                 LogTrouble(trouble.Message);
-                await PauseAsync(_backoff.Next(), stop).ConfigureAwait(false);
+                await PauseAsync(_backoff.Pause(_failures++), stop).ConfigureAwait(false);
             }
         }
     }
@@ -56,7 +58,7 @@ internal sealed partial class DockerSource(
             {
                 ContainerHost host = new(hostName, await resolve(end.Token).ConfigureAwait(false), info.Id);
                 ImmutableSortedDictionary<string, Container> containers = await ReadAllAsync(end.Token).ConfigureAwait(false);
-                _backoff.Reset();
+                _failures = 0;
                 Publish(host, containers, changed);
                 await FollowAsync(host, containers, changes.Reader, changed, end.Token).ConfigureAwait(false);
             }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Registrator.Reconciliation;
 
@@ -8,7 +9,7 @@ internal sealed class Retries
 {
     private const int PersistentFailures = 3;
 
-    private static readonly Controllers.Backoff Pauses = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(30));
+    private static readonly ExponentialBackoff Backoff = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(30));
 
     private readonly Dictionary<(Type Kind, string ServiceId), (string Content, int Failures, DateTimeOffset NextAt)> _failed = [];
 
@@ -25,7 +26,7 @@ internal sealed class Retries
     public void Failed(AgentWrite write, DateTimeOffset now)
     {
         int before = _failed.GetValueOrDefault(KeyOf(write)).Failures;
-        _failed[KeyOf(write)] = (ContentOf(write), before + 1, now + Pauses.For(before));
+        _failed[KeyOf(write)] = (ContentOf(write), before + 1, now + Backoff.Pause(before));
     }
 
     public void Succeeded(AgentWrite write) => _failed.Remove(KeyOf(write));

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Registrator.Reconciliation;
@@ -16,8 +17,9 @@ internal sealed partial class ServiceReconciler(IServiceSource source, IAgent ag
 
     private readonly Wake _wake = new(time);
     private readonly Retries _retries = new();
-    private readonly Controllers.Backoff _unreachable = new(TimeSpan.FromMilliseconds(200), LookEvery);
+    private readonly ExponentialBackoff _readBackoff = new(TimeSpan.FromMilliseconds(200), LookEvery);
     private readonly HashSet<AgentWrite> _refusalsTold = [];
+    private int _readFailures;
     private HashSet<(string ServiceId, string Reason)> _lastWrites = [];
     private volatile string? _trouble = "the first comparison is not done";
 
@@ -66,7 +68,7 @@ internal sealed partial class ServiceReconciler(IServiceSource source, IAgent ag
         try
         {
             TimeSpan pause = await PassAsync(stop).ConfigureAwait(false);
-            _unreachable.Reset();
+            _readFailures = 0;
             return pause;
         }
         catch (ConsulException failure)
@@ -74,7 +76,7 @@ internal sealed partial class ServiceReconciler(IServiceSource source, IAgent ag
             _trouble = failure.Message;
             LogUnreachable(failure.Message);
             ReconcilerMetrics.Failures.WithLabels(ReconcilerMetrics.Read).Inc();
-            return _unreachable.Next();
+            return _readBackoff.Pause(_readFailures++);
         }
     }
 

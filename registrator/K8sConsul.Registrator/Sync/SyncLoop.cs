@@ -1,10 +1,10 @@
 using k8s;
 using k8s.Models;
 using K8sConsul.Contracts.Client;
-using K8sConsul.Controllers;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Caching;
 using K8sConsul.Registrator.Reconciliation;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 using Prometheus;
 
@@ -110,7 +110,8 @@ internal sealed partial class SyncLoop(SyncContext context, string direction, Ti
         // An incomplete cache would look like deleted objects, and a restart would deregister everything.
         await Task.WhenAll(_firstLists).WaitAsync(stop).ConfigureAwait(false);
         using var consul = new ReloadableClient(context.Consul, context.Time);
-        var backoff = new Backoff(batchDelay, context.Settings.ResyncInterval);
+        var backoff = new ExponentialBackoff(batchDelay, context.Settings.ResyncInterval);
+        int failures = 0;
         while (true)
         {
             bool isComplete = false;
@@ -126,7 +127,7 @@ internal sealed partial class SyncLoop(SyncContext context, string direction, Ti
             if (isComplete)
             {
                 _lastSuccess.Set(context.Time.GetUtcNow().ToUnixTimeSeconds());
-                backoff.Reset();
+                failures = 0;
             }
             else
             {
@@ -134,14 +135,15 @@ internal sealed partial class SyncLoop(SyncContext context, string direction, Ti
             }
 
             await Task.Delay(batchDelay, context.Time, stop).ConfigureAwait(false);
-            await _wake.WaitAsync(isComplete ? context.Settings.ResyncInterval : backoff.Next(), stop).ConfigureAwait(false);
+            await _wake.WaitAsync(isComplete ? context.Settings.ResyncInterval : backoff.Pause(failures++), stop).ConfigureAwait(false);
         }
     }
 
     private async Task FollowAsync<T>(Func<QueryOptions, ConsulRequest<T>> query, CancellationToken stop)
     {
         using var consul = new ReloadableClient(context.Consul, context.Time);
-        var backoff = new Backoff(batchDelay, context.Settings.ResyncInterval);
+        var backoff = new ExponentialBackoff(batchDelay, context.Settings.ResyncInterval);
+        int failures = 0;
         ulong index = 0;
         while (true)
         {
@@ -156,14 +158,14 @@ internal sealed partial class SyncLoop(SyncContext context, string direction, Ti
                 }
 
                 index = next;
-                backoff.Reset();
+                failures = 0;
             }
             catch (ConsulException failure)
             {
                 Report("watch Consul", failure);
                 consul.Reload();
                 index = 0;
-                pause = backoff.Next();
+                pause = backoff.Pause(failures++);
             }
 
             await Task.Delay(pause, context.Time, stop).ConfigureAwait(false);
