@@ -4,6 +4,7 @@ using K8sConsul.Agent.Checks.Probes;
 using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Local.Definitions;
 using K8sConsul.State.Records;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Checks;

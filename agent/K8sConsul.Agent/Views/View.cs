@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Google.Protobuf;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.Server.Subscriptions.Wire;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Views;
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.Server.Subscriptions.Wire;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Views;
 

@@ -1,4 +1,3 @@
-using System.Threading.Channels;
 using Grpc.Core;
 using K8sConsul.Gossip;
 using K8sConsul.Grpc;
@@ -28,8 +27,7 @@ public sealed partial class Bootstrapper(
 
     private readonly CancellationTokenSource _stopping = new();
 
-    /// <summary>Holds at most one signal, because one attempt covers all earlier changes.</summary>
-    private readonly Channel<bool> _changed = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly WakeSignal _changed = new();
     private Task _running = Task.CompletedTask;
     private long _told;
     private long _looked;
@@ -55,7 +53,7 @@ public sealed partial class Bootstrapper(
     public void Notify()
     {
         Interlocked.Increment(ref _told);
-        _changed.Writer.TryWrite(true);
+        _changed.Wake();
     }
 
     public async ValueTask DisposeAsync()
@@ -72,7 +70,7 @@ public sealed partial class Bootstrapper(
             Notify();
             while (true)
             {
-                _ = await _changed.Reader.ReadAsync(cancellationToken).ConfigureAwait(false);
+                await _changed.WaitAsync(limit: null, time, cancellationToken).ConfigureAwait(false);
                 long told = Volatile.Read(ref _told);
                 if (raft.Applied.Last.Index.Value > 0 || !raft.View.Configuration.IsEmpty || await TryAsync(cancellationToken).ConfigureAwait(false))
                 {

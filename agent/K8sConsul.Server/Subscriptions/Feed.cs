@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using K8sConsul.State;
 using K8sConsul.State.Watching;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Subscriptions;
 

@@ -2,6 +2,7 @@ using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Settings;
 using K8sConsul.State;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Subscriptions;
 

@@ -4,6 +4,7 @@ using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Subscriptions.Wire;
 using K8sConsul.State;
 using K8sConsul.State.Watching;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Subscriptions;
 

@@ -15,7 +15,7 @@ internal sealed partial class ServiceReconciler(IServiceSource source, IAgent ag
     /// <summary>An agent that was restarted without its data is found to be empty within this.</summary>
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(5);
 
-    private readonly Wake _wake = new(time);
+    private readonly WakeSignal _wake = new();
     private readonly Retries _retries = new();
     private readonly ExponentialBackoff _readBackoff = new(TimeSpan.FromMilliseconds(200), LookEvery);
     private readonly HashSet<AgentWrite> _refusalsTold = [];
@@ -39,7 +39,7 @@ internal sealed partial class ServiceReconciler(IServiceSource source, IAgent ag
     public async Task RunAsync(CancellationToken stop)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        Task following = source.RunAsync(_wake.Ring, end.Token);
+        Task following = source.RunAsync(_wake.Wake, end.Token);
         Task keeping = KeepAsync(end.Token);
         await Task.WhenAny(following, keeping).ConfigureAwait(false);
         await end.CancelAsync().ConfigureAwait(false);
@@ -53,7 +53,7 @@ internal sealed partial class ServiceReconciler(IServiceSource source, IAgent ag
             try
             {
                 TimeSpan pause = await TryPassAsync(stop).ConfigureAwait(false);
-                await _wake.WaitAsync(pause, stop).ConfigureAwait(false);
+                await _wake.WaitAsync(pause, time, stop).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {

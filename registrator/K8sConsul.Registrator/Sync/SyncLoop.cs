@@ -3,7 +3,6 @@ using k8s.Models;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Caching;
-using K8sConsul.Registrator.Reconciliation;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 using Prometheus;
@@ -32,7 +31,7 @@ internal sealed partial class SyncLoop(SyncContext context, string direction, Ti
         .CreateGauge("service_sync_last_success_timestamp_seconds", "When a reconcile last ended without a failure.", "direction")
         .WithLabels(direction);
 
-    private readonly Wake _wake = new(context.Time);
+    private readonly WakeSignal _wake = new();
     private readonly List<Func<CancellationToken, Task>> _watches = [];
     private readonly List<Task> _firstLists = [];
 
@@ -66,7 +65,7 @@ internal sealed partial class SyncLoop(SyncContext context, string direction, Ti
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         var source = new KubeSource<T>(context.Kube, resource, inNamespace, Selection.All, Random.Shared);
-        var informer = new Informer<T>(source, context.Time, context.Logger) { Changed = _ => _wake.Ring() };
+        var informer = new Informer<T>(source, context.Time, context.Logger) { Changed = _ => _wake.Wake() };
         _watches.Add(informer.RunAsync);
         _firstLists.Add(informer.Synced);
         return informer;
@@ -135,7 +134,8 @@ internal sealed partial class SyncLoop(SyncContext context, string direction, Ti
             }
 
             await Task.Delay(batchDelay, context.Time, stop).ConfigureAwait(false);
-            await _wake.WaitAsync(isComplete ? context.Settings.ResyncInterval : backoff.Pause(failures++), stop).ConfigureAwait(false);
+            TimeSpan limit = isComplete ? context.Settings.ResyncInterval : backoff.Pause(failures++);
+            await _wake.WaitAsync(limit, context.Time, stop).ConfigureAwait(false);
         }
     }
 
@@ -154,7 +154,7 @@ internal sealed partial class SyncLoop(SyncContext context, string direction, Ti
                 ulong next = (await consul.SendBlockingAsync(request, BlockingWait, stop).ConfigureAwait(false)).Meta.LastIndex;
                 if (next != index)
                 {
-                    _wake.Ring();
+                    _wake.Wake();
                 }
 
                 index = next;

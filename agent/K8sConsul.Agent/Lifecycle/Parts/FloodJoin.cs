@@ -1,4 +1,3 @@
-using System.Threading.Channels;
 using K8sConsul.Agent.Membership;
 using K8sConsul.Gossip;
 using K8sConsul.Timing;
@@ -15,10 +14,10 @@ internal sealed partial class FloodJoin(AgentContext agent, GossipPool lan, Goss
     private static readonly TimeSpan _interval = TimeSpan.FromMinutes(1);
 
     private readonly ILogger _logger = agent.Logger;
-    private readonly Channel<bool> _joined = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly WakeSignal _joined = new();
 
     /// <summary>A server joined the LAN pool.</summary>
-    public void ServerJoined() => _joined.Writer.TryWrite(item: true);
+    public void ServerJoined() => _joined.Wake();
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -33,15 +32,7 @@ internal sealed partial class FloodJoin(AgentContext agent, GossipPool lan, Goss
                 }
             }
 
-            using var pause = new Deadline(_interval, agent.Time, cancellationToken);
-            try
-            {
-                await _joined.Reader.ReadAsync(pause.Token).ConfigureAwait(false);
-            }
-            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-            {
-                // A minute is over.
-            }
+            await _joined.WaitAsync(_interval, agent.Time, cancellationToken).ConfigureAwait(false);
         }
     }
 

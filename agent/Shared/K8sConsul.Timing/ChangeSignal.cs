@@ -1,10 +1,12 @@
-namespace K8sConsul.Server.Subscriptions;
+namespace K8sConsul.Timing;
 
 /// <summary>
-/// Wakes any number of waiters. Take <see cref="Next"/> before reading the state that it is about, then no change is missed.
+/// Tells any number of waiters about the next change. Unlike <see cref="WakeSignal"/>, it does not remember a change that nobody waited
+/// for. To miss no change, take <see cref="Next"/> before reading the state, and call <see cref="Set"/> after writing it.
 /// </summary>
 public sealed class ChangeSignal
 {
+    // Null while nobody waits, so that such a change allocates nothing.
     private TaskCompletionSource? _next;
 
     /// <summary>Completes at the next <see cref="Set"/>.</summary>
@@ -22,5 +24,6 @@ public sealed class ChangeSignal
         }
     }
 
+    /// <summary>Waiters never continue on the calling thread, so the caller may hold a lock.</summary>
     public void Set() => Interlocked.Exchange(ref _next, null)?.SetResult();
 }
