@@ -18,7 +18,7 @@ public sealed class ProjectArrowsTests
         ["K8sConsul.Posix"] = ["K8sConsul.Go"],
         ["K8sConsul.Logging"] = ["K8sConsul.Go"],
         ["K8sConsul.Timing"] = [],
-        ["K8sConsul.Metrics"] = [],
+        ["K8sConsul.Metrics"] = ["K8sConsul.Timing"],
         ["K8sConsul.Tracing"] = [],
         ["K8sConsul.Addresses"] = ["K8sConsul.Go", "K8sConsul.Template"],
         ["K8sConsul.TemplateRunner"] =

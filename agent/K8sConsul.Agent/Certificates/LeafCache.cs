@@ -73,7 +73,7 @@ internal sealed partial class LeafCache(
                     return (leaf, isFirst);
                 }
 
-                changed = entry.Changed.Task;
+                changed = entry.Changed.Next;
             }
 
             // Timers round down to milliseconds, and would wake the reader just too early.
@@ -193,8 +193,7 @@ internal sealed partial class LeafCache(
         lock (_lock)
         {
             (entry.Leaf, entry.Failure, entry.Signing) = (leaf ?? entry.Leaf, failure, null);
-            entry.Changed.SetResult();
-            entry.Changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            entry.Changed.Set();
         }
     }
 
@@ -237,7 +236,7 @@ internal sealed partial class LeafCache(
 
         public DateTimeOffset LastRead { get; set; }
 
-        /// <summary>Completes when the next signing request ends.</summary>
-        public TaskCompletionSource Changed { get; set; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        /// <summary>Set whenever a signing request ends.</summary>
+        public ChangeSignal Changed { get; } = new();
     }
 }

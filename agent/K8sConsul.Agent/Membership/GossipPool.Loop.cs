@@ -147,7 +147,7 @@ public sealed partial class GossipPool
             _view = view;
             if (view.Members != last.Members || view.Suspects != last.Suspects)
             {
-                Interlocked.Exchange(ref _membersChanged, null)?.SetResult();
+                _membersChanged.Set();
             }
         }
     }

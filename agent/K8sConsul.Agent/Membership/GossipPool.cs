@@ -4,6 +4,7 @@ using System.Threading.Channels;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Gossip;
 using K8sConsul.Gossip.Wire;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Membership;
@@ -40,6 +41,7 @@ public sealed partial class GossipPool : IAsyncDisposable
         new BoundedChannelOptions(EventCountMax) { SingleWriter = true, FullMode = BoundedChannelFullMode.Wait });
 
     private readonly TaskTracker _streamTasks = new();
+    private readonly ChangeSignal _membersChanged = new();
 
     // Replaced whole by the owner loop, read by anyone.
     private volatile PublishedView _view = PublishedView.Empty;
@@ -53,8 +55,6 @@ public sealed partial class GossipPool : IAsyncDisposable
     private long _startTimestamp;
     private ITimer? _wakeUp;
 
-    // Null while nobody waits for a change.
-    private TaskCompletionSource? _membersChanged;
     private Task[] _loops = [];
     private int _phase;
     private long _eventsDropped;
@@ -82,16 +82,7 @@ public sealed partial class GossipPool : IAsyncDisposable
     }
 
     /// <summary>Completes when <see cref="Members"/> or <see cref="Suspects"/> change next.</summary>
-    public Task NextMembersAsync()
-    {
-        if (Volatile.Read(ref _membersChanged) is { } waiting)
-        {
-            return waiting.Task;
-        }
-
-        var next = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        return (Interlocked.CompareExchange(ref _membersChanged, next, null) ?? next).Task;
-    }
+    public Task NextMembersAsync() => _membersChanged.Next;
 
     /// <summary>Ourselves, with the address and port that were bound.</summary>
     public Member LocalMember => _view.Members.Find(_options.Name)

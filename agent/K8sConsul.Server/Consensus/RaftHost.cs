@@ -4,6 +4,7 @@ using K8sConsul.Server.Telemetry;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.Storage;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Consensus;
@@ -30,6 +31,7 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
     private readonly Queue<PendingProposal> _placed = new();
     private readonly Lock _gate = new();
     private readonly OwnedTasks _background = new();
+    private readonly ChangeSignal _viewChanged = new();
 
     private RaftNode _node = null!;
     private Task _loop = Task.CompletedTask;
@@ -42,7 +44,6 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
     private volatile bool _hasEnded;
     private long _lastLeaderContact;
     private ulong _lastIndex;
-    private volatile TaskCompletionSource _nextView = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public RaftHost(
         RaftHostOptions options,
@@ -111,7 +112,7 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
     public Action<StateChange>? OnStateChange { get; set; }
 
     /// <summary>Completes when <see cref="View"/> changes next.</summary>
-    public Task NextViewAsync() => _nextView.Task;
+    public Task NextViewAsync() => _viewChanged.Next;
 
     /// <summary>Role changes in order, for the leader's duties. One reader.</summary>
     public ChannelReader<ConsensusView> Changes => _changes.Reader;
@@ -233,9 +234,7 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
         _view = view;
         _leaderSeen |= !view.Leader.IsNone;
         _changes.Writer.TryWrite(view);
-        TaskCompletionSource changed = _nextView;
-        _nextView = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        changed.TrySetResult();
+        _viewChanged.Set();
         if (lost)
         {
             // Until now this server was the leader that it has contact with.

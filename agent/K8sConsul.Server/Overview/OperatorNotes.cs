@@ -1,6 +1,7 @@
 using System.Text.Json;
 using K8sConsul.Api;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Overview;
 
@@ -9,14 +10,14 @@ public sealed class OperatorNotes(TimeProvider time)
 {
     public const int BytesMax = 64 * 1024;
 
-    private volatile TaskCompletionSource _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ChangeSignal _changed = new();
     private volatile Told? _last;
 
     /// <summary>Null when none was told since this server started.</summary>
     public Told? Last => _last;
 
     /// <summary>Completes with the next note.</summary>
-    public Task NextAsync() => _next.Task;
+    public Task NextAsync() => _changed.Next;
 
     internal ValueTask<ApiResponse> WriteAsync(ApiRequest request, CancellationToken cancellationToken)
     {
@@ -36,7 +37,7 @@ public sealed class OperatorNotes(TimeProvider time)
         }
 
         _last = new Told(note, time.GetUtcNow());
-        Interlocked.Exchange(ref _next, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+        _changed.Set();
         return ValueTask.FromResult(ApiResponse.Empty());
     }
 

@@ -39,7 +39,7 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
 
     /// <summary>How often the destruction of an expired session has failed.</summary>
     private readonly Dictionary<string, int> _failures = new(StringComparer.Ordinal);
-    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ChangeSignal _changed = new();
     private int _pruneAt = EndedMax;
     private bool _leading;
     private volatile Task? _waitsFor;
@@ -51,7 +51,7 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
         {
             lock (_gate)
             {
-                return ReferenceEquals(_waitsFor, _changed.Task) && !_changed.Task.IsCompleted;
+                return ReferenceEquals(_waitsFor, _changed.Next);
             }
         }
     }
@@ -163,7 +163,7 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
             // A renewed session keeps its place in the queue: the runner finds the later deadline when it gets there.
             ForgetEnded();
             _queue.Enqueue(id, deadline);
-            _changed.TrySetResult();
+            _changed.Set();
         }
     }
 
@@ -201,12 +201,7 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
         var expired = new List<string>();
         lock (_gate)
         {
-            if (_changed.Task.IsCompleted)
-            {
-                _changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            }
-
-            changed = _changed.Task;
+            changed = _changed.Next;
             wait = WaitMax;
             long now = time.GetTimestamp();
             while (expired.Count < DestroysAtOnce && _queue.TryPeek(out string? id, out long queuedFor))

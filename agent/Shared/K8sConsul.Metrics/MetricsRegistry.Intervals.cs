@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Metrics;
 
@@ -7,9 +8,9 @@ public sealed partial class MetricsRegistry
 {
     // Guarded by _gate: the finished intervals, oldest first, and the start of the current one.
     private readonly Queue<MetricsInterval> _finished = new();
+    private readonly ChangeSignal _ended = new();
     private DateTimeOffset _currentStart;
     private DateTimeOffset _nextStep;
-    private TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ITimer? _timer;
 
     /// <summary>Starts the timer that ends intervals. Without it, an interval ends only when the metrics are read.</summary>
@@ -63,7 +64,7 @@ public sealed partial class MetricsRegistry
         lock (_gate)
         {
             Advance();
-            return ([.. _finished], _ended.Task);
+            return ([.. _finished], _ended.Next);
         }
     }
 
@@ -174,8 +175,7 @@ public sealed partial class MetricsRegistry
                 _finished.Dequeue();
             }
 
-            _ended.SetResult();
-            _ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _ended.Set();
         }
 
         if (now < _nextStep)
