@@ -4,6 +4,7 @@ using K8sConsul.Agent.Lifecycle.Parts;
 using K8sConsul.Api;
 using K8sConsul.Api.Tokens;
 using K8sConsul.Server.Subscriptions;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Caching;
@@ -278,7 +279,7 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
     {
         // The caller holds the lock.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var pace = new FetchRateLimiter(_time);
+        var rateLimiter = new RateLimiter(_time);
         ulong index = 0;
         int failures = 0;
         CachedAnswer? last = null;
@@ -286,8 +287,8 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
         {
             while (_options is var options && _time.GetElapsedTime(entry.LastRead) < options.IdleTime)
             {
-                TimeSpan turn = pace.Take(options.FetchRate, options.FetchBurst);
-                await PauseAsync(turn + CacheBackoff.After(failures, _jitter), entry.Ended).ConfigureAwait(false);
+                TimeSpan throttle = rateLimiter.Reserve(options.FetchRate, options.FetchBurst);
+                await PauseAsync(throttle + CacheBackoff.After(failures, _jitter), entry.Ended).ConfigureAwait(false);
                 long started = _time.GetTimestamp();
                 CachedAnswer answer = await FetchAsync(CacheKey.ToFetch(entry.Question, index, _fetchWait), entry.Ended).ConfigureAwait(false);
                 if (answer.IsGood)

@@ -26,7 +26,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     private readonly ApiForwarder _forwarder;
     private readonly AgentContext _agent;
     private readonly GossipPool _lan;
-    private readonly RpcRateLimiter _pace;
+    private readonly RateLimiter _rateLimiter;
     private readonly TimeProvider _time;
 
     private readonly ServerOrder _order = new((ulong)Random.Shared.NextInt64());
@@ -43,7 +43,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         _pool = new RpcPool(agent.Tls, agent.Source.Datacenter);
         _forwarder = new ApiForwarder(_pool);
         Router = new ApiRouter(ServerModules.RoutesForClients(ServerSettings.Routes(agent)));
-        _pace = new RpcRateLimiter(_time);
+        _rateLimiter = new RateLimiter(_time);
         MetricsRegistry metrics = agent.Telemetry.Registry;
         _calls = metrics.Counter("client.rpc", isHot: true);
         _failures = metrics.Counter("client.rpc.failed");
@@ -116,7 +116,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     public bool TryStartCall()
     {
         _calls.Increment();
-        if (_pace.TryTake(_agent.Config.Limits.RpcRate, _agent.Config.Limits.RpcBurstMax))
+        if (_rateLimiter.TryTake(_agent.Config.Limits.RpcRate, _agent.Config.Limits.RpcBurstMax))
         {
             return true;
         }

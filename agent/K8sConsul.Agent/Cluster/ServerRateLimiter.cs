@@ -2,7 +2,7 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Api;
 using K8sConsul.Metrics;
-using K8sConsul.Server.Rpc;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Cluster;
@@ -17,9 +17,9 @@ internal sealed partial class ServerRateLimiter(AgentContext agent, Func<bool> i
     private const int BurstSeconds = 10;
 
     private readonly ILogger _logger = agent.Logs.CreateLogger("agent.server.rpc-rate-limit");
-    private readonly RpcRateLimiter _local = new(agent.Time);
-    private readonly RpcRateLimiter _reads = new(agent.Time);
-    private readonly RpcRateLimiter _writes = new(agent.Time);
+    private readonly RateLimiter _local = new(agent.Time);
+    private readonly RateLimiter _reads = new(agent.Time);
+    private readonly RateLimiter _writes = new(agent.Time);
     private readonly Counter _localExceeded = agent.Telemetry.Registry.Counter("client.rpc.exceeded");
 
     private readonly CounterFamily<(string Limit, string Path, bool Enforced)> _exceeded =
@@ -48,7 +48,7 @@ internal sealed partial class ServerRateLimiter(AgentContext agent, Func<bool> i
 
     private ApiResponse? ThrottleGlobal(RequestLimits limits, ApiRoute route, bool isRead)
     {
-        (RpcRateLimiter bucket, double rate, string limit) =
+        (RateLimiter bucket, double rate, string limit) =
             isRead ? (_reads, limits.ReadRate, "global/read") : (_writes, limits.WriteRate, "global/write");
         if (bucket.TryTake(rate, double.ConvertToInteger<int>(Math.Ceiling(rate * BurstSeconds))))
         {

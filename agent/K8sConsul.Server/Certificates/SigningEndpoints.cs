@@ -3,9 +3,9 @@ using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Api;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Modules;
-using K8sConsul.Server.Rpc;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Certificates;
 
@@ -15,7 +15,7 @@ namespace K8sConsul.Server.Certificates;
 /// </summary>
 internal sealed class SigningEndpoints(ServerContext server, CaStateCache states, CaManager manager, IngressDnsNames ingressNames)
 {
-    private readonly RpcRateLimiter _rate = new(server.Time);
+    private readonly RateLimiter _rate = new(server.Time);
     private readonly Lock _serialLock = new();
     private ulong _lastSerial;
     private int _running;
