@@ -45,7 +45,7 @@ public sealed partial class GossipPool
                 var stream = new StreamId(Interlocked.Increment(ref _incomingSequence), Incoming: true);
                 var answer = new TaskCompletionSource<byte[]?>(TaskCreationOptions.RunContinuationsAsynchronously);
                 _incoming[stream] = answer;
-                _streamTasks.Run(() => ServeStreamAsync(socket, stream, answer.Task));
+                _streamTasks.Add(Task.Run(() => ServeStreamAsync(socket, stream, answer.Task)));
             }
             catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException && _stop.IsCancellationRequested)
             {
@@ -159,7 +159,7 @@ public sealed partial class GossipPool
     {
         var abandon = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
         _outgoing[open.Stream] = abandon;
-        _streamTasks.Run(() => RunStreamAsync(open, abandon));
+        _streamTasks.Add(Task.Run(() => RunStreamAsync(open, abandon)));
     }
 
     private async Task RunStreamAsync(OpenStream open, CancellationTokenSource abandon)

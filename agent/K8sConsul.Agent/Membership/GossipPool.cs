@@ -40,7 +40,7 @@ public sealed partial class GossipPool : IAsyncDisposable
     private readonly Channel<GossipEvent> _events = Channel.CreateBounded<GossipEvent>(
         new BoundedChannelOptions(EventCountMax) { SingleWriter = true, FullMode = BoundedChannelFullMode.Wait });
 
-    private readonly TaskTracker _streamTasks = new();
+    private readonly TaskTracker _streamTasks = new(keepFailures: true);
     private readonly ChangeSignal _membersChanged = new();
 
     // Replaced whole by the owner loop, read by anyone.
@@ -146,7 +146,7 @@ public sealed partial class GossipPool : IAsyncDisposable
         _inputs.Writer.TryComplete();
         _sockets?.Dispose();
         await Task.WhenAll(_loops);
-        await _streamTasks.WaitAsync();
+        await _streamTasks.WhenAllAsync();
         FailOperations();
         if (_snapshot is not null)
         {

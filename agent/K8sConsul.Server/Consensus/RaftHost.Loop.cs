@@ -313,12 +313,12 @@ public sealed partial class RaftHost
         }
         else
         {
-            _background.Own(AfterSaveAsync(durable, ready, started, isDispatch, trace));
+            _background.Add(AfterSaveAsync(durable, ready, started, isDispatch, trace));
         }
 
         if (ready.CompactTo is { } entry)
         {
-            _background.Own(WatchStorageAsync(CompactAsync(entry)));
+            _background.Add(WatchStorageAsync(CompactAsync(entry)));
         }
     }
 

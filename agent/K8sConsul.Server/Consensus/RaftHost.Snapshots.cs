@@ -78,12 +78,12 @@ public sealed partial class RaftHost
     {
         foreach (SnapshotReadRequest request in ready.SnapshotReads)
         {
-            _background.Own(WatchStorageAsync(Task.Run(() => ReadChunk(request))));
+            _background.Add(WatchStorageAsync(Task.Run(() => ReadChunk(request))));
         }
 
         if (ready.SnapshotWrite is { } write)
         {
-            _background.Own(WatchStorageAsync(Task.Run(() => WriteChunk(write))));
+            _background.Add(WatchStorageAsync(Task.Run(() => WriteChunk(write))));
         }
     }
 

@@ -30,7 +30,7 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
     private readonly CancellationTokenSource _stopping = new();
     private readonly Queue<PendingProposal> _placed = new();
     private readonly Lock _gate = new();
-    private readonly OwnedTasks _background = new();
+    private readonly TaskTracker _background = new(keepFailures: false);
     private readonly ChangeSignal _viewChanged = new();
 
     private RaftNode _node = null!;
