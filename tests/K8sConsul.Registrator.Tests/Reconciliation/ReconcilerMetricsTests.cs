@@ -1,6 +1,5 @@
 using System.Text;
 using K8sConsul.Registrator.Reconciliation;
-using Prometheus;
 
 namespace K8sConsul.Registrator.Tests.Reconciliation;
 
@@ -13,7 +12,7 @@ public sealed class ReconcilerMetricsTests
     {
         ReconcilerMetrics.Services.Set(0);
         using var served = new MemoryStream();
-        await Metrics.DefaultRegistry.CollectAndExportAsTextAsync(served, TestContext.Current.CancellationToken);
+        await Prometheus.Metrics.DefaultRegistry.CollectAndExportAsTextAsync(served, TestContext.Current.CancellationToken);
         Assert.Contains($"{name}{{kind=\"{kind}\"}} ", Encoding.UTF8.GetString(served.ToArray()), StringComparison.Ordinal);
     }
 }
