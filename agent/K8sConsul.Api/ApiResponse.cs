@@ -37,6 +37,9 @@ public sealed class ApiResponse : IDisposable
     /// </summary>
     public IDisposable? Resource { get; init; }
 
+    /// <summary>Not null if the handler did nothing, and the dispatcher must forward the request to this datacenter.</summary>
+    public string? ForwardDatacenter { get; private init; }
+
     /// <summary>The index and freshness of a read that this server performed; null for other responses.</summary>
     public ReadMeta? Meta { get; private set; }
 
@@ -50,6 +53,13 @@ public sealed class ApiResponse : IDisposable
 
     /// <summary>A plain-text response. Errors have this form.</summary>
     public static ApiResponse Text(int status, string text) => Owning(status, TextType, body => Encoding.UTF8.GetBytes(text, body));
+
+    /// <summary>The result of a server's handler that finds out that another datacenter must answer the request.</summary>
+    /// <remarks>
+    /// The dispatcher replaces it with that datacenter's response. Its status is an error, so that no code on the way mistakes it
+    /// for a success, and so that the handler may return it before it checks permissions.
+    /// </remarks>
+    public static ApiResponse ForwardTo(string datacenter) => new() { Status = 500, ForwardDatacenter = datacenter };
 
     /// <summary>A JSON response whose body <paramref name="write"/> produces.</summary>
     public static ApiResponse Json(ApiRequest request, Action<GoJsonWriter> write, int status = 200, string contentType = JsonType)

@@ -25,13 +25,19 @@ public sealed class CatalogEndpoints(
     internal async ValueTask<ApiResponse> RegisterAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         RegisterCommand command;
+        string named;
         try
         {
-            command = RegisterBody.Decode(request.Body.Span, datacenter);
+            (command, named) = RegisterBody.Decode(request.Body.Span, datacenter);
         }
         catch (GoJsonException error)
         {
             throw RegisterBody.Refused(error);
+        }
+
+        if (IsOtherDatacenter(named))
+        {
+            return ApiResponse.ForwardTo(named);
         }
 
         RegisterBody.Validate(command);
@@ -41,13 +47,19 @@ public sealed class CatalogEndpoints(
     internal async ValueTask<ApiResponse> DeregisterAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         DeregisterCommand command;
+        string named;
         try
         {
-            command = RegisterBody.DecodeDeregister(request.Body.Span, datacenter);
+            (command, named) = RegisterBody.DecodeDeregister(request.Body.Span);
         }
         catch (GoJsonException error)
         {
             throw RegisterBody.Refused(error);
+        }
+
+        if (IsOtherDatacenter(named))
+        {
+            return ApiResponse.ForwardTo(named);
         }
 
         if (command.Node.Length == 0)
@@ -57,6 +69,8 @@ public sealed class CatalogEndpoints(
 
         return await WriteAsync(request, command, authorizer => authorizer.Deregister(command), cancellationToken).ConfigureAwait(false);
     }
+
+    private bool IsOtherDatacenter(string named) => named.Length > 0 && !string.Equals(named, datacenter, StringComparison.Ordinal);
 
     private async ValueTask<ApiResponse> WriteAsync(
         ApiRequest request, StateCommand command, Action<CatalogAuthorizer> authorize, CancellationToken cancellationToken)

@@ -1,7 +1,6 @@
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
-using K8sConsul.Server.Dispatch;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 
@@ -12,17 +11,19 @@ internal static class RegisterBody
 {
     private const string UnknownNamespace = "json: unknown field \"Namespace\"";
 
+    /// <param name="datacenter">The datacenter of this server.</param>
+    /// <returns>The command, and the datacenter that the body names, which may be empty.</returns>
     /// <exception cref="GoJsonException">In the words of Go's decoder.</exception>
-    public static RegisterCommand Decode(ReadOnlySpan<byte> body, string datacenter)
+    public static (RegisterCommand Command, string Datacenter) Decode(ReadOnlySpan<byte> body, string datacenter)
     {
         RegisterRequest request = ApiFields.ReadRegisterRequest(JsonDecode.Object(body, "structs.RegisterRequest"), JsonPlace.Root);
-        RequireDatacenter(request.Datacenter, datacenter);
         RegisterCommand command = (request with { Datacenter = datacenter }).ToCommand();
-        return command with
+        command = command with
         {
             Service = command.Service is { } service ? Complete(service, request.PeerName) : null,
             Checks = [.. command.Checks.Select(check => Complete(check, request.PeerName))],
         };
+        return (command, request.Datacenter);
     }
 
     /// <summary>The answer to a body that is none. Of the fields that are not known, one belongs to Consul Enterprise.</summary>
@@ -42,9 +43,9 @@ internal static class RegisterBody
         }
     }
 
-    /// <param name="datacenter">The own one.</param>
-    /// <exception cref="OtherDatacenterException">The body names another one.</exception>
-    public static DeregisterCommand DecodeDeregister(ReadOnlySpan<byte> body, string datacenter)
+    /// <returns>The command, and the datacenter that the body names, which may be empty.</returns>
+    /// <exception cref="GoJsonException">In the words of Go's decoder.</exception>
+    public static (DeregisterCommand Command, string Datacenter) DecodeDeregister(ReadOnlySpan<byte> body)
     {
         var command = new DeregisterCommand(string.Empty, string.Empty, string.Empty);
         string wanted = string.Empty;
@@ -72,16 +73,7 @@ internal static class RegisterBody
             }
         }
 
-        RequireDatacenter(wanted, datacenter);
-        return command;
-    }
-
-    private static void RequireDatacenter(string wanted, string own)
-    {
-        if (wanted.Length > 0 && !string.Equals(wanted, own, StringComparison.Ordinal))
-        {
-            throw new OtherDatacenterException(wanted);
-        }
+        return (command, wanted);
     }
 
     private static ServiceRecord Complete(ServiceRecord service, string peer) => service with

@@ -4,7 +4,6 @@ using K8sConsul.Filter;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Authorization;
-using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.Reading;
 using K8sConsul.State.Commands;
 
@@ -35,7 +34,11 @@ internal sealed class ConfigEntryEndpoints(StateReader reader, ConfigEntryWriter
             throw DecodingFailed(failure.Message);
         }
 
-        RequireOwnDatacenter(entry);
+        if (BelongsToOtherDatacenter(entry))
+        {
+            return ApiResponse.ForwardTo(acl.PrimaryDatacenter);
+        }
+
         request.Authorizer.DemandAll(entry.WriteRights());
         if (entry.Validate() is { } error)
         {
@@ -83,7 +86,11 @@ internal sealed class ConfigEntryEndpoints(StateReader reader, ConfigEntryWriter
         ConfigEntry entry = ConfigEntryKinds.IsKnown(kind)
             ? ConfigEntryKinds.Empty(kind, name)
             : throw ApiRefusedException.BadRequest(ConfigEntryKinds.Invalid(kind));
-        RequireOwnDatacenter(entry);
+        if (BelongsToOtherDatacenter(entry))
+        {
+            return ApiResponse.ForwardTo(acl.PrimaryDatacenter);
+        }
+
         request.Authorizer.DemandAll(entry.WriteRights());
         ulong? cas = CasOf(request);
         bool isDeleted = cas != 0 && await writer.WriteAsync(new(entry, IsDeletion: true), cas, cancellationToken).ConfigureAwait(false);
@@ -111,13 +118,7 @@ internal sealed class ConfigEntryEndpoints(StateReader reader, ConfigEntryWriter
             cancellationToken);
     }
 
-    private void RequireOwnDatacenter(ConfigEntry entry)
-    {
-        if (acl.HasPrimaryElsewhere && ConfigEntryReplicator.Replicates(entry))
-        {
-            throw new OtherDatacenterException(acl.PrimaryDatacenter);
-        }
-    }
+    private bool BelongsToOtherDatacenter(ConfigEntry entry) => acl.HasPrimaryElsewhere && ConfigEntryReplicator.Replicates(entry);
 
     private static (string Kind, string Name) PathOf(ApiRequest request) =>
         request.Argument.Split('/', 2) is [var kind, var name] ? (kind, name) : (request.Argument, string.Empty);

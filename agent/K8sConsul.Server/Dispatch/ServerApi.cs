@@ -90,26 +90,35 @@ public sealed class ServerApi(
             }
 
             request.IsFromRemoteDatacenter = !IsOwn(request.Source.Datacenter);
+            ApiResponse response;
             switch (operation.Scope)
             {
                 case ApiScope.Leader:
-                    return await AtLeaderAsync(request, operation, cancellationToken, route).ConfigureAwait(false);
                 case ApiScope.Read when MustLeaderRead(request):
-                    return await AtLeaderAsync(request, operation, cancellationToken, route).ConfigureAwait(false);
+                    response = await AtLeaderAsync(request, operation, cancellationToken, route).ConfigureAwait(false);
+                    break;
                 case ApiScope.Read:
                     var reading = ReadOptions.Parse(request);
                     await EnterReadAsync(request, reading, cancellationToken).ConfigureAwait(false);
-                    ApiResponse answer = await RunAsync(request, operation, cancellationToken).ConfigureAwait(false);
-                    return reading.Allows(answer.LastContact)
-                        ? answer
-                        : await ReadAgainAsync(request, reading, operation, answer, cancellationToken).ConfigureAwait(false);
+                    response = await RunAsync(request, operation, cancellationToken).ConfigureAwait(false);
+                    if (!reading.Allows(response.LastContact))
+                    {
+                        response = await ReadAgainAsync(request, reading, operation, response, cancellationToken).ConfigureAwait(false);
+                    }
+
+                    break;
                 default:
-                    return await RunAsync(request, operation, cancellationToken).ConfigureAwait(false);
+                    response = await RunAsync(request, operation, cancellationToken).ConfigureAwait(false);
+                    break;
             }
-        }
-        catch (OtherDatacenterException elsewhere)
-        {
-            return await CallDatacenterAsync(elsewhere.Datacenter, request, route, cancellationToken).ConfigureAwait(false);
+
+            if (response.ForwardDatacenter is not { } datacenter)
+            {
+                return response;
+            }
+
+            response.Dispose();
+            return await CallDatacenterAsync(datacenter, request, route, cancellationToken).ConfigureAwait(false);
         }
         catch (ApiRefusedException refused)
         {
@@ -278,7 +287,7 @@ public sealed class ServerApi(
                 {
                     long started = time.GetTimestamp();
                     ApiResponse answer = await RunAsync(request, operation, cancellationToken).ConfigureAwait(false);
-                    if (route is not null)
+                    if (route is not null && answer.ForwardDatacenter is null)
                     {
                         metrics.AtLeader(route.Path)?.Since(started);
                     }

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Server.Authorization;
-using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Acl;
 
@@ -96,14 +96,46 @@ public sealed class DatacenterCallsTests
     }
 
     [Fact]
+    public async Task A_handler_that_names_another_datacenter_is_answered_by_that_datacenter()
+    {
+        await using TestServer here = await TestServer.AloneAsync("dc1");
+        await using TestServer there = await TestServer.AloneAsync("dc2");
+        here.OtherDatacenters["dc2"] = [there.Address];
+        here.OnEcho = static _ => ApiResponse.ForwardTo("dc2");
+        there.OnEcho = static _ => ApiResponse.Text(200, "from dc2");
+        Assert.Equal((200, "from dc2"), await here.CallAsync("GET", "/v1/leader"));
+
+        here.OnEcho = static _ => ApiResponse.ForwardTo("dc3");
+        Assert.Equal((500, "No path to datacenter"), await here.CallAsync("GET", "/v1/leader"));
+    }
+
+    [Fact]
+    public async Task A_handler_may_forward_before_it_checks_permissions_but_may_not_succeed()
+    {
+        await using TestServer here = await TestServer.AloneAsync("dc1");
+        await using TestServer there = await TestServer.AloneAsync("dc2");
+        here.OtherDatacenters["dc2"] = [there.Address];
+        there.OnEcho = static _ => ApiResponse.Text(200, "from dc2");
+        var permission = Permission.AskedByHandler(AclAccess.Read, AclResource.Service);
+        var operation = new ApiOperation("GET", ApiScope.Leader, permission, (request, _) => new(here.OnEcho(request)));
+        here.Api.Use(new ApiRouter([new ApiRoute("/v1/leader", operation)]));
+
+        here.OnEcho = static _ => ApiResponse.ForwardTo("dc2");
+        Assert.Equal((200, "from dc2"), await here.CallAsync("GET", "/v1/leader"));
+
+        here.OnEcho = static _ => ApiResponse.Empty();
+        await Assert.ThrowsAsync<InvalidOperationException>(() => here.CallAsync("GET", "/v1/leader"));
+    }
+
+    [Fact]
     public async Task Datacenters_that_pass_a_call_on_to_each_other_are_found_out()
     {
         await using TestServer here = await TestServer.AloneAsync("dc1");
         await using TestServer there = await TestServer.AloneAsync("dc2");
         here.OtherDatacenters["dc2"] = [there.Address];
         there.OtherDatacenters["dc1"] = [here.Address];
-        here.OnEcho = static _ => throw new OtherDatacenterException("dc2");
-        there.OnEcho = static _ => throw new OtherDatacenterException("dc1");
+        here.OnEcho = static _ => ApiResponse.ForwardTo("dc2");
+        there.OnEcho = static _ => ApiResponse.ForwardTo("dc1");
         (int status, string text) = await here.CallAsync("GET", "/v1/leader");
         Assert.Equal(500, status);
         Assert.Contains("check their primary_datacenter", text, StringComparison.Ordinal);

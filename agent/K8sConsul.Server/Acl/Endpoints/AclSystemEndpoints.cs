@@ -8,7 +8,6 @@ using K8sConsul.Go;
 using K8sConsul.Server.Acl.Replication;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
-using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.Reading;
 using K8sConsul.State.Acl;
 
@@ -162,9 +161,17 @@ public sealed class AclSystemEndpoints(
             token = new ResolvedToken(TokenRecord.AnonymousAccessor, request.Authorizer.RuleSets, ExpiresIn: null);
         }
 
-        return token is not null ? new(ApiResponse.Json(request, token.Write))
-            : authorizers.Options.HasPrimaryElsewhere ? throw new OtherDatacenterException(authorizers.Options.PrimaryDatacenter)
-            : throw AclDenial.UnknownToken;
+        if (token is not null)
+        {
+            return new(ApiResponse.Json(request, token.Write));
+        }
+
+        if (authorizers.Options.HasPrimaryElsewhere)
+        {
+            return new(ApiResponse.ForwardTo(authorizers.Options.PrimaryDatacenter));
+        }
+
+        throw AclDenial.UnknownToken;
     }
 
     /// <summary>Whole seconds, as Consul tells them; the year 1 stands for never.</summary>

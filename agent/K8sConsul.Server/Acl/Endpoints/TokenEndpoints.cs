@@ -3,7 +3,6 @@ using K8sConsul.Api;
 using K8sConsul.Go;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
-using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.Reading;
 using K8sConsul.State;
 using K8sConsul.State.Acl;
@@ -84,7 +83,11 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
     internal async ValueTask<ApiResponse> CreateAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         (TokenRecord token, TimeSpan lifetime) = Decode(request);
-        RequireHere(token);
+        if (ForwardToPrimary(token) is { } forward)
+        {
+            return forward;
+        }
+
         RequireUuid(token.AccessorId, "AccessorID");
         RequireUuid(token.SecretId, "SecretID");
         StateSnapshot state = reader.Current;
@@ -121,7 +124,11 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
             throw ApiRefusedException.BadRequest("Bad request: Token Accessor ID in URL and payload do not match");
         }
 
-        RequireHere(reader.Current.AclToken(id).Token);
+        if (ForwardToPrimary(reader.Current.AclToken(id).Token) is { } forward)
+        {
+            return forward;
+        }
+
         TokenRecord present = Good(reader.Current, reader.Current.AclToken(id).Token) ?? throw ApiRefusedException.Failed($"Cannot find token {GoText.Quote(id)}");
         string? wrong =
             token.SecretId.Length > 0 && !string.Equals(token.SecretId, present.SecretId, StringComparison.Ordinal) ? "Changing a tokens SecretID is not permitted"
@@ -149,7 +156,11 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
             throw ApiRefusedException.Failed("Delete operation not permitted on the anonymous token");
         }
 
-        RequireHere(reader.Current.AclToken(id).Token);
+        if (ForwardToPrimary(reader.Current.AclToken(id).Token) is { } forward)
+        {
+            return forward;
+        }
+
         return string.Equals(id, request.Authorizer.AccessorId, StringComparison.OrdinalIgnoreCase)
             ? throw ApiRefusedException.Failed("Deletion of the request's authorization token is not permitted")
             : await AclCall.DeleteAsync(log, request, CommandType.AclTokenDelete, id).ConfigureAwait(false);
@@ -157,7 +168,11 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
 
     private async ValueTask<ApiResponse> CloneAsync(ApiRequest request, string id)
     {
-        RequireHere(reader.Current.AclToken(id).Token);
+        if (ForwardToPrimary(reader.Current.AclToken(id).Token) is { } forward)
+        {
+            return forward;
+        }
+
         TokenRecord original = Good(reader.Current, reader.Current.AclToken(id).Token) ?? throw AclDenial.UnknownToken;
         string? wrong =
             original.AuthMethod.Length > 0 ? "Cannot clone a token created from an auth method"
@@ -179,20 +194,23 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
         }).ConfigureAwait(false);
     }
 
-    /// <summary>A token that counts everywhere is the primary datacenter's to change, and so is one that is not known here.</summary>
-    /// <exception cref="OtherDatacenterException">That is another one.</exception>
-    private void RequireHere(TokenRecord? token)
+    /// <summary>Only the primary datacenter changes global tokens, and tokens that are not known here.</summary>
+    /// <returns>Null if this datacenter changes the token.</returns>
+    /// <exception cref="ApiRefusedException">500: the token is local, and this datacenter has no local tokens.</exception>
+    private ApiResponse? ForwardToPrimary(TokenRecord? token)
     {
         AclOptions options = authorizers.Options;
         if (options.HasPrimaryElsewhere && token is not { Local: true })
         {
-            throw new OtherDatacenterException(options.PrimaryDatacenter);
+            return ApiResponse.ForwardTo(options.PrimaryDatacenter);
         }
 
         if (options is { HasPrimaryElsewhere: true, ReplicatesTokens: false })
         {
             throw ApiRefusedException.Failed("Local tokens are disabled");
         }
+
+        return null;
     }
 
     private async ValueTask<ApiResponse> StoreAsync(ApiRequest request, TokenRecord token)
