@@ -1,4 +1,5 @@
 using K8sConsul.Acl;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Go;
 using K8sConsul.State.Acl;
 
@@ -13,10 +14,15 @@ public static class AclDenial
     public const string NotFound = "ACL not found";
 
     /// <summary>The secret belongs to no token, or to one that has expired.</summary>
-    public static ApiRefusedException UnknownToken => new(403, NotFound);
+    public static ApiRefusedException UnknownToken => new(403, NotFound) { Code = RefusalCode.TokenNotFound };
 
     /// <summary>The response to a read of a token that does not exist.</summary>
-    public static ApiResponse NoSuchRecord() => ApiResponse.Text(403, NotFound);
+    public static ApiResponse NoSuchRecord() => ApiResponse.Refusal(403, NotFound, RefusalCode.TokenNotFound);
+
+    /// <summary>403: permission is denied.</summary>
+    /// <param name="reason">Null if the caller is not told why.</param>
+    public static ApiRefusedException Deny(string? reason = null) =>
+        new(403, reason is null ? Denied : $"{Denied}: {reason}") { Code = RefusalCode.PermissionDenied };
 
     /// <exception cref="ApiRefusedException">403: the token does not grant the access.</exception>
     public static void Demand(this Authorizer authorizer, AclAccess access, AclResource resource, string name = "")
@@ -37,7 +43,7 @@ public static class AclDenial
         string who = isAnonymous ? "anonymous token" : $"token with AccessorID '{authorizer.AccessorId}'";
         string on = name.Length > 0 ? " on " + GoText.Quote(name) : string.Empty;
         string hint = isAnonymous ? ". The anonymous token is used implicitly when a request does not specify a token." : string.Empty;
-        return new ApiRefusedException(403, $"{Denied}: {who} lacks permission '{Describe(access, resource)}'{on}{hint}");
+        return Deny($"{who} lacks permission '{Describe(access, resource)}'{on}{hint}");
     }
 
     internal static string Describe(AclAccess access, AclResource resource) =>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 
 namespace K8sConsul.Api;
@@ -15,6 +16,9 @@ public sealed class ApiResponse : IDisposable
     private bool _isBare;
 
     public int Status { get; init; } = 200;
+
+    /// <summary>Why the request was refused. Callers decide on this, not on the text. It travels over RPC, but not over HTTP.</summary>
+    public RefusalCode Code { get; init; }
 
     /// <summary>Null for a response without a body, such as that of a successful write to the agent.</summary>
     public string? ContentType { get; init; }
@@ -52,7 +56,15 @@ public sealed class ApiResponse : IDisposable
     public static ApiResponse EmptyWithStatus(int status) => new() { Status = status };
 
     /// <summary>A plain-text response. Errors have this form.</summary>
-    public static ApiResponse Text(int status, string text) => Owning(status, TextType, body => Encoding.UTF8.GetBytes(text, body));
+    public static ApiResponse Text(int status, string text) => Refusal(status, text, RefusalCode.None);
+
+    /// <summary>An error that callers can tell from others by its <see cref="Code"/>.</summary>
+    public static ApiResponse Refusal(int status, string text, RefusalCode code)
+    {
+        var body = new PooledBuffer();
+        Encoding.UTF8.GetBytes(text, body);
+        return new ApiResponse { Status = status, Code = code, ContentType = TextType, _body = body };
+    }
 
     /// <summary>The result of a server's handler that finds out that another datacenter must answer the request.</summary>
     /// <remarks>
@@ -119,13 +131,6 @@ public sealed class ApiResponse : IDisposable
         _body?.Dispose();
         _body = null;
         Resource?.Dispose();
-    }
-
-    private static ApiResponse Owning(int status, string contentType, Action<PooledBuffer> write)
-    {
-        var body = new PooledBuffer();
-        write(body);
-        return new ApiResponse { Status = status, ContentType = contentType, _body = body };
     }
 }
 

@@ -47,7 +47,7 @@ internal sealed class AgentTokenEndpoints(AgentTokens tokens, string nodeName, A
         }
         catch (GoJsonException error)
         {
-            throw ApiRefusedException.BadRequest("Request decode failed: " + error.Message);
+            throw ApiRefusedException.DecodeFailed(error);
         }
     }
 }

@@ -246,7 +246,7 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
         }
         catch (GoJsonException error)
         {
-            throw ApiRefusedException.BadRequest("Request decode failed: " + error.Message);
+            throw ApiRefusedException.DecodeFailed(error);
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using K8sConsul.Api;
+using K8sConsul.Contracts.Client;
 
 namespace K8sConsul.Agent.Caching;
 
@@ -9,13 +10,15 @@ internal sealed class CachedAnswer
     private const string ConsistencyHeader = "X-Consul-Effective-Consistency";
     private const string IndexHeader = "X-Consul-Index";
 
+    private readonly RefusalCode _code;
     private readonly string? _contentType;
     private readonly KeyValuePair<string, string>[] _headers;
     private readonly byte[] _body;
 
-    private CachedAnswer(int status, string? contentType, KeyValuePair<string, string>[] headers, byte[] body)
+    private CachedAnswer(int status, RefusalCode code, string? contentType, KeyValuePair<string, string>[] headers, byte[] body)
     {
         Status = status;
+        _code = code;
         _contentType = contentType;
         _headers = headers;
         _body = body;
@@ -36,7 +39,7 @@ internal sealed class CachedAnswer
     {
         using (answer)
         {
-            return new CachedAnswer(answer.Status, answer.ContentType, [.. answer.Headers], answer.Body.ToArray());
+            return new CachedAnswer(answer.Status, answer.Code, answer.ContentType, [.. answer.Headers], answer.Body.ToArray());
         }
     }
 
@@ -51,7 +54,7 @@ internal sealed class CachedAnswer
     /// <param name="consistency">What the caller asked for, which is not what the cache asked for.</param>
     public ApiResponse ToResponse(string consistency)
     {
-        var response = new ApiResponse { Status = Status, ContentType = _contentType, FixedBody = _body };
+        var response = new ApiResponse { Status = Status, Code = _code, ContentType = _contentType, FixedBody = _body };
         foreach ((string name, string value) in _headers)
         {
             response.WithHeader(name, name == ConsistencyHeader ? consistency : value);

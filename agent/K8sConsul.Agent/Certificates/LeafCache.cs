@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Api;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Server.Certificates;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -129,9 +130,9 @@ internal sealed partial class LeafCache(
         Leaf? leaf = now < entry.Leaf?.NotAfter ? entry.Leaf : null;
 
         // The servers know of a revoked token before this agent's ACL cache does. Their denial concerns only that token.
-        if (reader.Denial is { } message)
+        if (reader.Denial is { } denial)
         {
-            throw new ApiRefusedException(403, message);
+            throw new ApiRefusedException(denial.Status, denial.Message) { Code = denial.Code };
         }
 
         Failure? failure = entry.Failure;
@@ -139,7 +140,7 @@ internal sealed partial class LeafCache(
             && failure is not null
             && (failure.Status == TooManyRequests ? waited >= SigningTimeout : reader.HasAwaitedSigning))
         {
-            throw new ApiRefusedException(failure.Status, failure.Message);
+            throw new ApiRefusedException(failure.Status, failure.Message) { Code = failure.Code };
         }
 
         DateTimeOffset due = leaf?.RenewAt(ca, reader.MinIndex == 0 ? TimeSpan.Zero : RotationSpread) ?? now;
@@ -178,7 +179,7 @@ internal sealed partial class LeafCache(
         }
         catch (ApiRefusedException denied) when (denied.Status == 403)
         {
-            reader.Denial = denied.Message;
+            reader.Denial = denied;
         }
         catch (Exception error)
         {
@@ -186,7 +187,8 @@ internal sealed partial class LeafCache(
             int count = entry.Failure?.Count ?? 0;
             string message = error is OperationCanceledException ? "the signing request timed out" : error.Message;
             DateTimeOffset retryAt = time.GetUtcNow() + (_backoff.Pause(count) * (1 + random()));
-            failure = new Failure((error as ApiRefusedException)?.Status ?? 500, message, count + 1, retryAt);
+            var refused = error as ApiRefusedException;
+            failure = new Failure(refused?.Status ?? 500, refused?.Code ?? RefusalCode.None, message, count + 1, retryAt);
             LogFailed(reader.Service, message);
         }
 
@@ -219,11 +221,11 @@ internal sealed partial class LeafCache(
         /// <summary>A reader is not refused for a failure that happened before it came.</summary>
         public bool HasAwaitedSigning { get; set; }
 
-        public string? Denial { get; set; }
+        public ApiRefusedException? Denial { get; set; }
     }
 
     /// <param name="Count">Failures in a row.</param>
-    private sealed record Failure(int Status, string Message, int Count, DateTimeOffset RetryAt);
+    private sealed record Failure(int Status, RefusalCode Code, string Message, int Count, DateTimeOffset RetryAt);
 
     /// <summary>Changed only under the lock.</summary>
     private sealed class Entry

@@ -384,7 +384,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         }
         catch (ApiRefusedException refused)
         {
-            return ApiResponse.Text(refused.Status, refused.Message);
+            return refused.ToResponse();
         }
     }
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using K8sConsul.Agent.Views;
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
@@ -49,7 +48,7 @@ internal sealed class ProxyInputSource(ViewStore? views, IClusterApi cluster)
             200 => new ProxyInputs(
                 query.Service, LongPoll.IndexOf(response), [.. GoJsonParser.Parse(response.Body.Span).Items.Select(ProxyInput.Read)]),
             404 => throw ApiRefusedException.Failed("The servers have no service mesh; upgrade all servers first"),
-            _ => throw new ApiRefusedException(response.Status, Encoding.UTF8.GetString(response.Body.Span)),
+            _ => throw ApiRefusedException.From(response),
         };
     }
 }

@@ -22,5 +22,5 @@ internal sealed class ProxyInputs(string service, ulong index, IReadOnlyList<Pro
     public bool ConsistsOf(IReadOnlyList<ProxyInput> others) => parts.SequenceEqual<ProxyInput>(others, ReferenceEqualityComparer.Instance);
 
     private ProxyInput Require(string kind) => parts.FirstOrDefault(part => part.Kind == kind)
-        ?? throw new ApiRefusedException(403, $"{AclDenial.Denied}: the token may not read the {kind} of {GoText.Quote(service)}");
+        ?? throw AclDenial.Deny($"the token may not read the {kind} of {GoText.Quote(service)}");
 }

@@ -165,5 +165,5 @@ public static class JsonDecode
     /// <summary>Handles an unknown member: refuses it, or ignores it where another release may have written the JSON.</summary>
     public static T Unknown<T>(string name, T unchanged, bool strict) => strict ? throw Unknown(name) : unchanged;
 
-    public static GoJsonException Unknown(string name) => new($"json: unknown field \"{name}\"");
+    public static GoJsonException Unknown(string name) => new($"json: unknown field \"{name}\"") { UnknownField = name };
 }

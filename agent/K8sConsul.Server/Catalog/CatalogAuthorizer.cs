@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Go;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
@@ -143,7 +144,8 @@ public sealed class CatalogAuthorizer(Authorizer authorizer, ICatalogRecords rec
         {
             if (check.ServiceId.Length > 0 && !records.Services(check.Node, check.ServiceId).Any())
             {
-                throw ApiRefusedException.Failed($"Unknown service '{check.ServiceId}' for check '{check.CheckId}'");
+                throw ApiRefusedException.Failed(
+                    $"Unknown service '{check.ServiceId}' for check '{check.CheckId}'", RefusalCode.UnknownService);
             }
 
             DemandOwner(check);

@@ -9,8 +9,6 @@ namespace K8sConsul.Server.Catalog;
 /// <summary>The bodies of <c>/v1/catalog/register</c> and <c>/v1/catalog/deregister</c>.</summary>
 internal static class RegisterBody
 {
-    private const string UnknownNamespace = "json: unknown field \"Namespace\"";
-
     /// <param name="datacenter">The datacenter of this server.</param>
     /// <returns>The command, and the datacenter that the body names, which may be empty.</returns>
     /// <exception cref="GoJsonException">In the words of Go's decoder.</exception>
@@ -27,9 +25,8 @@ internal static class RegisterBody
     }
 
     /// <summary>The answer to a body that is none. Of the fields that are not known, one belongs to Consul Enterprise.</summary>
-    public static ApiRefusedException Refused(GoJsonException error) => ApiRefusedException.BadRequest(
-        "Request decode failed: " + error.Message
-        + (error.Message == UnknownNamespace ? " - Namespaces are a Consul Enterprise feature" : string.Empty));
+    public static ApiRefusedException Refused(GoJsonException error) => ApiRefusedException.DecodeFailed(
+        error, hint: error.UnknownField == "Namespace" ? " - Namespaces are a Consul Enterprise feature" : string.Empty);
 
     /// <exception cref="ApiRefusedException">500 in Consul's words.</exception>
     public static void Validate(RegisterCommand command)

@@ -1,4 +1,3 @@
-using System.Text;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
@@ -63,7 +62,7 @@ public static class CaRpc
         {
             200 => response.Body.ToArray(),
             404 => throw ApiRefusedException.Failed("a server is of a release without the service mesh; upgrade all servers first"),
-            _ => throw new ApiRefusedException(response.Status, Encoding.UTF8.GetString(response.Body.Span)),
+            _ => throw ApiRefusedException.From(response),
         };
     }
 }

@@ -34,7 +34,7 @@ internal sealed class ConfigEntryReplicaEndpoint(StateReader reader)
             // Leaving the entry out would make the secondary delete it, and it may be a deny.
             if (!readsAll && !authorizer.MayRead(entry))
             {
-                throw new ApiRefusedException(403, $"{AclDenial.Denied}: the replication token cannot read all {entry.Kind} entries");
+                throw AclDenial.Deny($"the replication token cannot read all {entry.Kind} entries");
             }
 
             MeshPack.WriteEntry(new MsgPackWriter(page), entry);

@@ -1,3 +1,4 @@
+using K8sConsul.Contracts.Client;
 using K8sConsul.Raft;
 
 namespace K8sConsul.Server.Consensus;
@@ -31,6 +32,9 @@ public enum ConsensusFailure
 public sealed class ConsensusException(ConsensusFailure failure, string text) : Exception(text)
 {
     public ConsensusFailure Failure { get; } = failure;
+
+    /// <summary>The code of the response that reports this failure.</summary>
+    public RefusalCode Code => Failure == ConsensusFailure.NoLeader ? RefusalCode.NoLeader : RefusalCode.None;
 
     internal static ConsensusException Of(ConsensusFailure failure) => new(failure, failure switch
     {

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using K8sConsul.Api;
+using K8sConsul.Contracts.Client;
 using K8sConsul.State;
 using K8sConsul.State.Acl;
 using K8sConsul.State.Commands;
@@ -54,7 +55,7 @@ public sealed class ReadableLog(ICommandLog log, StateStore store, Func<CommandT
         // Whoever has read one such command can read all.
         if (!isKnown && await findObstacle(kind, cancellationToken).ConfigureAwait(false) is { } obstacle)
         {
-            throw ApiRefusedException.Failed($"{name} cannot be stored yet: {obstacle}");
+            throw ApiRefusedException.Failed($"{name} cannot be stored yet: {obstacle}", RefusalCode.UpgradeRequired);
         }
     }
 }

@@ -83,7 +83,7 @@ public sealed class CoordinateEndpoints(StateReader reader, ICoordinateSink sink
         }
         catch (GoJsonException error)
         {
-            throw ApiRefusedException.BadRequest("Request decode failed: " + error.Message);
+            throw ApiRefusedException.DecodeFailed(error);
         }
 
         if (coordinate.Vec.Length != CoordinateRecord.Dimensions)

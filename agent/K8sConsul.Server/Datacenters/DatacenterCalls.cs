@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
 using K8sConsul.Api;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Grpc;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Telemetry;
@@ -24,7 +25,8 @@ public sealed partial class DatacenterCalls(
     /// <exception cref="ApiRefusedException">500: the datacenter is not known, or none of its servers can be reached.</exception>
     public async ValueTask<ApiResponse> InvokeAsync(string datacenter, ApiRequest request, bool streamed, CancellationToken cancellationToken)
     {
-        IReadOnlyList<string> servers = serversOf(datacenter) ?? throw ApiRefusedException.Failed("No path to datacenter");
+        IReadOnlyList<string> servers = serversOf(datacenter)
+            ?? throw ApiRefusedException.Failed("No path to datacenter", RefusalCode.UnknownDatacenter);
         metrics.CrossDatacenter.Increment();
         Connections connections = _connections.GetOrAdd(datacenter, name => new Connections(new RpcPool(tls, name, isFar: true), new ServerOrder(seed)));
         bool isRead = request.Method is "GET" or "HEAD";
@@ -68,7 +70,7 @@ public sealed partial class DatacenterCalls(
         }
         catch (ApiRefusedException refused)
         {
-            return ApiResponse.Text(refused.Status, refused.Message);
+            return refused.ToResponse();
         }
     }
 

@@ -122,13 +122,13 @@ public sealed class ServerApi(
         }
         catch (ApiRefusedException refused)
         {
-            ApiResponse answer = ApiResponse.Text(refused.Status, refused.Message);
+            ApiResponse answer = refused.ToResponse();
             bool isDeniedAclRead = refused.Status == 403 && route is { NeedsAcls: true, TellsFailedReads: true } && operation.Scope == ApiScope.Read;
             return refused.WithReadMeta || isDeniedAclRead ? answer.WithMeta(NothingRead) : answer;
         }
         catch (ConsensusException failure)
         {
-            ApiResponse answer = ApiResponse.Text(500, failure.Message);
+            ApiResponse answer = ApiResponse.Refusal(500, failure.Message, failure.Code);
             return TellsFailedReads(route, operation.Scope) ? answer.WithMeta(NothingRead) : answer;
         }
     }
@@ -381,7 +381,7 @@ public sealed class ServerApi(
         }
         catch (ApiRefusedException refused)
         {
-            ApiResponse answer = ApiResponse.Text(refused.Status, refused.Message);
+            ApiResponse answer = refused.ToResponse();
             return route.Find(request.Method) is { } operation && TellsFailedReads(route, operation.Scope) ? answer.WithMeta(NothingRead) : answer;
         }
     }

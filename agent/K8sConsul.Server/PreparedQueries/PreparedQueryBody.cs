@@ -18,7 +18,7 @@ internal static class PreparedQueryBody
         }
         catch (GoJsonException error)
         {
-            throw ApiRefusedException.BadRequest("Request decode failed: " + error.Message);
+            throw ApiRefusedException.DecodeFailed(error);
         }
     }
 }

@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.PreparedQueries.Interpolation;
 using K8sConsul.Server.Reading;
@@ -205,7 +206,7 @@ public sealed class PreparedQueryEndpoints(StateReader reader, ReadableLog log, 
         if (!StateView.Sees(request.Authorizer, query))
         {
             string refusal = AclDenial.Refusal(request.Authorizer, AclAccess.Read, AclResource.Query, query.Name).Message;
-            throw new ApiRefusedException(403, refusal, withReadMeta: true);
+            throw new ApiRefusedException(403, refusal, withReadMeta: true) { Code = RefusalCode.PermissionDenied };
         }
     }
 }

@@ -4,6 +4,7 @@ using System.Net;
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Server.Datacenters;
@@ -54,7 +55,7 @@ public sealed partial class QueryExecutor(
         if (query.Token.Length > 0)
         {
             authorizer = await authorizers(query.Token, cancellationToken).ConfigureAwait(false)
-                ?? throw new ApiRefusedException(403, AclDenial.NotFound, withReadMeta: true);
+                ?? throw new ApiRefusedException(403, AclDenial.NotFound, withReadMeta: true) { Code = RefusalCode.TokenNotFound };
         }
 
         var view = new StateView(state, authorizer);

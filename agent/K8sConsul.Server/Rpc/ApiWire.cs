@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using K8sConsul.Api;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Server.Rpc.Wire;
 
 namespace K8sConsul.Server.Rpc;
@@ -7,6 +8,8 @@ namespace K8sConsul.Server.Rpc;
 /// <summary>API calls and answers as messages between agents.</summary>
 public static class ApiWire
 {
+    private const int ErrorStatusMin = 400;
+
     public static ApiCall ToCall(ApiRequest request, bool toLeader)
     {
         var call = new ApiCall
@@ -65,6 +68,12 @@ public static class ApiWire
             ContentType = response.ContentType ?? string.Empty,
             Body = ByteString.CopyFrom(response.Body.Span),
         };
+        if (response.Status >= ErrorStatusMin)
+        {
+            // "No code" is sent too, so that the receiver does not look at the text.
+            reply.RefusalCode = (int)response.Code;
+        }
+
         reply.Headers.AddRange(response.Headers.Select(h => new Pair { Name = h.Key, Value = h.Value }));
         return reply;
     }
@@ -77,6 +86,7 @@ public static class ApiWire
         var response = new ApiResponse
         {
             Status = reply.Status,
+            Code = CodeOf(reply),
             ContentType = reply.HasContentType ? reply.ContentType : null,
             FixedBody = stream is null ? reply.Body.Memory : default,
             Stream = stream,
@@ -88,5 +98,17 @@ public static class ApiWire
         }
 
         return response;
+    }
+
+    /// <summary>A server before 2.1 sends no code, and a later one may send a code that this release does not know.</summary>
+    private static RefusalCode CodeOf(ApiReply reply)
+    {
+        if (reply.Status < ErrorStatusMin)
+        {
+            return RefusalCode.None;
+        }
+
+        var sent = (RefusalCode)reply.RefusalCode;
+        return reply.HasRefusalCode && Enum.IsDefined(sent) ? sent : RefusalTexts.CodeOf(reply.Status, reply.Body.ToStringUtf8());
     }
 }

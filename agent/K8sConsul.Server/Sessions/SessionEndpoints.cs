@@ -160,7 +160,7 @@ public sealed class SessionEndpoints(StateReader reader, ICommandLog log, ISessi
         }
         catch (GoJsonException error)
         {
-            throw ApiRefusedException.BadRequest("Request decode failed: " + error.Message);
+            throw ApiRefusedException.DecodeFailed(error);
         }
     }
 

@@ -179,7 +179,7 @@ public sealed class AclSystemEndpoints(
         moment is { } known ? known.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture) : "0001-01-01T00:00:00Z";
 
     private static ApiRefusedException NoLonger(ulong index) =>
-        new(403, string.Create(CultureInfo.InvariantCulture, $"{AclDenial.Denied}: ACL bootstrap no longer allowed (reset index: {index})"));
+        AclDenial.Deny(string.Create(CultureInfo.InvariantCulture, $"ACL bootstrap no longer allowed (reset index: {index})"));
 
     private static string SecretOf(ApiRequest request)
     {

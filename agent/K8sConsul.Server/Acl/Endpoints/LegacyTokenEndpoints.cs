@@ -30,7 +30,7 @@ public sealed class LegacyTokenEndpoints(StateReader reader, ICommandLog log, Ti
     /// <summary>PUT: creates another token with the same name, type and rules.</summary>
     internal ValueTask<ApiResponse> CloneAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        TokenRecord original = Find(reader.Current, RequireId(request)) ?? throw new ApiRefusedException(403, AclDenial.Denied);
+        TokenRecord original = Find(reader.Current, RequireId(request)) ?? throw AclDenial.Deny();
         return SetAsync(request, new TokenRecord
         {
             AccessorId = string.Empty,
@@ -47,7 +47,7 @@ public sealed class LegacyTokenEndpoints(StateReader reader, ICommandLog log, Ti
         string id = RequireId(request);
         if (id == TokenRecord.AnonymousSecret)
         {
-            throw new ApiRefusedException(403, AclDenial.Denied + ": Cannot delete anonymous token");
+            throw AclDenial.Deny("Cannot delete anonymous token");
         }
 
         return reader.Current.AclTokenBySecret(id) is { } token
@@ -101,7 +101,7 @@ public sealed class LegacyTokenEndpoints(StateReader reader, ICommandLog log, Ti
         // Consul has built-in authorizers of these names.
         if (token.SecretId is "allow" or "deny" or "manage")
         {
-            throw new ApiRefusedException(403, AclDenial.Denied + ": Cannot modify root ACL");
+            throw AclDenial.Deny("Cannot modify root ACL");
         }
 
         TokenRecord? present = token.SecretId.Length > 0 ? reader.Current.AclTokenBySecret(token.SecretId) : null;
@@ -156,7 +156,7 @@ public sealed class LegacyTokenEndpoints(StateReader reader, ICommandLog log, Ti
         }
         catch (GoJsonException error)
         {
-            throw ApiRefusedException.BadRequest("Request decode failed: " + error.Message);
+            throw ApiRefusedException.DecodeFailed(error);
         }
     }
 }

@@ -46,7 +46,7 @@ public sealed class LoginEndpoints(StateReader reader, ICommandLog log, TokenAut
         });
         if (token is { Policies: [], Roles: [], ServiceIdentities: [], NodeIdentities: [], TemplatedPolicies: [] })
         {
-            throw new ApiRefusedException(403, AclDenial.Denied);
+            throw AclDenial.Deny();
         }
 
         await AclCall.StoreAsync(log, AclContents.Hashed(token)).ConfigureAwait(false);
@@ -59,7 +59,7 @@ public sealed class LoginEndpoints(StateReader reader, ICommandLog log, TokenAut
     {
         TokenRecord token = (request.Token.Length == 0 ? null : authorizers.FindToken(reader.Current, request.Token)) ?? throw AclDenial.UnknownToken;
         return token.AuthMethod.Length == 0
-            ? throw new ApiRefusedException(403, AclDenial.Denied)
+            ? throw AclDenial.Deny()
             : AclCall.DeleteAsync(log, request, CommandType.AclTokenDelete, token.AccessorId);
     }
 

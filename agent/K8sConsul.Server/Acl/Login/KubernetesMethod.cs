@@ -69,7 +69,7 @@ internal sealed class KubernetesMethod(string host, string authorities, string s
         string[] account = Member(user, "username").Text.Split(':');
         if (!Member(status, "authenticated").Bool || account.Length != 4 || !Member(user, "username").Text.StartsWith(UserPrefix, StringComparison.Ordinal))
         {
-            throw new ApiRefusedException(403, AclDenial.Denied + ": lookup failed: service account jwt not valid");
+            throw AclDenial.Deny("lookup failed: service account jwt not valid");
         }
 
         GoJsonValue known = await AskAsync(

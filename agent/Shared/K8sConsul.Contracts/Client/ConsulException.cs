@@ -26,6 +26,9 @@ public sealed class ConsulException : Exception
 
     public string Body { get; } = string.Empty;
 
+    /// <summary>Why the agent refused the request. Decide on this, not on the text.</summary>
+    public RefusalCode Code => RefusalTexts.CodeOf(StatusCode, Body);
+
     internal static ConsulException UnexpectedCode(int statusCode, string body)
     {
         return new ConsulException($"Unexpected response code: {statusCode} ({body})", statusCode, body);

@@ -55,7 +55,7 @@ public ref struct GoJsonParser
     private GoJsonValue ReadFirst()
     {
         SkipSpace();
-        return AtEnd ? throw new GoJsonException("EOF") : ReadValue();
+        return AtEnd ? throw new GoJsonException("EOF") { IsEndOfInput = true } : ReadValue();
     }
 
     private GoJsonValue ReadValue()
@@ -385,7 +385,7 @@ public ref struct GoJsonParser
 
     private readonly byte Peek() => AtEnd ? throw UnexpectedEnd() : _input[_at];
 
-    private static GoJsonException UnexpectedEnd() => new("unexpected EOF");
+    private static GoJsonException UnexpectedEnd() => new("unexpected EOF") { IsEndOfInput = true };
 
     private readonly GoJsonException Unexpected(string context)
     {

@@ -1,0 +1,61 @@
+namespace K8sConsul.Contracts.Client;
+
+/// <summary>
+/// Derives a <see cref="RefusalCode"/> from a response that carries none: an HTTP response, or the RPC reply of a server before 2.1.
+/// This is the only place that compares the API's error texts.
+/// </summary>
+/// <remarks>
+/// Error texts quote names that users choose. A rule therefore needs the right status, and matches only the start of the text.
+/// </remarks>
+public static class RefusalTexts
+{
+    /// <summary>HashiCorp's Consul puts these before the cause, and the first one once for each hop.</summary>
+    private static readonly string[] _wrappers =
+    [
+        "rpc error making call: ", "rpc error getting client: ", "rpc error: code = Unknown desc = ", "rpc error: ",
+        "token does not exist: ",
+    ];
+
+    /// <summary>The subjects of the refusal "... cannot be stored yet".</summary>
+    private static readonly string[] _newerData =
+    [
+        "fields that are new in version ", "service mesh records", "prepared queries", "peerings", "exported services",
+        "templated policies",
+    ];
+
+    /// <param name="status">The HTTP status of the response.</param>
+    /// <param name="text">The body of the response.</param>
+    /// <returns><see cref="RefusalCode.None"/> for a success, and for an error that has no code.</returns>
+    public static RefusalCode CodeOf(int status, string text)
+    {
+        string cause = Unwrap(text);
+        return status switch
+        {
+            400 when Begins(cause, "Request decode failed: json: unknown field ") => RefusalCode.UnknownField,
+            403 when Begins(cause, "Permission denied") => RefusalCode.PermissionDenied,
+            403 when Begins(cause, "ACL not found") => RefusalCode.TokenNotFound,
+            500 when Begins(cause, "No cluster leader") => RefusalCode.NoLeader,
+            500 when Begins(cause, "No path to datacenter") => RefusalCode.UnknownDatacenter,
+            500 when Begins(cause, "No peering with the name ") => RefusalCode.UnknownPeer,
+            500 when Begins(cause, "Unknown service ") => RefusalCode.UnknownService,
+            500 when IsAboutNewerData(cause) => RefusalCode.UpgradeRequired,
+            _ => RefusalCode.None,
+        };
+    }
+
+    private static string Unwrap(string text)
+    {
+        int start = 0;
+        while (Array.Find(_wrappers, wrapper => text.AsSpan(start).StartsWith(wrapper, StringComparison.Ordinal)) is { } found)
+        {
+            start += found.Length;
+        }
+
+        return text[start..];
+    }
+
+    private static bool IsAboutNewerData(string text) =>
+        Array.Exists(_newerData, subject => Begins(text, subject)) && text.Contains(" cannot be stored yet: ", StringComparison.Ordinal);
+
+    private static bool Begins(string text, string start) => text.StartsWith(start, StringComparison.Ordinal);
+}
