@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using K8sConsul.Api;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
@@ -56,7 +57,7 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
         using ApiResponse answer = await InvokeAsync($"/v1/health/service/{query.Service}", consistency, cancellation, tag: query.Tag, peer: query.Peer).ConfigureAwait(false);
         if (answer.Status != 200)
         {
-            bool isUnknown = answer.Status == 403 || answer.Body.Span.StartsWith("No peering with the name"u8);
+            bool isUnknown = answer.Status == 403 || answer.Code == RefusalCode.UnknownPeer;
             return DnsLookup<IReadOnlyList<DnsInstance>>.Without(isUnknown ? DnsLookupStatus.NotFound : DnsLookupStatus.Failed);
         }
 
@@ -204,7 +205,7 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
 
     private static DnsLookupStatus WhyNot(ApiResponse answer) =>
         answer.Status == 404 ? DnsLookupStatus.NotFound
-        : answer.Body.Span.SequenceEqual("No path to datacenter"u8) ? DnsLookupStatus.UnknownDatacenter
+        : answer.Code == RefusalCode.UnknownDatacenter ? DnsLookupStatus.UnknownDatacenter
         : DnsLookupStatus.Failed;
 
     /// <summary>The agent's cache is asked as an HTTP client asks it, in whole seconds.</summary>

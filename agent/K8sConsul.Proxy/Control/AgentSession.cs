@@ -71,7 +71,7 @@ internal sealed class AgentSession(ConsulClientOptions options, LoginOptions? lo
 
     public void ReportFailure(string? secret, Exception failure)
     {
-        if (failure is ConsulException { StatusCode: 403 } refusal && refusal.Body.Contains("ACL not found", StringComparison.Ordinal)
+        if (failure is ConsulException { Code: RefusalCode.TokenNotFound }
             && _token is { } token && token.Secret == secret && Age(token) >= _tokenAgeMin)
         {
             token.IsLost = true;

@@ -79,7 +79,7 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
             await AskAsync(client, AclApi.TokenOfSecret(secret, there), cancellation).ConfigureAwait(false);
             return true;
         }
-        catch (ConsulException refusal) when (refusal.Message.Contains("ACL not found", StringComparison.Ordinal))
+        catch (ConsulException refusal) when (refusal.Code == RefusalCode.TokenNotFound)
         {
             return false;
         }

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using K8sConsul.Api;
+using K8sConsul.Contracts.Client;
 
 namespace K8sConsul.Agent.Tests.Caching;
 
@@ -41,7 +42,7 @@ internal sealed class ScriptedCluster : IClusterApi
 
         public void Refuse(int status, string reason)
         {
-            Answer.SetResult(ApiResponse.Text(status, reason));
+            Answer.SetResult(ApiResponse.Refusal(status, reason, RefusalTexts.CodeOf(status, reason)));
         }
     }
 }

@@ -32,7 +32,7 @@ public enum CatalogOutcome
     /// <summary><c>ACL not found</c>: there is no such token. Retried with the next full sync only.</summary>
     AclNotFound,
 
-    /// <summary><c>Unknown service</c>, <c>Unknown check</c>: nothing to deregister, which is as good as done.</summary>
+    /// <summary><c>Unknown service</c>: nothing to deregister, which is as good as done.</summary>
     Unknown,
 
     /// <summary>Anything else: no leader, no servers, a broken connection.</summary>

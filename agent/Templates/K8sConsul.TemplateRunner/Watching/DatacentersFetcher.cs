@@ -10,9 +10,6 @@ internal sealed class DatacentersFetcher(PatientClient client, bool ignoreUnreac
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(15);
 
-    /// <summary>What servers say of a datacenter none of whose servers they can reach.</summary>
-    private const string NoPath = "No path to datacenter";
-
     public async ValueTask<FetchAnswer> FetchAsync(FetchRequest request, CancellationToken cancellationToken)
     {
         if (request.Index > 0)
@@ -47,7 +44,7 @@ internal sealed class DatacentersFetcher(PatientClient client, bool ignoreUnreac
                 await client.SendAsync(request, cancellationToken).ConfigureAwait(false);
                 reachable.Add(name);
             }
-            catch (ConsulException failure) when (failure.Body.Contains(NoPath, StringComparison.Ordinal))
+            catch (ConsulException failure) when (failure.Code == RefusalCode.UnknownDatacenter)
             {
                 // Left out until it can be reached again.
             }
