@@ -115,9 +115,9 @@ public sealed partial class LocalRegistry
     /// <summary>Why a service cannot be registered, whatever else is.</summary>
     private static Refusal? Refuse(ServiceDefinition definition, RegistrationSource source, RegistryOptions options)
     {
-        if (definition.Validate() is { } invalid)
+        if (definition.Validate(out string? checkError) is { } invalid)
         {
-            return Refusal.BadRequest(invalid);
+            return Refusal.BadRequest(invalid) with { CheckError = checkError };
         }
 
         return definition.Checks.Select(check => Refuse(check, source, options)).FirstOrDefault(static refusal => refusal is not null);

@@ -170,11 +170,16 @@ public sealed partial class LocalRegistry
 
     private static Refusal InFile(ServiceDefinition service, Refusal refusal)
     {
-        return refusal with
+        if (service.Name.Length == 0)
         {
-            Text = service.Name.Length == 0 ? "Failed to register service \"\": Service name missing" : refusal.Text.StartsWith(ServiceRules.InvalidCheck, StringComparison.Ordinal)
-                ? $"Failed to validate checks for service \"{service.Name}\": {refusal.Text[ServiceRules.InvalidCheck.Length..]}"
-                : $"Failed to register service \"{service.Name}\": {refusal.Text}",
-        };
+            return refusal with { Text = "Failed to register service \"\": Service name missing" };
+        }
+
+        if (refusal.CheckError is { } checkError)
+        {
+            return refusal with { Text = $"Failed to validate checks for service \"{service.Name}\": {checkError}" };
+        }
+
+        return refusal with { Text = $"Failed to register service \"{service.Name}\": {refusal.Text}" };
     }
 }

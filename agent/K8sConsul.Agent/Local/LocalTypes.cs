@@ -16,6 +16,9 @@ public delegate TimeSpan Stagger(TimeSpan max);
 /// <summary>A request that cannot be met, with Consul's text.</summary>
 public sealed record Refusal(RefusalKind Kind, string Text)
 {
+    /// <summary>If a service is refused because one of its checks cannot run: the reason alone. Otherwise null.</summary>
+    public string? CheckError { get; init; }
+
     public static Refusal BadRequest(string text) => new(RefusalKind.BadRequest, text);
 
     public static Refusal Internal(string text) => new(RefusalKind.Internal, text);

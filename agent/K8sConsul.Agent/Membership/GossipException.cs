@@ -26,6 +26,9 @@ public class GossipStartException : GossipException
         : base(message, inner)
     {
     }
+
+    /// <summary>If a port cannot be opened: the reason, without the prefix that memberlist adds. Otherwise null.</summary>
+    public string? ListenError { get; init; }
 }
 
 /// <summary>The keyring's file or the configured key cannot be used.</summary>

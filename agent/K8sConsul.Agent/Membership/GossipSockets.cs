@@ -139,7 +139,11 @@ internal sealed class GossipSockets : IDisposable
         }
     }
 
-    private static GossipStartException Failed(string protocol, string network, IPAddress address, ushort port, SocketException e) => new(
-        $"Failed to create memberlist: Could not set up network transport: failed to obtain an address: Failed to start {protocol} listener on \"{address}\" port {port}: {GoNetworkText.Listen(network, new IPEndPoint(address, port), e)}",
-        e);
+    private static GossipStartException Failed(string protocol, string network, IPAddress address, ushort port, SocketException e)
+    {
+        const string Prefix = "Failed to create memberlist: Could not set up network transport: failed to obtain an address: ";
+        string cause = GoNetworkText.Listen(network, new IPEndPoint(address, port), e);
+        string error = $"Failed to start {protocol} listener on \"{address}\" port {port}: {cause}";
+        return new GossipStartException(Prefix + error, e) { ListenError = error };
+    }
 }

@@ -34,7 +34,7 @@ internal sealed partial class Lexer
         switch (c)
         {
             case EndOfText:
-                return Fail("unclosed action");
+                return Fail("unclosed action") with { IsUnclosedAction = true };
             case '=':
                 return Emit(TokenKind.Assign);
             case ':':

@@ -230,7 +230,7 @@ internal sealed partial class Parser
         }
 
         // Not "action in action".
-        string action = token.Text.EndsWith(" action", StringComparison.Ordinal) ? "" : " in action";
+        string action = token.IsUnclosedAction ? "" : " in action";
         return Refuse($"{token.Text}{action} started at {Source.Name}:{_actionLine}");
     }
 

@@ -7,6 +7,9 @@ internal readonly record struct Token(TokenKind Kind, int Position, string Text,
 {
     private const int ShownRunesMax = 10;
 
+    /// <summary>The token is the error that the text ends inside an action.</summary>
+    public bool IsUnclosedAction { get; init; }
+
     /// <summary>As error texts show it.</summary>
     public override string ToString()
     {

@@ -91,7 +91,7 @@ public sealed class LocalRegistryTests : IDisposable
     public void A_service_with_an_empty_check_is_refused()
     {
         Assert.Equal(
-            Refusal.BadRequest("Invalid check: TTL must be > 0 for TTL checks"),
+            Refusal.BadRequest("Invalid check: TTL must be > 0 for TTL checks") with { CheckError = "TTL must be > 0 for TTL checks" },
             _registry.RegisterService(new ServiceDefinition(Record("web")) { Checks = [Ttl(), CheckDefinition.Empty] }, RegistrationSource.Api));
         Assert.Empty(_state.Current.Services);
     }

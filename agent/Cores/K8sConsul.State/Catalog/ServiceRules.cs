@@ -16,29 +16,41 @@ public static class ServiceRules
     private const int PortsMax = 1024;
     private const int WeightMax = 65535;
     private const string ReservedPrefix = "consul-";
-
-    /// <summary>Before what is wrong with a check; who knows a file instead says that.</summary>
-    public const string InvalidCheck = "Invalid check: ";
+    private const string InvalidCheck = "Invalid check: ";
 
     /// <summary>The key with the reserved prefix that mesh gateways carry.</summary>
     private const string WanFederation = "consul-wan-federation";
 
     /// <summary>All rules of a service and its checks, in the order of the agent's API.</summary>
-    public static string? Service(ServiceRecord service, bool hasSidecar, IEnumerable<CheckRecord> checks)
+    /// <param name="checkError">If the result is that a check cannot run: the reason alone. Otherwise null.</param>
+    public static string? Service(ServiceRecord service, bool hasSidecar, IEnumerable<CheckRecord> checks, out string? checkError)
     {
+        checkError = null;
         string? wrong = service.Service.Length == 0 ? "Missing service name"
             : Address(service.Address) is { } address ? address
             : Weights(service.Weights) is { } weights ? $"Invalid Weights: {weights}"
             : Meta(service.Meta ?? StringMap.Empty, service.Kind) is { } meta ? $"Invalid Service Meta: {meta}"
             : Ports(service) ?? Kind(service.WithDefaultPort(), hasSidecar);
-        foreach (CheckRecord check in checks)
+        if (wrong is not null)
         {
-            wrong ??= Run(check.Definition) is { } invalid ? InvalidCheck + invalid
-                : HasKnownStatus(check) ? null
-                : "Status for checks must 'passing', 'warning', 'critical'";
+            return wrong;
         }
 
-        return wrong;
+        foreach (CheckRecord check in checks)
+        {
+            checkError = Run(check.Definition);
+            if (checkError is not null)
+            {
+                return InvalidCheck + checkError;
+            }
+
+            if (!HasKnownStatus(check))
+            {
+                return "Status for checks must 'passing', 'warning', 'critical'";
+            }
+        }
+
+        return null;
     }
 
     /// <summary>All rules of a check that is registered by itself.</summary>

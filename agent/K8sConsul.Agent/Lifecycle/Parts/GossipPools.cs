@@ -16,9 +16,6 @@ internal sealed partial class GossipPools : IAgentPart
     /// <summary>The user event by which an elected server tells the others.</summary>
     public const string NewLeaderEvent = "consul:new-leader";
 
-    /// <summary>Consul's WAN pool has a transport of its own making, whose failures do not come this way.</summary>
-    private const string MemberlistPath = "Failed to create memberlist: Could not set up network transport: failed to obtain an address: ";
-
     private readonly AgentContext _agent;
     private readonly ILogger _logger;
 
@@ -62,7 +59,7 @@ internal sealed partial class GossipPools : IAgentPart
         }
         catch (GossipStartException failure)
         {
-            throw new AgentFailedException(WhyNoSerf(pool, failure.Message), failure);
+            throw new AgentFailedException(WhyNoSerf(pool, failure), failure);
         }
     }
 
@@ -104,14 +101,15 @@ internal sealed partial class GossipPools : IAgentPart
         }
     }
 
-    private string WhyNoSerf(string pool, string reason)
+    private string WhyNoSerf(string pool, GossipStartException failure)
     {
         if (!_agent.Config.Server.Enabled)
         {
-            return $"Failed to start Consul client: Failed to start lan serf: {reason}";
+            return $"Failed to start Consul client: Failed to start lan serf: {failure.Message}";
         }
 
-        string told = pool == "LAN" ? reason : reason.Replace(MemberlistPath, string.Empty, StringComparison.Ordinal);
+        // Consul's WAN pool opens its ports itself, so its error lacks the prefix of memberlist.
+        string told = pool == "LAN" ? failure.Message : failure.ListenError ?? failure.Message;
         return $"Failed to start Consul server: Failed to start {pool} Serf: {told}";
     }
 

@@ -34,7 +34,12 @@ public sealed record ServiceDefinition(ServiceRecord Record)
         : FormattableString.Invariant($"service:{Id}:{position + 1}");
 
     /// <summary>The first rule that the definition breaks, in the words and order of the API, or null.</summary>
-    public string? Validate() => ServiceRules.Service(Record, Sidecar is not null, Checks.Select(static check => check.Record));
+    public string? Validate() => Validate(out _);
+
+    /// <inheritdoc cref="Validate()"/>
+    /// <param name="checkError">If the result is that a check cannot run: the reason alone. Otherwise null.</param>
+    public string? Validate(out string? checkError) =>
+        ServiceRules.Service(Record, Sidecar is not null, Checks.Select(static check => check.Record), out checkError);
 
     /// <summary>
     /// The record as it is registered: with node and id, and with the address copied into the tagged addresses of its family

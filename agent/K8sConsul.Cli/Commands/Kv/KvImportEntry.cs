@@ -49,7 +49,7 @@ internal readonly record struct KvImportEntry(string Key, ulong Flags, string Va
             // At its end Go's scanner reads one more blank, and complains about that where a word or number is cut short.
             root = GoJsonParser.Parse([.. data, (byte)' ']);
         }
-        catch (GoJsonException refused) when (refused.Message is "EOF" or "unexpected EOF")
+        catch (GoJsonException refused) when (refused.IsEndOfInput)
         {
             throw new GoJsonException("unexpected end of JSON input");
         }

@@ -23,6 +23,7 @@ internal sealed partial class GoTimeReader
     private bool? _isAfternoon;
     private TimeSpan? _offset;
     private string _zoneName = "";
+    private bool _isYearUnsupported;
 
     private GoTimeReader(string layout, string text)
     {
@@ -40,6 +41,22 @@ internal sealed partial class GoTimeReader
         var reader = new GoTimeReader(layout, text);
         reader.Walk();
         return reader.Result(local);
+    }
+
+    /// <summary>Like <see cref="Read"/>, but returns null for a text that Go cannot parse either.</summary>
+    /// <exception cref="TemplateFunctionException">The year is outside 1 to 9999. Go accepts it, but .NET does not.</exception>
+    public static GoTime? TryRead(string layout, string text, TimeZoneInfo local)
+    {
+        var reader = new GoTimeReader(layout, text);
+        try
+        {
+            reader.Walk();
+            return reader.Result(local);
+        }
+        catch (TemplateFunctionException) when (!reader._isYearUnsupported)
+        {
+            return null;
+        }
     }
 
     private void Walk()
@@ -106,6 +123,7 @@ internal sealed partial class GoTimeReader
         };
         if (_year < 1)
         {
+            _isYearUnsupported = true;
             throw GoTime.OutOfRange();
         }
 
@@ -124,6 +142,7 @@ internal sealed partial class GoTimeReader
         long utcTicks = clock.Ticks + (_nanosecond / 100) - offset.Ticks;
         if (utcTicks < 0 || utcTicks > DateTime.MaxValue.Ticks)
         {
+            _isYearUnsupported = true;
             throw GoTime.OutOfRange();
         }
 

@@ -70,17 +70,8 @@ internal static class SprigDates
     }
 
     /// <summary>A text that does not match the layout gives Go's zero time. A year before 1 is an error.</summary>
-    private static GoTime ToDate(string layout, string text, TimeZoneInfo localZone)
-    {
-        try
-        {
-            return GoTimeReader.Read(layout, text, localZone);
-        }
-        catch (TemplateFunctionException refused) when (refused.Message.StartsWith("parsing time", StringComparison.Ordinal))
-        {
-            return GoTime.Utc(DateTimeOffset.MinValue);
-        }
-    }
+    private static GoTime ToDate(string layout, string text, TimeZoneInfo localZone) =>
+        GoTimeReader.TryRead(layout, text, localZone) ?? GoTime.Utc(DateTimeOffset.MinValue);
 
     private static GoTime Add(string change, GoTime time)
     {
