@@ -107,6 +107,16 @@ public sealed class MergeTests : IDisposable
     }
 
     [Fact]
+    public void A_warning_is_a_loss_by_its_cause_and_not_by_its_text()
+    {
+        string skipped = File("dir/Consul Enterprise.txt", string.Empty);
+        File("dir/a.hcl", "acl { msp_disable_bootstrap = true }");
+        ConfigOutcome outcome = Load(new ConfigInputs { Paths = [Path.GetDirectoryName(skipped)!] });
+        Assert.Contains(outcome.Warnings, warning => warning.Contains(skipped, StringComparison.Ordinal));
+        Assert.StartsWith("\"acl.msp_disable_bootstrap\"", Assert.Single(outcome.Losses), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_format_makes_every_file_count()
     {
         string path = File("x.conf", "{\"log_level\": \"warn\"}");

@@ -5,11 +5,12 @@ namespace K8sConsul.Agent.Configuration;
 /// <summary>A configuration with its warnings, or the refusal in Consul's words.</summary>
 public sealed class ConfigOutcome
 {
-    private ConfigOutcome(RuntimeConfig? config, string error, IReadOnlyList<string> warnings)
+    private ConfigOutcome(RuntimeConfig? config, string error, ConfigWarnings warnings)
     {
         Config = config;
         Error = error;
-        Warnings = warnings;
+        Warnings = warnings.All;
+        Losses = warnings.Losses;
     }
 
     /// <summary>Null when refused.</summary>
@@ -21,12 +22,15 @@ public sealed class ConfigOutcome
     /// <summary>In the order they came up; also of a refused configuration.</summary>
     public IReadOnlyList<string> Warnings { get; }
 
-    internal static ConfigOutcome Accepted(RuntimeConfig config, IReadOnlyList<string> warnings)
+    /// <summary>The <see cref="Warnings"/> that say that the agent runs without something that the configuration asks for.</summary>
+    public IReadOnlySet<string> Losses { get; }
+
+    internal static ConfigOutcome Accepted(RuntimeConfig config, ConfigWarnings warnings)
     {
         return new ConfigOutcome(config, string.Empty, warnings);
     }
 
-    internal static ConfigOutcome Refused(string error, IReadOnlyList<string> warnings)
+    internal static ConfigOutcome Refused(string error, ConfigWarnings warnings)
     {
         return new ConfigOutcome(null, error, warnings);
     }
@@ -40,7 +44,7 @@ public sealed class ConfigLoader(ConfigHost host)
 {
     public ConfigOutcome Load(ConfigInputs inputs)
     {
-        var warnings = new List<string>();
+        var warnings = new ConfigWarnings();
         if (inputs.Format is not ("" or "hcl" or "json"))
         {
             return ConfigOutcome.Refused(BadFormat, warnings);
@@ -57,7 +61,11 @@ public sealed class ConfigLoader(ConfigHost host)
             var builder = new RuntimeConfigBuilder(settings, host, inputs.DevMode, warnings);
             RuntimeConfig config = builder.Build();
             new ConfigValidation(config, settings, host, warnings).Check(builder.Facts);
-            warnings.AddRange(UnbuiltFeatures.SparedIn(settings));
+            foreach (string spared in UnbuiltFeatures.SparedIn(settings))
+            {
+                warnings.AddLoss(spared);
+            }
+
             return UnbuiltFeatures.MissedIn(settings) is { } missed
                 ? ConfigOutcome.Refused(missed, warnings)
                 : ConfigOutcome.Accepted(config, warnings);
@@ -71,7 +79,7 @@ public sealed class ConfigLoader(ConfigHost host)
     private const string BadFormat = "config: -config-format must be either 'hcl' or 'json'";
 
     private static bool TryMerge(
-        ConfigInputs inputs, List<ConfigSource> files, List<string> warnings, out Settings settings, out string error)
+        ConfigInputs inputs, List<ConfigSource> files, ConfigWarnings warnings, out Settings settings, out string error)
     {
         settings = Settings.Empty;
         ConfigSource[] defaults = inputs.DevMode ? [ConfigDefaults.Common, ConfigDefaults.Development] : [ConfigDefaults.Common];
@@ -91,7 +99,7 @@ public sealed class ConfigLoader(ConfigHost host)
     }
 
     private static bool TryAdd(
-        IReadOnlyList<ConfigSource> sources, List<string> warnings, ref Settings settings, out string error)
+        IReadOnlyList<ConfigSource> sources, ConfigWarnings warnings, ref Settings settings, out string error)
     {
         error = string.Empty;
         foreach (ConfigSource source in sources)

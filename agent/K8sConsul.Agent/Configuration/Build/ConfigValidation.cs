@@ -10,7 +10,7 @@ namespace K8sConsul.Agent.Configuration;
 /// The rules between values. The order is Consul's, so that of several mistakes the same one is told; each throws
 /// <see cref="ConfigRefusedException"/> with Consul's text.
 /// </summary>
-internal sealed class ConfigValidation(RuntimeConfig config, Settings settings, ConfigHost host, List<string> warnings)
+internal sealed class ConfigValidation(RuntimeConfig config, Settings settings, ConfigHost host, ConfigWarnings warnings)
 {
     private const int DnsLabelLengthMax = 63;
 

@@ -29,7 +29,7 @@ internal sealed partial class RuntimeConfigBuilder
             }
             catch (MeshFormatException failure)
             {
-                _warnings.Add($"config_entries.bootstrap[{position}] is invalid and is not created: {failure.Message}");
+                _warnings.AddLoss($"config_entries.bootstrap[{position}] is invalid and is not created: {failure.Message}");
             }
         }
 

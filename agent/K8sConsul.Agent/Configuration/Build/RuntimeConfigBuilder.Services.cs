@@ -112,7 +112,7 @@ internal sealed partial class RuntimeConfigBuilder
         // No error, because releases without a mesh started with such a file.
         if (UnbuiltFeatures.MissedInService(sidecar, "connect.sidecar_service.").FirstOrDefault() is { } missing)
         {
-            _warnings.Add($"service {GoText.Quote(parent)} is registered without its sidecar: {missing}");
+            _warnings.AddLoss($"service {GoText.Quote(parent)} is registered without its sidecar: {missing}");
             return null;
         }
 

@@ -25,12 +25,12 @@ internal sealed partial class RuntimeConfigBuilder
     private readonly ConfigHost _host;
     private readonly bool _devMode;
     private readonly ValueReader _values;
-    private readonly List<string> _warnings;
+    private readonly ConfigWarnings _warnings;
 
     private string? _encryptMistake;
     private bool _dnsHasUnixSocket;
 
-    public RuntimeConfigBuilder(Settings settings, ConfigHost host, bool devMode, List<string> warnings)
+    public RuntimeConfigBuilder(Settings settings, ConfigHost host, bool devMode, ConfigWarnings warnings)
     {
         _settings = settings;
         _host = host;

@@ -6,7 +6,7 @@ namespace K8sConsul.Agent.Configuration;
 internal static class ConfigFiles
 {
     public static bool TryFind(
-        IReadOnlyList<string> paths, string format, List<string> warnings, out List<ConfigSource> sources, out string error)
+        IReadOnlyList<string> paths, string format, ConfigWarnings warnings, out List<ConfigSource> sources, out string error)
     {
         sources = [];
         error = string.Empty;
@@ -39,7 +39,7 @@ internal static class ConfigFiles
     }
 
     /// <summary>What a directory gives, by name. Nothing below it counts.</summary>
-    private static List<string> FilesOf(string directory, string format, List<string> warnings)
+    private static List<string> FilesOf(string directory, string format, ConfigWarnings warnings)
     {
         string[] names = [.. Directory.EnumerateFileSystemEntries(directory).Select(entry => Path.GetFileName(entry))];
         Array.Sort(names, StringComparer.Ordinal);
@@ -70,7 +70,7 @@ internal static class ConfigFiles
         return files;
     }
 
-    private static void AddFile(string path, string format, List<string> warnings, List<ConfigSource> sources)
+    private static void AddFile(string path, string format, ConfigWarnings warnings, List<ConfigSource> sources)
     {
         if (format.Length == 0 && !HasFormat(path))
         {

@@ -23,7 +23,7 @@ internal sealed record ConfigSource(string Name, bool IsJson, ReadOnlyMemory<byt
     }
 
     /// <summary>Reads the text. An empty one says nothing and is no mistake.</summary>
-    public bool TryRead(List<string> warnings, out Settings settings, out string error)
+    public bool TryRead(ConfigWarnings warnings, out Settings settings, out string error)
     {
         settings = Settings.Empty;
         error = string.Empty;
@@ -68,7 +68,7 @@ internal sealed record ConfigSource(string Name, bool IsJson, ReadOnlyMemory<byt
 
         foreach (string key in _enterpriseKeys.Where(settings.HasPath))
         {
-            warnings.Add($"{GoText.Quote(key)} is a Consul Enterprise configuration and will have no effect");
+            warnings.AddLoss($"{GoText.Quote(key)} is a Consul Enterprise configuration and will have no effect");
         }
 
         settings = WithSinglesInLists(settings);

@@ -81,9 +81,7 @@ internal sealed class MigrateCheckCommand : MigrateCommand
 
         foreach (string warning in outcome.Warnings)
         {
-            bool isMissingFeature = warning.Contains("does not implement", StringComparison.Ordinal)
-                || warning.Contains("Consul Enterprise", StringComparison.Ordinal);
-            Findings.Add(isMissingFeature ? Severity.Loss : Severity.Note, "configuration: " + warning);
+            Findings.Add(outcome.Losses.Contains(warning) ? Severity.Loss : Severity.Note, "configuration: " + warning);
         }
     }
 }
