@@ -13,7 +13,7 @@ internal abstract class MeshCommand(Terminal terminal, ClientFlagSets flags) : C
     {
         if (!condition)
         {
-            throw new FailedException(error);
+            throw new CommandFailedException(error);
         }
     }
 
@@ -26,7 +26,7 @@ internal abstract class MeshCommand(Terminal terminal, ClientFlagSets flags) : C
         }
         catch (Exception failure) when (failure is ConsulException or MeshFormatException)
         {
-            throw new FailedException($"{context}: {failure.Message}");
+            throw new CommandFailedException($"{context}: {failure.Message}");
         }
     }
 
@@ -42,7 +42,7 @@ internal abstract class MeshCommand(Terminal terminal, ClientFlagSets flags) : C
         {
             return client is null ? FailureCode : Execute(client, arguments);
         }
-        catch (FailedException failure)
+        catch (CommandFailedException failure)
         {
             Terminal.Error(failure.Message);
             return FailureCode;
@@ -52,7 +52,7 @@ internal abstract class MeshCommand(Terminal terminal, ClientFlagSets flags) : C
     /// <param name="path">A file, or <c>-</c> for the standard input.</param>
     protected byte[] Load(string path) =>
         DataArgument.TryLoad(path == "-" ? path : "@" + path, Terminal, out string error)
-        ?? throw new FailedException("Failed to load data: " + error);
+        ?? throw new CommandFailedException("Failed to load data: " + error);
 
     protected int Print(params IEnumerable<string> lines)
     {
@@ -63,6 +63,4 @@ internal abstract class MeshCommand(Terminal terminal, ClientFlagSets flags) : C
 
         return ExitCode.Success;
     }
-
-    private sealed class FailedException(string message) : Exception(message);
 }

@@ -6,12 +6,12 @@ using K8sConsul.MessagePack;
 
 namespace K8sConsul.Cli.Commands.Migration;
 
-/// <summary>One side of a migration. Every failure is a <see cref="MigrationException"/> that names the side and the step.</summary>
+/// <summary>One side of a migration. Every failure is a <see cref="CommandFailedException"/> that names the side and the step.</summary>
 internal sealed class DatacenterClient(string side, ConsulClientOptions options) : IDisposable
 {
     private readonly ConsulClient _client =
         ConsulClient.TryCreate(options with { ConnectTimeout = TimeSpan.FromSeconds(10) }, out string error)
-        ?? throw new MigrationException($"Error connecting to the {side}: {error}");
+        ?? throw new CommandFailedException($"Error connecting to the {side}: {error}");
 
     public T Send<T>(string step, ConsulRequest<T> request) => Run(step, () => _client.Send(request).Value);
 
@@ -20,7 +20,7 @@ internal sealed class DatacenterClient(string side, ConsulClientOptions options)
         AgentSelf self = Send("reading the settings of", AgentApi.Self());
         return self.Config.Server
             ? DatacenterSettings.Of(self, Run("reading the version of", IsK8sConsul))
-            : throw new MigrationException($"The address of the {side} is that of a client agent. Give the address of a server.");
+            : throw new CommandFailedException($"The address of the {side} is that of a client agent. Give the address of a server.");
     }
 
     /// <summary>Reports what is not part of the state.</summary>
@@ -76,7 +76,7 @@ internal sealed class DatacenterClient(string side, ConsulClientOptions options)
         catch (Exception failure) when (failure is ConsulException or IOException or InvalidDataException or MsgPackFormatException)
         {
             string hint = failure is ConsulException { StatusCode: 403 } ? $" (a management token of the {side} is needed)" : string.Empty;
-            throw new MigrationException($"Error {step} the {side}: {failure.Message}{hint}", failure);
+            throw new CommandFailedException($"Error {step} the {side}: {failure.Message}{hint}", failure);
         }
     }
 }

@@ -68,7 +68,7 @@ internal sealed class MigrateCheckCommand : MigrateCommand
     {
         if (_format.Value.Length == 0 && NamedFiles.FirstPassedOver(paths) is { } unread)
         {
-            throw new MigrationException($"{unread} is not read: its name must end in .hcl or .json, or -config-format be given");
+            throw new CommandFailedException($"{unread} is not read: its name must end in .hcl or .json, or -config-format be given");
         }
 
         var inputs = new ConfigInputs { Paths = paths, Format = _format.Value, HclFragments = _hcl.Values };

@@ -18,7 +18,7 @@ internal abstract class MigrateCommand(Terminal terminal) : ClientCommand(termin
         {
             return Migrate(arguments);
         }
-        catch (MigrationException failure)
+        catch (CommandFailedException failure)
         {
             return Fail(failure.Message);
         }

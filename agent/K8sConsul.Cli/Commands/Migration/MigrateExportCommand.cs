@@ -75,7 +75,7 @@ internal sealed class MigrateExportCommand : MigrateCommand
                 File.Delete(temporary);
             }
 
-            throw new MigrationException($"Error writing {GoText.Quote(path)}: {GoErrors.OfFile(failure)}", failure);
+            throw new CommandFailedException($"Error writing {GoText.Quote(path)}: {GoErrors.OfFile(failure)}", failure);
         }
     }
 }

@@ -100,7 +100,7 @@ internal sealed class MigrateRunCommand : MigrateCommand
         DatacenterSettings to = target.ReadSettings();
         if (!from.IsK8sConsul && !to.IsK8sConsul)
         {
-            throw new MigrationException("Neither side runs K8sConsul 2.0 or later.");
+            throw new CommandFailedException("Neither side runs K8sConsul 2.0 or later.");
         }
 
         if (from.IsK8sConsul != to.IsK8sConsul)
@@ -109,7 +109,7 @@ internal sealed class MigrateRunCommand : MigrateCommand
         }
         else if (source.Send("listing the servers of", OperatorApi.RaftConfiguration()).Servers.Exists(server => server.ID == to.NodeId))
         {
-            throw new MigrationException("Source and target are the same cluster.");
+            throw new CommandFailedException("Source and target are the same cluster.");
         }
 
         from.CheckTarget(to, Findings);

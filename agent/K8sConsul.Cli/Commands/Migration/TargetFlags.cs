@@ -19,7 +19,7 @@ internal sealed class TargetFlags(FlagSet flags)
 
     public ConsulClientOptions ToOptions(Terminal terminal) => new()
     {
-        Address = _address.Value.Length > 0 ? _address.Value : throw new MigrationException("Missing -target-http-addr"),
+        Address = _address.Value.Length > 0 ? _address.Value : throw new CommandFailedException("Missing -target-http-addr"),
         UseTls = _caFile.IsSet || _caPath.IsSet || _clientCert.IsSet || _serverName.IsSet,
         Token = _token.IsSet ? _token.Value : terminal.Environment(TokenVariable) ?? string.Empty,
         TokenFile = _tokenFile.Value,

@@ -1,0 +1,4 @@
+namespace K8sConsul.Cli;
+
+/// <summary>Ends a command, which prints the message and exits with its failure code.</summary>
+internal sealed class CommandFailedException(string message, Exception? inner = null) : Exception(message, inner);
