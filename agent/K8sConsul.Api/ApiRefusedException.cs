@@ -1,6 +1,7 @@
 using System.Text;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Go;
 
 namespace K8sConsul.Api;
 
@@ -8,7 +9,7 @@ namespace K8sConsul.Api;
 /// Refuses a request with a status and a text that clients know. Decoders and validators throw it from any depth, and the dispatcher turns
 /// it into a response.
 /// </summary>
-public sealed class ApiRefusedException(int status, string text, bool withReadMeta = false) : Exception(text)
+public sealed class ApiRefusedException(int status, string text, bool withReadMeta = false) : UserErrorException(text)
 {
     public int Status { get; } = status;
 

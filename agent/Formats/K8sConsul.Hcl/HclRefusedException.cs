@@ -1,7 +1,9 @@
+using K8sConsul.Go;
+
 namespace K8sConsul.Hcl;
 
 /// <summary>Leaves the recursion of a parser; it never leaves this assembly.</summary>
-internal sealed class HclRefusedException : Exception
+internal sealed class HclRefusedException : UserErrorException
 {
     public HclRefusedException(string message)
         : base(message)

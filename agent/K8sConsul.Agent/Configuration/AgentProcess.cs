@@ -1,3 +1,4 @@
+using K8sConsul.Go;
 using K8sConsul.Logging;
 
 namespace K8sConsul.Agent.Configuration;
@@ -72,7 +73,7 @@ public enum AgentEnd
 }
 
 /// <summary>An agent could not do what it was told.</summary>
-public sealed class AgentFailedException : Exception
+public sealed class AgentFailedException : UserErrorException
 {
     public AgentFailedException(string message)
         : base(message)

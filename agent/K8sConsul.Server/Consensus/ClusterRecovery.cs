@@ -1,3 +1,4 @@
+using K8sConsul.Go;
 using K8sConsul.Raft;
 using K8sConsul.State;
 using K8sConsul.State.Snapshots;
@@ -7,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.Server.Consensus;
 
 /// <summary>The operator's <c>peers.json</c> cannot be followed, or the data directory is another program's.</summary>
-public sealed class RecoveryException(string text, Exception? inner = null) : Exception(text, inner);
+public sealed class RecoveryException(string text, Exception? inner = null) : UserErrorException(text, inner);
 
 /// <summary>
 /// Recovery by hand after a lost quorum: at start, <c>raft/peers.json</c> replaces the servers of the configuration. Everything that

@@ -1,4 +1,6 @@
+using K8sConsul.Go;
+
 namespace K8sConsul.Template;
 
 /// <summary>Leaves the reader of a literal; the parser adds the place. It never leaves this assembly.</summary>
-internal sealed class LiteralRefusedException(string message) : Exception(message);
+internal sealed class LiteralRefusedException(string message) : UserErrorException(message);

@@ -1,7 +1,9 @@
+using K8sConsul.Go;
+
 namespace K8sConsul.Template;
 
 /// <summary>A template that cannot be parsed or executed, in Go's words and with the place.</summary>
-public class TemplateException : Exception
+public class TemplateException : UserErrorException
 {
     internal TemplateException(TemplateErrorKind kind, string message, Exception? cause = null)
         : base(message, cause)

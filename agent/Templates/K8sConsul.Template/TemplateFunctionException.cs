@@ -1,7 +1,9 @@
+using K8sConsul.Go;
+
 namespace K8sConsul.Template;
 
 /// <summary>Thrown by a host's function or method: execution ends with <c>error calling NAME: MESSAGE</c>.</summary>
-public sealed class TemplateFunctionException : Exception
+public sealed class TemplateFunctionException : UserErrorException
 {
     public TemplateFunctionException(string message)
         : base(message)

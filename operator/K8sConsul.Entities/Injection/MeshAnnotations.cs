@@ -1,10 +1,11 @@
 using System.Globalization;
 using k8s.Models;
+using K8sConsul.Go;
 
 namespace K8sConsul.Entities.Injection;
 
 /// <summary>A pod cannot join the mesh as it is. The message names the cause and the remedy.</summary>
-public sealed class InjectionException(string message) : Exception(message);
+public sealed class InjectionException(string message) : UserErrorException(message);
 
 /// <summary>Reads the annotations of consul-k8s by their names without the prefix, and tracks which ones were read.</summary>
 /// <remarks>An invalid value throws <see cref="InjectionException"/>.</remarks>

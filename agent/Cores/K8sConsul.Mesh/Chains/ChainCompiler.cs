@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
+using K8sConsul.Go;
 using static K8sConsul.Go.GoText;
 
 namespace K8sConsul.Mesh;
@@ -209,5 +210,5 @@ public sealed partial class ChainCompiler
     private InvalidChainException Invalid(string problem) => new($"discovery chain {Quote(_start.Service)} {problem}");
 
     /// <summary>Unwinds the recursion; <see cref="TryCompile"/> returns its message.</summary>
-    private sealed class InvalidChainException(string message) : Exception(message);
+    private sealed class InvalidChainException(string message) : UserErrorException(message);
 }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.Json;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Go;
 
 namespace K8sConsul.Contracts.Snapshot;
 
@@ -206,4 +207,4 @@ public static class SnapshotArchive
 }
 
 /// <summary>Leaves the reading of an archive; it never leaves <see cref="SnapshotArchive"/>.</summary>
-internal sealed class SnapshotRefusedException(string message) : Exception(message);
+internal sealed class SnapshotRefusedException(string message) : UserErrorException(message);
