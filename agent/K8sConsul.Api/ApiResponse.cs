@@ -13,7 +13,7 @@ public sealed class ApiResponse : IDisposable
 
     private PooledBuffer? _body;
     private List<KeyValuePair<string, string>>? _headers;
-    private bool _isBare;
+    private bool _omitsMetaHeaders;
 
     public int Status { get; init; } = 200;
 
@@ -102,7 +102,7 @@ public sealed class ApiResponse : IDisposable
     /// <summary>Suppresses the headers that <c>WithMeta</c> adds. A few reads must respond without them.</summary>
     public ApiResponse WithoutMeta()
     {
-        _isBare = true;
+        _omitsMetaHeaders = true;
         return this;
     }
 
@@ -110,7 +110,7 @@ public sealed class ApiResponse : IDisposable
     public ApiResponse WithMeta(in ReadMeta meta)
     {
         Meta = meta;
-        if (_isBare)
+        if (_omitsMetaHeaders)
         {
             return this;
         }

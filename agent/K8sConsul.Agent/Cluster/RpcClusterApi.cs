@@ -33,7 +33,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     private readonly Counter _calls;
     private readonly Counter _failures;
     private readonly Counter _exceeded;
-    private volatile Known _alive = new(MemberList.Empty, LastForeign: null, []);
+    private volatile ServerList _alive = new(MemberList.Empty, LastForeign: null, []);
 
     public RpcClusterApi(AgentContext agent, GossipPool lan)
     {
@@ -153,11 +153,11 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     public IReadOnlyList<string> Servers()
     {
         MemberList members = _lan.Members;
-        Known alive = _alive;
+        ServerList alive = _alive;
         string? foreign = _lan.ForeignServers?.LastFound;
         if (!ReferenceEquals(members, alive.Members) || !ReferenceEquals(foreign, alive.LastForeign))
         {
-            _alive = alive = new Known(members, foreign, AddressesIn(members));
+            _alive = alive = new ServerList(members, foreign, AddressesIn(members));
         }
 
         return _order.Arrange(alive.Addresses);
@@ -182,5 +182,5 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         return alive.Count > 0 ? alive : stopping;
     }
 
-    private sealed record Known(MemberList Members, string? LastForeign, IReadOnlyList<string> Addresses);
+    private sealed record ServerList(MemberList Members, string? LastForeign, IReadOnlyList<string> Addresses);
 }

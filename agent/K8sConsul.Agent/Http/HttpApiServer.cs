@@ -162,7 +162,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         {
             await HandleAsync(context, response).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (IsGone(context) || deadlines is { HasExpired: true })
+        catch (OperationCanceledException) when (IsAborted(context) || deadlines is { HasExpired: true })
         {
             // The client has disconnected, a deadline has passed or the agent is stopping, so no response is sent.
             context.Get<IHttpRequestLifetimeFeature>()?.Abort();
@@ -173,8 +173,8 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             LogFailed(context.GetRequiredFeature<IHttpRequestFeature>().Method, SafePath(context), failure);
             if (!response.HasStarted)
             {
-                using ApiResponse answer = ApiResponse.Text(500, "internal error: " + failure.GetType().Name);
-                await WriteAsync(context, response, answer, Options, wrapped: true).ConfigureAwait(false);
+                using ApiResponse apiResponse = ApiResponse.Text(500, "internal error: " + failure.GetType().Name);
+                await WriteAsync(context, response, apiResponse, Options, wrapped: true).ConfigureAwait(false);
             }
             else
             {
@@ -249,10 +249,11 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
 
         long started = _time.GetTimestamp();
         using Activity? span = Spans.Http(route.Find(request.Method)?.Method ?? "HTTP", route.Path, request.Headers.TraceParent);
-        using ApiResponse answer = await DispatchAsync(context, request, route, path, argument, rawQuery, options).ConfigureAwait(false);
-        await WriteAsync(context, response, answer, options, wrapped: true).ConfigureAwait(false);
-        span?.SetTag("http.response.status_code", answer.Status);
-        _metrics.Served(route, request.Method, started, answer.Status);
+        using ApiResponse apiResponse = await DispatchAsync(context, request, route, path, argument, rawQuery, options)
+            .ConfigureAwait(false);
+        await WriteAsync(context, response, apiResponse, options, wrapped: true).ConfigureAwait(false);
+        span?.SetTag("http.response.status_code", apiResponse.Status);
+        _metrics.Served(route, request.Method, started, apiResponse.Status);
         if (_logger.IsEnabled(LogLevel.Debug))
         {
             string url = LoggedUrl.Of(path, rawQuery);
@@ -326,7 +327,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
                 }
             }
 
-            var call = new ApiRequest
+            var apiRequest = new ApiRequest
             {
                 Method = request.Method,
                 Path = path,
@@ -340,8 +341,8 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
                 Headers = RequestReader.Headers(request),
             };
             return operation.Scope == ApiScope.Agent
-                ? await InvokeLocalAsync(route, operation, call, stop.Token).ConfigureAwait(false)
-                : await _cluster.InvokeAsync(call, stop.Token).ConfigureAwait(false);
+                ? await InvokeLocalAsync(route, operation, apiRequest, stop.Token).ConfigureAwait(false)
+                : await _cluster.InvokeAsync(apiRequest, stop.Token).ConfigureAwait(false);
         }
         catch (Microsoft.AspNetCore.Http.BadHttpRequestException) when (body is null)
         {
@@ -376,11 +377,12 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             : null;
     }
 
-    private async ValueTask<ApiResponse> InvokeLocalAsync(ApiRoute route, ApiOperation operation, ApiRequest call, CancellationToken cancellationToken)
+    private async ValueTask<ApiResponse> InvokeLocalAsync(
+        ApiRoute route, ApiOperation operation, ApiRequest apiRequest, CancellationToken cancellationToken)
     {
         try
         {
-            return await _authorizers.RunAsync(route, operation, call, cancellationToken).ConfigureAwait(false);
+            return await _authorizers.RunAsync(route, operation, apiRequest, cancellationToken).ConfigureAwait(false);
         }
         catch (ApiRefusedException refused)
         {
@@ -389,9 +391,9 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
     }
 
     private async ValueTask WriteAsync(
-        IFeatureCollection context, IHttpResponseFeature response, ApiResponse answer, HttpApiOptions options, bool wrapped)
+        IFeatureCollection context, IHttpResponseFeature response, ApiResponse apiResponse, HttpApiOptions options, bool wrapped)
     {
-        response.StatusCode = answer.Status;
+        response.StatusCode = apiResponse.Status;
         if (wrapped)
         {
             response.Headers.Vary = "Accept-Encoding";
@@ -408,7 +410,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         }
 
         bool isHttp2 = HttpProtocol.IsHttp2(context.GetRequiredFeature<IHttpRequestFeature>().Protocol);
-        foreach ((string name, string value) in answer.Headers)
+        foreach ((string name, string value) in apiResponse.Headers)
         {
             // HTTP/2 has no Connection header; there the client ends its stream.
             if (!isHttp2 || name != "Connection")
@@ -423,22 +425,23 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             response.Headers.TryAdd("X-Consul-Query-Backend", "blocking-query");
         }
 
-        if (answer.ContentType is { } type)
+        if (apiResponse.ContentType is { } type)
         {
             response.Headers.ContentType = type;
         }
 
         var body = context.GetRequiredFeature<IHttpResponseBodyFeature>();
-        if (answer.Stream is { } write)
+        if (apiResponse.Stream is { } write)
         {
             await body.StartAsync().ConfigureAwait(false);
             CancellationToken gone = context.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
-            using var end = CancellationTokenSource.CreateLinkedTokenSource(gone, answer.EndsWithAgent ? _stopping.Token : CancellationToken.None);
+            using var end = CancellationTokenSource.CreateLinkedTokenSource(
+                gone, apiResponse.EndsWithAgent ? _stopping.Token : CancellationToken.None);
             try
             {
                 await write(body.Stream, end.Token).ConfigureAwait(false);
             }
-            catch (OperationCanceledException) when (answer.EndsWithAgent && !gone.IsCancellationRequested)
+            catch (OperationCanceledException) when (apiResponse.EndsWithAgent && !gone.IsCancellationRequested)
             {
                 // The agent is stopping, which is the normal end of this stream.
             }
@@ -447,7 +450,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             return;
         }
 
-        ReadOnlyMemory<byte> bytes = answer.Body;
+        ReadOnlyMemory<byte> bytes = apiResponse.Body;
         if (bytes.Length >= GzipBytesMin && AcceptsGzip(context.GetRequiredFeature<IHttpRequestFeature>()))
         {
             response.Headers.ContentEncoding = "gzip";
@@ -472,11 +475,11 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
     private async ValueTask RedirectAsync(IFeatureCollection context, IHttpResponseFeature response, string location, HttpApiOptions options)
     {
         string method = context.GetRequiredFeature<IHttpRequestFeature>().Method;
-        using ApiResponse answer = method is "GET" or "HEAD"
+        using ApiResponse apiResponse = method is "GET" or "HEAD"
             ? ApiResponse.Bytes(301, "text/html; charset=utf-8", Encoding.UTF8.GetBytes($"<a href=\"{System.Net.WebUtility.HtmlEncode(location)}\">Moved Permanently</a>.\n\n"))
             : ApiResponse.EmptyWithStatus(301);
-        answer.WithHeader("Location", location);
-        await WriteAsync(context, response, answer, options, wrapped: false).ConfigureAwait(false);
+        apiResponse.WithHeader("Location", location);
+        await WriteAsync(context, response, apiResponse, options, wrapped: false).ConfigureAwait(false);
     }
 
     private static (string Path, string Query) SplitTarget(string target)
@@ -508,7 +511,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         return peer is not null && options.AllowWriteFrom.Any(network => network.Contains(peer.IsIPv4MappedToIPv6 ? peer.MapToIPv4() : peer));
     }
 
-    private bool IsGone(IFeatureCollection context) =>
+    private bool IsAborted(IFeatureCollection context) =>
         _stopping.IsCancellationRequested || context.Get<IHttpRequestLifetimeFeature>() is { RequestAborted.IsCancellationRequested: true };
 
     /// <summary>The path for the log. It omits the query, which may contain a token.</summary>

@@ -4,7 +4,7 @@ using K8sConsul.Timing;
 namespace K8sConsul.Server.Dispatch;
 
 /// <summary>Makes one request wait for a leader, with jittered exponential backoff, until <c>rpc_hold_timeout</c> has passed.</summary>
-internal sealed class LeaderHold(TimeSpan longest, TimeProvider time, Func<double> random)
+internal sealed class LeaderHold(TimeSpan timeout, TimeProvider time, Func<double> random)
 {
     /// <summary>Consul waits a sixteenth of <c>rpc_hold_timeout</c> before its first retry, then doubles.</summary>
     private const int Fraction = 16;
@@ -21,13 +21,13 @@ internal sealed class LeaderHold(TimeSpan longest, TimeProvider time, Func<doubl
     /// </param>
     public async ValueTask WaitAsync(Task changed, CancellationToken cancellationToken)
     {
-        TimeSpan left = longest - time.GetElapsedTime(_started);
+        TimeSpan left = timeout - time.GetElapsedTime(_started);
         if (left <= TimeSpan.Zero)
         {
             throw ConsensusException.Of(ConsensusFailure.NoLeader);
         }
 
-        TimeSpan pause = new ExponentialBackoff(longest / Fraction, longest).Pause(_timeouts) * (0.5 + random());
+        TimeSpan pause = new ExponentialBackoff(timeout / Fraction, timeout).Pause(_timeouts) * (0.5 + random());
         TimeSpan wait = TimeSpan.FromTicks(Math.Clamp(pause.Ticks, Shortest.Ticks, Math.Max(left.Ticks, Shortest.Ticks)));
         try
         {

@@ -122,14 +122,14 @@ public sealed class ServerApi(
         }
         catch (ApiRefusedException refused)
         {
-            ApiResponse answer = refused.ToResponse();
+            ApiResponse response = refused.ToResponse();
             bool isDeniedAclRead = refused.Status == 403 && route is { NeedsAcls: true, TellsFailedReads: true } && operation.Scope == ApiScope.Read;
-            return refused.WithReadMeta || isDeniedAclRead ? answer.WithMeta(NothingRead) : answer;
+            return refused.WithReadMeta || isDeniedAclRead ? response.WithMeta(FailedReadMeta) : response;
         }
         catch (ConsensusException failure)
         {
-            ApiResponse answer = ApiResponse.Refusal(500, failure.Message, failure.Code);
-            return TellsFailedReads(route, operation.Scope) ? answer.WithMeta(NothingRead) : answer;
+            ApiResponse response = ApiResponse.Refusal(500, failure.Message, failure.Code);
+            return TellsFailedReads(route, operation.Scope) ? response.WithMeta(FailedReadMeta) : response;
         }
     }
 
@@ -232,10 +232,10 @@ public sealed class ServerApi(
         // A leader that holds its lease can serve a default read as soon as it has applied the committed entries.
         return options.Consistency == Consistency.Default && raft.HoldsLease(out ulong committed)
             ? raft.WaitAppliedAsync(committed, cancellationToken)
-            : AskForFreshnessAsync(options, cancellationToken);
+            : AwaitLeaderAsync(options, cancellationToken);
     }
 
-    private async ValueTask AskForFreshnessAsync(ReadOptions options, CancellationToken cancellationToken)
+    private async ValueTask AwaitLeaderAsync(ReadOptions options, CancellationToken cancellationToken)
     {
         ReadMode mode = options.Consistency == Consistency.Consistent ? ReadMode.Quorum : ReadMode.Lease;
         LeaderHold hold = Hold();
@@ -271,7 +271,7 @@ public sealed class ServerApi(
 
     private LeaderHold Hold() => new(options.RpcHoldTimeout, time, random);
 
-    private static ReadMeta NothingRead => new(0, KnownLeader: false, TimeSpan.Zero, Consistency: null);
+    private static ReadMeta FailedReadMeta => new(0, KnownLeader: false, TimeSpan.Zero, Consistency: null);
 
     /// <param name="route">The request's route, if the route alone requires the leader; otherwise null.</param>
     private async ValueTask<ApiResponse> AtLeaderAsync(ApiRequest request, ApiOperation operation, CancellationToken cancellationToken, ApiRoute? route)
@@ -286,13 +286,13 @@ public sealed class ServerApi(
                 if (view.IsLeader)
                 {
                     long started = time.GetTimestamp();
-                    ApiResponse answer = await RunAsync(request, operation, cancellationToken).ConfigureAwait(false);
-                    if (route is not null && answer.ForwardDatacenter is null)
+                    ApiResponse response = await RunAsync(request, operation, cancellationToken).ConfigureAwait(false);
+                    if (route is not null && response.ForwardDatacenter is null)
                     {
                         metrics.AtLeader(route.Path)?.Since(started);
                     }
 
-                    return answer;
+                    return response;
                 }
 
                 if (!request.Forwarded && !view.Leader.IsNone && options.RpcAddressOf(view.Leader, view) is { } address)
@@ -305,7 +305,7 @@ public sealed class ServerApi(
             {
                 // Nothing was written. Another server is the leader, or will be, so retry.
             }
-            catch (RpcException failure) when (MayAskAgain(request, failure))
+            catch (RpcException failure) when (CanRetry(request, failure))
             {
                 // Retry with the next leader.
             }
@@ -329,7 +329,7 @@ public sealed class ServerApi(
     /// Whether the request may be sent to another leader: the first one never handled it, or the connection broke and the request is a
     /// read. The outcome of a write whose connection broke is unknown, and a streamed body cannot be read twice.
     /// </summary>
-    private static bool MayAskAgain(ApiRequest request, RpcException failure)
+    private static bool CanRetry(ApiRequest request, RpcException failure)
     {
         bool isBrokenRead = failure.StatusCode == StatusCode.Unavailable && request.Method is ("GET" or "HEAD");
         return request.BodyStream is null && (isBrokenRead || NeverReachedALeader(failure));
@@ -381,8 +381,10 @@ public sealed class ServerApi(
         }
         catch (ApiRefusedException refused)
         {
-            ApiResponse answer = refused.ToResponse();
-            return route.Find(request.Method) is { } operation && TellsFailedReads(route, operation.Scope) ? answer.WithMeta(NothingRead) : answer;
+            ApiResponse response = refused.ToResponse();
+            return route.Find(request.Method) is { } operation && TellsFailedReads(route, operation.Scope)
+                ? response.WithMeta(FailedReadMeta)
+                : response;
         }
     }
 

@@ -29,14 +29,14 @@ public sealed partial class Bootstrapper(
 
     private readonly WakeSignal _changed = new();
     private Task _running = Task.CompletedTask;
-    private long _told;
-    private long _looked;
+    private long _changeCount;
+    private long _processedCount;
 
     /// <summary>There is nothing left to do: a cluster was formed or found, or the server stops.</summary>
     internal bool HasEnded => _running.IsCompleted;
 
     /// <summary>Whether all changes so far have been processed.</summary>
-    internal bool IsIdle => Volatile.Read(ref _looked) == Volatile.Read(ref _told);
+    internal bool IsIdle => Volatile.Read(ref _processedCount) == Volatile.Read(ref _changeCount);
 
     /// <summary>The Raft configuration of a cluster that consists only of this server.</summary>
     public RaftConfiguration Alone() => new([new RaftServer(options.Raft.Self, options.RpcAdvertise.ToString())]);
@@ -52,7 +52,7 @@ public sealed partial class Bootstrapper(
     /// <summary>Signals that a gossip member has changed, so all expected servers may now be present.</summary>
     public void Notify()
     {
-        Interlocked.Increment(ref _told);
+        Interlocked.Increment(ref _changeCount);
         _changed.Wake();
     }
 
@@ -71,13 +71,13 @@ public sealed partial class Bootstrapper(
             while (true)
             {
                 await _changed.WaitAsync(limit: null, time, cancellationToken).ConfigureAwait(false);
-                long told = Volatile.Read(ref _told);
+                long changeCount = Volatile.Read(ref _changeCount);
                 if (raft.Applied.Last.Index.Value > 0 || !raft.View.Configuration.IsEmpty || await TryAsync(cancellationToken).ConfigureAwait(false))
                 {
                     return;
                 }
 
-                Volatile.Write(ref _looked, told);
+                Volatile.Write(ref _processedCount, changeCount);
             }
         }
         catch (OperationCanceledException)
@@ -134,7 +134,7 @@ public sealed partial class Bootstrapper(
         RaftConfiguration? forming = null;
         foreach (ServerParts server in servers.Where(s => !string.Equals(s.Id, options.NodeId, StringComparison.Ordinal)))
         {
-            PeersReply? peers = await AskAsync(server, cancellationToken).ConfigureAwait(false);
+            PeersReply? peers = await FetchPeersAsync(server, cancellationToken).ConfigureAwait(false);
             if (peers is null)
             {
                 // The unreachable server may already belong to a cluster, so the only safe choice is to ask again.
@@ -167,7 +167,7 @@ public sealed partial class Bootstrapper(
     }
 
     /// <returns>Null when the server cannot be reached.</returns>
-    private async Task<PeersReply?> AskAsync(ServerParts server, CancellationToken cancellationToken)
+    private async Task<PeersReply?> FetchPeersAsync(ServerParts server, CancellationToken cancellationToken)
     {
         for (int attempt = 0; attempt < PeerAttemptsMax; attempt++)
         {

@@ -45,12 +45,12 @@ public sealed partial class MetricsRegistry
     /// <summary>Yields every interval that ends from now on. A consumer that falls more than a minute behind misses some.</summary>
     public async IAsyncEnumerable<MetricsInterval> FollowAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        (MetricsInterval[] finished, Task ended) = Look();
+        (MetricsInterval[] finished, Task ended) = ReadFinished();
         while (true)
         {
             MetricsInterval? last = finished.LastOrDefault();
             await ended.WaitAsync(cancellationToken).ConfigureAwait(false);
-            (finished, ended) = Look();
+            (finished, ended) = ReadFinished();
             foreach (MetricsInterval interval in finished.Skip(Array.IndexOf(finished, last) + 1))
             {
                 yield return interval;
@@ -59,7 +59,7 @@ public sealed partial class MetricsRegistry
     }
 
     /// <returns>The finished intervals, and a task that completes with the next one.</returns>
-    private (MetricsInterval[] Finished, Task Ended) Look()
+    private (MetricsInterval[] Finished, Task Ended) ReadFinished()
     {
         lock (_gate)
         {
