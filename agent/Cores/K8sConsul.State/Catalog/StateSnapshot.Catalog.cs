@@ -182,9 +182,6 @@ public sealed partial class StateSnapshot
     public RadixRange<CheckRecord> NodeLevelChecks(string node) =>
         _tables.Prefix(Schema.ChecksByService, TableKey.Under(node, string.Empty));
 
-    public RadixRange<CheckRecord> ChecksOfInstance(string node, string serviceId) =>
-        _tables.Prefix(Schema.ChecksByService, TableKey.Under(node, serviceId));
-
     /// <summary>
     /// What Consul takes a text for that may begin a UUID: an odd last character is cut off, hyphens count for nothing, and
     /// the rest must be whole bytes in hexadecimal. Null when it is not one.
