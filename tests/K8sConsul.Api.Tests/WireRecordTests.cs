@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Reflection;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Records;
 
@@ -22,14 +23,14 @@ public sealed class WireRecordTests
     private static void Verify<T>()
         where T : IWireRecord<T>
     {
-        Assert.Equal(1, T.Empty.RequiredVersion());
+        Assert.Equal(Since(typeof(T)), T.Empty.RequiredVersion());
         Assert.All(Fields(typeof(T)), property =>
         {
             var value = (T)With(typeof(T), property);
             FieldAttribute options = Options(property);
             Assert.Equal(property.Name is "CreateIndex" or "ModifyIndex", value.IsSame(T.Empty));
-            Assert.Equal(options.Since, value.RequiredVersion());
-            Assert.Equal(Pack(options.Since > 1 ? T.Empty : value), Pack(value.ForVersion(1)));
+            Assert.Equal(FormatVersions.Max(Since(typeof(T)), Since(property)), value.RequiredVersion());
+            Assert.Equal(Pack(Since(property) > FormatVersion.Initial ? T.Empty : value), Pack(value.ForVersion(FormatVersion.Initial)));
             Assert.NotEqual(Pack(T.Empty), Pack(value));
 
             var reader = new MsgPackReader(Pack(value));
@@ -54,6 +55,8 @@ public sealed class WireRecordTests
         return (T)typeof(ApiFields).GetMethod("Read" + typeof(T).Name)!.Invoke(null, [GoJsonParser.Parse(bytes.WrittenSpan), JsonPlace.Root])!;
     }
 
+    private static FormatVersion Since(MemberInfo member) => member.GetCustomAttribute<SinceAttribute>()?.Version ?? FormatVersion.Initial;
+
     private static FieldAttribute Options(PropertyInfo property) => property.GetCustomAttribute<FieldAttribute>() ?? new();
 
     private static IEnumerable<PropertyInfo> Fields(Type record) =>
@@ -61,7 +64,7 @@ public sealed class WireRecordTests
 
     private static object With(Type record, PropertyInfo property)
     {
-        object copy = record.GetMethod("ForVersion")!.Invoke(record.GetProperty("Empty")!.GetValue(null), [1])!;
+        object copy = record.GetMethod("ForVersion")!.Invoke(record.GetProperty("Empty")!.GetValue(null), [FormatVersion.Initial])!;
         property.SetValue(copy, Options(property).Codec == "Opaque" ? """{"a":1}""" : Sample(property.PropertyType));
         return copy;
     }

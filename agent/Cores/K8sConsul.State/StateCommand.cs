@@ -1,4 +1,5 @@
 using System.Buffers;
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Acl;
 using K8sConsul.State.Transactions;
@@ -52,13 +53,12 @@ public enum CommandType : byte
     /// <inheritdoc cref="Peering"/>
     ExportedServices = 202,
 
-    /// <summary>No command: a field of tokens, roles and binding rules. Servers that name it among the entries they read keep that field.</summary>
+    /// <summary>
+    /// This member and the next two are not commands. Servers up to release 2.0 list them to state their <see cref="FormatVersion"/>.
+    /// </summary>
     TemplatedPolicies = 203,
 
-    /// <summary>No command: the fields and verbs that version 2.0 added, such as the named ports of a service.</summary>
     Version2Fields = 204,
-
-    /// <summary>No command: all records of the service mesh.</summary>
     MeshRecords = 205,
 }
 
@@ -66,29 +66,45 @@ public enum CommandType : byte
 /// A change to the state, as it stands in the log. Everything that needs a clock, randomness or a second look (IDs, lock
 /// delay, validation) was settled by the leader before, so that every replica applies it alike.
 /// </summary>
-public abstract record StateCommand
+public abstract record StateCommand : IVersioned
 {
+    /// <summary>
+    /// This byte and a version's number precede a command that release 2.0 cannot read. A server that is too old then stops at the entry,
+    /// instead of skipping the fields that it does not know. No <see cref="CommandType"/> may have this value.
+    /// </summary>
+    internal const byte VersionPrefix = 255;
+
     public abstract CommandType Type { get; }
 
-    /// <summary>Whether a server before version 2.0 would lose a part of the command, or apply it differently.</summary>
-    public virtual bool HasVersion2Fields => false;
+    public abstract FormatVersion RequiredVersion();
 
-    /// <summary>Whether only servers that implement the service mesh can read the command.</summary>
-    public virtual bool HasMeshRecords => false;
-
-    /// <summary>The log entry: the type byte and a MessagePack map.</summary>
+    /// <summary>The log entry: a version prefix if the command needs one, the type byte, and a MessagePack map.</summary>
     public byte[] Encode()
     {
         var buffer = new ArrayBufferWriter<byte>(SizeHint);
-        buffer.GetSpan(1)[0] = (byte)Type;
-        buffer.Advance(1);
-        WriteBody(new MsgPackWriter(buffer));
-        return buffer.WrittenSpan.ToArray();
+        FormatVersion version = RequiredVersion();
+        if (version > FormatVersions.Unstated)
+        {
+            buffer.Write([VersionPrefix]);
+            new MsgPackWriter(buffer).WriteInt((int)version);
+        }
+
+        return Encode(buffer);
     }
 
-    /// <exception cref="MsgPackFormatException">The entry is damaged or from a version with commands unknown here.</exception>
+    /// <summary>Encodes the command for a reader that does not store it, and may skip the fields that it does not know.</summary>
+    public byte[] EncodeWithoutVersion() => Encode(new ArrayBufferWriter<byte>(SizeHint));
+
+    /// <exception cref="MsgPackFormatException">The entry is damaged, or needs a newer release.</exception>
     public static StateCommand Decode(ReadOnlySpan<byte> entry)
     {
+        if (entry is [VersionPrefix, ..])
+        {
+            var prefix = new MsgPackReader(entry[1..]);
+            RequireReadable("the log entry", prefix.ReadInt());
+            entry = prefix.Remaining;
+        }
+
         if (entry.IsEmpty)
         {
             throw new MsgPackFormatException("an empty log entry holds no command");
@@ -119,10 +135,27 @@ public abstract record StateCommand
         return reader.AtEnd ? command : throw new MsgPackFormatException($"{reader.Remaining.Length} bytes follow a command");
     }
 
+    /// <exception cref="MsgPackFormatException">This release cannot read the version.</exception>
+    internal static void RequireReadable(string subject, long version)
+    {
+        if (version > (long)FormatVersions.Current)
+        {
+            string current = FormatVersions.Current.ToNumber();
+            throw new MsgPackFormatException($"{subject} has format version {version}, but this release reads only up to {current}");
+        }
+    }
+
     /// <summary>A guess at the encoded size, to spare growing the buffer.</summary>
     protected virtual int SizeHint => 256;
 
     protected internal abstract void WriteBody(MsgPackWriter writer);
+
+    private byte[] Encode(ArrayBufferWriter<byte> buffer)
+    {
+        buffer.Write([(byte)Type]);
+        WriteBody(new MsgPackWriter(buffer));
+        return buffer.WrittenSpan.ToArray();
+    }
 }
 
 /// <summary>A command that changes some of the records. Only a restore does not: it replaces them all.</summary>

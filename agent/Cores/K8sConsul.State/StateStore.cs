@@ -51,16 +51,7 @@ public sealed partial class StateStore
             return result;
         }
 
-        if (change.HasVersion2Fields)
-        {
-            transaction.MarkVersion2Fields();
-        }
-
-        if (change.HasMeshRecords)
-        {
-            transaction.ActivateMesh();
-        }
-
+        transaction.MarkVersionOf(change);
         _open = transaction;
         IReadOnlyList<LockDelay> delays = transaction.TakeLockDelays();
         return delays.Count == 0 ? result : result with { LockDelays = delays };

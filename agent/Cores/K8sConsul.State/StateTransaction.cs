@@ -25,29 +25,6 @@ internal sealed partial class StateTransaction(Tables tables) : TableEdits(table
         return taken;
     }
 
-    public void MarkVersion2Fields()
-    {
-        if (Get(Schema.Indexes, new(IndexNames.Version2Fields)) is null)
-        {
-            Touch(IndexNames.Version2Fields);
-        }
-    }
-
-    public void ActivateMesh()
-    {
-        if (!KnowsMesh)
-        {
-            Touch(IndexNames.MeshRecords);
-            OnMeshActivated();
-        }
-    }
-
-    /// <summary>Until then older servers may apply the same log, so nothing may be derived that they would lack.</summary>
-    private bool KnowsMesh => Get(Schema.Indexes, new(IndexNames.MeshRecords)) is not null;
-
-    /// <summary>Derives the mesh's records from what was stored before the mesh was activated.</summary>
-    partial void OnMeshActivated();
-
     private void Touch<T>(Table<T> table)
         where T : class => Touch(table.Name);
 

@@ -99,7 +99,7 @@ internal static class ApiEmitter
     {
         string condition = field.OmitEmpty ? $"if ({field.IsSet}) "
             : field.OmitEmptyAtAgent ? $"if ((form & JsonForm.Agent) == 0 || {field.IsSet}) "
-            : field.Since > 1 ? $"if ((form & JsonForm.ForOlderReaders) == 0 || {field.IsSet}) "
+            : field.Since is not null ? $"if ((form & JsonForm.ForOlderReaders) == 0 || {field.IsSet}) "
             : "";
         string write = field.Record is { } record ? $"Write(json, {field.Value}{OrEmpty(field, record)}, form)"
             : field.Element is not null ? $"JsonValues.WriteList(json, {field.Value}, form, Write)"

@@ -38,7 +38,8 @@ internal sealed class FieldModel(IPropertySymbol symbol)
 
     public string? GoType => _attribute.Option<string?>(nameof(GoType), null);
 
-    public int Since => _attribute.Option(nameof(Since), absent: 1);
+    /// <summary>The expression for the format version that added the field; null if the field is as old as its record.</summary>
+    public string? Since => VersionEmitter.Since(symbol);
 
     public bool OmitEmpty => Flag(nameof(OmitEmpty));
 
@@ -64,7 +65,7 @@ internal sealed class FieldModel(IPropertySymbol symbol)
     /// <summary>The expression for whether <see cref="Value"/> is not empty.</summary>
     public string IsSet =>
         Record is { } record ? $"!{record.FullName}.Same({Value}, null)"
-        : Type.SpecialType == SpecialType.System_String ? $"{Value}.Length > 0"
+        : Type is { SpecialType: SpecialType.System_String } or IArrayTypeSymbol ? $"{Value}.Length > 0"
         : Type.IsValueType ? $"{Value} != default"
         : IsNullable ? $"{Value} is {{ Count: > 0 }}"
         : $"{Value}.Count > 0";

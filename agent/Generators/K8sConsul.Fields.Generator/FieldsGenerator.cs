@@ -11,6 +11,7 @@ public sealed class FieldsGenerator : IIncrementalGenerator
         Register(context, "K8sConsul.State.Records.WireRecordAttribute", static type => StorageEmitter.Emit(new RecordModel(type)));
         Register(context, "K8sConsul.Api.Json.ApiRecordsAttribute", ApiEmitter.Emit);
         Register(context, "K8sConsul.Mesh.MeshRecordAttribute", MeshEmitter.Emit);
+        Register(context, "K8sConsul.Mesh.VersionedAttribute", VersionEmitter.Emit);
     }
 
     // The pipeline carries strings, so that the compiler can tell when nothing has changed.

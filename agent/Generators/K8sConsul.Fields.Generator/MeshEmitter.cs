@@ -26,10 +26,21 @@ internal static class MeshEmitter
 
                 OutputField[] IMeshRecord.Fields() =>
                 [
-                    {{fields.Lines(2, static field => $"new({Key(field)}, {Value(field)}, {Options(field)}),")}}
+                    {{fields.Lines(2, static field => OutputField(field) + ",")}}
                 ];
             }
+
+            {{VersionEmitter.Part(type)}}
             """;
+    }
+
+    /// <summary>The expression for the field's value with its options.</summary>
+    public static string OutputField(IPropertySymbol field)
+    {
+        string since = VersionEmitter.Since(field) ?? "FormatVersion.Initial";
+        string isInformational = Syntax.Literal(field.Attribute("Since").Option("IsInformational", absent: false));
+        return $"new OutputField({Key(field)}, {Value(field)}, {Options(field)}) "
+            + $"{{ Since = {since}, IsInformational = {isInformational}, Values = {VersionEmitter.Values(field) ?? "null"} }}";
     }
 
     /// <summary>Consul's order: an inherited name comes first, other inherited fields last.</summary>

@@ -10,9 +10,12 @@ internal static class StorageEmitter
         // Consul's encoder writes the fields of a struct ordered by name.
         FieldModel[] stored = [.. record.Fields.Where(f => f.IsStored).OrderBy(f => f.Name, StringComparer.Ordinal)];
         FieldModel[] written = [.. stored.Where(f => !f.InputOnly)];
-        string count = written.Count(f => f.Since == 1) + string.Concat(written.Where(f => f.Since > 1).Select(f => $" + ({f.IsSet} ? 1 : 0)"));
+        FieldModel[] versioned = [.. stored.Where(f => f.Since is not null || (f.Record ?? f.Element) is not null)];
+        string count = written.Count(f => f.Since is null)
+            + string.Concat(written.Where(f => f.Since is not null).Select(f => $" + ({f.IsSet} ? 1 : 0)"));
         string type = record.Name;
         return $$"""
+            using K8sConsul.Mesh;
             using K8sConsul.MessagePack;
             using K8sConsul.State.Codec;
             using K8sConsul.State.Records;
@@ -28,23 +31,15 @@ internal static class StorageEmitter
                 public bool IsSame({{type}} other) => true
                     {{record.Fields.Where(f => !f.IsRaftIndex).Lines(2, f => "&& " + Same(f))}};
 
-                public int RequiredVersion()
+                public {{type}} ForVersion(FormatVersion version) => this with
                 {
-                    var value = this;
-                    int version = 1;
-                    {{stored.SelectMany(Versions).Lines(2, v => $"version = Math.Max(version, {v});")}}
-                    return version;
-                }
-
-                public {{type}} ForVersion(int version) => this with
-                {
-                    {{stored.Where(f => Versions(f).Any()).Lines(2, f => $"{f.Property} = {ForVersion(f)},")}}
+                    {{versioned.Lines(2, f => $"{f.Property} = {ForVersion(f)},")}}
                 };
 
                 public static void Write(MsgPackWriter writer, {{type}} value)
                 {
                     writer.WriteMapHeader({{count}});
-                    {{written.Lines(2, f => $"{(f.Since > 1 ? $"if ({f.IsSet}) " : "")}{{ writer.WriteRaw(\"{f.Name}\"u8); {Write(f)} }}")}}
+                    {{written.Lines(2, WriteWithName)}}
                 }
 
                 public static {{type}} Read(ref MsgPackReader reader)
@@ -63,6 +58,8 @@ internal static class StorageEmitter
                     };
                 }
             }
+
+            {{VersionEmitter.Part(record.Symbol)}}
             """;
     }
 
@@ -85,23 +82,13 @@ internal static class StorageEmitter
             : $"StoredValue.Same({both})";
     }
 
-    private static IEnumerable<string> Versions(FieldModel field)
-    {
-        if (field.Since > 1)
-        {
-            yield return $"{field.IsSet} ? {field.Since} : 1";
-        }
-
-        if ((field.Record ?? field.Element) is not null)
-        {
-            yield return field.IsNullable ? $"{field.Value}?.RequiredVersion() ?? 1" : $"{field.Value}.RequiredVersion()";
-        }
-    }
-
     private static string ForVersion(FieldModel field) =>
-        (field.Since > 1 ? $"version < {field.Since} ? Empty.{field.Property} : " : "")
+        (field.Since is not null ? $"version < {field.Since} ? Empty.{field.Property} : " : "")
         + $"this.{field.Property}"
         + ((field.Record ?? field.Element) is null ? "" : field.IsNullable ? "?.ForVersion(version)" : ".ForVersion(version)");
+
+    private static string WriteWithName(FieldModel field) =>
+        (field.Since is null ? "" : $"if ({field.IsSet}) ") + $"{{ writer.WriteRaw(\"{field.Name}\"u8); {Write(field)} }}";
 
     private static string Write(FieldModel field)
     {

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Mesh;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Local;
@@ -36,7 +37,7 @@ internal static class ContentHash
     /// <summary>Empty for a service that Consul 1.8 can describe. Else its JSON, so that new fields need no line in this file.</summary>
     private static string NewerFields(ServiceRecord service)
     {
-        if (service.RequiredVersion() == 1)
+        if (service.RequiredVersion() == FormatVersion.Initial)
         {
             return string.Empty;
         }

@@ -1,4 +1,5 @@
 using K8sConsul.Api;
+using K8sConsul.Mesh;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Settings;
@@ -144,7 +145,7 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
     {
         if (_primary is null)
         {
-            await server.Log.RequireReadersAsync(CommandType.MeshRecords, cancellationToken).ConfigureAwait(false);
+            await server.Log.RequireReadersAsync(FormatVersion.ServiceMesh, cancellationToken).ConfigureAwait(false);
             return CaTransitions.Configure(ca, config, Now);
         }
 
@@ -163,7 +164,7 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
         CaState ca, CaConfigurationRecord config, PrimaryCaClient primary, CancellationToken cancellationToken)
     {
         CaSettings.RequireBuiltIn(config.Provider);
-        await server.Log.RequireReadersAsync(CommandType.MeshRecords, cancellationToken).ConfigureAwait(false);
+        await server.Log.RequireReadersAsync(FormatVersion.ServiceMesh, cancellationToken).ConfigureAwait(false);
         CaStatus status = await primary.GetStatusAsync(initialize: true, cancellationToken).ConfigureAwait(false);
         var key = CaKey.Generate(CaSettings.ReadStored(config.Config));
         string intermediate = await primary.SignIntermediateAsync(key, cancellationToken).ConfigureAwait(false);

@@ -63,7 +63,10 @@ internal sealed class ConfigEntryWriter(StateStore store, ICommandLog log)
     /// <remarks>A write that changes nothing still goes through the log, which shows that the state was the latest.</remarks>
     private static StateCommand CommandFor(StateSnapshot state, IReadOnlyList<ConfigEntryChange> changes)
     {
-        if (!state.KnowsMesh && changes is [{ Entry: ExportedServicesEntry { Name: ExportedServicesEntry.EntryName } exports } only])
+        // Servers without the mesh read this older command, which has no place for later fields.
+        if (!state.KnowsMesh
+            && changes is [{ Entry: ExportedServicesEntry { Name: ExportedServicesEntry.EntryName } exports } only]
+            && exports.RequiredVersion() == FormatVersion.ExportedServices)
         {
             return new ExportedServicesCommand(only.IsDeletion ? null : exports, Stored(state, only)?.ModifyIndex ?? 0);
         }

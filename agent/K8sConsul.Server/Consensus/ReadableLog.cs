@@ -1,61 +1,61 @@
-using System.Diagnostics;
 using K8sConsul.Api;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Mesh;
 using K8sConsul.State;
-using K8sConsul.State.Acl;
 using K8sConsul.State.Commands;
 
 namespace K8sConsul.Server.Consensus;
 
-/// <summary>
-/// The log, for commands that older releases cannot read, or of which they would lose a part. The first one of a kind waits until all servers are upgraded.
-/// </summary>
-/// <param name="findObstacle">Says which server cannot read a kind of commands yet, or null. <see cref="Rpc.EntryReaders"/> asks them.</param>
-public sealed class ReadableLog(ICommandLog log, StateStore store, Func<CommandType, CancellationToken, ValueTask<string?>> findObstacle) : ICommandLog
+/// <summary>The log with the version gate: a command is refused until all servers can read its format version.</summary>
+/// <param name="findObstacle">Says which server cannot read a version, or returns null. <c>EntryReaders</c> asks the servers.</param>
+public sealed class ReadableLog(
+    ICommandLog log, StateStore store, Func<FormatVersion, CancellationToken, ValueTask<string?>> findObstacle) : ICommandLog
 {
-    /// <summary>The refusal of such fields begins with this text. Agents match it, so it must not change.</summary>
-    public const string Version2Fields = "fields that are new in version 2.0";
-
     /// <inheritdoc cref="ICommandLog.ApplyAsync"/>
-    /// <exception cref="ApiRefusedException">500: a server cannot read it.</exception>
+    /// <exception cref="ApiRefusedException">500: a server cannot read the command.</exception>
     public async ValueTask<ApplyOutcome> ApplyAsync(StateCommand command)
     {
-        CommandType? kind = command switch
-        {
-            { HasMeshRecords: true } => CommandType.MeshRecords,
-            { HasVersion2Fields: true } => CommandType.Version2Fields,
-            PreparedQueryCommand or PeeringCommand or ExportedServicesCommand => command.Type,
-            AclSetCommand { Record: GrantRecord { TemplatedPolicies.Count: > 0 } or BindingRuleRecord { BindType: BindingRuleRecord.TemplatedPolicyType } } => CommandType.TemplatedPolicies,
-            _ => null,
-        };
-        if (kind is { } later)
-        {
-            await RequireReadersAsync(later, CancellationToken.None).ConfigureAwait(false);
-        }
-
+        await RequireReadersAsync(command.RequiredVersion(), CancellationToken.None).ConfigureAwait(false);
         return await log.ApplyAsync(command).ConfigureAwait(false);
     }
 
-    /// <summary>For who has more to do before the command than to make it.</summary>
-    /// <exception cref="ApiRefusedException">500: a server cannot read such commands.</exception>
-    public async ValueTask RequireReadersAsync(CommandType kind, CancellationToken cancellationToken)
+    /// <summary>Checks the gate in advance, for a caller that does other work before it proposes its command.</summary>
+    /// <exception cref="ApiRefusedException">500: a server cannot read the version.</exception>
+    public async ValueTask RequireReadersAsync(FormatVersion version, CancellationToken cancellationToken)
     {
-        StateSnapshot state = store.Current;
-        (bool isKnown, string name) = kind switch
+        if (await FindObstacleAsync(version, cancellationToken).ConfigureAwait(false) is { } obstacle)
         {
-            CommandType.PreparedQuery => (state.KnowsPreparedQueries, "prepared queries"),
-            CommandType.Peering => (state.KnowsPeerings, "peerings"),
-            CommandType.ExportedServices => (state.KnowsPeerings, "exported services"),
-            CommandType.TemplatedPolicies => (state.KnowsTemplatedPolicies, "templated policies"),
-            CommandType.Version2Fields => (state.KnowsVersion2Fields, Version2Fields),
-            CommandType.MeshRecords => (state.KnowsMesh, "service mesh records"),
-            _ => throw new UnreachableException(),
-        };
-
-        // Whoever has read one such command can read all.
-        if (!isKnown && await findObstacle(kind, cancellationToken).ConfigureAwait(false) is { } obstacle)
-        {
-            throw ApiRefusedException.Failed($"{name} cannot be stored yet: {obstacle}", RefusalCode.UpgradeRequired);
+            throw ApiRefusedException.Failed($"{NameInRefusal(version)} cannot be stored yet: {obstacle}", RefusalCode.UpgradeRequired);
         }
     }
+
+    /// <summary>The highest version in which config entries can be stored now. It is never below that of release 2.0.</summary>
+    public async ValueTask<FormatVersion> HighestEntryVersionAsync(CancellationToken cancellationToken)
+    {
+        foreach (FormatVersion version in FormatVersions.All.Where(static version => version > FormatVersions.Unstated).Reverse())
+        {
+            if (await FindObstacleAsync(version, cancellationToken).ConfigureAwait(false) is null)
+            {
+                return version;
+            }
+        }
+
+        return FormatVersions.Unstated;
+    }
+
+    /// <summary>A version that is in use needs no new check, so an unreachable server blocks only its first use.</summary>
+    private ValueTask<string?> FindObstacleAsync(FormatVersion version, CancellationToken cancellationToken) =>
+        version == FormatVersion.Initial || store.Current.Knows(version) ? default : findObstacle(version, cancellationToken);
+
+    /// <summary>These texts were released, and must not change. Later versions share the last one.</summary>
+    private static string NameInRefusal(FormatVersion version) => version switch
+    {
+        FormatVersion.PreparedQueries => "prepared queries",
+        FormatVersion.ExportedServices => "exported services",
+        FormatVersion.Peerings => "peerings",
+        FormatVersion.TemplatedPolicies => "templated policies",
+        FormatVersion.Version2Fields => "fields that are new in version 2.0",
+        FormatVersion.ServiceMesh => "service mesh records",
+        _ => $"records of format version {version.ToNumber()}",
+    };
 }

@@ -4,6 +4,7 @@ using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Mesh;
 using K8sConsul.Server.Consensus;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
@@ -91,7 +92,7 @@ internal sealed partial class PeeringEndpoints(
             Meta = wanted.Meta is null ? present?.Meta : StringMap.Of(wanted.Meta),
             SecretOfPeer = Uuid.Create(),
         };
-        await log.RequireReadersAsync(CommandType.Peering, cancellationToken).ConfigureAwait(false);
+        await log.RequireReadersAsync(FormatVersion.Peerings, cancellationToken).ConfigureAwait(false);
         PeeringInvitation own = invite() ?? new PeeringInvitation();
         own.PeerID = peering.Id;
         own.EstablishmentSecret = peering.SecretOfPeer;

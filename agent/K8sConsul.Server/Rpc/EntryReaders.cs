@@ -1,5 +1,6 @@
 using Grpc.Core;
 using K8sConsul.Grpc;
+using K8sConsul.Mesh;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Rpc.Wire;
@@ -7,25 +8,40 @@ using K8sConsul.State.Commands;
 
 namespace K8sConsul.Server.Rpc;
 
-/// <summary>
-/// Asks the other servers which log entries they can read. A server stops at an entry of a kind that its release does not know, so that the first one of a
-/// new kind has to wait until all are upgraded.
-/// </summary>
-/// <param name="addressOf">The RPC address of a server; null when nobody knows it.</param>
+/// <summary>Asks the other servers which format version they read.</summary>
+/// <param name="addressOf">The RPC address of a server; null if it is not known.</param>
 public sealed class EntryReaders(RaftHost raft, ServerId self, RpcPool pool, Func<ServerId, ConsensusView, string?> addressOf, TimeProvider time)
 {
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(2);
 
-    /// <returns>Which server cannot read such entries, or has not said that it can; null when all can.</returns>
-    public async ValueTask<string?> FindObstacleAsync(CommandType type, CancellationToken cancellationToken)
+    /// <summary>Servers up to release 2.0 state no version. They list a command type for each version that they read.</summary>
+    private static readonly (CommandType Command, FormatVersion Version)[] Markers =
+    [
+        (CommandType.PreparedQuery, FormatVersion.PreparedQueries),
+        (CommandType.ExportedServices, FormatVersion.ExportedServices),
+        (CommandType.Peering, FormatVersion.Peerings),
+        (CommandType.TemplatedPolicies, FormatVersion.TemplatedPolicies),
+        (CommandType.Version2Fields, FormatVersion.Version2Fields),
+        (CommandType.MeshRecords, FormatVersion.ServiceMesh),
+    ];
+
+    /// <returns>Which server cannot read the version, or has not said that it can; null when all can.</returns>
+    public async ValueTask<string?> FindObstacleAsync(FormatVersion version, CancellationToken cancellationToken)
     {
         ConsensusView view = raft.View;
-        string?[] obstacles = await Task.WhenAll(
-            view.Configuration.Servers.Where(server => server.Id != self).Select(server => AskAsync(server.Id, type, view, cancellationToken))).ConfigureAwait(false);
+        string?[] obstacles = await Task.WhenAll(view.Configuration.Servers
+            .Where(server => server.Id != self)
+            .Select(server => AskAsync(server.Id, version, view, cancellationToken))).ConfigureAwait(false);
         return Array.Find(obstacles, static obstacle => obstacle is not null);
     }
 
-    private async Task<string?> AskAsync(ServerId id, CommandType type, ConsensusView view, CancellationToken cancellationToken)
+    internal static FormatVersion VersionOf(StatsReply reply) => reply.FormatVersion > 0
+        ? (FormatVersion)reply.FormatVersion
+        : Markers.TakeWhile(marker => reply.Commands.Contains((uint)marker.Command))
+            .Select(static marker => marker.Version)
+            .LastOrDefault(FormatVersion.Initial);
+
+    private async Task<string?> AskAsync(ServerId id, FormatVersion version, ConsensusView view, CancellationToken cancellationToken)
     {
         if (addressOf(id, view) is not { } address)
         {
@@ -37,7 +53,7 @@ public sealed class EntryReaders(RaftHost raft, ServerId self, RpcPool pool, Fun
             StatsReply reply = await pool.Client(address)
                 .StatsAsync(new StatsRequest(), deadline: time.GetUtcNow().UtcDateTime + AnswerTimeout, cancellationToken: cancellationToken)
                 .AnswerAsync(cancellationToken).ConfigureAwait(false);
-            return reply.Commands.Contains((uint)type) ? null : $"server {address} is of an older release; upgrade all servers first";
+            return VersionOf(reply) >= version ? null : $"server {address} is of an older release; upgrade all servers first";
         }
         catch (RpcException failure)
         {

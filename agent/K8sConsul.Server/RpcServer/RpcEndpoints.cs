@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using Google.Protobuf;
 using Grpc.Core;
 using K8sConsul.Api;
+using K8sConsul.Mesh;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Dispatch;
@@ -165,6 +166,7 @@ public sealed partial class RpcEndpoints(RaftHost raft, RoleHistory history, Ser
         metrics.Request.Increment();
         StatsReply reply = StatsFetcher.ToWire(await RaftStatsAsync().ConfigureAwait(false));
         reply.Commands.AddRange(Enum.GetValues<CommandType>().Select(static type => (uint)type));
+        reply.FormatVersion = (int)FormatVersions.Current;
         return reply;
     }
 

@@ -107,7 +107,7 @@ public sealed class SnapshotEndpoints(RaftHost raft, ReadableLog log, IConsisten
                 return ApiResponse.Text(500, error);
             }
 
-            await MeshRestore.RequireReadersAsync(log, state, cancellationToken).ConfigureAwait(false);
+            await RestoreGate.RequireReadersAsync(log, state, cancellationToken).ConfigureAwait(false);
             state.Position = 0;
             long started = time.GetTimestamp();
             metrics.Restore.Increment();

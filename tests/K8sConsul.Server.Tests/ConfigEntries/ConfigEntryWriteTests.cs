@@ -68,16 +68,20 @@ public sealed class ConfigEntryWriteTests
     }
 
     [Fact]
-    public async Task Beside_an_old_server_only_a_snapshot_without_mesh_records_is_restored()
+    public async Task Beside_an_old_server_only_a_snapshot_that_it_can_read_is_restored()
     {
+        var log = new ReadableLog(_log, _log.Store, (version, _) => new(version > FormatVersion.TemplatedPolicies ? "old" : null));
         _other.Apply(new ExportedServicesCommand(new ExportedServicesEntry(), CheckIndex: null));
         await CheckAsync();
 
-        _other.Apply(new ConfigEntryCommand([_http]));
-        await Assert.ThrowsAsync<ApiRefusedException>(CheckAsync);
+        _other.Apply(new RegisterCommand { Node = new() { Node = "n", Locality = new() { Zone = "a" } } });
+        Assert.StartsWith("fields that are new in version 2.0 cannot", (await Assert.ThrowsAsync<ApiRefusedException>(CheckAsync)).Message);
 
-        Task CheckAsync() => MeshRestore.RequireReadersAsync(
-            WithOldServer, new MemoryStream([.. SnapshotWriter.Write(_other.Store.Current).SelectMany(piece => piece.ToArray())]), default);
+        _other.Apply(new ConfigEntryCommand([_http]));
+        Assert.StartsWith("service mesh records cannot", (await Assert.ThrowsAsync<ApiRefusedException>(CheckAsync)).Message);
+
+        Task CheckAsync() => RestoreGate.RequireReadersAsync(
+            log, new MemoryStream([.. SnapshotWriter.Write(_other.Store.Current).SelectMany(piece => piece.ToArray())]), default);
     }
 
     [Fact]
@@ -120,7 +124,7 @@ public sealed class ConfigEntryWriteTests
     {
         _log.Apply(new ConfigEntryCommand([_http]));
         var replicator = new ConfigEntryReplicator(
-            (_, _) => new(ApiResponse.EmptyWithStatus(404)), _log.Store, _log, new ManualTime(), NullLogger.Instance);
+            (_, _) => new(ApiResponse.EmptyWithStatus(404)), _log.Store, WithOldServer, new ManualTime(), NullLogger.Instance);
 
         await Assert.ThrowsAsync<ApiRefusedException>(() => replicator.CopyAsync(waitAbove: 0, default));
 
@@ -133,7 +137,7 @@ public sealed class ConfigEntryWriteTests
         (query, stop) => new ConfigEntryReplicaEndpoint(_other.NewReader()).ReadAsync(
             new ApiRequest { Method = "GET", Path = "/", Query = query, Source = new("n2", "dc2", ""), Authorizer = token }, stop),
         _log.Store,
-        _log,
+        WithOldServer,
         new ManualTime(),
         NullLogger.Instance).CopyAsync(waitAbove: 0, default);
 }

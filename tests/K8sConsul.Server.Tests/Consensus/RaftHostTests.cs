@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using K8sConsul.Mesh;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Tests.Support;
@@ -391,6 +392,8 @@ public sealed class RaftHostTests
     private sealed record Garbage : StateCommand
     {
         public override CommandType Type => CommandType.Kv;
+
+        public override FormatVersion RequiredVersion() => FormatVersion.Initial;
 
         protected override void WriteBody(MessagePack.MsgPackWriter writer) => writer.WriteText("no map");
     }

@@ -1,4 +1,6 @@
+using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Mesh;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Acl;
@@ -13,7 +15,7 @@ public sealed class ReadableLogTests
     private static readonly TemplatedPolicy[] _policies = [new("builtin/dns", "", [])];
 
     private readonly StoreLog _log = new();
-    private readonly List<CommandType> _asked = [];
+    private readonly List<FormatVersion> _asked = [];
     private string? _obstacle = "server s2 is of an older release";
 
     public static TheoryData<AclRecord> Records =>
@@ -40,9 +42,14 @@ public sealed class ReadableLogTests
         _obstacle = null;
         await Log.ApplyAsync(new AclSetCommand(record));
         await Log.ApplyAsync(new AclSetCommand(record));
-        Assert.Equal([CommandType.TemplatedPolicies, CommandType.TemplatedPolicies], _asked);
+        Assert.Equal([FormatVersion.TemplatedPolicies, FormatVersion.TemplatedPolicies], _asked);
         Assert.Equal(2, _log.Applied.Count);
     }
+
+    /// <summary>An older server grants nothing for a template that it does not know, so a new name needs a format version.</summary>
+    [Fact]
+    public void Every_policy_template_is_a_declared_value() =>
+        Assert.Equal(PolicyTemplate.All.Select(template => template.Name).Order(), PolicyTemplateNames.All.Names.Order());
 
     [Fact]
     public async Task Other_tokens_do_not_wait()

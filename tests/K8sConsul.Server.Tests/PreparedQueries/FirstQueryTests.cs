@@ -1,12 +1,12 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Mesh;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.PreparedQueries;
 using K8sConsul.Server.Reading;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.RpcServer;
 using K8sConsul.Server.Tests.Support;
-using K8sConsul.State.Commands;
 
 namespace K8sConsul.Server.Tests.PreparedQueries;
 
@@ -61,6 +61,6 @@ public sealed class FirstQueryTests
 
         async Task<string?> FindObstacleAsync(string? address) =>
             await new EntryReaders(leader.Raft, leader.Id, leader.Pool, (_, _) => address, TimeProvider.System)
-                .FindObstacleAsync(CommandType.PreparedQuery, TestContext.Current.CancellationToken);
+                .FindObstacleAsync(FormatVersion.PreparedQueries, TestContext.Current.CancellationToken);
     }
 }

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using K8sConsul.Mesh;
 using K8sConsul.State.Acl;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Snapshots;
@@ -74,11 +75,11 @@ public sealed class AclTableTests
         TemplatedPolicy[] policies = [new("builtin/dns", "", []), new("builtin/service", "web", ["dc1"])];
         var role = new RoleRecord { Id = "r1", Name = "role", TemplatedPolicies = policies };
         var rule = new BindingRuleRecord { Id = "b1", BindType = BindingRuleRecord.TemplatedPolicyType, BindName = "builtin/node", BindVariable = "${n}" };
-        Assert.False(_store.Current.KnowsTemplatedPolicies);
+        Assert.False(_store.Current.Knows(FormatVersion.TemplatedPolicies));
         foreach (AclRecord record in new AclRecord[] { _token with { TemplatedPolicies = policies }, role, rule })
         {
             Assert.Null(Apply(new AclSetCommand(record)).Refused);
-            Assert.True(_store.Current.KnowsTemplatedPolicies);
+            Assert.True(_store.Current.Knows(FormatVersion.TemplatedPolicies));
         }
 
         StateSnapshot restored = Restore();

@@ -46,7 +46,7 @@ public sealed class PeeringTests
         Assert.Equal((2UL, 2UL), (index, exports!.ModifyIndex));
         ServiceExport service = Assert.Single(exports.Services);
         Assert.Equal(("web", "west,east"), (service.Name, string.Join(',', service.Consumers.Select(c => c.Peer))));
-        Assert.True(restored.KnowsPeerings);
+        Assert.True(restored.Knows(FormatVersion.Peerings));
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using K8sConsul.Mesh;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 using K8sConsul.State.Snapshots;
@@ -21,11 +22,11 @@ public sealed class StoredFormatTests
         var store = new StateStore();
         store.Apply(1, new RegisterCommand { Node = new() { Node = "n" } });
         store.Publish();
-        Assert.False(store.Current.KnowsVersion2Fields);
+        Assert.False(store.Current.Knows(FormatVersion.Version2Fields));
         store.Apply(2, new RegisterCommand { Node = new() { Node = "n", Locality = new() { Zone = "a" } } });
         store.Publish();
         StateSnapshot restored = Read(Write(store.Current));
-        Assert.Equal((true, "a"), (restored.KnowsVersion2Fields, restored.Node("n")!.Locality!.Zone));
+        Assert.Equal((true, "a"), (restored.Knows(FormatVersion.Version2Fields), restored.Node("n")!.Locality!.Zone));
     }
 
     [Fact]

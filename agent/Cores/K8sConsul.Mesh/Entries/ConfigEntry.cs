@@ -4,7 +4,7 @@ using K8sConsul.Mesh.Rules;
 namespace K8sConsul.Mesh;
 
 /// <summary>A unit of central configuration, identified by kind and name. A write normalizes it, then validates it.</summary>
-public abstract record ConfigEntry
+public abstract record ConfigEntry : IVersioned
 {
     public abstract string Kind { get; }
 
@@ -18,6 +18,8 @@ public abstract record ConfigEntry
 
     [MeshField(Always = true)]
     public ulong ModifyIndex { get; init; }
+
+    public abstract FormatVersion RequiredVersion();
 
     /// <summary>Fills in defaults and computed fields. Idempotent.</summary>
     public ConfigEntry Normalize() => ConfigEntryKinds.Of(Kind).Normalize(this);

@@ -2,6 +2,7 @@ namespace K8sConsul.Mesh;
 
 /// <summary>The services that peered clusters may discover.</summary>
 [MeshRecord]
+[Since(FormatVersion.ExportedServices)]
 public sealed partial record ExportedServicesEntry : ConfigEntry
 {
     public const string EntryName = "default";

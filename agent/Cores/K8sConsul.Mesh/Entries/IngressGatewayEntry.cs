@@ -2,6 +2,7 @@ namespace K8sConsul.Mesh;
 
 /// <summary>The listeners of a gateway that lets outside traffic into the mesh.</summary>
 [MeshRecord]
+[Since(FormatVersion.ServiceMesh)]
 public sealed partial record IngressGatewayEntry : ConfigEntry
 {
     public override string Kind => ConfigEntryKinds.IngressGateway;
@@ -25,11 +26,14 @@ public sealed partial record GatewayTlsConfig
     public GatewaySdsConfig? Sds { get; init; }
 
     [MeshField("TLSMinVersion")]
+    [Values(typeof(TlsVersions))]
     public string TlsMinVersion { get; init; } = string.Empty;
 
     [MeshField("TLSMaxVersion")]
+    [Values(typeof(TlsVersions))]
     public string TlsMaxVersion { get; init; } = string.Empty;
 
+    [Values(typeof(TlsCipherSuites))]
     public IReadOnlyList<string> CipherSuites { get; init; } = [];
 }
 
@@ -49,6 +53,7 @@ public sealed partial record IngressListener
     public int Port { get; init; }
 
     [MeshField(Always = true)]
+    [Values(typeof(ServiceProtocols))]
     public string Protocol { get; init; } = string.Empty;
 
     [MeshField("TLS")]

@@ -2,6 +2,7 @@ namespace K8sConsul.Mesh;
 
 /// <summary>Settings of the whole mesh that no service can override.</summary>
 [MeshRecord]
+[Since(FormatVersion.ServiceMesh)]
 public sealed partial record MeshEntry : ConfigEntry
 {
     public const string EntryName = "mesh";
@@ -44,11 +45,14 @@ public sealed partial record MeshTlsConfig
 public sealed partial record DirectionalTlsConfig
 {
     [MeshField("TLSMinVersion")]
+    [Values(typeof(TlsVersions))]
     public string TlsMinVersion { get; init; } = string.Empty;
 
     [MeshField("TLSMaxVersion")]
+    [Values(typeof(TlsVersions))]
     public string TlsMaxVersion { get; init; } = string.Empty;
 
+    [Values(typeof(TlsCipherSuites))]
     public IReadOnlyList<string> CipherSuites { get; init; } = [];
 }
 
@@ -75,8 +79,10 @@ public sealed partial record RequestNormalization
 
     public bool MergeSlashes { get; init; }
 
+    [Values(typeof(EscapedSlashActions))]
     public string PathWithEscapedSlashesAction { get; init; } = string.Empty;
 
+    [Values(typeof(UnderscoreHeaderActions))]
     public string HeadersWithUnderscoresAction { get; init; } = string.Empty;
 }
 

@@ -19,6 +19,8 @@ public sealed record OpaqueEntry : ConfigEntry, IMeshRecord
 
     public override string Kind { get; }
 
+    public override FormatVersion RequiredVersion() => FormatVersion.ServiceMesh;
+
     OutputField[] IMeshRecord.Fields() =>
     [
         Field(nameof(Name), Name),

@@ -4,6 +4,7 @@ namespace K8sConsul.Mesh;
 
 /// <summary>Settings of all proxies.</summary>
 [MeshRecord(Enterprise = "FailoverPolicy PrioritizeByLocality")]
+[Since(FormatVersion.ServiceMesh)]
 public sealed partial record ProxyDefaultsEntry : ConfigEntry
 {
     public const string EntryName = "global";
@@ -14,12 +15,14 @@ public sealed partial record ProxyDefaultsEntry : ConfigEntry
     [MeshField(Always = true)]
     public IReadOnlyDictionary<string, object?> Config { get; init; } = ReadOnlyDictionary<string, object?>.Empty;
 
+    [Values(typeof(ProxyModes))]
     public string Mode { get; init; } = string.Empty;
 
     [MeshField(Always = true)]
     public TransparentProxyConfig TransparentProxy { get; init; } = new();
 
     [MeshField("MutualTLSMode")]
+    [Values(typeof(MutualTlsModes))]
     public string MutualTlsMode { get; init; } = string.Empty;
 
     [MeshField(Always = true)]
@@ -34,6 +37,7 @@ public sealed partial record ProxyDefaultsEntry : ConfigEntry
     public IReadOnlyList<EnvoyExtension> EnvoyExtensions { get; init; } = [];
 
     /// <summary>The <c>protocol</c> of <see cref="Config"/> in lower case; empty if there is none.</summary>
+    [Values(typeof(ServiceProtocols))]
     public string Protocol => (Config.GetValueOrDefault("protocol") as string)?.ToLowerInvariant() ?? string.Empty;
 }
 
@@ -48,6 +52,7 @@ public sealed partial record TransparentProxyConfig
 [MeshRecord]
 public sealed partial record MeshGatewayConfig
 {
+    [Values(typeof(MeshGatewayModes))]
     public string Mode { get; init; } = string.Empty;
 }
 
@@ -68,6 +73,7 @@ public sealed partial record ExposePath
 
     public int LocalPathPort { get; init; }
 
+    [Values(typeof(ExposeProtocols))]
     public string Protocol { get; init; } = string.Empty;
 
     [MeshField(Always = true)]
@@ -81,6 +87,7 @@ public sealed partial record AccessLogsConfig
 
     public bool DisableListenerLogs { get; init; }
 
+    [Values(typeof(AccessLogTypes))]
     public string Type { get; init; } = string.Empty;
 
     public string Path { get; init; } = string.Empty;

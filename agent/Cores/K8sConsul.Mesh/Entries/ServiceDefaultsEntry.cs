@@ -2,20 +2,24 @@ namespace K8sConsul.Mesh;
 
 /// <summary>Settings of one service's proxies. They override <see cref="ProxyDefaultsEntry"/>.</summary>
 [MeshRecord(Enterprise = "RateLimits")]
+[Since(FormatVersion.ServiceMesh)]
 public sealed partial record ServiceDefaultsEntry : ConfigEntry
 {
     public override string Kind => ConfigEntryKinds.ServiceDefaults;
 
     /// <summary>Empty inherits the protocol of proxy-defaults.</summary>
     [MeshField(Always = true)]
+    [Values(typeof(ServiceProtocols))]
     public string Protocol { get; init; } = string.Empty;
 
+    [Values(typeof(ProxyModes))]
     public string Mode { get; init; } = string.Empty;
 
     [MeshField(Always = true)]
     public TransparentProxyConfig TransparentProxy { get; init; } = new();
 
     [MeshField("MutualTLSMode")]
+    [Values(typeof(MutualTlsModes))]
     public string MutualTlsMode { get; init; } = string.Empty;
 
     [MeshField(Always = true)]
@@ -37,6 +41,7 @@ public sealed partial record ServiceDefaultsEntry : ConfigEntry
 
     public int LocalRequestTimeoutMs { get; init; }
 
+    [Values(typeof(ConnectionBalancers))]
     public string BalanceInboundConnections { get; init; } = string.Empty;
 
     [MeshField("MaxRequestHeadersKB")]
@@ -66,6 +71,7 @@ public sealed partial record UpstreamConfig
     [MeshField("EnvoyClusterJSON")]
     public string EnvoyClusterJson { get; init; } = string.Empty;
 
+    [Values(typeof(ServiceProtocols))]
     public string Protocol { get; init; } = string.Empty;
 
     public int ConnectTimeoutMs { get; init; }
@@ -77,6 +83,7 @@ public sealed partial record UpstreamConfig
     [MeshField(Always = true)]
     public MeshGatewayConfig MeshGateway { get; init; } = new();
 
+    [Values(typeof(ConnectionBalancers))]
     public string BalanceOutboundConnections { get; init; } = string.Empty;
 }
 

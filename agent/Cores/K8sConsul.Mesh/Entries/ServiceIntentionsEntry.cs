@@ -4,6 +4,7 @@ namespace K8sConsul.Mesh;
 
 /// <summary>The intentions of one destination, which is the entry's name.</summary>
 [MeshRecord]
+[Since(FormatVersion.ServiceMesh)]
 public sealed partial record ServiceIntentionsEntry : ConfigEntry
 {
     public override string Kind => ConfigEntryKinds.ServiceIntentions;
@@ -47,6 +48,7 @@ public sealed partial record IntentionSource
 
     public string SamenessGroup { get; init; } = string.Empty;
 
+    [Values(typeof(IntentionActions))]
     public string Action { get; init; } = string.Empty;
 
     public IReadOnlyList<IntentionPermission> Permissions { get; init; } = [];
@@ -59,6 +61,7 @@ public sealed partial record IntentionSource
     public string LegacyId { get; init; } = string.Empty;
 
     [MeshField(Always = true)]
+    [Values(typeof(IntentionSourceTypes))]
     public string Type { get; init; } = string.Empty;
 
     public string Description { get; init; } = string.Empty;
@@ -74,6 +77,7 @@ public sealed partial record IntentionSource
 public sealed partial record IntentionPermission
 {
     [MeshField(Always = true)]
+    [Values(typeof(IntentionActions))]
     public string Action { get; init; } = string.Empty;
 
     [MeshField("HTTP")]

@@ -4,6 +4,7 @@ namespace K8sConsul.Mesh;
 
 /// <summary>Selects the instances that serve a service name.</summary>
 [MeshRecord(Enterprise = "PrioritizeByLocality")]
+[Since(FormatVersion.ServiceMesh)]
 public sealed partial record ServiceResolverEntry : ConfigEntry
 {
     public override string Kind => ConfigEntryKinds.ServiceResolver;
@@ -73,6 +74,7 @@ public sealed partial record ResolverFailover
 [MeshRecord]
 public sealed partial record LoadBalancerConfig
 {
+    [Values(typeof(LoadBalancerPolicies))]
     public string Policy { get; init; } = string.Empty;
 
     public RingHashConfig? RingHashConfig { get; init; }
@@ -101,6 +103,7 @@ public sealed partial record LeastRequestConfig
 [MeshRecord]
 public sealed partial record HashPolicy
 {
+    [Values(typeof(HashPolicyFields))]
     public string Field { get; init; } = string.Empty;
 
     public string FieldValue { get; init; } = string.Empty;

@@ -4,6 +4,7 @@ namespace K8sConsul.Mesh;
 
 /// <summary>Routes HTTP requests for a service. The first matching route wins.</summary>
 [MeshRecord]
+[Since(FormatVersion.ServiceMesh)]
 public sealed partial record ServiceRouterEntry : ConfigEntry
 {
     public override string Kind => ConfigEntryKinds.ServiceRouter;
@@ -48,6 +49,7 @@ public sealed partial record ServiceRouteDestination
 
     public bool RetryOnConnectFailure { get; init; }
 
+    [Values(typeof(RetryOnConditions))]
     public IReadOnlyList<string> RetryOn { get; init; } = [];
 
     public IReadOnlyList<int> RetryOnStatusCodes { get; init; } = [];

@@ -2,6 +2,7 @@ namespace K8sConsul.Mesh;
 
 /// <summary>Divides the HTTP requests for a service by weight.</summary>
 [MeshRecord]
+[Since(FormatVersion.ServiceMesh)]
 public sealed partial record ServiceSplitterEntry : ConfigEntry
 {
     public override string Kind => ConfigEntryKinds.ServiceSplitter;

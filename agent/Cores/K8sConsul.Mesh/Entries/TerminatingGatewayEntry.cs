@@ -2,6 +2,7 @@ namespace K8sConsul.Mesh;
 
 /// <summary>The services outside the mesh that a gateway represents.</summary>
 [MeshRecord]
+[Since(FormatVersion.ServiceMesh)]
 public sealed partial record TerminatingGatewayEntry : ConfigEntry
 {
     public override string Kind => ConfigEntryKinds.TerminatingGateway;

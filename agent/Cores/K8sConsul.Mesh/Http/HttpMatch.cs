@@ -18,6 +18,7 @@ public sealed partial record HttpMatch
     /// <summary>Routes only.</summary>
     public IReadOnlyList<QueryParamMatch> QueryParam { get; init; } = [];
 
+    [Values(typeof(HttpMatchMethods))]
     public IReadOnlyList<string> Methods { get; init; } = [];
 }
 

@@ -4,6 +4,7 @@ namespace K8sConsul.Mesh;
 
 /// <summary>One source of a <see cref="ServiceIntentionsEntry"/>, as <c>/v1/connect/intentions</c> shows it.</summary>
 [MeshRecord]
+[Since(FormatVersion.ServiceMesh)]
 public sealed partial record Intention
 {
     public const string Allow = "allow";

@@ -53,13 +53,12 @@ internal static class CommonRules
     }
 
     /// <summary>An empty value is always allowed: it selects the default.</summary>
-    public static string? OneOf(string field, string value, params ReadOnlySpan<string> allowed) =>
+    public static string? OneOf(string field, string value, ValueSet allowed) =>
         value.Length == 0 || allowed.Contains(value)
             ? null
-            : $"invalid value for {field}: {Quote(value)}; expected one of {string.Join(", ", allowed!)}";
+            : $"invalid value for {field}: {Quote(value)}; expected one of {string.Join(", ", allowed.Names)}";
 
-    public static string? Protocol(string field, string protocol) =>
-        OneOf(field, protocol, ServiceProtocols.Tcp, ServiceProtocols.Http, ServiceProtocols.Http2, ServiceProtocols.Grpc);
+    public static string? Protocol(string field, string protocol) => OneOf(field, protocol, ServiceProtocols.All);
 
     public static string? NotNegative(string field, long? value) => When(value < 0, $"{field} cannot be negative");
 

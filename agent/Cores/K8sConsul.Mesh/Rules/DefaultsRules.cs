@@ -7,8 +7,6 @@ namespace K8sConsul.Mesh.Rules;
 /// <summary>service-defaults and proxy-defaults.</summary>
 internal static class DefaultsRules
 {
-    private const string ExactBalance = "exact_balance";
-
     /// <summary>These replace Envoy's listeners and clusters, including their TLS settings and authorization filters.</summary>
     private static readonly string[] EscapeHatches =
         ["envoy_public_listener_json", "envoy_local_cluster_json", "envoy_listener_json", "envoy_cluster_json"];
@@ -28,7 +26,7 @@ internal static class DefaultsRules
         ?? Protocol("Protocol", entry.Protocol)
         ?? Modes(entry.Mode, entry.MutualTlsMode, entry.MeshGateway, entry.TransparentProxy)
         ?? Expose(entry.Expose)
-        ?? OneOf("BalanceInboundConnections", entry.BalanceInboundConnections, ExactBalance)
+        ?? OneOf("BalanceInboundConnections", entry.BalanceInboundConnections, ConnectionBalancers.All)
         ?? NotNegative("MaxInboundConnections", entry.MaxInboundConnections)
         ?? NotNegative("LocalConnectTimeoutMs", entry.LocalConnectTimeoutMs)
         ?? NotNegative("LocalRequestTimeoutMs", entry.LocalRequestTimeoutMs)
@@ -65,19 +63,19 @@ internal static class DefaultsRules
         upstream with { Protocol = upstream.Protocol.ToLowerInvariant(), ConnectTimeoutMs = Math.Max(upstream.ConnectTimeoutMs, 0) };
 
     private static string? Modes(string mode, string mutualTls, MeshGatewayConfig gateway, TransparentProxyConfig transparent) =>
-        OneOf("Mode", mode, "direct", "transparent")
-        ?? OneOf("MutualTLSMode", mutualTls, "strict", "permissive")
+        OneOf("Mode", mode, ProxyModes.All)
+        ?? OneOf("MutualTLSMode", mutualTls, MutualTlsModes.All)
         ?? GatewayMode(gateway)
         ?? Between("TransparentProxy.OutboundListenerPort", transparent.OutboundListenerPort, 0, ushort.MaxValue);
 
-    private static string? GatewayMode(MeshGatewayConfig gateway) => OneOf("MeshGateway.Mode", gateway.Mode, "none", "local", "remote");
+    private static string? GatewayMode(MeshGatewayConfig gateway) => OneOf("MeshGateway.Mode", gateway.Mode, MeshGatewayModes.All);
 
     private static string? Expose(ExposeConfig expose) => Each(expose.Paths, static (path, i) => Within(
         $"Expose.Paths[{i}]: ",
         When(!path.Path.StartsWith('/'), "Path must start with '/'")
         ?? Port("ListenerPort", path.ListenerPort)
         ?? Between("LocalPathPort", path.LocalPathPort, 0, ushort.MaxValue)
-        ?? OneOf("Protocol", path.Protocol.ToLowerInvariant(), ServiceProtocols.Http, ServiceProtocols.Http2)));
+        ?? OneOf("Protocol", path.Protocol.ToLowerInvariant(), ExposeProtocols.All)));
 
     private static string? Upstreams(UpstreamConfiguration upstreams) =>
         Each(upstreams.Overrides, static upstream => Within(
@@ -92,7 +90,7 @@ internal static class DefaultsRules
     private static string? Upstream(UpstreamConfig upstream) =>
         Protocol("Protocol", upstream.Protocol)
         ?? GatewayMode(upstream.MeshGateway)
-        ?? OneOf("BalanceOutboundConnections", upstream.BalanceOutboundConnections, ExactBalance)
+        ?? OneOf("BalanceOutboundConnections", upstream.BalanceOutboundConnections, ConnectionBalancers.All)
         ?? Unenforced("EnvoyListenerJSON", upstream.EnvoyListenerJson.Length > 0)
         ?? Unenforced("EnvoyClusterJSON", upstream.EnvoyClusterJson.Length > 0)
         ?? Limits(
@@ -110,7 +108,7 @@ internal static class DefaultsRules
         ?? Port("Destination.Port", destination.Port);
 
     private static string? AccessLogs(AccessLogsConfig logs) =>
-        OneOf("AccessLogs.Type", logs.Type, "file", "stderr", "stdout")
+        OneOf("AccessLogs.Type", logs.Type, AccessLogTypes.All)
         ?? When(CountSet(logs.JsonFormat, logs.TextFormat) > 1, "cannot specify both access log JSONFormat and TextFormat")
         ?? When(logs is { Type: "file", Path: "" }, "path must be specified when using file type access logs")
         ?? When(logs is { Type: not "file", Path: not "" }, "path is only valid for file type access logs");

@@ -9,8 +9,6 @@ internal static class HttpRules
     /// <summary>For one entry. Each costs milliseconds to compile, on the server and in every proxy.</summary>
     private const int RegexCountMax = 256;
 
-    private static readonly string[] Methods = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "CONNECT", "OPTIONS", "TRACE"];
-
     public static HttpMatch? Normalize(HttpMatch? match) =>
         match is null ? null : match with { Methods = [.. match.Methods.Select(static method => method.ToUpperInvariant())] };
 
@@ -31,7 +29,7 @@ internal static class HttpRules
         ?? Each(match.Header, static (header, i) => Within($"Header[{i}] ", Header(header)))
         ?? Each(match.QueryParam, static (parameter, i) => Within($"QueryParam[{i}] ", QueryParam(parameter)))
         ?? Each(match.Methods, static method =>
-            When(!Methods.Contains(method, StringComparer.Ordinal), $"Methods contains an invalid method {Quote(method)}"))
+            When(!HttpMatchMethods.All.Contains(method), $"Methods contains an invalid method {Quote(method)}"))
         ?? Unique(match.Methods, static method => $"Methods contains {Quote(method)} more than once");
 
     public static string? Modifiers(HeaderModifiers? request, HeaderModifiers? response) =>

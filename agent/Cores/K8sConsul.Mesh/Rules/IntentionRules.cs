@@ -5,8 +5,6 @@ namespace K8sConsul.Mesh.Rules;
 
 internal static class IntentionRules
 {
-    private const string SourceType = "consul";
-
     public static ServiceIntentionsEntry Normalize(ServiceIntentionsEntry entry) => entry with
     {
         Sources = [.. entry.Sources.Select(source => Normalize(source, entry.Name)).OrderByDescending(static source => source.Precedence)],
@@ -36,7 +34,8 @@ internal static class IntentionRules
             Length("Description", intention.Description, MetaValueBytesMax),
             Meta("Meta", intention.Meta),
             intention.Permissions.Count == 0 ? Action(intention.Action) : null,
-            When(intention.SourceType is not ("" or SourceType), "SourceType must be set to 'consul'"),
+            When(intention.SourceType.Length > 0 && !IntentionSourceTypes.All.Contains(intention.SourceType),
+                "SourceType must be set to 'consul'"),
             Jwt(intention.Jwt),
         ];
         string[] errors = [.. results.OfType<string>()];
@@ -45,7 +44,7 @@ internal static class IntentionRules
 
     public static IntentionSource Normalize(IntentionSource source, string destination) => source with
     {
-        Type = source.Type.Or(SourceType),
+        Type = source.Type.Or(IntentionSourceTypes.Consul),
         Namespace = source.Namespace == MeshNames.Default ? string.Empty : source.Namespace,
         Partition = source.Partition == MeshNames.Default ? string.Empty : source.Partition,
         Precedence = Intention.PrecedenceOf(source.Name, destination),
@@ -62,7 +61,7 @@ internal static class IntentionRules
         ?? Length("Description", source.Description, MetaValueBytesMax)
         ?? When(source is { LegacyId: "", LegacyMeta.Count: > 0 }, "LegacyMeta must be omitted")
         ?? Meta("LegacyMeta", source.LegacyMeta)
-        ?? When(source.Type != SourceType, "Type must be set to 'consul'")
+        ?? When(!IntentionSourceTypes.All.Contains(source.Type), "Type must be set to 'consul'")
         ?? (source.Permissions.Count == 0 ? Action(source.Action) : Permissions(source, destination));
 
     private static string? Permissions(IntentionSource source, string destination) =>
@@ -90,7 +89,7 @@ internal static class IntentionRules
         When(value is not ("" or MeshNames.Default), $"{field}: namespaces and partitions are a Consul Enterprise feature");
 
     private static string? Action(string action) =>
-        When(action is not (Intention.Allow or Intention.Deny), "Action must be set to 'allow' or 'deny'");
+        When(!IntentionActions.All.Contains(action), "Action must be set to 'allow' or 'deny'");
 
     private static string? Jwt(JwtRequirement? jwt) => Unenforced("JWT", jwt is { Providers.Count: > 0 });
 }

@@ -58,7 +58,7 @@ internal static class ResolverRules
     }
 
     private static string? LoadBalancer(LoadBalancerConfig balancer) =>
-        OneOf("Policy", balancer.Policy, "random", "round_robin", "least_request", "ring_hash", "maglev")
+        OneOf("Policy", balancer.Policy, LoadBalancerPolicies.All)
         ?? When(balancer is { RingHashConfig: not null, Policy: not "ring_hash" }, "RingHashConfig requires the policy ring_hash")
         ?? When(
             balancer is { LeastRequestConfig: not null, Policy: not "least_request" },
@@ -68,7 +68,7 @@ internal static class ResolverRules
         ?? Each(balancer.HashPolicies, static (policy, i) => Within($"HashPolicies[{i}]: ", Hash(policy)));
 
     private static string? Hash(HashPolicy policy) =>
-        OneOf("Field", policy.Field, "header", "cookie", "query_parameter")
+        OneOf("Field", policy.Field, HashPolicyFields.All)
         ?? When(policy.SourceIp && CountSet(policy.Field, policy.FieldValue) > 0, "SourceIP cannot be set with Field or FieldValue")
         ?? When(CountSet(policy.Field, policy.FieldValue) == 1, "Field and FieldValue must be set together")
         ?? When(policy is { CookieConfig: not null, Field: not "cookie" }, "CookieConfig requires the field cookie")

@@ -7,12 +7,6 @@ namespace K8sConsul.Mesh.Rules;
 /// <summary>service-router and service-splitter.</summary>
 internal static class RoutingRules
 {
-    private static readonly string[] RetryConditions =
-    [
-        "5xx", "gateway-error", "reset", "connect-failure", "envoy-ratelimited", "retriable-4xx", "refused-stream", "cancelled",
-        "deadline-exceeded", "internal", "resource-exhausted", "unavailable",
-    ];
-
     public static ServiceRouterEntry Normalize(ServiceRouterEntry entry) => entry with
     {
         Routes =
@@ -55,7 +49,7 @@ internal static class RoutingRules
             "PrefixRewrite must start with '/' and be percent-encoded")
         ?? NotNegative("NumRetries", destination.NumRetries)
         ?? Each(destination.RetryOn, static condition =>
-            When(!RetryConditions.Contains(condition, StringComparer.Ordinal), $"contains an invalid retry condition: {Quote(condition)}"))
+            When(!RetryOnConditions.All.Contains(condition), $"contains an invalid retry condition: {Quote(condition)}"))
         ?? Each(destination.RetryOnStatusCodes, static code => Between("RetryOnStatusCodes", code, 100, 599))
         ?? HttpRules.Modifiers(destination.RequestHeaders, destination.ResponseHeaders);
 }

@@ -76,7 +76,7 @@ public static class MeshTree
         foreach (OutputField field in record.Fields())
         {
             object? tree = Encode(field.Value, stored);
-            if (field.KeepEmpty ? tree is not null : !IsZero(tree))
+            if (field.Keeps(tree))
             {
                 members[field.Name] = field is { AsText: true, Value: TimeSpan duration } && !stored ? GoDuration.Format(duration) : tree;
             }

@@ -1,3 +1,4 @@
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Codec;
 using K8sConsul.State.Commands;
@@ -6,12 +7,10 @@ using K8sConsul.State.Transactions;
 namespace K8sConsul.State.Acl;
 
 /// <summary>Stores a token, policy, role, auth method or binding rule, in place of the one with its ID.</summary>
-public sealed record AclSetCommand(AclRecord Record) : ChangeCommand
+[Versioned]
+public sealed partial record AclSetCommand(AclRecord Record) : ChangeCommand
 {
     public override CommandType Type => AclKind.Of(Record).Set;
-
-    public override bool HasVersion2Fields =>
-        Record is AuthMethodRecord { TokenNameFormat.Length: > 0 } or BindingRuleRecord { BindType: BindingRuleRecord.PolicyType };
 
     /// <summary>The body is the record, as it stands in a snapshot too.</summary>
     protected internal override void WriteBody(MsgPackWriter writer) => AclKind.Of(Record).Write(writer, Record);
@@ -21,7 +20,8 @@ public sealed record AclSetCommand(AclRecord Record) : ChangeCommand
 
 /// <summary>Deletes records of one kind by ID, or auth methods by name. Unknown ones are no error.</summary>
 /// <param name="Kind">One of the <c>Acl…Delete</c> types.</param>
-public sealed record AclDeleteCommand(CommandType Kind, IReadOnlyList<string> Ids) : ChangeCommand
+[Versioned]
+public sealed partial record AclDeleteCommand(CommandType Kind, IReadOnlyList<string> Ids) : ChangeCommand
 {
     public override CommandType Type => Kind;
 
@@ -48,7 +48,8 @@ public sealed record AclDeleteCommand(CommandType Kind, IReadOnlyList<string> Id
 
 /// <summary>Stores the first token of a cluster, which may do everything. Works once, and once more for each reset.</summary>
 /// <param name="ResetIndex">The index of the last bootstrap, told by somebody who can write to the leader's disk; or zero.</param>
-public sealed record AclBootstrapCommand(TokenRecord Token, ulong ResetIndex) : ChangeCommand
+[Versioned]
+public sealed partial record AclBootstrapCommand(TokenRecord Token, ulong ResetIndex) : ChangeCommand
 {
     public override CommandType Type => CommandType.AclBootstrap;
 

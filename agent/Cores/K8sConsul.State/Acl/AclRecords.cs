@@ -1,26 +1,35 @@
+using K8sConsul.Mesh;
+
 namespace K8sConsul.State.Acl;
 
 /// <summary>What every record of the access control system has.</summary>
-public abstract record AclRecord
+public abstract record AclRecord : IVersioned
 {
     public ulong CreateIndex { get; init; }
 
     public ulong ModifyIndex { get; init; }
+
+    public abstract FormatVersion RequiredVersion();
 }
 
 /// <summary>A policy or a role that something refers to. The ID decides; the name is that of the time when it was linked.</summary>
-public readonly record struct AclLink(string Id, string Name);
+[Versioned]
+public readonly partial record struct AclLink(string Id, string Name);
 
 /// <summary>The rights that a service needs, without a policy. In all datacenters when none is named.</summary>
-public sealed record ServiceIdentity(string ServiceName, IReadOnlyList<string> Datacenters);
+[Versioned]
+public sealed partial record ServiceIdentity(string ServiceName, IReadOnlyList<string> Datacenters);
 
 /// <summary>The rights that the agent of a node needs, without a policy.</summary>
-public sealed record NodeIdentity(string NodeName, string Datacenter);
+[Versioned]
+public sealed partial record NodeIdentity(string NodeName, string Datacenter);
 
 /// <summary>The rules of a template that all clusters have. In all datacenters when none is named.</summary>
 /// <param name="TemplateName">Such as <c>builtin/service</c>.</param>
 /// <param name="Variable">The name that the template is filled with; empty for a template without variables.</param>
-public sealed record TemplatedPolicy(string TemplateName, string Variable, IReadOnlyList<string> Datacenters);
+[Versioned]
+public sealed partial record TemplatedPolicy(
+    [property: Values(typeof(PolicyTemplateNames))] string TemplateName, string Variable, IReadOnlyList<string> Datacenters);
 
 /// <summary>What tokens and roles can be granted.</summary>
 public abstract record GrantRecord : AclRecord
@@ -33,6 +42,7 @@ public abstract record GrantRecord : AclRecord
 
     public IReadOnlyList<NodeIdentity> NodeIdentities { get; init; } = [];
 
+    [Since(FormatVersion.TemplatedPolicies)]
     public IReadOnlyList<TemplatedPolicy> TemplatedPolicies { get; init; } = [];
 
     /// <summary>Of the contents; who compares two clusters need not compare all fields.</summary>
@@ -40,7 +50,8 @@ public abstract record GrantRecord : AclRecord
 }
 
 /// <summary>A secret and what its holder may do.</summary>
-public sealed record TokenRecord : GrantRecord
+[Versioned]
+public sealed partial record TokenRecord : GrantRecord
 {
     /// <summary>Of requests without a token. It exists as soon as ACLs are on, and cannot be deleted.</summary>
     public const string AnonymousAccessor = "00000000-0000-0000-0000-000000000002";
@@ -84,7 +95,8 @@ public sealed record TokenRecord : GrantRecord
 }
 
 /// <summary>Rules with a name.</summary>
-public sealed record PolicyRecord : AclRecord
+[Versioned]
+public sealed partial record PolicyRecord : AclRecord
 {
     /// <summary>Everything is allowed by it, and nobody can change that.</summary>
     public const string GlobalManagementId = "00000000-0000-0000-0000-000000000001";
@@ -107,7 +119,8 @@ public sealed record PolicyRecord : AclRecord
 }
 
 /// <summary>Grants with a name, for tokens to share.</summary>
-public sealed record RoleRecord : GrantRecord
+[Versioned]
+public sealed partial record RoleRecord : GrantRecord
 {
     public required string Id { get; init; }
 
@@ -115,10 +128,12 @@ public sealed record RoleRecord : GrantRecord
 }
 
 /// <summary>Somebody else's word about who is who, such as Kubernetes' or an identity provider's.</summary>
-public sealed record AuthMethodRecord : AclRecord
+[Versioned]
+public sealed partial record AuthMethodRecord : AclRecord
 {
     public required string Name { get; init; }
 
+    [Values(typeof(AuthMethodTypes))]
     public string Type { get; init; } = string.Empty;
 
     public string DisplayName { get; init; } = string.Empty;
@@ -129,17 +144,21 @@ public sealed record AuthMethodRecord : AclRecord
     public TimeSpan MaxTokenTtl { get; init; }
 
     /// <summary><c>local</c>, <c>global</c> or empty for local.</summary>
+    [Values(typeof(TokenLocalities))]
     public string TokenLocality { get; init; } = string.Empty;
 
     /// <summary>Stored and returned for clients that manage it. It has no effect: tokens have no name.</summary>
+    [Since(FormatVersion.Version2Fields)]
     public string TokenNameFormat { get; init; } = string.Empty;
 
     /// <summary>A JSON object whose members depend on the type.</summary>
+    [Values(typeof(AuthMethodConfigKeys), AreJsonKeys = true)]
     public string ConfigJson { get; init; } = string.Empty;
 }
 
 /// <summary>What a login gets whose identity the selector matches.</summary>
-public sealed record BindingRuleRecord : AclRecord
+[Versioned]
+public sealed partial record BindingRuleRecord : AclRecord
 {
     public const string TemplatedPolicyType = "templated-policy";
 
@@ -155,6 +174,7 @@ public sealed record BindingRuleRecord : AclRecord
     public string Selector { get; init; } = string.Empty;
 
     /// <summary><c>service</c>, <c>node</c>, <c>role</c>, <see cref="PolicyType"/> or <see cref="TemplatedPolicyType"/>.</summary>
+    [Values(typeof(BindTypes))]
     public string BindType { get; init; } = string.Empty;
 
     /// <summary>With <c>${variables}</c> of the identity.</summary>

@@ -14,8 +14,7 @@ public sealed partial class StateSnapshot
     /// <summary>The index of the last bootstrap; 0 while there was none.</summary>
     public ulong AclBootstrapIndex => IndexOf(IndexNames.AclBootstrap);
 
-    /// <summary>Some record has a templated policy. Every server could read it, and can read others.</summary>
-    public bool KnowsTemplatedPolicies =>
+    private bool HasTemplatedPolicies =>
         AclBindingRules().Rules.Any(static rule => rule.BindType == BindingRuleRecord.TemplatedPolicyType)
         || AclRoles().Roles.Any(static role => role.TemplatedPolicies.Count > 0)
         || AclTokens().Tokens.Any(static token => token.TemplatedPolicies.Count > 0);

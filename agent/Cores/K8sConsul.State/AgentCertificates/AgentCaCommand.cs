@@ -1,3 +1,4 @@
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Codec;
 using K8sConsul.State.Records;
@@ -6,7 +7,8 @@ using K8sConsul.State.Transactions;
 namespace K8sConsul.State.Commands;
 
 /// <summary>Adds an authority for certificates of client agents. Servers of releases before <c>auto_encrypt</c> cannot read it.</summary>
-public sealed record AgentCaCommand(AgentCaRecord Authority) : ChangeCommand
+[Versioned]
+public sealed partial record AgentCaCommand(AgentCaRecord Authority) : ChangeCommand
 {
     public override CommandType Type => CommandType.AgentCa;
 

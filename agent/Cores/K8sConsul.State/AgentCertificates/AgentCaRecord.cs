@@ -1,7 +1,10 @@
+using K8sConsul.Mesh;
+
 namespace K8sConsul.State.Records;
 
 /// <summary>A signing key of the CA with its certificates, in the form of Consul's provider state.</summary>
-public sealed record AgentCaRecord
+[Versioned]
+public sealed partial record AgentCaRecord
 {
     /// <summary>
     /// The ID prefix of a key that signs only for client agents. Servers of releases without the mesh admit every certificate of such a

@@ -1,3 +1,4 @@
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Codec;
 using K8sConsul.State.Records;
@@ -7,11 +8,11 @@ namespace K8sConsul.State.Commands;
 
 /// <summary>Replaces the CA's configuration, roots and keys in one step, so that a failover cannot interrupt a rotation.</summary>
 /// <param name="ExpectedIndex">The command has no effect unless <see cref="StateSnapshot.CaIndex"/> is still this.</param>
-public sealed record CaSetCommand(CaRecords Records, ulong ExpectedIndex) : ChangeCommand
+[Versioned]
+[Since(FormatVersion.ServiceMesh)]
+public sealed partial record CaSetCommand(CaRecords Records, ulong ExpectedIndex) : ChangeCommand
 {
     public override CommandType Type => CommandType.ConnectCaConfig;
-
-    public override bool HasMeshRecords => true;
 
     protected internal override void WriteBody(MsgPackWriter writer)
     {
@@ -63,11 +64,11 @@ public sealed record CaSetCommand(CaRecords Records, ulong ExpectedIndex) : Chan
 }
 
 /// <summary>Reserves the serial number of a leaf. It has no effect unless the number is above all earlier ones.</summary>
-public sealed record CaSerialCommand(ulong Serial) : ChangeCommand
+[Versioned]
+[Since(FormatVersion.ServiceMesh)]
+public sealed partial record CaSerialCommand(ulong Serial) : ChangeCommand
 {
     public override CommandType Type => CommandType.ConnectCa;
-
-    public override bool HasMeshRecords => true;
 
     protected internal override void WriteBody(MsgPackWriter writer)
     {

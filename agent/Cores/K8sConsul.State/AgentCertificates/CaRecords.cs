@@ -1,11 +1,16 @@
+using K8sConsul.Mesh;
+
 namespace K8sConsul.State.Records;
 
 /// <summary>Everything that the state holds of the CA. It is read and replaced as a whole.</summary>
 /// <param name="Configuration">Null until the mesh is first used.</param>
-public sealed record CaRecords(CaConfigurationRecord? Configuration, IReadOnlyList<CaRootRecord> Roots, IReadOnlyList<AgentCaRecord> Keys);
+[Versioned]
+public sealed partial record CaRecords(CaConfigurationRecord? Configuration, IReadOnlyList<CaRootRecord> Roots, IReadOnlyList<AgentCaRecord> Keys);
 
 /// <summary>A trusted root certificate.</summary>
-public sealed record CaRootRecord
+[Versioned]
+[Since(FormatVersion.ServiceMesh)]
+public sealed partial record CaRootRecord
 {
     /// <summary>The SHA-1 fingerprint.</summary>
     public string Id { get; init; } = string.Empty;
@@ -36,6 +41,7 @@ public sealed record CaRootRecord
     /// <summary>When leaves that were signed with an earlier, longer TTL have expired. Consul has no such field and ignores it.</summary>
     public DateTimeOffset TrustedUntil { get; init; }
 
+    [Values(typeof(CaKeyTypes))]
     public string PrivateKeyType { get; init; } = string.Empty;
 
     public int PrivateKeyBits { get; init; }
@@ -46,14 +52,18 @@ public sealed record CaRootRecord
 }
 
 /// <summary>The CA provider and its settings.</summary>
-public sealed record CaConfigurationRecord
+[Versioned]
+[Since(FormatVersion.ServiceMesh)]
+public sealed partial record CaConfigurationRecord
 {
     /// <summary>A UUID, which names the trust domain.</summary>
     public string ClusterId { get; init; } = string.Empty;
 
+    [Values(typeof(CaProviders))]
     public string Provider { get; init; } = string.Empty;
 
     /// <summary>A JSON object, or empty. It may contain a private key.</summary>
+    [Values(typeof(CaConfigKeys), AreJsonKeys = true)]
     public string Config { get; init; } = string.Empty;
 
     /// <summary>Only Consul's external providers use it.</summary>

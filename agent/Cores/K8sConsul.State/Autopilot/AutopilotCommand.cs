@@ -1,3 +1,4 @@
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Codec;
 using K8sConsul.State.Records;
@@ -7,7 +8,8 @@ namespace K8sConsul.State.Commands;
 
 /// <summary>Replaces autopilot's configuration.</summary>
 /// <param name="IsConditional">Only if the stored one is at <see cref="AutopilotRecord.ModifyIndex"/> of this one.</param>
-public sealed record AutopilotCommand(AutopilotRecord Config, bool IsConditional) : ChangeCommand
+[Versioned]
+public sealed partial record AutopilotCommand(AutopilotRecord Config, bool IsConditional) : ChangeCommand
 {
     public override CommandType Type => CommandType.Autopilot;
 

@@ -1,3 +1,4 @@
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Codec;
 using K8sConsul.State.Records;
@@ -6,7 +7,8 @@ using K8sConsul.State.Transactions;
 namespace K8sConsul.State.Commands;
 
 /// <summary>Adds or updates a node, and with it a service and checks.</summary>
-public sealed record RegisterCommand : ChangeCommand
+[Versioned]
+public sealed partial record RegisterCommand : ChangeCommand
 {
     public required NodeRecord Node { get; init; }
 
@@ -21,10 +23,6 @@ public sealed record RegisterCommand : ChangeCommand
 
     internal override bool CanRollBack => true;
 
-    public override bool HasVersion2Fields => RegisterRequest.Of(this).RequiredVersion() >= 2;
-
-    public override bool HasMeshRecords => Service?.Proxy?.RequiredVersion() >= 3;
-
     internal static RegisterCommand Read(ref MsgPackReader reader) => RegisterRequest.Read(ref reader).ToCommand();
 
     protected internal override void WriteBody(MsgPackWriter writer) => RegisterRequest.Write(writer, RegisterRequest.Of(this));
@@ -34,7 +32,8 @@ public sealed record RegisterCommand : ChangeCommand
 }
 
 /// <summary>Removes a service, a check, or with neither named the whole node. A service wins over a check.</summary>
-public sealed record DeregisterCommand(string Node, string ServiceId, string CheckId) : ChangeCommand
+[Versioned]
+public sealed partial record DeregisterCommand(string Node, string ServiceId, string CheckId) : ChangeCommand
 {
     public override CommandType Type => CommandType.Deregister;
 
@@ -84,7 +83,8 @@ public sealed record DeregisterCommand(string Node, string ServiceId, string Che
 }
 
 /// <summary>Latest coordinates of nodes, gathered by the leader over a few seconds.</summary>
-public sealed record CoordinateCommand(IReadOnlyList<CoordinateRecord> Updates) : ChangeCommand
+[Versioned]
+public sealed partial record CoordinateCommand(IReadOnlyList<CoordinateRecord> Updates) : ChangeCommand
 {
     public override CommandType Type => CommandType.CoordinateBatch;
 

@@ -1,3 +1,5 @@
+using K8sConsul.Mesh;
+
 namespace K8sConsul.State.Commands;
 
 /// <summary>What a node, service or check operation of a transaction does.</summary>
@@ -9,5 +11,7 @@ public static class CatalogVerb
     public const string Delete = "delete";
     public const string DeleteCas = "delete-cas";
 
-    public static bool IsKnown(string verb) => verb is Set or Cas or Get or Delete or DeleteCas;
+    public static ValueSet All { get; } = new(Set, Cas, Get, Delete, DeleteCas);
+
+    public static bool IsKnown(string verb) => All.Contains(verb);
 }

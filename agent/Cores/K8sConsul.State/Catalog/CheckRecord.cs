@@ -1,3 +1,5 @@
+using K8sConsul.Mesh;
+
 namespace K8sConsul.State.Records;
 
 /// <summary>The texts of a check's status. The catalog keeps whatever text a registration gives.</summary>
@@ -37,7 +39,8 @@ public sealed partial record CheckDefinitionRecord
     [Field("HTTP", OmitEmpty = true)]
     public string Http { get; init; } = string.Empty;
 
-    [Field("TLSServerName", Since = 2, OmitEmpty = true)]
+    [Field("TLSServerName", OmitEmpty = true)]
+    [Since(FormatVersion.Version2Fields)]
     public string TlsServerName { get; init; } = string.Empty;
 
     [Field("TLSSkipVerify", OmitEmpty = true)]
@@ -54,22 +57,27 @@ public sealed partial record CheckDefinitionRecord
     [Field(OmitEmpty = true)]
     public string Body { get; init; } = string.Empty;
 
-    [Field(Since = 2, OmitEmpty = true)]
+    [Field(OmitEmpty = true)]
+    [Since(FormatVersion.Version2Fields)]
     public bool DisableRedirects { get; init; }
 
     [Field("TCP", OmitEmpty = true)]
     public string Tcp { get; init; } = string.Empty;
 
-    [Field("TCPUseTLS", Since = 2, OmitEmpty = true)]
+    [Field("TCPUseTLS", OmitEmpty = true)]
+    [Since(FormatVersion.Version2Fields)]
     public bool TcpUseTls { get; init; }
 
-    [Field("UDP", Since = 2, OmitEmpty = true)]
+    [Field("UDP", OmitEmpty = true)]
+    [Since(FormatVersion.Version2Fields)]
     public string Udp { get; init; } = string.Empty;
 
-    [Field("H2PING", Since = 2, OmitEmpty = true)]
+    [Field("H2PING", OmitEmpty = true)]
+    [Since(FormatVersion.Version2Fields)]
     public string H2Ping { get; init; } = string.Empty;
 
-    [Field("OSService", Since = 2, OmitEmpty = true)]
+    [Field("OSService", OmitEmpty = true)]
+    [Since(FormatVersion.Version2Fields)]
     public string OsService { get; init; } = string.Empty;
 
     [Field(OmitEmpty = true)]
@@ -95,7 +103,8 @@ public sealed partial record CheckDefinitionRecord
     public string AliasService { get; init; } = string.Empty;
 
     /// <summary>A check of type <c>session</c> passes while its node has a session with this name.</summary>
-    [Field(Since = 2, OmitEmpty = true)]
+    [Field(OmitEmpty = true)]
+    [Since(FormatVersion.Version2Fields)]
     public string SessionName { get; init; } = string.Empty;
 
     [Field("TTL", Codec = "Nanoseconds", OmitEmpty = true)]
@@ -172,17 +181,18 @@ public sealed partial record CheckRecord
     public string Type { get; init; } = string.Empty;
 
     /// <summary>How often an agent runs it, as a Go duration; empty for none.</summary>
-    [Field(Since = 2)]
+    [Since(FormatVersion.Version2Fields)]
     public string Interval { get; init; } = string.Empty;
 
-    [Field(Since = 2)]
+    [Since(FormatVersion.Version2Fields)]
     public string Timeout { get; init; } = string.Empty;
 
-    [Field(Since = 2)]
+    [Since(FormatVersion.Version2Fields)]
     public int ExposedPort { get; init; }
 
     /// <summary>Kept as registered. It does not hide the record from reads without <c>?peer</c>.</summary>
-    [Field(Since = 2, OmitEmpty = true)]
+    [Field(OmitEmpty = true)]
+    [Since(FormatVersion.Version2Fields)]
     public string PeerName { get; init; } = string.Empty;
 
     [Field(StoreEmptyAsNil = true, NoFilter = true)]

@@ -1,7 +1,10 @@
+using K8sConsul.Mesh;
+
 namespace K8sConsul.State.Records;
 
 /// <summary>Where a node lies in the network, in seconds of round-trip time (Vivaldi).</summary>
-public sealed record CoordinateRecord
+[Versioned]
+public sealed partial record CoordinateRecord
 {
     /// <summary>Dimensions of every coordinate that Serf computes.</summary>
     public const int Dimensions = 8;

@@ -1,3 +1,5 @@
+using K8sConsul.Mesh;
+
 namespace K8sConsul.State.Records;
 
 /// <summary>Where a node or service runs.</summary>
@@ -26,14 +28,16 @@ public sealed partial record NodeRecord
     public string Datacenter { get; init; } = string.Empty;
 
     /// <summary>Kept as registered. It does not hide the record from reads without <c>?peer</c>.</summary>
-    [Field(Since = 2, OmitEmpty = true)]
+    [Field(OmitEmpty = true)]
+    [Since(FormatVersion.Version2Fields)]
     public string PeerName { get; init; } = string.Empty;
 
     public StringMap? TaggedAddresses { get; init; }
 
     public StringMap? Meta { get; init; }
 
-    [Field(Since = 2, OmitEmpty = true)]
+    [Field(OmitEmpty = true)]
+    [Since(FormatVersion.Version2Fields)]
     public LocalityRecord? Locality { get; init; }
 
     public ulong CreateIndex { get; init; }

@@ -1,3 +1,5 @@
+using K8sConsul.Mesh;
+
 namespace K8sConsul.State.Records;
 
 /// <summary>How traffic reaches other datacenters.</summary>
@@ -5,6 +7,7 @@ namespace K8sConsul.State.Records;
 public sealed partial record MeshGatewayRecord
 {
     [Field(OmitEmpty = true, GoType = "structs.MeshGatewayMode")]
+    [Values(typeof(MeshGatewayModes))]
     public string Mode { get; init; } = string.Empty;
 }
 
@@ -12,6 +15,7 @@ public sealed partial record MeshGatewayRecord
 [WireRecord("structs.Upstream")]
 public sealed partial record UpstreamRecord
 {
+    [Values(typeof(UpstreamDestinationTypes))]
     public string DestinationType { get; init; } = string.Empty;
 
     [Field(OmitEmpty = true)]
@@ -27,10 +31,12 @@ public sealed partial record UpstreamRecord
 
     public int LocalBindPort { get; init; }
 
-    [Field(Since = 3, OmitEmpty = true)]
+    [Field(OmitEmpty = true)]
+    [Since(FormatVersion.ServiceMesh)]
     public string LocalBindSocketPath { get; init; } = string.Empty;
 
-    [Field(Since = 3, OmitEmpty = true)]
+    [Field(OmitEmpty = true)]
+    [Since(FormatVersion.ServiceMesh)]
     public string LocalBindSocketMode { get; init; } = string.Empty;
 
     /// <summary>Opaque to the catalog: compact JSON as the registration gave it, or empty.</summary>
@@ -43,7 +49,11 @@ public sealed partial record UpstreamRecord
 /// <summary>A path that a proxy exposes without mutual TLS.</summary>
 [WireRecord("structs.ExposePath")]
 public sealed partial record ExposePathRecord(
-    int ListenerPort, string Path, int LocalPathPort, [property: Field(OmitEmpty = true)] string Protocol, bool ParsedFromCheck);
+    int ListenerPort,
+    string Path,
+    int LocalPathPort,
+    [property: Field(OmitEmpty = true), Values(typeof(ExposeProtocols))] string Protocol,
+    bool ParsedFromCheck);
 
 /// <summary>What a proxy exposes without mutual TLS.</summary>
 [WireRecord("structs.ExposeConfig")]
@@ -79,6 +89,7 @@ public sealed partial record AccessLogsRecord
     public bool DisableListenerLogs { get; init; }
 
     [Field(OmitEmpty = true)]
+    [Values(typeof(AccessLogTypes))]
     public string Type { get; init; } = string.Empty;
 
     [Field(OmitEmpty = true)]
@@ -113,20 +124,27 @@ public sealed partial record ProxyRecord
     [Field(OmitEmpty = true)]
     public int LocalServicePort { get; init; }
 
-    [Field(Since = 3, OmitEmpty = true)]
+    [Field(OmitEmpty = true)]
+    [Since(FormatVersion.ServiceMesh)]
     public string LocalServiceSocketPath { get; init; } = string.Empty;
 
     /// <summary><c>direct</c>, <c>transparent</c>, or empty to inherit.</summary>
-    [Field(Since = 3, OmitEmpty = true, GoType = "structs.ProxyMode")]
+    [Field(OmitEmpty = true, GoType = "structs.ProxyMode")]
+    [Since(FormatVersion.ServiceMesh)]
+    [Values(typeof(ProxyModes))]
     public string Mode { get; init; } = string.Empty;
 
-    [Field(Since = 3, OmitEmpty = true)]
+    [Field(OmitEmpty = true)]
+    [Since(FormatVersion.ServiceMesh)]
     public TransparentProxyRecord? TransparentProxy { get; init; }
 
-    [Field("MutualTLSMode", Since = 3, OmitEmpty = true)]
+    [Field("MutualTLSMode", OmitEmpty = true)]
+    [Since(FormatVersion.ServiceMesh)]
+    [Values(typeof(MutualTlsModes))]
     public string MutualTlsMode { get; init; } = string.Empty;
 
-    [Field(Since = 3, OmitEmpty = true)]
+    [Field(OmitEmpty = true)]
+    [Since(FormatVersion.ServiceMesh)]
     public AccessLogsRecord? AccessLogs { get; init; }
 
     /// <summary>Opaque to the catalog: compact JSON as the registration gave it, or empty.</summary>
@@ -139,4 +157,9 @@ public sealed partial record ProxyRecord
     public MeshGatewayRecord MeshGateway { get; init; } = MeshGatewayRecord.Empty;
 
     public ExposeRecord Expose { get; init; } = ExposeRecord.Empty;
+}
+
+public static class UpstreamDestinationTypes
+{
+    public static ValueSet All { get; } = new("service", "prepared_query");
 }

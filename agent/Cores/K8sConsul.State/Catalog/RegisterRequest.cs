@@ -1,3 +1,4 @@
+using K8sConsul.Mesh;
 using K8sConsul.State.Codec;
 using K8sConsul.State.Commands;
 
@@ -20,10 +21,12 @@ public sealed partial record RegisterRequest
 
     public StringMap? NodeMeta { get; init; }
 
-    [Field(Since = 2, OmitEmpty = true)]
+    [Field(OmitEmpty = true)]
+    [Since(FormatVersion.Version2Fields)]
     public LocalityRecord? Locality { get; init; }
 
-    [Field(Since = 2, OmitEmpty = true)]
+    [Field(OmitEmpty = true)]
+    [Since(FormatVersion.Version2Fields)]
     public string PeerName { get; init; } = string.Empty;
 
     public bool SkipNodeUpdate { get; init; }

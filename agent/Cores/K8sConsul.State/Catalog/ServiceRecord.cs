@@ -1,3 +1,5 @@
+using K8sConsul.Mesh;
+
 namespace K8sConsul.State.Records;
 
 /// <summary>How much of the traffic an instance takes, by its health.</summary>
@@ -57,17 +59,20 @@ public sealed partial record ServiceRecord
     /// <summary>In a registered service with <see cref="Ports"/>, the default one.</summary>
     public int Port { get; init; }
 
-    [Field(Since = 2, OmitEmpty = true, GoType = "structs.ServicePorts")]
+    [Field(OmitEmpty = true, GoType = "structs.ServicePorts")]
+    [Since(FormatVersion.Version2Fields)]
     public IReadOnlyList<NamedPort> Ports { get; init; } = [];
 
-    [Field(Since = 2, OmitEmpty = true)]
+    [Field(OmitEmpty = true)]
+    [Since(FormatVersion.Version2Fields)]
     public string SocketPath { get; init; } = string.Empty;
 
     public ServiceWeights Weights { get; init; } = ServiceWeights.Default;
 
     public bool EnableTagOverride { get; init; }
 
-    [Field(Since = 2, OmitEmpty = true)]
+    [Field(OmitEmpty = true)]
+    [Since(FormatVersion.Version2Fields)]
     public LocalityRecord? Locality { get; init; }
 
     public ProxyRecord? Proxy { get; init; }
@@ -75,7 +80,8 @@ public sealed partial record ServiceRecord
     public ConnectRecord Connect { get; init; } = ConnectRecord.Empty;
 
     /// <summary>Kept as registered. It does not hide the record from reads without <c>?peer</c>.</summary>
-    [Field(Since = 2, OmitEmpty = true)]
+    [Field(OmitEmpty = true)]
+    [Since(FormatVersion.Version2Fields)]
     public string PeerName { get; init; } = string.Empty;
 
     public ulong CreateIndex { get; init; }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using K8sConsul.Go;
+using K8sConsul.Mesh;
 
 namespace K8sConsul.State.Records;
 
@@ -173,7 +174,7 @@ public static class ServiceRules
             errors.Add("A Proxy cannot also be Connect Native, only typical services");
         }
 
-        if (proxy.Mode is not ("" or "direct" or "transparent"))
+        if (proxy.Mode.Length > 0 && !ProxyModes.All.Contains(proxy.Mode))
         {
             errors.Add($"Invalid Proxy Mode: {GoText.Quote(proxy.Mode)}");
         }
@@ -203,7 +204,7 @@ public static class ServiceRules
     }
 
     private static string? Upstream(UpstreamRecord upstream) =>
-        upstream.DestinationType is not ("" or "service" or "prepared_query")
+        upstream.DestinationType.Length > 0 && !UpstreamDestinationTypes.All.Contains(upstream.DestinationType)
             ? $"unknown upstream destination type: {GoText.Quote(upstream.DestinationType)}"
         : upstream.DestinationName.Length == 0 ? "upstream destination name cannot be empty"
         : upstream.LocalBindSocketPath.Length > 0 && (upstream.LocalBindPort != 0 || upstream.LocalBindAddress.Length > 0)
@@ -256,7 +257,7 @@ public static class ServiceRules
             }
 
             string protocol = path.Protocol.ToLowerInvariant();
-            if (protocol is not ("" or "http" or "http2"))
+            if (protocol.Length > 0 && !ExposeProtocols.All.Contains(protocol))
             {
                 errors.Add($"protocol '{protocol}' not supported for path: {path.Path}, must be in: [http http2]");
             }

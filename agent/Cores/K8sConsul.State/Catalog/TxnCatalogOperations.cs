@@ -1,4 +1,5 @@
 using K8sConsul.Go;
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Codec;
 using K8sConsul.State.Records;
@@ -9,6 +10,9 @@ namespace K8sConsul.State.Commands;
 /// <summary>An operation on a node, a service or a check. What they have in common is how the verbs work.</summary>
 public abstract record TxnCatalogOperation(string Verb) : TxnOperation(Verb)
 {
+    [Values(typeof(CatalogVerb))]
+    internal string CatalogOperation => Verb;
+
     /// <summary>What the operation is about, as refusals call it.</summary>
     private protected abstract string Place { get; }
 
@@ -58,11 +62,10 @@ public abstract record TxnCatalogOperation(string Verb) : TxnOperation(Verb)
     private protected abstract void Delete(StateTransaction transaction);
 }
 
-public sealed record TxnNodeOperation(string Verb, NodeRecord Node) : TxnCatalogOperation(Verb)
+[Versioned]
+public sealed partial record TxnNodeOperation(string Verb, NodeRecord Node) : TxnCatalogOperation(Verb)
 {
     internal override string Kind => "node";
-
-    internal override int RequiredVersion => Node.RequiredVersion();
 
     private protected override string Place => $"node {GoText.Quote(Node.Node)}";
 
@@ -81,11 +84,10 @@ public sealed record TxnNodeOperation(string Verb, NodeRecord Node) : TxnCatalog
     private protected override void Delete(StateTransaction transaction) => transaction.DeleteNode(Node.Node);
 }
 
-public sealed record TxnServiceOperation(string Verb, ServiceRecord Service) : TxnCatalogOperation(Verb)
+[Versioned]
+public sealed partial record TxnServiceOperation(string Verb, ServiceRecord Service) : TxnCatalogOperation(Verb)
 {
     internal override string Kind => "service";
-
-    internal override int RequiredVersion => Service.RequiredVersion();
 
     private protected override string Place => $"service {GoText.Quote(Service.Id)} on node {GoText.Quote(Service.Node)}";
 
@@ -103,11 +105,10 @@ public sealed record TxnServiceOperation(string Verb, ServiceRecord Service) : T
     private protected override void Delete(StateTransaction transaction) => transaction.DeleteService(Service.Node, Service.Id);
 }
 
-public sealed record TxnCheckOperation(string Verb, CheckRecord Check) : TxnCatalogOperation(Verb)
+[Versioned]
+public sealed partial record TxnCheckOperation(string Verb, CheckRecord Check) : TxnCatalogOperation(Verb)
 {
     internal override string Kind => "check";
-
-    internal override int RequiredVersion => Check.RequiredVersion();
 
     private protected override string Place => $"check {GoText.Quote(Check.CheckId)} on node {GoText.Quote(Check.Node)}";
 

@@ -1,3 +1,4 @@
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Records;
 
@@ -36,9 +37,6 @@ internal static class RecordList
         return left.Count == right.Count && (left.Count == 0 || left.Zip(right).All(static pair => pair.First.IsSame(pair.Second)));
     }
 
-    public static int RequiredVersion<T>(this IReadOnlyList<T> records)
-        where T : IWireRecord<T> => records.Count == 0 ? 1 : records.Max(static record => record.RequiredVersion());
-
-    public static IReadOnlyList<T> ForVersion<T>(this IReadOnlyList<T> records, int version)
+    public static IReadOnlyList<T> ForVersion<T>(this IReadOnlyList<T> records, FormatVersion version)
         where T : IWireRecord<T> => [.. records.Select(record => record.ForVersion(version))];
 }

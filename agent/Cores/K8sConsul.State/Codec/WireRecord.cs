@@ -1,9 +1,10 @@
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 
 namespace K8sConsul.State.Records;
 
 /// <summary>The members that the source generator adds to a record with <see cref="WireRecordAttribute"/>.</summary>
-public interface IWireRecord<T>
+public interface IWireRecord<T> : IVersioned
     where T : IWireRecord<T>
 {
     /// <summary>Every field has its default.</summary>
@@ -17,11 +18,8 @@ public interface IWireRecord<T>
     /// <summary>Equal by content, apart from the Raft indexes. A missing inner record equals an empty one.</summary>
     bool IsSame(T other);
 
-    /// <summary>The highest <see cref="FieldAttribute.Since"/> of the fields that are set, at any depth.</summary>
-    int RequiredVersion();
-
-    /// <summary>The record without the fields that this format version lacks.</summary>
-    T ForVersion(int version);
+    /// <summary>The record without the fields that this format version lacks. Newer enumerated values stay.</summary>
+    T ForVersion(FormatVersion version);
 }
 
 /// <summary>Generates the record's MessagePack, JSON, filter and comparison code. Each settable public property is a field.</summary>
@@ -47,9 +45,6 @@ public sealed class WireRecordAttribute(string goType) : Attribute
 public sealed class FieldAttribute(string? name = null) : Attribute
 {
     public string? Name => name;
-
-    /// <summary>The format version that added it. Above 1 it is stored only when set, and must be empty by default.</summary>
-    public int Since { get; set; } = 1;
 
     /// <summary>JSON leaves it out when it is empty, zero or false.</summary>
     public bool OmitEmpty { get; set; }

@@ -6,18 +6,19 @@ using K8sConsul.State.Transactions;
 namespace K8sConsul.State.Commands;
 
 /// <summary>Stores <paramref name="Entry"/>, or deletes the entry with its kind and name.</summary>
-public sealed record ConfigEntryChange(ConfigEntry Entry, bool IsDeletion = false);
+[Versioned]
+public sealed partial record ConfigEntryChange(ConfigEntry Entry, bool IsDeletion = false);
 
 /// <summary>Changes config entries atomically.</summary>
 /// <param name="ValidatedAt">
 /// The <see cref="StateSnapshot.ConfigEntriesIndex"/> at which the leader validated the changes. At any other index the command does
 /// nothing, so the rules that span entries hold although replicas do not evaluate them. Null applies at any index.
 /// </param>
-public sealed record ConfigEntryCommand(IReadOnlyList<ConfigEntryChange> Changes, ulong? ValidatedAt = null) : ChangeCommand
+[Versioned]
+[Since(FormatVersion.ServiceMesh)]
+public sealed partial record ConfigEntryCommand(IReadOnlyList<ConfigEntryChange> Changes, ulong? ValidatedAt = null) : ChangeCommand
 {
     public override CommandType Type => CommandType.ConfigEntry;
-
-    public override bool HasMeshRecords => true;
 
     internal static ConfigEntryCommand Read(ref MsgPackReader reader)
     {

@@ -44,6 +44,8 @@ internal sealed class ConfigEntryForm(CommandType type) : SnapshotForm(type)
 
     private static CommandType TypeOf(ConfigEntry entry, bool knowsMesh) => entry switch
     {
+        // The older types have no place for the fields of later releases.
+        _ when entry.RequiredVersion() > FormatVersion.ServiceMesh => CommandType.ConfigEntry,
         ExportedServicesEntry when !knowsMesh => CommandType.ExportedServices,
         ServiceIntentionsEntry { Meta.Count: 0, Jwt: null, Sources: [_, ..] sources } when sources.All(IsLegacy) =>
             CommandType.LegacyIntention,

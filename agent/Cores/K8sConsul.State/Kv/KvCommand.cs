@@ -1,3 +1,4 @@
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Codec;
 using K8sConsul.State.Records;
@@ -21,14 +22,17 @@ public static class KvVerb
     public const string DeleteTree = "delete-tree";
     public const string DeleteCas = "delete-cas";
 
-    public static bool IsKnown(string verb) => verb is Set or Cas or Lock or Unlock or Get or GetTree or CheckIndex
-        or CheckSession or CheckNotExists or Delete or DeleteTree or DeleteCas;
+    public static ValueSet All { get; } = new(
+        Set, Cas, Lock, Unlock, Get, GetTree, CheckIndex, CheckSession, CheckNotExists, Delete, DeleteTree, DeleteCas);
+
+    public static bool IsKnown(string verb) => All.Contains(verb);
 
     public static bool IsWrite(string verb) => verb is Set or Cas or Lock or Unlock or Delete or DeleteTree or DeleteCas;
 }
 
 /// <summary>One key/value write. For the compare-and-set verbs the expected index is <see cref="KvRecord.ModifyIndex"/>.</summary>
-public sealed record KvCommand(string Verb, KvRecord Entry) : ChangeCommand
+[Versioned]
+public sealed partial record KvCommand([property: Values(typeof(KvVerb))] string Verb, KvRecord Entry) : ChangeCommand
 {
     public override CommandType Type => CommandType.Kv;
 
@@ -94,7 +98,8 @@ public sealed record KvCommand(string Verb, KvRecord Entry) : ChangeCommand
 }
 
 /// <summary>Forgets tombstones up to and including an index.</summary>
-public sealed record TombstoneCommand(ulong ReapIndex) : ChangeCommand
+[Versioned]
+public sealed partial record TombstoneCommand(ulong ReapIndex) : ChangeCommand
 {
     public override CommandType Type => CommandType.Tombstone;
 

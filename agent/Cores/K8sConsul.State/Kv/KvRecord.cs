@@ -1,7 +1,10 @@
+using K8sConsul.Mesh;
+
 namespace K8sConsul.State.Records;
 
 /// <summary>An entry of the key/value store.</summary>
-public sealed record KvRecord
+[Versioned]
+public sealed partial record KvRecord
 {
     public required string Key { get; init; }
 
@@ -28,4 +31,5 @@ public sealed record KvRecord
 }
 
 /// <summary>Remembers that a key, or everything under a prefix, was deleted, so that prefix indexes do not go backwards.</summary>
-public sealed record TombstoneRecord(string Key, ulong Index);
+[Versioned]
+public sealed partial record TombstoneRecord(string Key, ulong Index);

@@ -1,4 +1,5 @@
 using K8sConsul.Go;
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Codec;
 using K8sConsul.State.Records;
@@ -7,15 +8,18 @@ using K8sConsul.State.Transactions;
 namespace K8sConsul.State.Commands;
 
 /// <summary>The expected index of compare-and-set verbs is <see cref="KvRecord.ModifyIndex"/>.</summary>
-public sealed record TxnKvOperation(string Verb, KvRecord Entry) : TxnOperation(Verb)
+[Versioned]
+public sealed partial record TxnKvOperation(string Verb, KvRecord Entry) : TxnOperation(Verb)
 {
     /// <summary>Makes a <c>get</c> the API's <c>get-or-empty</c>: a missing key gives an entry without a value.</summary>
     /// <remarks>Older leaders log that verb as given and refuse it when they apply it. Replaying their entries must refuse it too.</remarks>
+    [Since(FormatVersion.Version2Fields)]
     public bool OrEmpty { get; init; }
 
-    internal override string Kind => OrEmpty ? "kv-or-empty" : "kv";
+    [Values(typeof(KvVerb))]
+    internal string KvOperation => Verb;
 
-    internal override int RequiredVersion => OrEmpty ? 2 : 1;
+    internal override string Kind => OrEmpty ? "kv-or-empty" : "kv";
 
     internal override void WriteObject(MsgPackWriter writer) => KvCodec.Write(writer, Entry);
 

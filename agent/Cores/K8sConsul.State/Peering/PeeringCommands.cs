@@ -10,8 +10,9 @@ namespace K8sConsul.State.Commands;
 /// <param name="IsDeletion">Which of both.</param>
 /// <param name="Peering">What is stored.</param>
 /// <param name="ExpectedIndex">The <see cref="PeeringRecord.ModifyIndex"/> of what it replaces, or 0 for none: of two calls that make the same token good, one is refused.</param>
-/// <remarks>Servers of releases before peerings cannot read it.</remarks>
-public sealed record PeeringCommand(bool IsDeletion, PeeringRecord Peering, ulong ExpectedIndex) : ChangeCommand
+[Versioned]
+[Since(FormatVersion.Peerings)]
+public sealed partial record PeeringCommand(bool IsDeletion, PeeringRecord Peering, ulong ExpectedIndex) : ChangeCommand
 {
     public override CommandType Type => CommandType.Peering;
 
@@ -49,8 +50,9 @@ public sealed record PeeringCommand(bool IsDeletion, PeeringRecord Peering, ulon
 /// <summary>Replaces or deletes the config entry exported-services, in the form that servers without the mesh read.</summary>
 /// <param name="Exports">Null deletes.</param>
 /// <param name="CheckIndex">Only if what is stored is at this index, or nothing is and this is 0; null for always.</param>
-/// <remarks>Servers of releases before peerings cannot read it.</remarks>
-public sealed record ExportedServicesCommand(ExportedServicesEntry? Exports, ulong? CheckIndex) : ChangeCommand
+[Versioned]
+[Since(FormatVersion.ExportedServices)]
+public sealed partial record ExportedServicesCommand(ExportedServicesEntry? Exports, ulong? CheckIndex) : ChangeCommand
 {
     public override CommandType Type => CommandType.ExportedServices;
 

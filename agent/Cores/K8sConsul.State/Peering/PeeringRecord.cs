@@ -1,3 +1,5 @@
+using K8sConsul.Mesh;
+
 namespace K8sConsul.State.Records;
 
 /// <summary>How far two clusters are with each other.</summary>
@@ -10,10 +12,14 @@ public static class PeeringState
 
     /// <summary>The other cluster has ended it.</summary>
     public const string Terminated = "TERMINATED";
+
+    public static ValueSet All { get; } = new(Pending, Active, Terminated);
 }
 
 /// <summary>Another cluster that may ask for the services that are exported to it, and that is asked for those that it exports.</summary>
-public sealed record PeeringRecord
+[Versioned]
+[Since(FormatVersion.Peerings)]
+public sealed partial record PeeringRecord
 {
     /// <summary>What the other cluster is called here.</summary>
     public required string Name { get; init; }
@@ -21,6 +27,7 @@ public sealed record PeeringRecord
     public string Id { get; init; } = string.Empty;
 
     /// <summary>One of <see cref="PeeringState"/>.</summary>
+    [Values(typeof(PeeringState))]
     public string State { get; init; } = PeeringState.Pending;
 
     public StringMap? Meta { get; init; }

@@ -6,9 +6,6 @@ namespace K8sConsul.State;
 
 public sealed partial class StateSnapshot
 {
-    /// <summary>Whether the log of this cluster has ever held a peering, or exported services.</summary>
-    public bool KnowsPeerings => IndexOf(Schema.Peerings) > 0 || IndexOf(IndexNames.ExportedServices) > 0;
-
     public (ulong Index, PeeringRecord? Peering) Peering(string name, WatchSet? watches = null) => Read(Schema.Peerings, name, watches);
 
     public (ulong Index, RadixRange<PeeringRecord> Peerings) Peerings(WatchSet? watches = null) => All(Schema.Peerings, watches);

@@ -1,3 +1,4 @@
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Codec;
 using K8sConsul.State.Records;
@@ -11,15 +12,17 @@ public static class PreparedQueryOperation
     public const string Create = "create";
     public const string Update = "update";
     public const string Delete = "delete";
+
+    public static ValueSet All { get; } = new(Create, Update, Delete);
 }
 
 /// <summary>Stores a prepared query in place of the one with its ID, or deletes it; then only the ID matters.</summary>
-/// <remarks>Servers of releases before prepared queries cannot read it.</remarks>
-public sealed record PreparedQueryCommand(string Operation, PreparedQueryRecord Query) : ChangeCommand
+[Versioned]
+[Since(FormatVersion.PreparedQueries)]
+public sealed partial record PreparedQueryCommand(
+    [property: Values(typeof(PreparedQueryOperation))] string Operation, PreparedQueryRecord Query) : ChangeCommand
 {
     public override CommandType Type => CommandType.PreparedQuery;
-
-    public override bool HasVersion2Fields => Query.RequiredVersion() >= 2;
 
     internal static PreparedQueryCommand Read(ref MsgPackReader reader)
     {

@@ -1,7 +1,10 @@
+using K8sConsul.Mesh;
+
 namespace K8sConsul.State.Records;
 
 /// <summary>A stored question for the instances of a service, which clients ask by its name or ID.</summary>
 [WireRecord("structs.PreparedQuery")]
+[Since(FormatVersion.PreparedQueries)]
 public sealed partial record PreparedQueryRecord
 {
     /// <summary>The one type of <see cref="PreparedQueryTemplate"/> that there is.</summary>
@@ -90,7 +93,7 @@ public sealed partial record QueryFailover
     public IReadOnlyList<string>? Datacenters { get; init; }
 
     /// <summary>Instead of both: datacenters and peers, in their order.</summary>
-    [Field(Since = 2)]
+    [Since(FormatVersion.Version2Fields)]
     public IReadOnlyList<FailoverTarget>? Targets { get; init; }
 }
 

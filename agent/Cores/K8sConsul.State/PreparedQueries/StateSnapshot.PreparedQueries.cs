@@ -10,9 +10,6 @@ public sealed partial class StateSnapshot
 
     public (ulong Index, RadixRange<PreparedQueryRecord> Queries) PreparedQueries(WatchSet? watches = null) => All(Schema.PreparedQueries, watches);
 
-    /// <summary>Whether the log of this cluster has ever held a prepared query.</summary>
-    public bool KnowsPreparedQueries => IndexOf(Schema.PreparedQueries) > 0;
-
     /// <summary>The query with an ID, else the one with a name, else the template with the longest name that the name begins with.</summary>
     public PreparedQueryRecord? FindPreparedQuery(string nameOrId)
     {

@@ -1,3 +1,4 @@
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Codec;
 using K8sConsul.State.Records;
@@ -6,7 +7,8 @@ using K8sConsul.State.Transactions;
 namespace K8sConsul.State.Commands;
 
 /// <summary>Creates a session, or ends one; then only its ID matters.</summary>
-public sealed record SessionCommand(bool Destroy, SessionRecord Session) : ChangeCommand
+[Versioned]
+public sealed partial record SessionCommand(bool Destroy, SessionRecord Session) : ChangeCommand
 {
     public override CommandType Type => CommandType.Session;
 

@@ -1,3 +1,5 @@
+using K8sConsul.Mesh;
+
 namespace K8sConsul.State.Records;
 
 /// <summary>What happens to the keys a session holds when it ends.</summary>
@@ -5,13 +7,17 @@ public static class SessionBehavior
 {
     public const string Release = "release";
     public const string Delete = "delete";
+
+    public static ValueSet All { get; } = new(Release, Delete);
 }
 
 /// <summary>A check of a service that a session depends on.</summary>
-public readonly record struct SessionServiceCheck(string Id, string Namespace);
+[Versioned]
+public readonly partial record struct SessionServiceCheck(string Id, string Namespace);
 
 /// <summary>A lease that can hold keys as locks; it ends with its node, its checks, its TTL or by request.</summary>
-public sealed record SessionRecord
+[Versioned]
+public sealed partial record SessionRecord
 {
     public required string Id { get; init; }
 
@@ -22,6 +28,7 @@ public sealed record SessionRecord
     /// <summary>How long keys that the session held cannot be acquired after it was invalidated. 15 s unless given.</summary>
     public TimeSpan LockDelay { get; init; }
 
+    [Values(typeof(SessionBehavior))]
     public string Behavior { get; init; } = SessionBehavior.Release;
 
     /// <summary>The text as given, e.g. <c>30s</c>; empty for none.</summary>

@@ -1,3 +1,4 @@
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Codec;
 
@@ -21,7 +22,8 @@ public enum RestoreStep
 /// entry. Readers see the old state until the commit. A restore that its leader did not finish is dropped by the next.
 /// </summary>
 /// <param name="Restore">Names the restore, so that pieces of two never mix.</param>
-public sealed record RestoreCommand(string Restore, RestoreStep Step, byte[] Data) : StateCommand
+[Versioned]
+public sealed partial record RestoreCommand(string Restore, RestoreStep Step, byte[] Data) : StateCommand
 {
     /// <summary>Size of the pieces that a snapshot is cut into.</summary>
     public const int PieceBytes = 512 * 1024;

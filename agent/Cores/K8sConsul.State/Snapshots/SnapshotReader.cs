@@ -45,7 +45,7 @@ public sealed class SnapshotReader
         }
     }
 
-    /// <exception cref="MsgPackFormatException">The stream ends within a record.</exception>
+    /// <exception cref="MsgPackFormatException">The stream ends within a record, or the snapshot needs a newer release.</exception>
     public StateSnapshot Finish()
     {
         if (!_headerRead || _pendingBytes > 0)
@@ -60,7 +60,9 @@ public sealed class SnapshotReader
             _tables.ImportMeshRecords();
         }
 
-        return new StateSnapshot(_tables.Commit(), _lastIndex, new StateSnapshot.Epoch(restores: 0));
+        var state = new StateSnapshot(_tables.Commit(), _lastIndex, new StateSnapshot.Epoch(restores: 0));
+        StateCommand.RequireReadable("the snapshot", state.HighestMarkedVersion());
+        return state;
     }
 
     private void TakeWholeRecords()

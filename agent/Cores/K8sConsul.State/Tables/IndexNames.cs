@@ -1,3 +1,5 @@
+using K8sConsul.Mesh;
+
 namespace K8sConsul.State;
 
 /// <summary>Names in the table of indexes that are not those of tables, as Consul names them.</summary>
@@ -11,6 +13,9 @@ internal static class IndexNames
 
     /// <summary>When the first record of the service mesh was stored. Consul has no such index.</summary>
     public const string MeshRecords = "mesh-records";
+
+    /// <summary>Followed by the number of a format version after those two: when the first command that requires it was applied.</summary>
+    public const string FormatVersionFamily = "format-version.";
 
     /// <summary>When the config entry of this kind last changed.</summary>
     public const string ExportedServices = "exported-services";
@@ -26,4 +31,6 @@ internal static class IndexNames
     /// one of several proxies, or of their services, has gone.
     /// </summary>
     public const string ConnectFamily = "connect.";
+
+    public static string Of(FormatVersion version) => FormatVersionFamily + version.ToNumber();
 }

@@ -1,10 +1,12 @@
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Codec;
 
 namespace K8sConsul.State;
 
 /// <summary>The last Raft index that touched a table or a named part of one.</summary>
-public sealed record IndexRecord(string Name, ulong Value)
+[Versioned]
+public sealed partial record IndexRecord(string Name, ulong Value)
 {
     internal static void Write(MsgPackWriter writer, IndexRecord index)
     {

@@ -17,6 +17,7 @@ internal static class Schema
 {
     private static readonly List<Func<object>> _trees = [];
     private static readonly List<SnapshotForm> _forms = [];
+    private static readonly List<Func<Tables, FormatVersion>> _requiredVersions = [];
 
     public static readonly Table<NodeRecord> Nodes = Declare<NodeRecord>("nodes", static node => new(node.Node), new RegistrationForm());
 
@@ -147,9 +148,12 @@ internal static class Schema
     /// <summary>New ones for each state: their roots carry watches.</summary>
     public static object[] CreateEmptyTrees() => [.. _trees.Select(static create => create())];
 
+    /// <summary>The highest version that a record in any table requires.</summary>
+    public static FormatVersion RequiredVersion(Tables tables) => _requiredVersions.Max(required => required(tables));
+
     internal static Table<T> Declare<T>(
         string name, Func<T, TableKey> keyOf, CommandType type, RecordWriter<T> write, RecordReader<T> read, bool inList = false)
-        where T : class
+        where T : class, IVersioned
     {
         Table<T> table = Declare(name, keyOf);
         _forms.Add(new RecordForm<T>(table, type, write, read, inList));
@@ -157,10 +161,12 @@ internal static class Schema
     }
 
     internal static Table<T> Declare<T>(string name, Func<T, TableKey> keyOf, params SnapshotForm[] forms)
-        where T : class
+        where T : class, IVersioned
     {
         _forms.AddRange(forms);
-        return new Table<T>(name, AddTree<T>(), keyOf);
+        var table = new Table<T>(name, AddTree<T>(), keyOf);
+        _requiredVersions.Add(tables => FormatVersions.RequiredBy(tables.All(table)));
+        return table;
     }
 
     internal static Lookup<T> Declare<T>(Table<T> table, Func<T, TableKey> keyOf)

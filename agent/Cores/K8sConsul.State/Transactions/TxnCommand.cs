@@ -1,3 +1,4 @@
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Codec;
 using K8sConsul.State.Transactions;
@@ -5,13 +6,12 @@ using K8sConsul.State.Transactions;
 namespace K8sConsul.State.Commands;
 
 /// <summary>One operation of a transaction.</summary>
-public abstract record TxnOperation(string Verb)
+public abstract record TxnOperation(string Verb) : IVersioned
 {
     /// <summary>What it is about, as the log says it.</summary>
     internal abstract string Kind { get; }
 
-    /// <summary>The oldest format version that can hold the operation.</summary>
-    internal abstract int RequiredVersion { get; }
+    public abstract FormatVersion RequiredVersion();
 
     internal abstract void WriteObject(MsgPackWriter writer);
 
@@ -20,15 +20,12 @@ public abstract record TxnOperation(string Verb)
 }
 
 /// <summary>Operations that are applied together or not at all.</summary>
-public sealed record TxnCommand(IReadOnlyList<TxnOperation> Operations) : ChangeCommand
+[Versioned]
+public sealed partial record TxnCommand(IReadOnlyList<TxnOperation> Operations) : ChangeCommand
 {
     public override CommandType Type => CommandType.Txn;
 
     internal override bool CanRollBack => true;
-
-    public override bool HasVersion2Fields => Operations.Any(static operation => operation.RequiredVersion >= 2);
-
-    public override bool HasMeshRecords => Operations.Any(static operation => operation.RequiredVersion >= 3);
 
     internal static TxnCommand Read(ref MsgPackReader reader)
     {

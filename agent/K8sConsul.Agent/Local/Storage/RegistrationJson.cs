@@ -1,6 +1,7 @@
 using K8sConsul.Agent.Local.Definitions;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Mesh;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Local.Storage;
@@ -61,7 +62,7 @@ internal static class RegistrationJson
     {
         json.BeginObject();
         json.Name("Check"u8);
-        ApiFields.Write(json, check.Record.ForVersion(1) with { Output = string.Empty }, JsonForm.ForOlderReaders);
+        ApiFields.Write(json, check.Record.ForVersion(FormatVersion.Initial) with { Output = string.Empty }, JsonForm.ForOlderReaders);
         json.Name("ChkType"u8);
         if (check.Definition is { } definition)
         {

@@ -20,6 +20,7 @@ public static class RefusalTexts
     private static readonly string[] _newerData =
     [
         "fields that are new in version ", "service mesh records", "prepared queries", "peerings", "exported services",
+        "records of format version ",
         "templated policies",
     ];
 

@@ -1,0 +1,43 @@
+using K8sConsul.Api;
+using K8sConsul.Mesh;
+using K8sConsul.MessagePack;
+using K8sConsul.Server.Consensus;
+using K8sConsul.State.Commands;
+using K8sConsul.State.Snapshots;
+
+namespace K8sConsul.Server.Snapshots;
+
+/// <summary>The version gate for a restore. Its commands carry only bytes, so the version is taken from the snapshot.</summary>
+internal static class RestoreGate
+{
+    /// <summary>
+    /// Reads the whole snapshot before any of it enters the log. Otherwise newer followers could restore a snapshot that this server
+    /// refuses, and older ones could skip a part of it.
+    /// </summary>
+    /// <exception cref="ApiRefusedException">500: the snapshot is damaged, or this server or another one cannot read it.</exception>
+    public static async Task RequireReadersAsync(ReadableLog log, Stream state, CancellationToken cancellationToken)
+    {
+        FormatVersion version = await ReadVersionAsync(state, cancellationToken).ConfigureAwait(false);
+        await log.RequireReadersAsync(version, cancellationToken).ConfigureAwait(false);
+    }
+
+    private static async Task<FormatVersion> ReadVersionAsync(Stream state, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var reader = new SnapshotReader();
+            byte[] buffer = new byte[RestoreCommand.PieceBytes];
+            state.Position = 0;
+            while (await state.ReadAsync(buffer, cancellationToken).ConfigureAwait(false) is > 0 and var read)
+            {
+                reader.Feed(buffer.AsSpan(0, read));
+            }
+
+            return reader.Finish().RequiredVersion();
+        }
+        catch (MsgPackFormatException failure)
+        {
+            throw ApiRefusedException.Failed($"failed to restore snapshot: {failure.Message}");
+        }
+    }
+}
