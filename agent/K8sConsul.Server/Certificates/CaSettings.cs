@@ -3,6 +3,7 @@ using System.Text;
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
+using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Certificates;
 
@@ -12,13 +13,6 @@ internal sealed record CaSettings
     public const string BuiltInProvider = "consul";
 
     private static readonly TimeSpan Year = TimeSpan.FromHours(8760);
-
-    /// <summary><c>RotationPeriod</c> never had an effect in Consul, but is part of its default configuration up to 1.10.</summary>
-    private static readonly string[] _names =
-    [
-        "LeafCertTTL", "IntermediateCertTTL", "RootCertTTL", "PrivateKey", "RootCert", "PrivateKeyType", "PrivateKeyBits",
-        "CSRMaxPerSecond", "CSRMaxConcurrent", "DisableCrossSigning", "RotationPeriod",
-    ];
 
     public TimeSpan LeafTtl { get; init; } = TimeSpan.FromHours(72);
 
@@ -43,8 +37,7 @@ internal sealed record CaSettings
     public bool DisableCrossSigning { get; init; }
 
     /// <summary>The API's name of a setting, given in any case or in snake case; null when there is no such setting.</summary>
-    public static string? CanonicalName(string key) => Array.Find(
-        _names, name => name.Equals(key.Replace("_", string.Empty, StringComparison.Ordinal), StringComparison.OrdinalIgnoreCase));
+    public static string? CanonicalName(string key) => CaConfigKeys.All.FindKey(key.Replace("_", string.Empty, StringComparison.Ordinal));
 
     public static IReadOnlyList<KeyValuePair<string, GoJsonValue>> MembersOf(string json) =>
         json.Length == 0 ? [] : GoJsonParser.Parse(Encoding.UTF8.GetBytes(json)).Members;
@@ -72,7 +65,7 @@ internal sealed record CaSettings
 
     public static void RequireBuiltIn(string provider)
     {
-        if (provider != BuiltInProvider)
+        if (!CaProviders.All.Contains(provider))
         {
             throw ApiRefusedException.Failed("could not initialize provider: " + (provider is "vault" or "aws-pca"
                 ? $"the CA provider {GoText.Quote(provider)} is not supported; use \"consul\""
@@ -130,7 +123,7 @@ internal sealed record CaSettings
         _ when IntermediateTtl < 3 * LeafTtl =>
             $"Intermediate Cert TTL must be greater or equal than 3 * LeafCertTTL (>={GoDuration.Format(3 * LeafTtl)}).",
         _ when RootTtl < IntermediateTtl => "root cert TTL must be greater or equal than the intermediate cert TTL",
-        { KeyType: not ("ec" or "rsa") } => "private key type must be either 'ec' or 'rsa'",
+        _ when !CaKeyTypes.All.Contains(KeyType) => "private key type must be either 'ec' or 'rsa'",
 
         // Consul also allows P-224, which TLS 1.3 does not.
         { KeyType: "ec", KeyBits: not (256 or 384 or 521) } => "EC key length must be one of (256, 384, 521) bits",

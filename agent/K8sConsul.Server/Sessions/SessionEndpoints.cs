@@ -232,7 +232,7 @@ public sealed class SessionEndpoints(StateReader reader, ICommandLog log, ISessi
             throw ApiRefusedException.Failed("Must provide Node");
         }
 
-        if (session.Behavior is not (SessionBehavior.Release or SessionBehavior.Delete))
+        if (!SessionBehavior.All.Contains(session.Behavior))
         {
             throw ApiRefusedException.Failed($"Invalid Behavior setting '{session.Behavior}'");
         }

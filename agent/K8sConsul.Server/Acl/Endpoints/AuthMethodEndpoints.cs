@@ -71,7 +71,7 @@ public sealed class AuthMethodEndpoints(StateReader reader, ICommandLog log, Acl
                 $"MaxTokenTTL {GoDuration.Format(method.MaxTokenTtl)} cannot be less than {GoDuration.Format(TtlMin)}");
         }
 
-        if (method.TokenLocality is not ("" or "local" or "global"))
+        if (method.TokenLocality.Length > 0 && !TokenLocalities.All.Contains(method.TokenLocality))
         {
             throw ApiRefusedException.Failed("Invalid Auth Method: TokenLocality should be one of 'local' or 'global'");
         }

@@ -77,7 +77,7 @@ public sealed class BindingRuleEndpoints(StateReader reader, ICommandLog log, Ti
             : rule.BindType.Length == 0 ? "no BindType is set"
             : rule.BindName.Length == 0 ? "no BindName is set"
             : rule.BindType == BindingRuleRecord.TemplatedPolicyType ? MistakeInTemplate(rule)
-            : rule.BindType is not ("service" or "role" or "node" or BindingRuleRecord.PolicyType)
+            : !BindTypes.All.Contains(rule.BindType)
                 ? $"unknown BindType {GoText.Quote(rule.BindType)}"
             : rule.BindVariable.Length > 0 ? "BindVars can only be set when BindType is templated-policy"
             : null;

@@ -52,11 +52,13 @@ internal abstract class AuthMethod
         GoJsonValue config = record.ConfigJson.Length == 0 ? GoJsonValue.Null : GoJsonParser.Parse(Encoding.UTF8.GetBytes(record.ConfigJson));
         try
         {
-            return record.Type switch
+            // A type that is missing from the set would be stored without a format version.
+            return (AuthMethodTypes.All.Contains(record.Type) ? record.Type : null) switch
             {
                 "jwt" => new JwtMethod(JwtSettings.Read(config), time),
                 "kubernetes" => KubernetesMethod.Read(config),
-                _ => throw ApiRefusedException.Failed("Invalid Auth Method: Type should be one of: [jwt kubernetes]"),
+                _ => throw ApiRefusedException.Failed(
+                    $"Invalid Auth Method: Type should be one of: [{string.Join(' ', AuthMethodTypes.All.Names)}]"),
             };
         }
         catch (GoJsonException error)

@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.State.Acl;
 
 namespace K8sConsul.Server.Acl.Login;
 
@@ -47,7 +48,7 @@ internal sealed record JwtSettings
         var settings = new JwtSettings();
         foreach ((string name, GoJsonValue value) in JsonDecode.Members(config, "Config", "ssoauth.Config"))
         {
-            settings = name.ToLowerInvariant() switch
+            settings = AuthMethodConfigKeys.All.FindKey(name)?.ToLowerInvariant() switch
             {
                 "jwtsupportedalgs" => settings with { Algorithms = JsonDecode.Texts(value, "Config.JWTSupportedAlgs") },
                 "boundaudiences" => settings with { BoundAudiences = JsonDecode.Texts(value, "Config.BoundAudiences") },

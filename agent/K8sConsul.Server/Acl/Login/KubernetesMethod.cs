@@ -4,6 +4,7 @@ using K8sConsul.Api;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Filter;
+using K8sConsul.State.Acl;
 
 namespace K8sConsul.Server.Acl.Login;
 
@@ -36,7 +37,7 @@ internal sealed class KubernetesMethod(string host, string authorities, string s
         string token = string.Empty;
         foreach ((string name, GoJsonValue value) in JsonDecode.Members(config, "Config", "kubeauth.Config"))
         {
-            switch (name.ToLowerInvariant())
+            switch (AuthMethodConfigKeys.All.FindKey(name)?.ToLowerInvariant())
             {
                 case "host":
                     host = JsonDecode.Text(value, "Config.Host");
