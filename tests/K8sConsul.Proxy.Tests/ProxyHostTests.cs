@@ -196,6 +196,11 @@ public sealed class ProxyHostTests : MeshTest
             return;
         }
 
+        if (context.Request.Path.Value!.Contains("/proxy-config/"))
+        {
+            Assert.Equal(FormatVersions.Current.ToNumber(), context.Request.Query[FormatVersions.Parameter]);
+        }
+
         string[] entries = _entries;
         var instance = new { Node = new { Address = "127.0.0.1" }, Service = new { _registered["db"].Port } };
         object body = context.Request.Path.Value!.Split('/') switch

@@ -6,6 +6,7 @@ using K8sConsul.Agent.Local;
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
+using K8sConsul.Mesh;
 using K8sConsul.Server.Catalog;
 using K8sConsul.Server.MeshCatalog;
 using K8sConsul.State.Records;
@@ -98,7 +99,8 @@ internal sealed class ServiceConfigEndpoints(
         }
 
         string trustDomain = await certificates.TrustDomainAsync(cancellationToken).ConfigureAwait(false);
-        ProxyQuery query = QueryOf(service, registered);
+        FormatVersion format = FormatVersions.Negotiate(request.Query[FormatVersions.Parameter]);
+        ProxyQuery query = QueryOf(service, registered) with { Format = format };
         ProxyInputs inputs = await source.ReadAsync(request, query, known: null, cancellationToken).ConfigureAwait(false);
         CentralConfig? central = agent.Config.Mesh.MergesCentralConfig ? new CentralConfig(inputs.Entries) : null;
         var config = new ProxyConfig(

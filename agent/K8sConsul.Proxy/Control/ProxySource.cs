@@ -11,14 +11,21 @@ public abstract class ProxySource
 {
     /// <param name="hash">Blocks while the feed has this hash; null returns at once.</param>
     internal abstract Task<ProxyFeed> ReadAsync(ConsulClient client, string? hash, TimeSpan wait, CancellationToken cancellationToken);
+
+    /// <summary>States this proxy's format version, so that the agent sends no field that the proxy would skip.</summary>
+    private protected static async Task<ProxyFeed> FetchAsync(
+        ConsulClient client, ConsulRequest<byte[]> request, CancellationToken cancellationToken)
+    {
+        request = ProxyApi.WithFormatVersion(request, (int)FormatVersions.Current);
+        return MeshJson.Parse<ProxyFeed>((await client.SendAsync(request, cancellationToken)).Value);
+    }
 }
 
 /// <summary>A sidecar or an ingress gateway that is registered with the agent.</summary>
 public sealed class RegisteredProxy(string id) : ProxySource
 {
-    internal override async Task<ProxyFeed> ReadAsync(
-        ConsulClient client, string? hash, TimeSpan wait, CancellationToken cancellationToken) =>
-        MeshJson.Parse<ProxyFeed>((await client.SendAsync(ProxyApi.Config(id, hash, wait), cancellationToken)).Value);
+    internal override Task<ProxyFeed> ReadAsync(ConsulClient client, string? hash, TimeSpan wait, CancellationToken cancellationToken) =>
+        FetchAsync(client, ProxyApi.Config(id, hash, wait), cancellationToken);
 }
 
 /// <summary>The only sidecar of a service instance.</summary>

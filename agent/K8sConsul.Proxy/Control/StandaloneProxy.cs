@@ -1,7 +1,6 @@
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
-using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Transport;
 
@@ -41,7 +40,7 @@ public sealed class StandaloneProxy : ProxySource
     {
         IEnumerable<string> names = _upstreams.Where(IsService).Select(static upstream => upstream.DestinationName);
         ConsulRequest<byte[]> request = ProxyApi.Config(_service, names.Distinct(StringComparer.Ordinal), hash, wait);
-        ProxyFeed feed = MeshJson.Parse<ProxyFeed>((await client.SendAsync(request, cancellationToken)).Value);
+        ProxyFeed feed = await FetchAsync(client, request, cancellationToken);
         FeedProxy proxy = feed.Service.Proxy with
         {
             DestinationServiceName = _service,

@@ -4,25 +4,34 @@ using K8sConsul.Api;
 using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.Server.Reading;
+using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.ConfigEntries;
 
 /// <summary>The primary's side of <see cref="ConfigEntryReplicator"/>: the page of entries that follows the key <c>?after</c>.</summary>
-internal sealed class ConfigEntryReplicaEndpoint(StateReader reader)
+internal sealed class ConfigEntryReplicaEndpoint(StateReader reader, ILogger logger)
 {
     public const string Path = "/v1/internal/config-entries/replica";
 
     /// <summary>A page ends with the entry that makes it this large.</summary>
     public const int PageBytes = 1024 * 1024;
 
+    private readonly EntryDowngrader _downgrader = new("secondary datacenters", logger);
+
     public static string KeyOf(ConfigEntry entry) => $"{entry.Kind}/{entry.Name}";
 
     public ValueTask<ApiResponse> ReadAsync(ApiRequest request, CancellationToken cancellationToken) => reader.ReadAsync(
         request,
         static (state, watches) => state.Whole.ConfigEntries(string.Empty, watches),
-        entries => Page(entries.Where(ConfigEntryReplicator.Replicates), request.Query["after"], request.Authorizer),
+        entries => Page(Replicated(entries, request), request.Query["after"], request.Authorizer),
         tellConsistency: false,
         cancellationToken);
+
+    private IEnumerable<ConfigEntry> Replicated(IEnumerable<ConfigEntry> entries, ApiRequest request)
+    {
+        FormatVersion format = FormatVersions.Negotiate(request.Query[FormatVersions.Parameter]);
+        return entries.Where(ConfigEntryReplicator.Replicates).Select(entry => _downgrader.For(format, entry)).OfType<ConfigEntry>();
+    }
 
     private static ApiResponse Page(IEnumerable<ConfigEntry> entries, string after, Authorizer authorizer)
     {

@@ -16,7 +16,7 @@ namespace K8sConsul.Server.ConfigEntries;
 internal sealed partial class ConfigEntryReplicator(
     Func<ApiQuery, CancellationToken, ValueTask<ApiResponse>> readPage,
     StateStore store,
-    ICommandLog log,
+    ReadableLog log,
     TimeProvider time,
     ILogger logger)
 {
@@ -67,11 +67,13 @@ internal sealed partial class ConfigEntryReplicator(
     /// <returns>The index of the first page, so that a change between two pages starts the next round at once.</returns>
     internal async Task<ulong> CopyAsync(ulong waitAbove, CancellationToken cancellationToken)
     {
+        // With the leader's own version, one older follower would make the gate refuse the entries, and no later deny would arrive.
+        FormatVersion format = await log.HighestEntryVersionAsync(cancellationToken).ConfigureAwait(false);
         var wanted = new List<ConfigEntry>();
-        (ulong index, bool hasMore) = await ReadPageAsync(wanted, waitAbove, cancellationToken).ConfigureAwait(false);
+        (ulong index, bool hasMore) = await ReadPageAsync(wanted, format, waitAbove, cancellationToken).ConfigureAwait(false);
         while (hasMore)
         {
-            (_, hasMore) = await ReadPageAsync(wanted, waitAbove: 0, cancellationToken).ConfigureAwait(false);
+            (_, hasMore) = await ReadPageAsync(wanted, format, waitAbove: 0, cancellationToken).ConfigureAwait(false);
         }
 
         foreach (List<ConfigEntryChange> batch in Batches(Difference(store.Current, wanted)))
@@ -84,10 +86,16 @@ internal sealed partial class ConfigEntryReplicator(
 
     /// <summary>Appends the page that follows the last of <paramref name="entries"/>.</summary>
     private async Task<(ulong Index, bool HasMore)> ReadPageAsync(
-        List<ConfigEntry> entries, ulong waitAbove, CancellationToken cancellationToken)
+        List<ConfigEntry> entries, FormatVersion format, ulong waitAbove, CancellationToken cancellationToken)
     {
         string after = entries is [.., var last] ? ConfigEntryReplicaEndpoint.KeyOf(last) : string.Empty;
-        var query = ApiQuery.Of([new("after", after), new("index", waitAbove.ToString(CultureInfo.InvariantCulture)), new("wait", Wait)]);
+        var query = ApiQuery.Of(
+        [
+            new("after", after),
+            new("index", waitAbove.ToString(CultureInfo.InvariantCulture)),
+            new("wait", Wait),
+            new(FormatVersions.Parameter, format.ToNumber()),
+        ]);
         using ApiResponse response = await readPage(query, cancellationToken).ConfigureAwait(false);
         if (response.Status != 200)
         {

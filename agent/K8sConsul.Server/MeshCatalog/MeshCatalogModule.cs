@@ -4,13 +4,14 @@ using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Modules;
 using K8sConsul.State.Records;
+using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.MeshCatalog;
 
 /// <summary>The routes that the service mesh adds to the catalog.</summary>
 internal sealed class MeshCatalogModule(ServerContext server) : IServerModule<MeshCatalogModule>
 {
-    private readonly ProxyInputTopic _inputs = new(server.Options.Mesh);
+    private readonly ProxyInputTopic _inputs = new(server.Options.Mesh, server.Loggers.CreateLogger<ProxyInputTopic>());
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<MeshCatalogModule> bind)
     {

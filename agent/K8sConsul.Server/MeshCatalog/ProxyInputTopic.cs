@@ -5,15 +5,17 @@ using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Catalog;
+using K8sConsul.Server.ConfigEntries;
 using K8sConsul.Server.Settings;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.State;
 using K8sConsul.State.Watching;
+using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.MeshCatalog;
 
 /// <summary>The inputs of one proxy's configuration, from one version of the state. The subject is a <see cref="ProxyQuery"/>.</summary>
-internal sealed class ProxyInputTopic(MeshOptions options) : Topic<ProxyInput>("proxy-inputs")
+internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Topic<ProxyInput>("proxy-inputs")
 {
     private static readonly string[] ChainKinds =
     [
@@ -23,6 +25,8 @@ internal sealed class ProxyInputTopic(MeshOptions options) : Topic<ProxyInput>("
 
     // One change wakes the feeds of all services, and their upstreams overlap.
     private readonly ConditionalWeakTable<StateSnapshot, ConcurrentDictionary<string, ProxyInput>> _upstreams = [];
+
+    private readonly EntryDowngrader _downgrader = new("proxies or agents", logger);
 
     public override int SubjectLengthMax => 8 * 1024;
 
@@ -52,7 +56,7 @@ internal sealed class ProxyInputTopic(MeshOptions options) : Topic<ProxyInput>("
             .. query.Upstreams.Except(implied, StringComparer.Ordinal).Select(name => Upstream(name, state)),
             .. implied.Select(name => shared.GetOrAdd(name, Upstream, state) with { IsImplicit = true }),
         ];
-        return (state.MeshIndex(watches), [.. inputs.OrderBy(KeyOf, StringComparer.Ordinal)]);
+        return (state.MeshIndex(watches), [.. inputs.Select(input => ForReader(input, query)).OrderBy(KeyOf, StringComparer.Ordinal)]);
     }
 
     protected override (ulong Index, IReadOnlyList<ProxyInput> Records) Read(StateSnapshot state, string subject, WatchSet watches) =>
@@ -71,6 +75,9 @@ internal sealed class ProxyInputTopic(MeshOptions options) : Topic<ProxyInput>("
         ProxyInput.Write(new GoJsonWriter(json, pretty: false), record);
         return json.Span.ToArray();
     }
+
+    private ProxyInput ForReader(ProxyInput input, ProxyQuery query) =>
+        query.Format >= FormatVersions.Current ? input : input with { Entries = _downgrader.For(query.Format, input.Entries) };
 
     private static IEnumerable<string> ImplicitUpstreams(StateSnapshot state, ProxyQuery query, bool allowsByDefault) =>
         query.IsIngress ? state.GatewayServices(query.Service).Services.Select(static link => link.Service)

@@ -1,4 +1,5 @@
 using K8sConsul.Api;
+using K8sConsul.Mesh;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.MeshCatalog;
@@ -16,6 +17,9 @@ public sealed record ProxyQuery(string Service)
 
     public IReadOnlyList<string> Upstreams { get; init; } = [];
 
+    /// <summary>The highest format version that both the agent and its proxy read. The server leaves out what is newer.</summary>
+    public FormatVersion Format { get; init; } = FormatVersions.Current;
+
     public static ProxyQuery Of(string service, ServiceRecord proxy) => new(service)
     {
         IsIngress = proxy.Kind == "ingress-gateway",
@@ -29,6 +33,7 @@ public sealed record ProxyQuery(string Service)
         new("ingress", IsIngress ? "1" : "0"),
         new("mode", Mode),
         new("default", DefaultPolicy),
+        new(FormatVersions.Parameter, Format.ToNumber()),
         .. Upstreams.Select(static name => KeyValuePair.Create("u", name)),
     ]);
 
@@ -37,6 +42,7 @@ public sealed record ProxyQuery(string Service)
         IsIngress = parameters["ingress"] == "1",
         Mode = parameters["mode"],
         DefaultPolicy = parameters["default"],
+        Format = FormatVersions.Negotiate(parameters[FormatVersions.Parameter]),
         Upstreams = [.. parameters.All("u")],
     };
 }

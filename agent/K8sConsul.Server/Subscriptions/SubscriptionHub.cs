@@ -3,6 +3,8 @@ using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Settings;
 using K8sConsul.State;
 using K8sConsul.Timing;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Server.Subscriptions;
 
@@ -15,6 +17,8 @@ public sealed class SubscriptionHub(StateStore store, TokenAuthorizers authorize
 
     /// <summary>Published to agents with the configuration of their proxies.</summary>
     public MeshOptions Mesh { get; init; } = new();
+
+    public ILogger Logger { get; init; } = NullLogger.Instance;
 
     public int FeedCount
     {
@@ -35,7 +39,7 @@ public sealed class SubscriptionHub(StateStore store, TokenAuthorizers authorize
     public SubscriptionSession OpenSession() => new(this, store, authorizers, freshness, time);
 
     internal Topic? FindTopic(string name) =>
-        Array.Find(LazyInitializer.EnsureInitialized(ref _topics, () => Topics.Published(Mesh)), topic => topic.Name == name);
+        Array.Find(LazyInitializer.EnsureInitialized(ref _topics, () => Topics.Published(Mesh, Logger)), topic => topic.Name == name);
 
     internal FeedCursor Subscribe(Topic topic, string subject, ChangeSignal signal)
     {

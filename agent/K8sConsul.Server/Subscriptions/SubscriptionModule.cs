@@ -1,5 +1,6 @@
 using K8sConsul.Api;
 using K8sConsul.Server.Modules;
+using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Subscriptions;
 
@@ -11,6 +12,7 @@ internal sealed class SubscriptionModule : IServerModule<SubscriptionModule>
         var hub = new SubscriptionHub(server.Store, cluster.Authorizers, () => cluster.Raft.Freshness, server.Time)
         {
             Mesh = server.Options.Mesh,
+            Logger = server.Loggers.CreateLogger<SubscriptionHub>(),
         };
         Service = server.Options.EnableStreaming ? new SubscriptionService(hub, cluster.Api.TryBecomeFreshAsync, server.Time) : null;
     }

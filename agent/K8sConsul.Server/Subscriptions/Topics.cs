@@ -8,6 +8,8 @@ using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 using K8sConsul.State.Watching;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Server.Subscriptions;
 
@@ -27,9 +29,10 @@ public static class Topics
     public static Topic<VirtualIpRecord> VirtualIp { get; } = new VirtualIpTopic();
 
     /// <summary>Intentions and config entries for one proxy. This instance only decodes: a server has one with its own options.</summary>
-    public static Topic<ProxyInput> ProxyInputs { get; } = new ProxyInputTopic(new MeshOptions());
+    public static Topic<ProxyInput> ProxyInputs { get; } = new ProxyInputTopic(new MeshOptions(), NullLogger.Instance);
 
-    internal static Topic[] Published(MeshOptions mesh) => [ServiceHealth, ConnectHealth, Node, VirtualIp, new ProxyInputTopic(mesh)];
+    internal static Topic[] Published(MeshOptions mesh, ILogger logger) =>
+        [ServiceHealth, ConnectHealth, Node, VirtualIp, new ProxyInputTopic(mesh, logger)];
 
     private sealed class HealthTopic(string name, bool isConnect) : Topic<HealthRecord>(name)
     {
@@ -59,7 +62,7 @@ public static class Topics
             && authorizer.May(AclAccess.Read, AclResource.Service, record.Service.Service);
 
         protected override byte[] Encode(HealthRecord record) =>
-            new RegisterCommand { Node = record.Node, Service = record.Service, Checks = record.Checks }.Encode();
+            new RegisterCommand { Node = record.Node, Service = record.Service, Checks = record.Checks }.EncodeWithoutVersion();
     }
 
     /// <summary>Encoded as the four bytes of the address, then the name.</summary>
@@ -103,6 +106,6 @@ public static class Topics
         protected override bool IsVisible(NodeRecord record, Authorizer authorizer) =>
             authorizer.May(AclAccess.Read, AclResource.Node, record.Node);
 
-        protected override byte[] Encode(NodeRecord record) => new RegisterCommand { Node = record }.Encode();
+        protected override byte[] Encode(NodeRecord record) => new RegisterCommand { Node = record }.EncodeWithoutVersion();
     }
 }

@@ -134,7 +134,7 @@ public sealed class ConfigEntryWriteTests
     private static ConfigEntryChange Change(string json) => new(MeshJson.ParseEntry(Encoding.UTF8.GetBytes(json)).Normalize());
 
     private Task<ulong> ReplicateAsync(Authorizer token) => new ConfigEntryReplicator(
-        (query, stop) => new ConfigEntryReplicaEndpoint(_other.NewReader()).ReadAsync(
+        (query, stop) => new ConfigEntryReplicaEndpoint(_other.NewReader(), NullLogger.Instance).ReadAsync(
             new ApiRequest { Method = "GET", Path = "/", Query = query, Source = new("n2", "dc2", ""), Authorizer = token }, stop),
         _log.Store,
         WithOldServer,

@@ -1,3 +1,4 @@
+using System.Globalization;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Go;
 
@@ -15,6 +16,10 @@ public static class ProxyApi
     public static ConsulRequest<byte[]> Config(string service, IEnumerable<string> upstreams, string? hash, TimeSpan wait) =>
         upstreams.Aggregate(
             Config(string.Empty, hash, wait).With("service", service), static (request, name) => request.With("upstream", name));
+
+    /// <summary>Adds the highest format version of config entries that the proxy reads to a <c>Config</c> request.</summary>
+    public static ConsulRequest<byte[]> WithFormatVersion(ConsulRequest<byte[]> config, int version) =>
+        config.With("format-version", version.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>Blocks until one of the targets has passed its index, and returns the instances of those that have.</summary>
     public static ConsulRequest<byte[]> Health(
