@@ -99,7 +99,7 @@ public sealed class ApiRequest
 
     /// <summary>A copy of this request to forward to another datacenter.</summary>
     /// <param name="keepsToken">False for a local token, which only this datacenter knows.</param>
-    public ApiRequest Onward(bool keepsToken) => new()
+    public ApiRequest ForRemoteDatacenter(bool keepsToken) => new()
     {
         Method = Method,
         Path = Path,

@@ -118,7 +118,7 @@ public sealed class ApiResponse : IDisposable
         WithHeader("X-Consul-Index", Math.Max(meta.Index, 1).ToString(CultureInfo.InvariantCulture));
         WithHeader("X-Consul-Knownleader", meta.KnownLeader ? "true" : "false");
         WithHeader("X-Consul-Lastcontact", ((long)meta.LastContact.TotalMilliseconds).ToString(CultureInfo.InvariantCulture));
-        if (meta.HasHidden)
+        if (meta.IsFilteredByAcls)
         {
             WithHeader("X-Consul-Results-Filtered-By-ACLs", "true");
         }
@@ -139,7 +139,7 @@ public sealed class ApiResponse : IDisposable
 public readonly record struct ReadMeta(ulong Index, bool KnownLeader, TimeSpan LastContact, string? Consistency)
 {
     /// <summary>Whether ACLs removed something from the result.</summary>
-    public bool HasHidden { get; init; }
+    public bool IsFilteredByAcls { get; init; }
 
     /// <summary>How often the state had been replaced by a restore. After a restore, the same index may refer to different data.</summary>
     public int Restores { get; init; }

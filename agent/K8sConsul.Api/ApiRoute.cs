@@ -20,10 +20,10 @@ public sealed class ApiRoute(string path, params ApiOperation[] operations)
     /// Whether Consul's handler for this route checks the method itself. It then responds to OPTIONS with an empty JSON object, and omits
     /// OPTIONS from <c>Allow</c> when it refuses a method.
     /// </summary>
-    public bool JudgesMethods { get; init; }
+    public bool HandlerChecksMethod { get; init; }
 
     /// <summary>The value of the <c>Allow</c> header in the response to an unsupported method.</summary>
-    public string AllowInstead => JudgesMethods ? string.Join(',', operations.Select(o => o.Method)) : Allow;
+    public string AllowOnWrongMethod => HandlerChecksMethod ? string.Join(',', operations.Select(o => o.Method)) : Allow;
 
     /// <summary>Larger bodies are refused before they are read.</summary>
     public long BodyBytesMax { get; init; } = DefaultBodyBytesMax;
@@ -50,7 +50,7 @@ public sealed class ApiRoute(string path, params ApiOperation[] operations)
     public bool NeedsPeering { get; init; }
 
     /// <summary>Which of the route's requests are forwarded to the primary datacenter.</summary>
-    public PrimaryShare Primary { get; init; }
+    public PrimaryForwarding Primary { get; init; }
 
     /// <summary>
     /// Says why the agent's configuration turns this route off, or returns null. The HTTP port then responds with status 401.
@@ -61,7 +61,7 @@ public sealed class ApiRoute(string path, params ApiOperation[] operations)
     public bool IgnoresDatacenter { get; init; }
 
     /// <summary>Whether a failed read still carries the headers of a read, with placeholder values. False for KV reads.</summary>
-    public bool TellsFailedReads { get; init; } = true;
+    public bool HasMetaOnFailure { get; init; } = true;
 
     /// <summary>
     /// The most that an RPC between agents can carry. The limit is this high because Consul has none outside KV and transactions: it

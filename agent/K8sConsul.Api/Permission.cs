@@ -39,7 +39,7 @@ public sealed class Permission
         new(AclDenial.Describe(access, resource), resource, access, name);
 
     /// <summary>The handler filters the response, leaving out what the token may not read.</summary>
-    public static Permission ToSee(params ReadOnlySpan<AclResource> resources)
+    public static Permission Filtered(params ReadOnlySpan<AclResource> resources)
     {
         var parts = new List<string>();
         foreach (AclResource resource in resources)
@@ -51,7 +51,7 @@ public sealed class Permission
     }
 
     /// <summary>The handler checks the permission, because it depends on the body or on the record that the request refers to.</summary>
-    public static Permission AskedByHandler(AclAccess access, params ReadOnlySpan<AclResource> resources)
+    public static Permission CheckedByHandler(AclAccess access, params ReadOnlySpan<AclResource> resources)
     {
         var parts = new List<string>();
         foreach (AclResource resource in resources)

@@ -22,7 +22,7 @@ internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs)
         var writes = Permission.To(AclAccess.Write, AclResource.Agent, _ => agent.Self.NodeName);
         yield return new ApiRoute("/v1/agent/self", new ApiOperation("GET", ApiScope.Agent, reads, SelfAsync));
         yield return LocalServiceEndpoints.Route("/v1/agent/version", "GET", Permission.Open, Version);
-        yield return LocalServiceEndpoints.Route("/v1/agent/members", "GET", Permission.ToSee(AclResource.Node), Members);
+        yield return LocalServiceEndpoints.Route("/v1/agent/members", "GET", Permission.Filtered(AclResource.Node), Members);
         yield return new ApiRoute("/v1/agent/join/", new ApiOperation("PUT", ApiScope.Agent, writes, JoinAsync));
         yield return new ApiRoute("/v1/agent/leave", new ApiOperation("PUT", ApiScope.Agent, writes, LeaveAsync));
         yield return new ApiRoute("/v1/agent/force-leave/", new ApiOperation("PUT", ApiScope.Agent, Permission.To(AclAccess.Write, AclResource.Operator), ForceLeaveAsync));

@@ -25,7 +25,7 @@ internal sealed class EventEndpoints(IAgentControl agent, IClusterApi cluster, U
         {
             BodyBytesMax = PayloadBytesMax,
         };
-        yield return new ApiRoute("/v1/event/list", new ApiOperation("GET", ApiScope.Agent, Permission.ToSee(AclResource.Event), ListAsync));
+        yield return new ApiRoute("/v1/event/list", new ApiOperation("GET", ApiScope.Agent, Permission.Filtered(AclResource.Event), ListAsync));
     }
 
     private async ValueTask<ApiResponse> FireAsync(ApiRequest request, CancellationToken cancellationToken)

@@ -14,9 +14,9 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, AntiEntropy 
 {
     public IEnumerable<ApiRoute> Routes()
     {
-        yield return Route("/v1/agent/services", "GET", Permission.ToSee(AclResource.Service), Services);
-        yield return Route("/v1/agent/checks", "GET", Permission.ToSee(AclResource.Service, AclResource.Node), Checks);
-        yield return Route("/v1/agent/health/service/id/", "GET", Permission.AskedByHandler(AclAccess.Read, AclResource.Service), HealthById);
+        yield return Route("/v1/agent/services", "GET", Permission.Filtered(AclResource.Service), Services);
+        yield return Route("/v1/agent/checks", "GET", Permission.Filtered(AclResource.Service, AclResource.Node), Checks);
+        yield return Route("/v1/agent/health/service/id/", "GET", Permission.CheckedByHandler(AclAccess.Read, AclResource.Service), HealthById);
         yield return Route("/v1/agent/health/service/name/", "GET", Permission.To(AclAccess.Read, AclResource.Service, static r => r.Argument), HealthByName);
         foreach (ApiRoute route in new LocalWriteEndpoints(registry, sync, nodeName).Routes())
         {

@@ -18,8 +18,8 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
 
     public IEnumerable<ApiRoute> Routes()
     {
-        var writesService = Permission.AskedByHandler(AclAccess.Write, AclResource.Service);
-        var writesCheck = Permission.AskedByHandler(AclAccess.Write, AclResource.Service, AclResource.Node);
+        var writesService = Permission.CheckedByHandler(AclAccess.Write, AclResource.Service);
+        var writesCheck = Permission.CheckedByHandler(AclAccess.Write, AclResource.Service, AclResource.Node);
         yield return Route("/v1/agent/service/register", writesService, RegisterService);
         yield return Route("/v1/agent/service/deregister/", writesService, DeregisterService);
         yield return Route("/v1/agent/service/maintenance/", writesService, ServiceMaintenance);

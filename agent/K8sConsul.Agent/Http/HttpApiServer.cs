@@ -277,12 +277,12 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         if (string.Equals(request.Method, "OPTIONS", StringComparison.Ordinal))
         {
             bool isPretty = options.AlwaysPretty || ApiQuery.Parse(rawQuery)?.Has("pretty") == true;
-            return (route.JudgesMethods ? ApiResponse.Bytes(200, ApiResponse.JsonType, isPretty ? "{}\n"u8 : "{}"u8) : ApiResponse.Empty()).WithHeader("Allow", route.Allow);
+            return (route.HandlerChecksMethod ? ApiResponse.Bytes(200, ApiResponse.JsonType, isPretty ? "{}\n"u8 : "{}"u8) : ApiResponse.Empty()).WithHeader("Allow", route.Allow);
         }
 
         if (route.Find(request.Method) is not { } operation)
         {
-            return ApiResponse.Text(405, $"method {request.Method} not allowed").WithHeader("Allow", route.AllowInstead);
+            return ApiResponse.Text(405, $"method {request.Method} not allowed").WithHeader("Allow", route.AllowOnWrongMethod);
         }
 
         if (!IsWriteAllowed(context, request.Method, options))

@@ -16,7 +16,7 @@ internal sealed class AuthorizeEndpoint(AgentContext agent, ProxyInputSource sou
 
     public IEnumerable<ApiRoute> Routes()
     {
-        var writesTarget = Permission.AskedByHandler(AclAccess.Write, AclResource.Service);
+        var writesTarget = Permission.CheckedByHandler(AclAccess.Write, AclResource.Service);
         yield return new ApiRoute("/v1/agent/connect/authorize", new ApiOperation("POST", ApiScope.Agent, writesTarget, AuthorizeAsync))
         {
             BodyBytesMax = BodyBytesMax,

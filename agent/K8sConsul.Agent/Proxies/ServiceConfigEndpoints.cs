@@ -31,7 +31,7 @@ internal sealed class ServiceConfigEndpoints(
 
     private ApiRoute Route(string path, AclAccess access, Func<ApiRequest, CancellationToken, Task<Result>> read)
     {
-        var permission = Permission.AskedByHandler(access, AclResource.Service);
+        var permission = Permission.CheckedByHandler(access, AclResource.Service);
         return new ApiRoute(path, new ApiOperation("GET", ApiScope.Agent, permission, (request, stop) => PollAsync(request, read, stop)));
     }
 

@@ -121,7 +121,7 @@ internal sealed class HealthViewApi(
         string consistency = read.Options.Consistency == Consistency.Stale ? "stale" : "leader";
         var meta = new ReadMeta(snapshot.Index, freshness.KnownLeader, freshness.LastContact, consistency)
         {
-            HasHidden = snapshot.IsFilteredByAcls,
+            IsFilteredByAcls = snapshot.IsFilteredByAcls,
         };
         ApiResponse response = new ApiResponse { ContentType = ApiResponse.JsonType, FixedBody = body }
             .WithMeta(meta)

@@ -108,7 +108,7 @@ internal sealed class AclModule : IServerModule<AclModule>
         new("/v1/acl/rules/translate/", bind.Get(ApiScope.Read, Read, static m => m._legacyTokens.TranslateAsync))
         {
             NeedsAcls = true,
-            TellsFailedReads = false,
+            HasMetaOnFailure = false,
         },
     ];
 
@@ -160,15 +160,15 @@ internal sealed class AclModule : IServerModule<AclModule>
     ];
 
     /// <summary>A route that each datacenter serves itself.</summary>
-    private static ApiRoute Local(string path, params ApiOperation[] operations) => Route(path, PrimaryShare.Nothing, operations);
+    private static ApiRoute Local(string path, params ApiOperation[] operations) => Route(path, PrimaryForwarding.None, operations);
 
     /// <summary>A route whose writes go to the primary datacenter.</summary>
-    private static ApiRoute Replicated(string path, params ApiOperation[] operations) => Route(path, PrimaryShare.Writes, operations);
+    private static ApiRoute Replicated(string path, params ApiOperation[] operations) => Route(path, PrimaryForwarding.Writes, operations);
 
     /// <summary>A route whose reads go to the primary datacenter, unless tokens are replicated.</summary>
-    private static ApiRoute Token(string path, params ApiOperation[] operations) => Route(path, PrimaryShare.TokenReads, operations);
+    private static ApiRoute Token(string path, params ApiOperation[] operations) => Route(path, PrimaryForwarding.TokenReads, operations);
 
-    private static ApiRoute Route(string path, PrimaryShare primary, ApiOperation[] operations) =>
+    private static ApiRoute Route(string path, PrimaryForwarding primary, ApiOperation[] operations) =>
         new("/v1/acl/" + path, operations) { NeedsAcls = true, BodyBytesMax = BodyBytesMax, Primary = primary };
 
     private static ApiRoute Internal(string path, ApiOperation operation) => new(path, operation) { IsInternal = true, NeedsAcls = true };

@@ -45,7 +45,7 @@ internal sealed class AutopilotModule : IServerModule<AutopilotModule>
                 bind.Get(ApiScope.Read, read, static m => m._autopilot.ConfigurationAsync),
                 bind.Put(ApiScope.Leader, write, static m => m._autopilot.ConfigureAsync))
             {
-                TellsFailedReads = false,
+                HasMetaOnFailure = false,
             },
             new("/v1/operator/autopilot/health", bind.Get(ApiScope.Leader, read, static m => m._autopilot.HealthAsync)),
             new("/v1/operator/autopilot/state", bind.Get(ApiScope.Leader, read, static m => m._autopilot.StateAsync)),

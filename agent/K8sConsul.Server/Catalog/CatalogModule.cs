@@ -23,8 +23,8 @@ internal sealed class CatalogModule : IServerModule<CatalogModule>
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<CatalogModule> bind)
     {
-        Permission write = Permission.AskedByHandler(AclAccess.Write, AclResource.Node, AclResource.Service);
-        Permission see = Permission.ToSee(AclResource.Node, AclResource.Service);
+        Permission write = Permission.CheckedByHandler(AclAccess.Write, AclResource.Node, AclResource.Service);
+        Permission see = Permission.Filtered(AclResource.Node, AclResource.Service);
         return
         [
             // The first two name the datacenter in their body, and the third is about all datacenters.
@@ -41,10 +41,10 @@ internal sealed class CatalogModule : IServerModule<CatalogModule>
                 IgnoresDatacenter = true,
             },
 
-            new("/v1/catalog/nodes", bind.Get(ApiScope.Read, Permission.ToSee(AclResource.Node), static m => m._catalog.NodesAsync)),
+            new("/v1/catalog/nodes", bind.Get(ApiScope.Read, Permission.Filtered(AclResource.Node), static m => m._catalog.NodesAsync)),
             new(
                 "/v1/catalog/services",
-                bind.Get(ApiScope.Read, Permission.ToSee(AclResource.Service), static m => m._catalog.ServicesAsync)),
+                bind.Get(ApiScope.Read, Permission.Filtered(AclResource.Service), static m => m._catalog.ServicesAsync)),
             new("/v1/catalog/service/", bind.Get(ApiScope.Read, see, static m => m._catalog.ServiceAsync)),
             new("/v1/catalog/connect/", bind.Get(ApiScope.Read, see, static m => m._catalog.ConnectAsync)),
             new("/v1/catalog/node/", bind.Get(ApiScope.Read, see, static m => m._catalog.NodeAsync)),

@@ -36,7 +36,7 @@ public sealed class ResponseCache(StateReader reader)
             && entry.Restores == state.Restores
             && entry.Index == state.ServiceFamilyIndex(request.Argument)
             ? new ApiResponse { ContentType = ApiResponse.JsonType, FixedBody = body }
-                .WithMeta(reader.Meta(state, entry.Index, options, tellConsistency: true) with { HasHidden = entry.HasHidden })
+                .WithMeta(reader.Meta(state, entry.Index, options, tellConsistency: true) with { IsFilteredByAcls = entry.IsFilteredByAcls })
             : null;
     }
 
@@ -62,7 +62,7 @@ public sealed class ResponseCache(StateReader reader)
             Interlocked.Exchange(ref _bytes, body?.Length ?? 0);
         }
 
-        _entries[key] = new CacheEntry(meta.Index, meta.Restores, meta.HasHidden, body);
+        _entries[key] = new CacheEntry(meta.Index, meta.Restores, meta.IsFilteredByAcls, body);
     }
 
     /// <summary>Everything that a response depends on, apart from the state.</summary>
@@ -73,5 +73,5 @@ public sealed class ResponseCache(StateReader reader)
     }
 
     /// <param name="Body">Null if the response has been requested only once.</param>
-    private sealed record CacheEntry(ulong Index, int Restores, bool HasHidden, byte[]? Body);
+    private sealed record CacheEntry(ulong Index, int Restores, bool IsFilteredByAcls, byte[]? Body);
 }

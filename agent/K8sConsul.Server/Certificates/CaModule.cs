@@ -59,7 +59,7 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
                 bind.Put(ApiScope.Leader, operates, static m => m.Endpoints.SetConfigurationAsync))
             {
                 BodyBytesMax = BodyBytesMax,
-                TellsFailedReads = false,
+                HasMetaOnFailure = false,
             },
 
             // Agents serve this path themselves, and forward what their cache cannot answer. Earlier releases always forward it.

@@ -50,8 +50,8 @@ internal sealed class ConfigEntryModule : IServerModule<ConfigEntryModule>
 
     private static ApiRoute[] EntryRoutes(RouteBinder<ConfigEntryModule> bind)
     {
-        Permission read = Permission.AskedByHandler(AclAccess.Read, AclResource.Service, AclResource.Intention, AclResource.Mesh);
-        Permission write = Permission.AskedByHandler(AclAccess.Write, AclResource.Service, AclResource.Intention, AclResource.Mesh);
+        Permission read = Permission.CheckedByHandler(AclAccess.Read, AclResource.Service, AclResource.Intention, AclResource.Mesh);
+        Permission write = Permission.CheckedByHandler(AclAccess.Write, AclResource.Service, AclResource.Intention, AclResource.Mesh);
         return
         [
             new("/v1/config", bind.Put(ApiScope.Leader, write, static m => m._entries.WriteAsync)) { BodyBytesMax = BodyBytesMax },
@@ -65,14 +65,14 @@ internal sealed class ConfigEntryModule : IServerModule<ConfigEntryModule>
 
     private static ApiRoute[] IntentionRoutes(RouteBinder<ConfigEntryModule> bind)
     {
-        Permission read = Permission.AskedByHandler(AclAccess.Read, AclResource.Intention);
-        Permission write = Permission.AskedByHandler(AclAccess.Write, AclResource.Intention);
-        Permission readService = Permission.AskedByHandler(AclAccess.Read, AclResource.Service);
+        Permission read = Permission.CheckedByHandler(AclAccess.Read, AclResource.Intention);
+        Permission write = Permission.CheckedByHandler(AclAccess.Write, AclResource.Intention);
+        Permission readService = Permission.CheckedByHandler(AclAccess.Read, AclResource.Service);
         return
         [
             Route(
                 string.Empty,
-                bind.Get(ApiScope.Read, Permission.ToSee(AclResource.Intention), static m => m.WithMesh(m._intentionReads.ListAsync)),
+                bind.Get(ApiScope.Read, Permission.Filtered(AclResource.Intention), static m => m.WithMesh(m._intentionReads.ListAsync)),
                 bind.Post(ApiScope.Leader, write, static m => m.WithMesh(m._intentionWrites.CreateAsync))),
             Route(
                 "/",
@@ -89,7 +89,7 @@ internal sealed class ConfigEntryModule : IServerModule<ConfigEntryModule>
         ];
 
         static ApiRoute Route(string path, params ApiOperation[] operations) =>
-            new("/v1/connect/intentions" + path, operations) { BodyBytesMax = BodyBytesMax, Primary = PrimaryShare.Writes };
+            new("/v1/connect/intentions" + path, operations) { BodyBytesMax = BodyBytesMax, Primary = PrimaryForwarding.Writes };
     }
 
     private static ApiRoute[] ChainRoutes(RouteBinder<ConfigEntryModule> bind)

@@ -20,14 +20,14 @@ internal sealed class CoordinateModule : IServerModule<CoordinateModule>
     public static IEnumerable<ApiRoute> Routes(RouteBinder<CoordinateModule> bind)
     {
         Permission read = Permission.To(AclAccess.Read, AclResource.Node, static request => request.Argument);
-        Permission write = Permission.AskedByHandler(AclAccess.Write, AclResource.Node);
+        Permission write = Permission.CheckedByHandler(AclAccess.Write, AclResource.Node);
         return
         [
             Route(
                 "datacenters",
                 bind.Get(ApiScope.Server, Permission.Open, static m => m._coordinates.DatacentersAsync),
                 ignoresDatacenter: true),
-            Route("nodes", bind.Get(ApiScope.Read, Permission.ToSee(AclResource.Node), static m => m._coordinates.NodesAsync)),
+            Route("nodes", bind.Get(ApiScope.Read, Permission.Filtered(AclResource.Node), static m => m._coordinates.NodesAsync)),
             Route("node/", bind.Get(ApiScope.Read, read, static m => m._coordinates.NodeAsync)),
             Route("update", bind.Put(ApiScope.Leader, write, static m => m._coordinates.UpdateAsync)),
         ];

@@ -47,7 +47,7 @@ public sealed class ServerApi(
 
     /// <inheritdoc cref="_peerRead"/>
     public void UsePeers(ApiHandler read) =>
-        _peerRead = new ApiOperation("GET", ApiScope.Server, Permission.AskedByHandler(AclAccess.Read, AclResource.Service), read);
+        _peerRead = new ApiOperation("GET", ApiScope.Server, Permission.CheckedByHandler(AclAccess.Read, AclResource.Service), read);
 
     /// <summary>Sets the routes that every agent handles itself. A server handles them for requests from another datacenter.</summary>
     public void UseAgent(ApiRouter router) => _agentRouter = router;
@@ -123,13 +123,13 @@ public sealed class ServerApi(
         catch (ApiRefusedException refused)
         {
             ApiResponse response = refused.ToResponse();
-            bool isDeniedAclRead = refused.Status == 403 && route is { NeedsAcls: true, TellsFailedReads: true } && operation.Scope == ApiScope.Read;
+            bool isDeniedAclRead = refused.Status == 403 && route is { NeedsAcls: true, HasMetaOnFailure: true } && operation.Scope == ApiScope.Read;
             return refused.WithReadMeta || isDeniedAclRead ? response.WithMeta(FailedReadMeta) : response;
         }
         catch (ConsensusException failure)
         {
             ApiResponse response = ApiResponse.Refusal(500, failure.Message, failure.Code);
-            return TellsFailedReads(route, operation.Scope) ? response.WithMeta(FailedReadMeta) : response;
+            return HasMetaOnFailure(route, operation.Scope) ? response.WithMeta(FailedReadMeta) : response;
         }
     }
 
@@ -358,8 +358,8 @@ public sealed class ServerApi(
         bool isRead = request.Method == "GET";
         bool isOfPrimary = route.Primary switch
         {
-            PrimaryShare.Writes => !isRead,
-            PrimaryShare.TokenReads => isRead && !acl.ReplicatesTokens,
+            PrimaryForwarding.Writes => !isRead,
+            PrimaryForwarding.TokenReads => isRead && !acl.ReplicatesTokens,
             _ => false,
         };
         return isOfPrimary && acl.HasPrimaryElsewhere ? acl.PrimaryDatacenter : null;
@@ -377,18 +377,18 @@ public sealed class ServerApi(
             }
 
             return await datacenters.InvokeAsync(
-                datacenter, request.Onward(keepsToken: !authorizers.IsLocal(request.Token)), route.StreamsBody, cancellationToken).ConfigureAwait(false);
+                datacenter, request.ForRemoteDatacenter(keepsToken: !authorizers.IsLocal(request.Token)), route.StreamsBody, cancellationToken).ConfigureAwait(false);
         }
         catch (ApiRefusedException refused)
         {
             ApiResponse response = refused.ToResponse();
-            return route.Find(request.Method) is { } operation && TellsFailedReads(route, operation.Scope)
+            return route.Find(request.Method) is { } operation && HasMetaOnFailure(route, operation.Scope)
                 ? response.WithMeta(FailedReadMeta)
                 : response;
         }
     }
 
-    private static bool TellsFailedReads(ApiRoute route, ApiScope scope) => scope == ApiScope.Read && route.TellsFailedReads;
+    private static bool HasMetaOnFailure(ApiRoute route, ApiScope scope) => scope == ApiScope.Read && route.HasMetaOnFailure;
 }
 
 /// <summary>The server settings that the dispatcher needs.</summary>

@@ -25,9 +25,9 @@ internal sealed class KvModule : IServerModule<KvModule>
     public static IEnumerable<ApiRoute> Routes(RouteBinder<KvModule> bind)
     {
         RouteSettings settings = bind.Settings;
-        Permission read = Permission.AskedByHandler(AclAccess.Read, AclResource.Key);
+        Permission read = Permission.CheckedByHandler(AclAccess.Read, AclResource.Key);
         Permission write = Permission.To(AclAccess.Write, AclResource.Key, static request => request.Argument);
-        Permission delete = Permission.AskedByHandler(AclAccess.Write, AclResource.Key);
+        Permission delete = Permission.CheckedByHandler(AclAccess.Write, AclResource.Key);
         return
         [
             new(
@@ -39,7 +39,7 @@ internal sealed class KvModule : IServerModule<KvModule>
                 BodyBytesMax = settings.KvValueBytesMax,
                 BodyTooLarge = bytes => KvEndpoints.TooLarge(bytes, settings.KvValueBytesMax),
                 BodyUnreadable = KvEndpoints.Unreadable,
-                TellsFailedReads = false,
+                HasMetaOnFailure = false,
             },
         ];
 

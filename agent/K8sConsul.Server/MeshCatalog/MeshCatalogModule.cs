@@ -16,7 +16,7 @@ internal sealed class MeshCatalogModule(ServerContext server) : IServerModule<Me
     public static IEnumerable<ApiRoute> Routes(RouteBinder<MeshCatalogModule> bind)
     {
         var readsGateway = Permission.To(AclAccess.Read, AclResource.Service, static request => request.Argument);
-        var sees = Permission.ToSee(AclResource.Service);
+        var sees = Permission.Filtered(AclResource.Service);
         return
         [
             new("/v1/catalog/gateway-services/", bind.Get(ApiScope.Read, readsGateway, static m => m.GatewayServicesAsync)),

@@ -60,7 +60,7 @@ internal sealed class PeerReads(StateReader reader, PeerLinks links, ReadLimits 
 
         try
         {
-            return OnlySeen(request, Names(reply.Value.Body.Span)).WithMeta(meta with { HasHidden = true });
+            return OnlySeen(request, Names(reply.Value.Body.Span)).WithMeta(meta with { IsFilteredByAcls = true });
         }
         catch (ConsulException failure)
         {

@@ -65,7 +65,7 @@ internal sealed class PeeringModule : IServerModule<PeeringModule>
             new("/v1/exported-services", bind.Get(ApiScope.Read, readMesh, static m => m._exports.ResolveAsync)),
             new(
                 "/v1/internal/ui/exported-services",
-                bind.Get(ApiScope.Read, Permission.ToSee(AclResource.Service), static m => m._exports.ForPeerAsync))
+                bind.Get(ApiScope.Read, Permission.Filtered(AclResource.Service), static m => m._exports.ForPeerAsync))
             {
                 NeedsPeering = true,
             },

@@ -28,14 +28,14 @@ internal sealed class PreparedQueryModule : IServerModule<PreparedQueryModule>
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<PreparedQueryModule> bind)
     {
-        Permission read = Permission.AskedByHandler(AclAccess.Read, AclResource.Query);
-        Permission write = Permission.AskedByHandler(AclAccess.Write, AclResource.Query);
-        Permission seeInstances = Permission.ToSee(AclResource.Node, AclResource.Service);
+        Permission read = Permission.CheckedByHandler(AclAccess.Read, AclResource.Query);
+        Permission write = Permission.CheckedByHandler(AclAccess.Write, AclResource.Query);
+        Permission seeInstances = Permission.Filtered(AclResource.Node, AclResource.Service);
         return
         [
             new(
                 "/v1/query",
-                bind.Get(ApiScope.Read, Permission.ToSee(AclResource.Query), static m => m._queries.ListAsync),
+                bind.Get(ApiScope.Read, Permission.Filtered(AclResource.Query), static m => m._queries.ListAsync),
                 bind.Post(ApiScope.Leader, write, static m => m._queries.CreateAsync))
             {
                 BodyBytesMax = BodyBytesMax,
@@ -47,10 +47,10 @@ internal sealed class PreparedQueryModule : IServerModule<PreparedQueryModule>
                 bind.Delete(ApiScope.Leader, write, static m => m._queries.DeleteAsync))
             {
                 BodyBytesMax = BodyBytesMax,
-                JudgesMethods = true,
+                HandlerChecksMethod = true,
             },
-            new("/v1/query/*/execute", bind.Get(ApiScope.Read, seeInstances, static m => m._queries.ExecuteAsync)) { JudgesMethods = true },
-            new("/v1/query/*/explain", bind.Get(ApiScope.Read, read, static m => m._queries.ExplainAsync)) { JudgesMethods = true },
+            new("/v1/query/*/execute", bind.Get(ApiScope.Read, seeInstances, static m => m._queries.ExecuteAsync)) { HandlerChecksMethod = true },
+            new("/v1/query/*/explain", bind.Get(ApiScope.Read, read, static m => m._queries.ExplainAsync)) { HandlerChecksMethod = true },
             new(QueryExecutor.RemotePath, bind.Post(ApiScope.Read, seeInstances, static m => m._queries.ExecuteForOthersAsync))
             {
                 BodyBytesMax = BodyBytesMax,

@@ -62,7 +62,7 @@ public sealed partial class QueryExecutor(
         HealthRecord[] found = InstanceSearch.Find(view, query.Service, isConnect);
         shuffle(found);
         found = InstanceSearch.SortFrom(state, SourceOf(request, query, state), found);
-        meta = meta with { HasHidden = view.HasHidden };
+        meta = meta with { IsFilteredByAcls = view.IsFilteredByAcls };
         return found.Length == 0
             ? await FailOverAsync(request, query, isConnect, limit, meta, cancellationToken).ConfigureAwait(false)
             : Answer(request, query, Limited(found, limit), failovers: 0, meta);

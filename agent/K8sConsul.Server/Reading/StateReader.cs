@@ -59,7 +59,7 @@ public sealed class StateReader(
     {
         StateSnapshot state = store.Current;
         (ulong index, T found, StateView view) = RunQuery(state, request, query, watches: null);
-        return render(found).WithMeta(Meta(state, index, options, tellConsistency) with { HasHidden = view.HasHidden });
+        return render(found).WithMeta(Meta(state, index, options, tellConsistency) with { IsFilteredByAcls = view.IsFilteredByAcls });
     }
 
     private async ValueTask<ApiResponse> BlockAsync<T>(
@@ -80,7 +80,7 @@ public sealed class StateReader(
             bool absent = isAbsent(found);
             if ((Math.Max(index, 1) > options.MinIndex && !(absent && knownAbsent)) || left <= TimeSpan.Zero)
             {
-                return render(found).WithMeta(Meta(state, index, options, tellConsistency) with { HasHidden = view.HasHidden });
+                return render(found).WithMeta(Meta(state, index, options, tellConsistency) with { IsFilteredByAcls = view.IsFilteredByAcls });
             }
 
             knownAbsent = absent;

@@ -9,7 +9,7 @@ namespace K8sConsul.Server.Reading;
 
 /// <summary>
 /// One snapshot of the state, filtered by a token: results leave out what the token may not read. Use one instance per response, because
-/// <see cref="HasHidden"/> records whether anything was left out.
+/// <see cref="IsFilteredByAcls"/> records whether anything was left out.
 /// </summary>
 public sealed class StateView(StateSnapshot state, Authorizer authorizer)
 {
@@ -17,7 +17,7 @@ public sealed class StateView(StateSnapshot state, Authorizer authorizer)
     private readonly bool _seesServices = authorizer.MayAll(AclAccess.Read, AclResource.Service);
 
     /// <summary>Whether ACLs have removed anything from the results so far.</summary>
-    public bool HasHidden { get; private set; }
+    public bool IsFilteredByAcls { get; private set; }
 
     /// <summary>The unfiltered state, for data that a handler needs but does not return, such as the distances between nodes.</summary>
     public StateSnapshot Whole => state;
@@ -144,7 +144,7 @@ public sealed class StateView(StateSnapshot state, Authorizer authorizer)
     private (ulong Index, IReadOnlyList<T> Rows) Only<T>((ulong Index, IReadOnlyList<T> Rows) found, Func<T, bool> sees)
     {
         List<T> seen = [.. found.Rows.Where(sees)];
-        HasHidden |= seen.Count < found.Rows.Count;
+        IsFilteredByAcls |= seen.Count < found.Rows.Count;
         return (found.Index, seen);
     }
 
@@ -157,14 +157,14 @@ public sealed class StateView(StateSnapshot state, Authorizer authorizer)
         }
 
         RadixRange<T> seen = found.Only(sees, out bool hasOthers);
-        HasHidden |= hasOthers;
+        IsFilteredByAcls |= hasOthers;
         return seen;
     }
 
     private T? Hidden<T>()
         where T : class
     {
-        HasHidden = true;
+        IsFilteredByAcls = true;
         return null;
     }
 }

@@ -21,8 +21,8 @@ internal sealed class SessionModule : IServerModule<SessionModule>
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<SessionModule> bind)
     {
-        Permission write = Permission.AskedByHandler(AclAccess.Write, AclResource.Session);
-        Permission see = Permission.ToSee(AclResource.Session);
+        Permission write = Permission.CheckedByHandler(AclAccess.Write, AclResource.Session);
+        Permission see = Permission.Filtered(AclResource.Session);
         return
         [
             new("/v1/session/create", bind.Put(ApiScope.Leader, write, static m => m._sessions.CreateAsync)),

@@ -13,7 +13,7 @@ internal sealed class FeedCursor(Feed feed)
 
     public Feed Feed => feed;
 
-    public bool HasHidden => _hidden > 0;
+    public bool IsFilteredByAcls => _hidden > 0;
 
     public bool IsAt(FeedVersion version, Authorizer authorizer) =>
         version.Position == _position && version.Index == _index && ReferenceEquals(authorizer, _authorizer);

@@ -94,7 +94,7 @@ public sealed class SubscriptionSession : IDisposable
                 _responseBytes += entry.Key.Length + entry.Value.Length;
             }
 
-            var commit = new Commit { Index = version.Index, FilteredByAcls = cursor.HasHidden };
+            var commit = new Commit { Index = version.Index, FilteredByAcls = cursor.IsFilteredByAcls };
             if (_authorizers.ExpiresIn(token.Secret) is { } left)
             {
                 commit.TokenExpiresInMs = (long)left.TotalMilliseconds;

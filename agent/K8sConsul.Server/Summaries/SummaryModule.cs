@@ -13,7 +13,7 @@ internal sealed class SummaryModule(ServerContext server) : IServerModule<Summar
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<SummaryModule> bind)
     {
-        Permission see = Permission.ToSee(AclResource.Node, AclResource.Service);
+        Permission see = Permission.Filtered(AclResource.Node, AclResource.Service);
         Permission readOperator = Permission.To(AclAccess.Read, AclResource.Operator);
         Permission read = Permission.To(AclAccess.Read, AclResource.Service, static request => request.Argument);
         return

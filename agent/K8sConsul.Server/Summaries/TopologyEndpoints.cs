@@ -97,7 +97,7 @@ internal sealed class TopologyEndpoints(StateReader reader, string datacenter, M
         json.Name("Downstreams"u8);
         RecordJson.WriteList(json, callers, (writer, edge) => WriteNeighbor(writer, summaries[edge.Caller], edge));
         json.Name("FilteredByACLs"u8);
-        json.Bool(hidden > 0 || view.HasHidden);
+        json.Bool(hidden > 0 || view.IsFilteredByAcls);
         json.EndObject();
 
         bool IsHidden(TopologyEdge edge) =>

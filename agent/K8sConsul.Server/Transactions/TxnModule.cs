@@ -22,7 +22,7 @@ internal sealed class TxnModule(ServerContext server, ClusterParts cluster, KvMo
     public static IEnumerable<ApiRoute> Routes(RouteBinder<TxnModule> bind)
     {
         long bytesMax = Math.Max(bind.Settings.TxnBytesMax, bind.Settings.KvValueBytesMax);
-        Permission write = Permission.AskedByHandler(AclAccess.Write, AclResource.Key, AclResource.Node, AclResource.Service);
+        Permission write = Permission.CheckedByHandler(AclAccess.Write, AclResource.Key, AclResource.Node, AclResource.Service);
         return
         [
             new("/v1/txn", bind.Put(ApiScope.Server, write, static m => m._transactions.RunAsync))

@@ -131,7 +131,7 @@ public sealed class UsageEndpoints(StateReader reader, IClusterApi cluster, IDat
         json.Name("Backend"u8);
         json.Number(0);
         json.Name("ResultsFilteredByACLs"u8);
-        json.Bool(meta.HasHidden);
+        json.Bool(meta.IsFilteredByAcls);
         json.EndObject();
     }
 

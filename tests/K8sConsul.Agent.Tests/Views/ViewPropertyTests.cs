@@ -176,7 +176,7 @@ public sealed class ViewPropertyTests
             (ulong index, IReadOnlyList<HealthRecord> instances) = read.Topic == Topics.ConnectHealth
                 ? state.ConnectHealth(read.Service, watches: null)
                 : state.ServiceHealth(read.Service, watches: null);
-            return Describe(index, state.HasHidden, instances);
+            return Describe(index, state.IsFilteredByAcls, instances);
         })));
 
         private void Replicate(int server, int upTo)

@@ -66,7 +66,7 @@ public sealed class RevocationTests
     [Fact]
     public async Task A_filtered_list_returns_with_what_the_token_sees_now()
     {
-        Task<ApiResponse> waiting = RunAsync(Permission.ToSee(AclResource.Key), "index=1", BlockAsync);
+        Task<ApiResponse> waiting = RunAsync(Permission.Filtered(AclResource.Key), "index=1", BlockAsync);
         Revoke("policy");
         using ApiResponse response = await waiting;
         Assert.Equal("blocked=False visible=False", Encoding.UTF8.GetString(response.Body.Span));

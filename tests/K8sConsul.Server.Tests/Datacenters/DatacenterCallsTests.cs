@@ -116,7 +116,7 @@ public sealed class DatacenterCallsTests
         await using TestServer there = await TestServer.AloneAsync("dc2");
         here.OtherDatacenters["dc2"] = [there.Address];
         there.OnEcho = static _ => ApiResponse.Text(200, "from dc2");
-        var permission = Permission.AskedByHandler(AclAccess.Read, AclResource.Service);
+        var permission = Permission.CheckedByHandler(AclAccess.Read, AclResource.Service);
         var operation = new ApiOperation("GET", ApiScope.Leader, permission, (request, _) => new(here.OnEcho(request)));
         here.Api.Use(new ApiRouter([new ApiRoute("/v1/leader", operation)]));
 

@@ -69,7 +69,7 @@ internal sealed class TestServer : IAsyncDisposable
                 new ApiOperation("PUT", ApiScope.Leader, Permission.Open, kv.PutAsync),
                 new ApiOperation("DELETE", ApiScope.Leader, Permission.Open, kv.DeleteAsync))
             {
-                TellsFailedReads = false,
+                HasMetaOnFailure = false,
             },
             new ApiRoute("/v1/leader", new ApiOperation("GET", ApiScope.Leader, Permission.Open, (request, _) => Echo(request))),
             new ApiRoute("/v1/echo", new ApiOperation("PUT", ApiScope.Leader, Permission.Open, (request, _) => Echo(request))) { StreamsBody = true },

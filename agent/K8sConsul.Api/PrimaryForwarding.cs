@@ -3,10 +3,10 @@ namespace K8sConsul.Api;
 /// <summary>
 /// Which requests of a route are forwarded to the primary datacenter, which manages ACLs for all datacenters (<c>primary_datacenter</c>).
 /// </summary>
-public enum PrimaryShare
+public enum PrimaryForwarding
 {
     /// <summary>None: each datacenter handles its own requests.</summary>
-    Nothing,
+    None,
 
     /// <summary>Writes. Reads are local, because every datacenter has a replica.</summary>
     Writes,
