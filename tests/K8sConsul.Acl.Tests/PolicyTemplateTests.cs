@@ -25,7 +25,7 @@ public sealed class PolicyTemplateTests
     [InlineData("builtin/node", "${a", "the variable Name of templated policy \"builtin/node\" must not contain quotes, backslashes, control characters or ${")]
     public void A_wrong_variable_is_refused_and_grants_nothing(string template, string variable, string mistake)
     {
-        Assert.Equal(mistake, PolicyTemplate.Find(template)!.MistakeIn(variable));
+        Assert.Equal(mistake, PolicyTemplate.Find(template)!.FindError(variable));
         Assert.Empty(PolicyTemplate.RulesOf(template, variable));
     }
 
@@ -33,8 +33,8 @@ public sealed class PolicyTemplateTests
     public void A_name_has_at_most_256_characters()
     {
         PolicyTemplate template = PolicyTemplate.Find("builtin/node")!;
-        Assert.Null(template.MistakeIn(new string('a', 256)));
-        Assert.Equal("the variable Name of templated policy \"builtin/node\" has more than 256 characters", template.MistakeIn(new string('a', 257)));
+        Assert.Null(template.FindError(new string('a', 256)));
+        Assert.Equal("the variable Name of templated policy \"builtin/node\" has more than 256 characters", template.FindError(new string('a', 257)));
     }
 
     [Fact]

@@ -21,7 +21,7 @@ public sealed class FileTextTests
         foreach (byte[] content in s_savings)
         {
             Assert.Equal("[é]"u8.ToArray(), FileText.ToUtf8(content).ToArray());
-            Assert.Empty(FileText.MistakeIn(FileText.ToUtf8(content)));
+            Assert.Empty(FileText.FindError(FileText.ToUtf8(content)));
         }
     }
 
@@ -30,7 +30,7 @@ public sealed class FileTextTests
     [InlineData("a\nbcé", "line 2, column 3: byte 0xe9 is not UTF-8; save the file as UTF-8")]
     public void The_first_byte_of_a_code_page_is_named(string text, string mistake)
     {
-        Assert.Equal(mistake, FileText.MistakeIn(FileText.ToUtf8(Encoding.Latin1.GetBytes(text))));
+        Assert.Equal(mistake, FileText.FindError(FileText.ToUtf8(Encoding.Latin1.GetBytes(text))));
     }
 
     [Fact]

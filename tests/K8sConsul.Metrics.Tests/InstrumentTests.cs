@@ -98,7 +98,7 @@ public sealed class InstrumentTests
         time.Advance(TimeSpan.FromSeconds(45));
         family.Increment(1);
         time.Advance(TimeSpan.FromSeconds(45));
-        registry.GiveUpIdle();
+        registry.RemoveIdleCounters();
         family.Increment(-1);
         time.Advance(TimeSpan.FromSeconds(10));
         Assert.Equal(

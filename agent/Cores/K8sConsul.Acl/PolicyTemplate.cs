@@ -79,20 +79,20 @@ public sealed record PolicyTemplate(string Name, string Description, string Name
     /// so that nothing is granted that one of them denies.
     /// </returns>
     public static IReadOnlyList<AclRule> RulesOf(string template, string variable) =>
-        Find(template) is not { } found || found.MistakeIn(variable) is not null ? []
+        Find(template) is not { } found || found.FindError(variable) is not null ? []
         : RuleText.TryParse(found.Render(variable), out IReadOnlyList<AclRule> rules, out string error) ? rules
         : throw new UnreachableException(error);
 
     /// <summary>Why the template does not take a value of its variable, or null.</summary>
     /// <param name="variable">Empty when none is given.</param>
-    public string? MistakeIn(string variable) =>
+    public string? FindError(string variable) =>
         variable.Length == 0 ? (NameMeaning.Length == 0 ? null : $"templated policy {GoText.Quote(Name)} needs the variable Name")
         : NameMeaning.Length == 0 ? $"templated policy {GoText.Quote(Name)} has no variables"
         : variable.Length > VariableLengthMax ? $"the variable Name of templated policy {GoText.Quote(Name)} has more than {VariableLengthMax} characters"
         : !IsPlain(variable) ? $"the variable Name of templated policy {GoText.Quote(Name)} must not contain quotes, backslashes, control characters or ${{"
         : null;
 
-    /// <param name="variable">One that <see cref="MistakeIn"/> has nothing against.</param>
+    /// <param name="variable">One that <see cref="FindError"/> has nothing against.</param>
     public string Render(string variable) => Rules.Replace(Variable, variable, StringComparison.Ordinal);
 
     /// <summary>It stands in a quoted text of HCL, and must not end it: the name may come from a login.</summary>

@@ -26,7 +26,7 @@ public static class FileText
 
     /// <summary>Where a text is not UTF-8, and what to do about it; empty when it is. Nothing tells which code page such a text is in.</summary>
     /// <param name="text">What <see cref="ToUtf8"/> gave.</param>
-    public static string MistakeIn(ReadOnlySpan<byte> text)
+    public static string FindError(ReadOnlySpan<byte> text)
     {
         if (Utf8.IsValid(text))
         {

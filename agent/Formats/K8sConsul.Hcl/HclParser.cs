@@ -21,7 +21,7 @@ public static class HclParser
         }
 
         source = FileText.ToUtf8(source);
-        if (FileText.MistakeIn(source) is { Length: > 0 } mistake)
+        if (FileText.FindError(source) is { Length: > 0 } mistake)
         {
             return ParseOutcome.Refused(mistake);
         }
@@ -46,7 +46,7 @@ public static class HclParser
     public static IReadOnlyList<HclEntry>? TryReadEntries(ReadOnlySpan<byte> source, out string error)
     {
         source = FileText.ToUtf8(source);
-        error = source.Length > SourceLimits.SourceBytesMax ? SourceLimits.TooLarge(source.Length) : FileText.MistakeIn(source);
+        error = source.Length > SourceLimits.SourceBytesMax ? SourceLimits.TooLarge(source.Length) : FileText.FindError(source);
         try
         {
             return error.Length > 0 ? null : HclEntry.From(ReadItems(source), depth: 0);

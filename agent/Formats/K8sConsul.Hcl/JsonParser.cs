@@ -40,7 +40,7 @@ public static class JsonParser
         }
 
         source = FileText.ToUtf8(source);
-        if (FileText.MistakeIn(source) is { Length: > 0 } mistake)
+        if (FileText.FindError(source) is { Length: > 0 } mistake)
         {
             return ParseOutcome.Refused(mistake);
         }

@@ -43,10 +43,10 @@ internal sealed class AgentParts
         _local = new LocalServices(agent, cluster);
         var jobs = new JobRunner(agent, cluster);
         var events = new UserEvents(agent.Source.Node, () => _local.Registry.State.Current, jobs.Receive, agent.Logger);
-        var authorities = new AgentAuthorizers(AclSettings.Of(agent), server, cluster, agent.Source, agent.Tokens, agent.Time);
+        var authorizers = new AgentAuthorizers(AclSettings.Of(agent), server, cluster, agent.Source, agent.Tokens, agent.Time);
         _cache = new AgentCache(
             cluster,
-            authorities,
+            authorizers,
             CacheSettings.Of(config),
             new CacheMetrics(agent.Telemetry.Registry),
             agent.Time,
@@ -79,7 +79,7 @@ internal sealed class AgentParts
             _dns,
             new ReadinessGate(reads, started, () => Departure.IsDraining),
             (server?.Api.Router ?? client!.Router).Routes,
-            authorities);
+            authorizers);
         _watches = new ConfiguredWatches(agent);
         FloodJoin? flood = gossip.Wan is { } wan ? new FloodJoin(agent, gossip.Lan, wan) : null;
         if (server is not null)
@@ -125,7 +125,7 @@ internal sealed class AgentParts
     /// <exception cref="AgentFailedException">The configuration or the log cannot be used.</exception>
     public static async Task<AgentParts> MakeAsync(AgentContext agent, AgentRequests requests)
     {
-        if ((StartRules.ProtocolMistake(agent.Config) ?? WatchDefinition.MistakeIn(agent.Config)) is { } mistake)
+        if ((StartRules.ProtocolMistake(agent.Config) ?? WatchDefinition.FindError(agent.Config)) is { } mistake)
         {
             throw new AgentFailedException(mistake);
         }

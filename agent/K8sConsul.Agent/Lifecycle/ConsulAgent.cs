@@ -38,7 +38,7 @@ public sealed class ConsulAgent : IAgentProcess, IAsyncDisposable
 
     public Task ReloadAsync(ReloadPlan plan, CancellationToken stop)
     {
-        if (WatchDefinition.MistakeIn(plan.Config) is { } mistake)
+        if (WatchDefinition.FindError(plan.Config) is { } mistake)
         {
             return Task.FromException(new AgentFailedException("Failed reloading watches: " + mistake));
         }

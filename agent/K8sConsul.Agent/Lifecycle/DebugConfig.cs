@@ -49,7 +49,7 @@ internal static class DebugConfig
         values["SkipLeaveOnInt"] = config.Leave.SkipOnInterrupt;
         values["ACLDefaultPolicy"] = config.Acl.DefaultPolicy;
         values["ACLDownPolicy"] = config.Acl.DownPolicy;
-        values["ACLEnableKeyListPolicy"] = config.Acl.TellsListingFromReading;
+        values["ACLEnableKeyListPolicy"] = config.Acl.EnableKeyListPolicy;
         values["ACLEnableTokenPersistence"] = config.Acl.KeepsTokens;
         values["ACLTokenReplication"] = config.Acl.ReplicatesTokens;
         values["ACLsEnabled"] = config.Acl.Enabled;

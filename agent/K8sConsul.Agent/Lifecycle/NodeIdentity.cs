@@ -14,7 +14,7 @@ internal static class NodeIdentity
     private const UnixFileMode DirectoryMode = (UnixFileMode)0b111_111_111;
 
     /// <summary>What is wrong with a configured ID, or null.</summary>
-    public static string? MistakeIn(IdentityConfig identity) => identity.NodeId.Length == 0 || Guid.TryParseExact(identity.NodeId, "D", out _)
+    public static string? FindError(IdentityConfig identity) => identity.NodeId.Length == 0 || Guid.TryParseExact(identity.NodeId, "D", out _)
         ? null
         : $"failed to setup node ID: specified NodeID is invalid: {WhyNoUuid(identity.NodeId)}";
 
@@ -24,7 +24,7 @@ internal static class NodeIdentity
     {
         if (identity.NodeId.Length > 0)
         {
-            return MistakeIn(identity) is { } mistake ? throw new AgentFailedException(mistake) : identity.NodeId.ToLowerInvariant();
+            return FindError(identity) is { } mistake ? throw new AgentFailedException(mistake) : identity.NodeId.ToLowerInvariant();
         }
 
         if (identity.DataDirectory.Length == 0)

@@ -15,12 +15,12 @@ public static class StartRules
     private const int ProtocolVersionMax = 3;
 
     /// <returns>The text with which the agent would end; null when its configuration is no reason to.</returns>
-    public static string? MistakeIn(RuntimeConfig config)
+    public static string? FindError(RuntimeConfig config)
     {
         ArgumentNullException.ThrowIfNull(config);
-        return NodeIdentity.MistakeIn(config.Identity)
+        return NodeIdentity.FindError(config.Identity)
             ?? ProtocolMistake(config)
-            ?? WatchDefinition.MistakeIn(config)
+            ?? WatchDefinition.FindError(config)
             ?? LocalRegistry.JudgeConfigured(config.ServiceDefinitions, config.CheckDefinitions, LocalSettings.Registry(config)).FirstOrDefault()?.Text
             ?? (DnsConfiguration.TryCreate(DnsSettings.Of(config), out _, out string? dns) ? null : dns);
     }

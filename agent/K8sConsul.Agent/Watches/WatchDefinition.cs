@@ -27,7 +27,7 @@ internal sealed record WatchDefinition
     public required HttpHandlerSettings? Http { get; init; }
 
     /// <summary>Null when all watches can be run.</summary>
-    public static string? MistakeIn(RuntimeConfig config)
+    public static string? FindError(RuntimeConfig config)
     {
         try
         {

@@ -48,7 +48,7 @@ internal sealed class EventCommand : ClientCommand
             TagFilter = _tag.Value,
             Payload = arguments.Count == 0 ? null : Encoding.UTF8.GetBytes(arguments[0]),
         };
-        if (EventFilterFlags.MistakeIn(fired) is { } mistake)
+        if (EventFilterFlags.FindError(fired) is { } mistake)
         {
             return Fail(mistake);
         }

@@ -7,7 +7,7 @@ namespace K8sConsul.Cli.Commands;
 internal static class EventFilterFlags
 {
     /// <returns>Null when all can be read.</returns>
-    public static string? MistakeIn(UserEvent fired)
+    public static string? FindError(UserEvent fired)
     {
         foreach ((string what, string filter) in new[] { ("node", fired.NodeFilter), ("service", fired.ServiceFilter), ("tag", fired.TagFilter) })
         {

@@ -12,7 +12,7 @@ public sealed record AclOptions
     public bool AllowsByDefault { get; init; } = true;
 
     /// <summary>Whether listing keys needs the separate <c>list</c> permission (<c>enable_key_list_policy</c>).</summary>
-    public bool TellsListingFromReading { get; init; }
+    public bool EnableKeyListPolicy { get; init; }
 
     /// <summary>The secret of a management token that exists from the start (<c>tokens.initial_management</c>); empty for none.</summary>
     public string InitialManagement { get; init; } = string.Empty;

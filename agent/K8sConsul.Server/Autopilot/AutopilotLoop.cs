@@ -53,7 +53,7 @@ public sealed partial class AutopilotLoop(
                 AutopilotView view = await CollectViewAsync(began, cancellationToken).ConfigureAwait(false);
                 AutopilotDecision decision = AutopilotRules.Decide(view, _health);
                 _health = decision.Health;
-                metrics.Tell(decision.Health);
+                metrics.Record(decision.Health);
                 foreach (ServerHealth server in decision.Promotions)
                 {
                     LogPromoting(server.Id.ToString(), server.Address);

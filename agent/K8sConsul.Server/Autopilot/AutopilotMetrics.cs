@@ -8,7 +8,7 @@ public sealed class AutopilotMetrics(MetricsRegistry registry)
     private readonly Gauge _healthy = registry.Gauge("autopilot.healthy");
     private readonly Gauge _failureTolerance = registry.Gauge("autopilot.failure_tolerance");
 
-    public void Tell(ClusterHealth health)
+    public void Record(ClusterHealth health)
     {
         _healthy.Set(health.IsHealthy ? 1 : 0);
         _failureTolerance.Set(health.FailureTolerance);

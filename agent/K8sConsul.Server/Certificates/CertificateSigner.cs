@@ -38,7 +38,7 @@ internal sealed partial class CertificateSigner(
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Limits the signing requests of all clients together.</summary>
-    public RateLimiter Pace { get; init; } = new TokenBucketRateLimiter(new TokenBucketRateLimiterOptions
+    public RateLimiter Limiter { get; init; } = new TokenBucketRateLimiter(new TokenBucketRateLimiterOptions
     {
         TokenLimit = RequestsPerSecond,
         TokensPerPeriod = RequestsPerSecond,
@@ -86,11 +86,11 @@ internal sealed partial class CertificateSigner(
         }
     };
 
-    public void Dispose() => Pace.Dispose();
+    public void Dispose() => Limiter.Dispose();
 
     private async Task ServeAsync(ConnectionContext connection)
     {
-        using RateLimitLease lease = Pace.AttemptAcquire();
+        using RateLimitLease lease = Limiter.AttemptAcquire();
         using var limit = new CancellationTokenSource(RequestTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, connection.ConnectionClosed);
         try

@@ -16,7 +16,7 @@ internal sealed class KvModule : IServerModule<KvModule>
     {
         LockDelays = new LockDelayTable(server.Time);
         raft.OnLockDelay = LockDelays.Add;
-        _keys = new KvEndpoints(server.Reader, server.Log, LockDelays, server.Options.Acl.TellsListingFromReading);
+        _keys = new KvEndpoints(server.Reader, server.Log, LockDelays, server.Options.Acl.EnableKeyListPolicy);
         _tombstones = new TombstoneCollector(server.Store, server.Log, server.Time, server.Metrics.Leader);
     }
 

@@ -16,7 +16,7 @@ public sealed class LeaderWatch(RaftHost raft, IServerDirectory directory, Serve
             Task changed = gossip.NextMembersAsync();
             if (raft.View is { IsLeader: false, Leader: { IsNone: false } leader }
                 && directory.FindById(leader.Value!) is { } server
-                && gossip.Doubts(server))
+                && gossip.IsFailedOrSuspect(server))
             {
                 raft.ConnectionLost(leader);
             }

@@ -20,5 +20,5 @@ public sealed record ServerGossip(
     Func<Member, Task<bool>>? IsForeignAsync = null)
 {
     /// <summary>Whether the server has failed or left, or is suspected to have failed.</summary>
-    public bool Doubts(ServerInfo server) => !server.IsAlive || Suspects().ContainsKey(server.Name);
+    public bool IsFailedOrSuspect(ServerInfo server) => !server.IsAlive || Suspects().ContainsKey(server.Name);
 }

@@ -29,7 +29,7 @@ internal sealed class PeerExchange(StateStore store, ICommandLog log, PeerGrants
         PeeringRecord peering = Find(request, static peering => peering.SecretOfToken)
             ?? throw new ApiRefusedException(403, "the peering token is not valid any more: it was used, replaced or deleted");
         PeeringInvitation peer = PeeringBody.Read(request, ConsulJsonContext.Default.PeeringInvitation);
-        if (PeeringBody.MistakeOf(peer) is { } mistake)
+        if (PeeringBody.FindError(peer) is { } mistake)
         {
             throw ApiRefusedException.BadRequest(mistake);
         }

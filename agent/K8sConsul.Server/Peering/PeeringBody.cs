@@ -56,7 +56,7 @@ internal static class PeeringBody
     }
 
     /// <returns>Null when it is fine.</returns>
-    public static string? MistakeOf(PeeringInvitation invitation)
+    public static string? FindError(PeeringInvitation invitation)
     {
         if (invitation is not { CA: not null, ServerAddresses: not null, ServerName: not null, PeerID: not null, EstablishmentSecret: not null, Remote.Datacenter: not null })
         {
@@ -85,7 +85,7 @@ internal static class PeeringBody
     /// <param name="servers">Their RPC addresses, for the hosts.</param>
     public static PeeringInvitation? Invite(PublicApi? api, IReadOnlyList<string> servers, string datacenter) => api is null ? null : new PeeringInvitation
     {
-        CA = api.Authorities.Length == 0 ? [] : [api.Authorities],
+        CA = api.CaPem.Length == 0 ? [] : [api.CaPem],
         ServerName = api.ServerName,
         ServerAddresses = api.Host.Length > 0
             ? [UrlOf(api, IPAddress.Parse(api.Host))]
@@ -123,7 +123,7 @@ internal static class PeeringBody
         {
             PeeringInvitation? invitation = JsonSerializer.Deserialize(text.AsSpan(0, length), ConsulJsonContext.Default.PeeringInvitation);
             return invitation is null ? throw NoToken("it is empty")
-                : MistakeOf(invitation) is { } mistake ? throw NoToken(mistake)
+                : FindError(invitation) is { } mistake ? throw NoToken(mistake)
                 : invitation.ServerAddresses.Count == 0 || invitation.EstablishmentSecret.Length == 0 ? throw NoToken("it has no address or no secret")
                 : invitation;
         }

@@ -181,7 +181,7 @@ internal sealed partial class PeeringEndpoints(
     {
         string scheme = invitation.ServerAddresses is [var own, ..] ? new Uri(own).Scheme : Uri.UriSchemeHttp;
         invitation.ServerAddresses = external.ConvertAll(address => address?.Contains("://", StringComparison.Ordinal) == false ? $"{scheme}://{address}" : address!);
-        return PeeringBody.MistakeOf(invitation) is { } mistake ? throw ApiRefusedException.BadRequest("ServerExternalAddresses: " + mistake) : invitation;
+        return PeeringBody.FindError(invitation) is { } mistake ? throw ApiRefusedException.BadRequest("ServerExternalAddresses: " + mistake) : invitation;
     }
 
     private async ValueTask StoreAsync(PeeringRecord peering, PeeringRecord? present)

@@ -163,7 +163,7 @@ public sealed class PreparedQueryEndpoints(StateReader reader, ReadableLog log, 
 
     private async ValueTask StoreAsync(string operation, PreparedQueryRecord query)
     {
-        if (PreparedQueryRules.MistakeOf(query) is { } mistake)
+        if (PreparedQueryRules.FindError(query) is { } mistake)
         {
             throw ApiRefusedException.Failed(mistake);
         }

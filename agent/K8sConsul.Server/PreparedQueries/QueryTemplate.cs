@@ -39,7 +39,7 @@ internal sealed class QueryTemplate
     public static QueryTemplate Of(PreparedQueryRecord query) => _known.GetValue(query, static found => new QueryTemplate(found));
 
     /// <returns>Why a query cannot be stored as a template, in Consul's words; null for no reason.</returns>
-    public static string? MistakeOf(PreparedQueryRecord query)
+    public static string? FindError(PreparedQueryRecord query)
     {
         try
         {

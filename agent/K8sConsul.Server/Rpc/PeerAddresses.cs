@@ -19,6 +19,6 @@ public sealed class PeerAddresses(IServerDirectory directory, ServerGossip gossi
             return configured;
         }
 
-        return configured is null || !gossip.Doubts(gossiped) ? gossiped.RpcAddress : configured;
+        return configured is null || !gossip.IsFailedOrSuspect(gossiped) ? gossiped.RpcAddress : configured;
     }
 }

@@ -38,7 +38,7 @@ public sealed class CounterFamily<TKey> : ICounterFamily
     /// <summary>
     /// Removes idle counters. A concurrent increment may be lost, but only on a counter that had been idle for a long time.
     /// </summary>
-    void ICounterFamily.GiveUp(Predicate<Counter> isIdle)
+    void ICounterFamily.RemoveIdle(Predicate<Counter> isIdle)
     {
         lock (_gate)
         {
@@ -72,5 +72,5 @@ public sealed class CounterFamily<TKey> : ICounterFamily
 
 internal interface ICounterFamily
 {
-    void GiveUp(Predicate<Counter> isIdle);
+    void RemoveIdle(Predicate<Counter> isIdle);
 }

@@ -129,12 +129,12 @@ public sealed partial class MetricsRegistry
             Advance();
         }
 
-        GiveUpIdle();
+        RemoveIdleCounters();
         Rearm();
     }
 
     /// <summary>Removes the counters of families that have not been incremented for the retention time.</summary>
-    internal void GiveUpIdle()
+    internal void RemoveIdleCounters()
     {
         ICounterFamily[] families;
         lock (_gate)
@@ -145,7 +145,7 @@ public sealed partial class MetricsRegistry
         long now = Now;
         foreach (ICounterFamily family in families)
         {
-            family.GiveUp(counter => IsUnused(counter, now));
+            family.RemoveIdle(counter => IsUnused(counter, now));
         }
     }
 

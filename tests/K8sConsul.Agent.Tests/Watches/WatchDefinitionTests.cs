@@ -24,16 +24,16 @@ public sealed class WatchDefinitionTests
     [InlineData("""type = "nodes" handler_type = "http" http_handler_config { path = "http://a" zz = 1 }""", "Failed to parse 'http_handler_config': Invalid parameters: [zz]")]
     public void A_watch_that_cannot_be_run_is_refused_with_its_place(string watch, string reason)
     {
-        Assert.Equal("watches[1]: " + reason, WatchDefinition.MistakeIn(Load($"watches = [{{ type = \"nodes\" args = [\"x\"] }}, {{ {watch} }}]")));
+        Assert.Equal("watches[1]: " + reason, WatchDefinition.FindError(Load($"watches = [{{ type = \"nodes\" args = [\"x\"] }}, {{ {watch} }}]")));
     }
 
     [Fact]
     public void Watches_need_a_port_to_ask()
     {
         const string Watch = "watches { type = \"nodes\" args = [\"x\"] }";
-        Assert.Equal("watch plans require an HTTP or HTTPS endpoint", WatchDefinition.MistakeIn(Load(Watch + " ports { http = -1 }")));
-        Assert.Null(WatchDefinition.MistakeIn(Load(Watch)));
-        Assert.Null(WatchDefinition.MistakeIn(Load("ports { http = -1 }")));
+        Assert.Equal("watch plans require an HTTP or HTTPS endpoint", WatchDefinition.FindError(Load(Watch + " ports { http = -1 }")));
+        Assert.Null(WatchDefinition.FindError(Load(Watch)));
+        Assert.Null(WatchDefinition.FindError(Load("ports { http = -1 }")));
     }
 
     [Fact]

@@ -18,7 +18,7 @@ public sealed class CertificateSignerTests
         using var desk = new CertificateSigner(
             null!, new CaStateCache(new StateStore()), (_, _) => new(Authorizer.Unlimited), "dc1", TimeProvider.System, NullLogger<CertificateSigner>.Instance)
         {
-            Pace = new TokenBucketRateLimiter(new TokenBucketRateLimiterOptions
+            Limiter = new TokenBucketRateLimiter(new TokenBucketRateLimiterOptions
             {
                 TokenLimit = 1,
                 TokensPerPeriod = 1,

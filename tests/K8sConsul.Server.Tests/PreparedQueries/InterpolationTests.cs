@@ -50,22 +50,22 @@ public sealed class InterpolationTests
     // Consul's servers end at these.
     [InlineData("${1/0}", "Bad evaluation for '${1/0}' in Service.Service: integer divide by zero")]
     [InlineData("${+1}", "Bad format '${+1}' in Service.Service: parse error: syntax error")]
-    public void Mistakes_are_told_when_the_query_is_stored(string text, string mistake) => Assert.Equal(mistake, QueryTemplate.MistakeOf(Query(text)));
+    public void Mistakes_are_told_when_the_query_is_stored(string text, string mistake) => Assert.Equal(mistake, QueryTemplate.FindError(Query(text)));
 
     [Fact]
     public void What_is_nested_too_deeply_is_refused()
     {
-        Assert.Null(QueryTemplate.MistakeOf(Query("${" + new string('(', 30) + "1" + new string(')', 30) + "}")));
-        Assert.EndsWith("syntax error", QueryTemplate.MistakeOf(Query("${" + new string('(', 100_000))), StringComparison.Ordinal);
-        Assert.EndsWith("syntax error", QueryTemplate.MistakeOf(Query("${" + new string('-', 100_000))), StringComparison.Ordinal);
-        Assert.EndsWith("syntax error", QueryTemplate.MistakeOf(Query(string.Concat(Enumerable.Repeat("${\"", 100_000)))), StringComparison.Ordinal);
+        Assert.Null(QueryTemplate.FindError(Query("${" + new string('(', 30) + "1" + new string(')', 30) + "}")));
+        Assert.EndsWith("syntax error", QueryTemplate.FindError(Query("${" + new string('(', 100_000))), StringComparison.Ordinal);
+        Assert.EndsWith("syntax error", QueryTemplate.FindError(Query("${" + new string('-', 100_000))), StringComparison.Ordinal);
+        Assert.EndsWith("syntax error", QueryTemplate.FindError(Query(string.Concat(Enumerable.Repeat("${\"", 100_000)))), StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_name_cannot_be_multiplied_without_end()
     {
         string text = string.Concat(Enumerable.Repeat("${name.full}", 2_000));
-        Assert.Null(QueryTemplate.MistakeOf(Query(text)));
+        Assert.Null(QueryTemplate.FindError(Query(text)));
         Exception refusal = Assert.ThrowsAny<Exception>(() => QueryTemplate.Of(Query(text)).Render(new string('t', 1_000)));
         Assert.EndsWith("the texts exceed 1048576 characters", refusal.Message, StringComparison.Ordinal);
     }
@@ -88,8 +88,8 @@ public sealed class InterpolationTests
             string text = string.Concat(Enumerable.Range(0, 1 + random.Next(9)).Select(_ => pieces[random.Next(pieces.Length)] + (random.Next(4) == 0 ? " " : "")));
             text = random.Next(2) == 0 ? text : "${" + text + "}";
             PreparedQueryRecord query = Query(text) with { Template = new PreparedQueryTemplate(PreparedQueryRecord.NamePrefixMatch, string.Empty, RemoveEmptyTags: false) };
-            string? mistake = QueryTemplate.MistakeOf(query);
-            Assert.Equal(mistake, QueryTemplate.MistakeOf(query));
+            string? mistake = QueryTemplate.FindError(query);
+            Assert.Equal(mistake, QueryTemplate.FindError(query));
             if (mistake is null && text.Contains("${", StringComparison.Ordinal))
             {
                 rendered++;

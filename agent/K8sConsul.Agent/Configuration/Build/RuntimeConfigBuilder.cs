@@ -298,7 +298,7 @@ internal sealed partial class RuntimeConfigBuilder
             InitialManagementToken = tokens.Text("initial_management") ?? tokens.Text("master") ?? Text("acl_master_token"),
             TokenTtl = new[] { tokenTtl, policyTtl, roleTtl }.Where(static ttl => ttl > TimeSpan.Zero).DefaultIfEmpty(TimeSpan.FromSeconds(30)).Min(),
             KeepsTokens = acl.Flag("enable_token_persistence") ?? false,
-            TellsListingFromReading = acl.Flag("enable_key_list_policy") ?? _settings.Flag("acl_enable_key_list_policy") ?? false,
+            EnableKeyListPolicy = acl.Flag("enable_key_list_policy") ?? _settings.Flag("acl_enable_key_list_policy") ?? false,
         };
     }
 

@@ -77,7 +77,7 @@ public sealed record AclConfig
     public bool KeepsTokens { get; init; }
 
     /// <summary><c>enable_key_list_policy</c>.</summary>
-    public bool TellsListingFromReading { get; init; }
+    public bool EnableKeyListPolicy { get; init; }
 
     public bool AllowsByDefault => DefaultPolicy is "allow";
 }

@@ -15,7 +15,7 @@ internal static class AclSettings
             IsEnabled = acl.Enabled,
             NodeName = identity.NodeName,
             AllowsByDefault = acl.AllowsByDefault,
-            TellsListingFromReading = acl.TellsListingFromReading,
+            EnableKeyListPolicy = acl.EnableKeyListPolicy,
             InitialManagement = acl.InitialManagementToken,
             PrimaryDatacenter = string.Equals(identity.PrimaryDatacenter, identity.Datacenter, StringComparison.Ordinal) ? string.Empty : identity.PrimaryDatacenter,
             ReplicatesTokens = acl.ReplicatesTokens,

@@ -94,7 +94,7 @@ internal static class ServerSettings
         {
             return Of(Uri.UriSchemeHttps, https) with
             {
-                Authorities = tls.CaFile.Length > 0 ? File.ReadAllText(tls.CaFile) : string.Empty,
+                CaPem = tls.CaFile.Length > 0 ? File.ReadAllText(tls.CaFile) : string.Empty,
                 ServerName = tls.CaFile.Length > 0 ? $"server.{config.Identity.Datacenter}.{config.Tls.Domain}" : string.Empty,
             };
         }

@@ -28,7 +28,7 @@ internal sealed partial class JoinTargets(ILogger logger)
 
     private async Task<IReadOnlyList<string>> DiscoverAsync(string cluster, string entry, CancellationToken cancellationToken)
     {
-        if ((ProviderArguments.Parse(entry, out Dictionary<string, string> arguments) ?? KubernetesQuery.MistakeIn(arguments)) is { } mistake)
+        if ((ProviderArguments.Parse(entry, out Dictionary<string, string> arguments) ?? KubernetesQuery.FindError(arguments)) is { } mistake)
         {
             LogCannotDiscover(cluster, entry, mistake);
             return [];

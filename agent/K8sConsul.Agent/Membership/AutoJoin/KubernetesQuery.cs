@@ -32,7 +32,7 @@ internal sealed record KubernetesQuery
 
     /// <summary>A misspelt selector would select every pod of the namespace, so unknown keys are refused.</summary>
     /// <returns>Null, or what is wrong with the arguments.</returns>
-    public static string? MistakeIn(Dictionary<string, string> arguments)
+    public static string? FindError(Dictionary<string, string> arguments)
     {
         string? unknown = arguments.Keys.FirstOrDefault(key => !s_keys.Contains(key, StringComparer.Ordinal));
         return unknown is null ? null : $"{unknown}: unknown key; those of k8s are {string.Join(", ", s_keys)}";

@@ -63,7 +63,7 @@ internal sealed class ValidateCommand : Command
             return Fail($"Config validation failed: {outcome.Error}");
         }
 
-        if (StartRules.MistakeIn(outcome.Config) is { } mistake)
+        if (StartRules.FindError(outcome.Config) is { } mistake)
         {
             return Fail($"Config validation failed: {mistake}");
         }

@@ -20,7 +20,7 @@ internal readonly record struct KvImportEntry(string Key, ulong Flags, string Va
         try
         {
             ReadOnlySpan<byte> text = FileText.ToUtf8(data);
-            if (FileText.MistakeIn(text) is { Length: > 0 } mistake)
+            if (FileText.FindError(text) is { Length: > 0 } mistake)
             {
                 throw new GoJsonException(mistake);
             }

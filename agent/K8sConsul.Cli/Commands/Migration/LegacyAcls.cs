@@ -35,7 +35,7 @@ internal sealed class LegacyAcls(StateArchive archive, DatacenterSettings settin
         foreach (Fields link in grant.Maps("TemplatedPolicies"))
         {
             string variable = link.Map("TemplateVariables").Text("Name");
-            if (PolicyTemplate.Find(link.Text("TemplateName")) is { } template && template.MistakeIn(variable) is null)
+            if (PolicyTemplate.Find(link.Text("TemplateName")) is { } template && template.FindError(variable) is null)
             {
                 Link(grant, $"Templated policy {template.Name} {variable}".TrimEnd(), template.Render(variable), link["Datacenters"]);
             }

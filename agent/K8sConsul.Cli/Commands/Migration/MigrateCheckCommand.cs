@@ -73,7 +73,7 @@ internal sealed class MigrateCheckCommand : MigrateCommand
 
         var inputs = new ConfigInputs { Paths = paths, Format = _format.Value, HclFragments = _hcl.Values };
         ConfigOutcome outcome = new ConfigLoader(ConfigHost.System()).Load(inputs);
-        string errors = outcome.Config is null ? outcome.Error : StartRules.MistakeIn(outcome.Config) ?? string.Empty;
+        string errors = outcome.Config is null ? outcome.Error : StartRules.FindError(outcome.Config) ?? string.Empty;
         if (errors.Length > 0)
         {
             Findings.Add(Severity.Blocker, "configuration: " + errors.Trim().ReplaceLineEndings("\n    "));

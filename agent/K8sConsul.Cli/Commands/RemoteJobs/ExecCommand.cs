@@ -67,7 +67,7 @@ internal sealed class ExecCommand : ClientCommand
         }
 
         var fired = new UserEvent { Name = RemoteJob.EventName, NodeFilter = _node.Value, ServiceFilter = _service.Value, TagFilter = _tag.Value };
-        if (EventFilterFlags.MistakeIn(fired) is { } mistake)
+        if (EventFilterFlags.FindError(fired) is { } mistake)
         {
             return Fail(mistake);
         }

@@ -12,11 +12,11 @@ internal static class RegistrationRules
     /// <summary>All of it, for a service that the agent reads from its own configuration.</summary>
     public static IEnumerable<string> WarningsOf(ServiceRegistration service)
     {
-        return new[] { MistakeIn(service), DnsWarningOf(service.Name ?? string.Empty) }.OfType<string>();
+        return new[] { FindError(service), DnsWarningOf(service.Name ?? string.Empty) }.OfType<string>();
     }
 
     /// <summary>A port that nobody can connect to; null for none. 0 stands for no port.</summary>
-    public static string? MistakeIn(ServiceRegistration service)
+    public static string? FindError(ServiceRegistration service)
     {
         IEnumerable<int> ports = [service.Port, .. (service.TaggedAddresses ?? []).Values.Select(static address => address.Port)];
         foreach (int port in ports)

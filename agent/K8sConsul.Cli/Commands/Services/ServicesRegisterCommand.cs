@@ -61,7 +61,7 @@ internal sealed class ServicesRegisterCommand : ClientCommand
             return Fail(error);
         }
 
-        if (services.Select(RegistrationRules.MistakeIn).FirstOrDefault(static found => found is not null) is { } mistake)
+        if (services.Select(RegistrationRules.FindError).FirstOrDefault(static found => found is not null) is { } mistake)
         {
             return Fail($"Error: {mistake}");
         }

@@ -141,7 +141,7 @@ internal static class AclNames
     {
         string? error = policy.TemplateName.Length == 0 ? $"Templated policy is missing the template name field on this {on}"
             : PolicyTemplate.Find(policy.TemplateName) is not { } template ? $"No such ACL templated policy with Name {GoText.Quote(policy.TemplateName)}"
-            : template.MistakeIn(policy.Variable);
+            : template.FindError(policy.Variable);
         if (error is not null)
         {
             throw ApiRefusedException.Failed(error);

@@ -76,7 +76,7 @@ public sealed class BindingRuleEndpoints(StateReader reader, ICommandLog log, Ti
         string? wrong = rule.AuthMethod.Length == 0 ? "no AuthMethod is set"
             : rule.BindType.Length == 0 ? "no BindType is set"
             : rule.BindName.Length == 0 ? "no BindName is set"
-            : rule.BindType == BindingRuleRecord.TemplatedPolicyType ? MistakeInTemplate(rule)
+            : rule.BindType == BindingRuleRecord.TemplatedPolicyType ? FindTemplateError(rule)
             : !BindTypes.All.Contains(rule.BindType)
                 ? $"unknown BindType {GoText.Quote(rule.BindType)}"
             : rule.BindVariable.Length > 0 ? "BindVars can only be set when BindType is templated-policy"
@@ -104,10 +104,10 @@ public sealed class BindingRuleEndpoints(StateReader reader, ICommandLog log, Ti
     }
 
     /// <summary>A name with variables in it is known at the login, and so are the characters of the variable.</summary>
-    private static string? MistakeInTemplate(BindingRuleRecord rule) =>
+    private static string? FindTemplateError(BindingRuleRecord rule) =>
         rule.BindName.Contains("${", StringComparison.Ordinal) ? null
         : PolicyTemplate.Find(rule.BindName) is not { } template ? $"no such templated policy {GoText.Quote(rule.BindName)}"
-        : template.MistakeIn(rule.BindVariable.Replace("${", string.Empty, StringComparison.Ordinal));
+        : template.FindError(rule.BindVariable.Replace("${", string.Empty, StringComparison.Ordinal));
 
     private static BindingRuleRecord Decode(ApiRequest request) => AclCall.Decode(request, "BindingRule decoding failed", Read);
 

@@ -46,6 +46,6 @@ internal static class ExpandedTokenJson
             .Concat(grant.ServiceIdentities.Select(static i => new TemplatedPolicy(PolicyTemplate.Service, i.ServiceName, i.Datacenters)))
             .Concat(grant.NodeIdentities.Select(static i => new TemplatedPolicy(PolicyTemplate.Node, i.NodeName, [i.Datacenter])))
         let template = PolicyTemplate.Find(link.TemplateName)
-        where template is not null && template.MistakeIn(link.Variable) is null
+        where template is not null && template.FindError(link.Variable) is null
         select TemplatedPolicyEndpoints.Synthesize(template, link.Variable, link.Datacenters);
 }

@@ -35,7 +35,7 @@ internal static class TemplatedPolicyEndpoints
     {
         PolicyTemplate template = Find(request);
         string variable = request.Body.IsEmpty ? string.Empty : AclCall.Decode(request, "Templated policy decoding failed", AclBody.TemplateVariables);
-        if (template.MistakeIn(variable) is { } error)
+        if (template.FindError(variable) is { } error)
         {
             throw ApiRefusedException.BadRequest("Bad request: " + error);
         }

@@ -101,7 +101,7 @@ public sealed class CertificateAuthority : IDisposable
         // Not the overload that takes the issuer's certificate: it refuses what outlives the authority, which Consul allows.
         X509Certificate2 issued = request.Create(
             _certificate.SubjectName, _signer, now, now.AddDays(wish.Days), RandomNumberGenerator.GetBytes(SerialBytes));
-        error = MistakeIn(issued, now);
+        error = FindError(issued, now);
         if (error.Length == 0)
         {
             return issued;
@@ -117,7 +117,7 @@ public sealed class CertificateAuthority : IDisposable
         _certificate.Dispose();
     }
 
-    private string MistakeIn(X509Certificate2 issued, DateTimeOffset now)
+    private string FindError(X509Certificate2 issued, DateTimeOffset now)
     {
         using var chain = new X509Chain();
         chain.ChainPolicy.VerificationTime = now.UtcDateTime;

@@ -37,7 +37,7 @@ public static class CertificateFiles
         intermediates = [];
         error = IsEncrypted(key)
             ? "tls: the private key is encrypted; store it without a passphrase"
-            : MistakeIn(Labels(certificates), Labels(key)) ?? string.Empty;
+            : FindError(Labels(certificates), Labels(key)) ?? string.Empty;
         return error.Length > 0 ? null : Join(certificates, key, intermediates, out error);
     }
 
@@ -105,7 +105,7 @@ public static class CertificateFiles
         _ => algorithm.FriendlyName ?? algorithm.Value,
     };
 
-    private static string? MistakeIn(List<string> certificate, List<string> key)
+    private static string? FindError(List<string> certificate, List<string> key)
     {
         if (certificate.Count == 0)
         {

@@ -61,7 +61,7 @@ internal static class UnitLoader
         }
 
         ReadOnlySpan<byte> text = FileText.ToUtf8(bytes);
-        if (FileText.MistakeIn(text) is { Length: > 0 } mistake)
+        if (FileText.FindError(text) is { Length: > 0 } mistake)
         {
             warnings.Add($"{path}: {mistake}");
         }

@@ -32,8 +32,8 @@ public sealed class KubernetesQueryTests
     public void A_misspelt_selector_does_not_select_everything()
     {
         var arguments = new Dictionary<string, string>(StringComparer.Ordinal) { ["provider"] = "k8s", ["label-selector"] = "a=b" };
-        Assert.StartsWith("label-selector: unknown key; those of k8s are provider, namespace, label_selector", KubernetesQuery.MistakeIn(arguments));
+        Assert.StartsWith("label-selector: unknown key; those of k8s are provider, namespace, label_selector", KubernetesQuery.FindError(arguments));
         Assert.True(arguments.Remove("label-selector"));
-        Assert.Null(KubernetesQuery.MistakeIn(arguments));
+        Assert.Null(KubernetesQuery.FindError(arguments));
     }
 }
