@@ -11,7 +11,7 @@ internal static class RegisterBody
 {
     /// <param name="datacenter">The datacenter of this server.</param>
     /// <returns>The command, and the datacenter that the body names, which may be empty.</returns>
-    /// <exception cref="GoJsonException">In the words of Go's decoder.</exception>
+    /// <exception cref="GoJsonException">The body is invalid. The message matches that of Go's decoder.</exception>
     public static (RegisterCommand Command, string Datacenter) Decode(ReadOnlySpan<byte> body, string datacenter)
     {
         RegisterRequest request = ApiFields.ReadRegisterRequest(JsonDecode.Object(body, "structs.RegisterRequest"), JsonPlace.Root);
@@ -24,11 +24,14 @@ internal static class RegisterBody
         return (command, request.Datacenter);
     }
 
-    /// <summary>The answer to a body that is none. Of the fields that are not known, one belongs to Consul Enterprise.</summary>
+    /// <summary>
+    /// The refusal for a body that cannot be decoded. If the unknown field is <c>Namespace</c>, the message adds that it belongs to Consul
+    /// Enterprise.
+    /// </summary>
     public static ApiRefusedException Refused(GoJsonException error) => ApiRefusedException.DecodeFailed(
         error, hint: error.UnknownField == "Namespace" ? " - Namespaces are a Consul Enterprise feature" : string.Empty);
 
-    /// <exception cref="ApiRefusedException">500 in Consul's words.</exception>
+    /// <exception cref="ApiRefusedException">500, with Consul's error text.</exception>
     public static void Validate(RegisterCommand command)
     {
         string? refused = CatalogRules.Node(command.Node, mayLackAddress: command.SkipNodeUpdate)
@@ -41,7 +44,7 @@ internal static class RegisterBody
     }
 
     /// <returns>The command, and the datacenter that the body names, which may be empty.</returns>
-    /// <exception cref="GoJsonException">In the words of Go's decoder.</exception>
+    /// <exception cref="GoJsonException">The body is invalid. The message matches that of Go's decoder.</exception>
     public static (DeregisterCommand Command, string Datacenter) DecodeDeregister(ReadOnlySpan<byte> body)
     {
         var command = new DeregisterCommand(string.Empty, string.Empty, string.Empty);

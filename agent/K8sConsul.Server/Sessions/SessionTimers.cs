@@ -11,24 +11,27 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.Server.Sessions;
 
 /// <summary>
-/// Ends sessions whose time to live has passed. Only the leader runs the clock; a new leader gives every session its full
-/// time again. One task and a queue by deadline, however many sessions there are.
+/// Destroys sessions whose TTL has expired. Only the leader runs the timers, and a new leader gives every session its full TTL again. One
+/// task and one queue, ordered by deadline, serve all sessions.
 /// </summary>
 public sealed partial class SessionTimers(StateStore store, ICommandLog log, TimeProvider time, ILogger<SessionTimers> logger, LeaderMetrics metrics)
     : ISessionTimers
 {
-    /// <summary>A session lives at least its TTL and at most twice as long, so that a late renewal over a slow network still counts.</summary>
+    /// <summary>A session expires only after twice its TTL, so that a late renewal over a slow network still counts.</summary>
     private const int TtlMultiplier = 2;
 
-    /// <summary>Sessions that end together share the log's flushes; one after the other the last would be seconds late.</summary>
+    /// <summary>
+    /// Sessions that expire together are destroyed concurrently, so that they share log flushes. If they were destroyed one by one, the
+    /// last would be seconds late.
+    /// </summary>
     private const int DestroysAtOnce = 256;
 
-    /// <summary>Entries of ended sessions that the queue may hold before they are looked for.</summary>
+    /// <summary>How many entries of ended sessions the queue may hold before it is pruned.</summary>
     private const int EndedMax = 1024;
 
     private static readonly ExponentialBackoff DestroyBackoff = new(TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(320));
 
-    /// <summary>Beyond this nothing is waited for at once: timers have a limit, and a restored archive may hold any TTL.</summary>
+    /// <summary>The longest single wait. Timers have an upper limit, and a restored snapshot may hold any TTL.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromDays(1);
 
     private static readonly TimeSpan TtlMax = TimeSpan.FromDays(3650);
@@ -44,7 +47,7 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
     private bool _leading;
     private volatile Task? _waitsFor;
 
-    /// <summary>The timer is armed with all that is known: whoever moves a clock by hand waits for this.</summary>
+    /// <summary>Whether the timer is set and reflects every change so far. Tests wait for this before they advance a fake clock.</summary>
     internal bool IsSettled
     {
         get
@@ -56,7 +59,7 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
         }
     }
 
-    /// <summary>Sessions that have a timer.</summary>
+    /// <summary>The number of sessions that have a timer.</summary>
     public int Active
     {
         get
@@ -87,14 +90,14 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
         }
     }
 
-    /// <summary>Runs the clocks of all sessions until leadership ends.</summary>
+    /// <summary>Runs the timers of all sessions until leadership ends.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         try
         {
             while (true)
             {
-                // A restore brings sessions that nobody has created here: then all begin anew.
+                // A restore brings sessions that were not created on this server, so all timers restart after one.
                 using var restore = new WatchSet();
                 store.Current.WatchRestore(restore);
                 Begin();
@@ -127,7 +130,7 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
             }
             catch (TimeoutException)
             {
-                // The first deadline has come.
+                // The earliest deadline has been reached.
             }
         }
     }
@@ -152,7 +155,7 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
         }
     }
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>Sets the deadline of a session. The caller must hold the lock.</summary>
     private void Arm(string id, TimeSpan after)
     {
         long deadline = time.GetTimestamp() + (long)(after.TotalSeconds * time.TimestampFrequency);
@@ -160,7 +163,7 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
         _deadlines[id] = deadline;
         if (isNew)
         {
-            // A renewed session keeps its place in the queue: the runner finds the later deadline when it gets there.
+            // Only new sessions are queued. A renewed one is requeued with its later deadline when it reaches the front of the queue.
             ForgetEnded();
             _queue.Enqueue(id, deadline);
             _changed.Set();
@@ -168,8 +171,8 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
     }
 
     /// <summary>
-    /// Sessions that were destroyed or invalidated leave their timer behind, which for long TTLs could be many: when there may be as
-    /// many of them as living ones, they are looked for.
+    /// Removes the timers that destroyed or invalidated sessions have left behind; with long TTLs there could be many. The queue is scanned
+    /// only when it may hold as many of those as timers of live sessions.
     /// </summary>
     private void ForgetEnded()
     {
@@ -195,7 +198,7 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
         _pruneAt = EndedMax + (2 * living.Length);
     }
 
-    /// <returns>The sessions whose time is up; they have no timer any more.</returns>
+    /// <returns>The sessions that have expired. Their timers have been removed.</returns>
     private List<string> Next(out TimeSpan wait, out Task changed)
     {
         var expired = new List<string>();
@@ -248,7 +251,8 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
         }
         catch (ConsensusException failure)
         {
-            // If leadership has ended the next leader counts anew. But it may also stay, as after a transfer that failed.
+            // If leadership has ended, the next leader restarts the TTL. But this server may remain the leader, for example after a failed
+            // transfer, so it retries.
             LogDestroyFailed(id, failure.Message);
             lock (_gate)
             {

@@ -16,7 +16,7 @@ internal static class AclJson
         json.EndObject();
     }
 
-    /// <summary>Lists say that a token has legacy rules, and leave them out.</summary>
+    /// <summary>Writes a token for a list response, which omits legacy rules and only marks the tokens that have them.</summary>
     public static void WriteTokenListEntry(GoJsonWriter json, TokenRecord token, string secret)
     {
         json.BeginObject();
@@ -30,7 +30,7 @@ internal static class AclJson
         json.EndObject();
     }
 
-    /// <summary>As clients from before Consul 1.4 know tokens: the secret is the ID.</summary>
+    /// <summary>Writes a token in the format from before Consul 1.4, in which the ID is the secret.</summary>
     public static void WriteLegacyToken(GoJsonWriter json, TokenRecord token)
     {
         json.BeginObject();
@@ -84,7 +84,7 @@ internal static class AclJson
         WriteIndexes(json, token);
     }
 
-    /// <param name="withRules">Lists leave them out.</param>
+    /// <param name="withRules">False for list responses, which omit the rules.</param>
     public static void WritePolicy(GoJsonWriter json, PolicyRecord policy, bool withRules)
     {
         json.BeginObject();
@@ -100,7 +100,7 @@ internal static class AclJson
             json.String(policy.Rules);
         }
 
-        // Where all is told an empty list is left out, in lists it is null.
+        // A full policy omits an empty list of datacenters; a list entry writes it as null.
         if (policy.Datacenters.Count > 0 || !withRules)
         {
             json.Name("Datacenters"u8);
@@ -145,7 +145,7 @@ internal static class AclJson
         json.Number(record.ModifyIndex);
     }
 
-    /// <summary>Nothing where there is no variable.</summary>
+    /// <summary>Writes nothing if the variable is empty.</summary>
     public static void WriteTemplateVariables(GoJsonWriter json, ReadOnlySpan<byte> name, string variable)
     {
         if (variable.Length == 0)

@@ -13,25 +13,32 @@ using K8sConsul.State.Acl;
 
 namespace K8sConsul.Server.Acl.Endpoints;
 
-/// <summary>Access control as a whole: its beginning, and questions about what a token may do.</summary>
+/// <summary>The endpoints of the ACL system as a whole: bootstrap, replication status, rule translation and permission checks.</summary>
 /// <param name="reader">The state.</param>
-/// <param name="log">Takes the first token.</param>
-/// <param name="authorizers">Who may do what.</param>
-/// <param name="dataDirectory">Where an operator leaves word that the cluster is to be bootstrapped again; null with <c>-dev</c>.</param>
+/// <param name="log">Commits the bootstrap token.</param>
+/// <param name="authorizers">Resolves tokens to their permissions.</param>
+/// <param name="dataDirectory">
+/// The directory in which an operator puts the reset file to allow another bootstrap; null with <c>-dev</c>.
+/// </param>
 /// <param name="time">The clock.</param>
-/// <param name="datacenter">The own one.</param>
-/// <param name="replication">How far the copy of another datacenter's records has come.</param>
+/// <param name="datacenter">This server's datacenter.</param>
+/// <param name="replication">The progress of ACL replication from the primary datacenter.</param>
 public sealed class AclSystemEndpoints(
     StateReader reader, ICommandLog log, TokenAuthorizers authorizers, string? dataDirectory, TimeProvider time, string datacenter, ReplicationStatus replication)
 {
-    /// <summary>A client asks what the token of the call grants, to decide about its own services. The HTTP port does not serve it.</summary>
+    /// <summary>
+    /// A client agent asks here what the request's token grants, so that it can authorize requests about its local services. The HTTP port
+    /// does not serve this path.
+    /// </summary>
     public const string GrantsPath = "/v1/internal/acl/grants";
 
     private const string ResetFile = "acl-bootstrap-reset";
 
     private const int QuestionsMax = 64;
 
-    /// <summary>PUT: the first token, for which nobody needs one. Its secret may be given, as automation does.</summary>
+    /// <summary>
+    /// PUT: creates the first token. The request needs no token, and may supply the secret, which is useful for automation.
+    /// </summary>
     internal async ValueTask<ApiResponse> BootstrapAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         string secret = SecretOf(request);
@@ -48,7 +55,7 @@ public sealed class AclSystemEndpoints(
         ApplyOutcome outcome = await log.ApplyAsync(new AclBootstrapCommand(token, bootstrapped > 0 ? resetIndex : 0)).ConfigureAwait(false);
         if (outcome.Result.Refused is not null)
         {
-            // Somebody was faster.
+            // A concurrent request has bootstrapped first.
             throw NoLonger(reader.Current.AclBootstrapIndex);
         }
 
@@ -69,10 +76,10 @@ public sealed class AclSystemEndpoints(
         });
     }
 
-    /// <summary>GET: how far the copy of the primary datacenter's records has come. The primary itself copies from nobody.</summary>
+    /// <summary>GET: the progress of ACL replication from the primary datacenter. The primary itself replicates nothing.</summary>
     internal ValueTask<ApiResponse> ReplicationAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        // There is nothing to wait for, but what cannot be read is refused as for other reads.
+        // This endpoint never blocks, but it refuses invalid read parameters as other reads do.
         _ = ReadOptions.Parse(request);
         return new ValueTask<ApiResponse>(ApiResponse.Json(request, json => Write(json, replication.Now)));
     }
@@ -101,13 +108,15 @@ public sealed class AclSystemEndpoints(
         json.EndObject();
     }
 
-    /// <summary>POST: rules as they were written before Consul 1.4, in today's words.</summary>
+    /// <summary>POST: translates rules from the syntax before Consul 1.4 to the current syntax.</summary>
     internal ValueTask<ApiResponse> TranslateAsync(ApiRequest request, CancellationToken cancellationToken) =>
         LegacyRules.TryTranslate(Encoding.UTF8.GetString(request.Body.Span), out string rules, out string error)
             ? new(ApiResponse.Bytes(200, "text/plain; charset=utf-8", Encoding.UTF8.GetBytes(rules)))
             : throw ApiRefusedException.BadRequest("Bad request: " + error);
 
-    /// <summary>POST: a list of questions whether the caller's token grants something; programs with buttons ask before they show them.</summary>
+    /// <summary>
+    /// POST: checks a list of permissions against the caller's token. User interfaces use this to decide which actions to offer.
+    /// </summary>
     internal ValueTask<ApiResponse> AuthorizeAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         List<(string Resource, string Access, string Segment)> questions;
@@ -174,7 +183,7 @@ public sealed class AclSystemEndpoints(
         throw AclDenial.UnknownToken;
     }
 
-    /// <summary>Whole seconds, as Consul tells them; the year 1 stands for never.</summary>
+    /// <summary>Formats a time in whole seconds, as Consul does. The year 1 means never.</summary>
     private static string TextOf(DateTimeOffset? moment) =>
         moment is { } known ? known.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture) : "0001-01-01T00:00:00Z";
 
@@ -208,7 +217,7 @@ public sealed class AclSystemEndpoints(
         }
     }
 
-    /// <returns>Zero where nobody has left word, or no number.</returns>
+    /// <returns>The index in the reset file; zero if the file is missing or does not hold a number.</returns>
     private static async ValueTask<ulong> ReadResetAsync(string? file, CancellationToken cancellationToken) =>
         file is not null && File.Exists(file)
         && ulong.TryParse((await File.ReadAllTextAsync(file, cancellationToken).ConfigureAwait(false)).Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out ulong index)

@@ -103,7 +103,10 @@ public sealed class BindingRuleEndpoints(StateReader reader, ICommandLog log, Ti
         string? Known(string name) => method.Variables.Contains(name, StringComparer.Ordinal) ? "x" : null;
     }
 
-    /// <summary>A name with variables in it is known at the login, and so are the characters of the variable.</summary>
+    /// <summary>
+    /// Validates a rule that binds a templated policy. A template name that contains placeholders cannot be checked until login, and
+    /// neither can the values of placeholders in the template's variable.
+    /// </summary>
     private static string? FindTemplateError(BindingRuleRecord rule) =>
         rule.BindName.Contains("${", StringComparison.Ordinal) ? null
         : PolicyTemplate.Find(rule.BindName) is not { } template ? $"no such templated policy {GoText.Quote(rule.BindName)}"

@@ -109,7 +109,10 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
         }).ConfigureAwait(false);
     }
 
-    /// <summary>Replaces all that may change, the rules of before Consul 1.4 with nothing; <c>PUT …/clone</c> makes another token with the same rights.</summary>
+    /// <summary>
+    /// Replaces all mutable fields of a token, and clears its legacy rules (from before Consul 1.4). <c>PUT …/clone</c> instead creates
+    /// another token with the same permissions.
+    /// </summary>
     internal async ValueTask<ApiResponse> UpdateAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         if (request.Argument.EndsWith(CloneSuffix, StringComparison.Ordinal))
@@ -222,7 +225,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
         return ApiResponse.Json(request, json => AclJson.WriteToken(json, stored, stored.SecretId));
     }
 
-    /// <summary>With links as they are now; null when it has expired.</summary>
+    /// <summary>Returns the token with up-to-date links; null if it is missing or has expired.</summary>
     private TokenRecord? Good(StateSnapshot state, TokenRecord? token) =>
         token is null || token.IsExpiredAt(time.GetUtcNow()) ? null : AclNames.Present(state, token);
 
@@ -267,7 +270,10 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
         }
     }
 
-    /// <summary>A secret that is another token's accessor would be shown to all who may list tokens.</summary>
+    /// <summary>
+    /// Refuses an ID that is in use as an accessor or as a secret. A secret that equals another token's accessor would be visible to anyone
+    /// who may list tokens.
+    /// </summary>
     private static void RequireUnused(StateSnapshot state, string id, string field)
     {
         if (id.Length > 0 && (state.AclToken(id).Token ?? state.AclTokenBySecret(id)) is not null)
@@ -276,10 +282,12 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
         }
     }
 
-    /// <summary>Clients send a time back with fewer digits than it has.</summary>
+    /// <summary>Compares with a tolerance of one second, because clients send a time back with less precision.</summary>
     private static bool IsSameSecond(DateTimeOffset left, DateTimeOffset? right) => right is { } other && (left - other).Duration() < TimeSpan.FromSeconds(1);
 
-    /// <exception cref="ApiRefusedException">400: it cannot be read; 500: it has rules of its own, which only the calls of before Consul 1.4 give a token.</exception>
+    /// <exception cref="ApiRefusedException">
+    /// 400: the body cannot be decoded; 500: the token has its own rules, which only the API from before Consul 1.4 can set.
+    /// </exception>
     private static TokenInput Decode(ApiRequest request)
     {
         TokenInput input = AclCall.Decode(request, "Token decoding failed", AclBody.Token);
