@@ -47,7 +47,7 @@ public sealed class AclSystemEndpoints(
         ulong resetIndex = await ReadResetAsync(resetFile, cancellationToken).ConfigureAwait(false);
         if (bootstrapped > 0 && resetIndex != bootstrapped)
         {
-            throw NoLonger(bootstrapped);
+            throw BootstrapRefusal(bootstrapped);
         }
 
         TokenRecord token = AclReconciler.Management(
@@ -56,7 +56,7 @@ public sealed class AclSystemEndpoints(
         if (outcome.Result.Refused is not null)
         {
             // A concurrent request has bootstrapped first.
-            throw NoLonger(reader.Current.AclBootstrapIndex);
+            throw BootstrapRefusal(reader.Current.AclBootstrapIndex);
         }
 
         if (bootstrapped > 0 && resetFile is not null)
@@ -187,7 +187,7 @@ public sealed class AclSystemEndpoints(
     private static string TextOf(DateTimeOffset? moment) =>
         moment is { } known ? known.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture) : "0001-01-01T00:00:00Z";
 
-    private static ApiRefusedException NoLonger(ulong index) =>
+    private static ApiRefusedException BootstrapRefusal(ulong index) =>
         AclDenial.Deny(string.Create(CultureInfo.InvariantCulture, $"ACL bootstrap no longer allowed (reset index: {index})"));
 
     private static string SecretOf(ApiRequest request)

@@ -59,7 +59,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
             (state, watches) =>
             {
                 (ulong index, TokenRecord? token) = state.Whole.AclToken(id, watches);
-                return (index, (State: state.Whole, Token: Good(state.Whole, token)));
+                return (index, (State: state.Whole, Token: Unexpired(state.Whole, token)));
             },
             static found => found.Token is null,
             found => found.Token is not { } token ? AclDenial.NoSuchRecord() : ApiResponse.Json(request, expands
@@ -73,7 +73,9 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
         request,
         (state, watches) =>
         {
-            TokenRecord? token = request.Token.Length == 0 ? null : Good(state.Whole, authorizers.FindToken(state.Whole, request.Token));
+            TokenRecord? token = request.Token.Length == 0
+                ? null
+                : Unexpired(state.Whole, authorizers.FindToken(state.Whole, request.Token));
             return (state.Whole.AclTokens(watches).Index, token);
         },
         token => token is null ? AclDenial.NoSuchRecord() : ApiResponse.Json(request, json => AclJson.WriteToken(json, token, token.SecretId)),
@@ -105,7 +107,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
             AccessorId = token.AccessorId.Length > 0 ? token.AccessorId : Uuid.Create(),
             SecretId = token.SecretId.Length > 0 ? token.SecretId : Uuid.Create(),
             CreateTime = now,
-            ExpirationTime = End(token.ExpirationTime, lifetime, now),
+            ExpirationTime = ExpirationTimeOf(token.ExpirationTime, lifetime, now),
         }).ConfigureAwait(false);
     }
 
@@ -132,15 +134,16 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
             return forward;
         }
 
-        TokenRecord present = Good(reader.Current, reader.Current.AclToken(id).Token) ?? throw ApiRefusedException.Failed($"Cannot find token {GoText.Quote(id)}");
-        string? wrong =
+        TokenRecord present = Unexpired(reader.Current, reader.Current.AclToken(id).Token)
+            ?? throw ApiRefusedException.Failed($"Cannot find token {GoText.Quote(id)}");
+        string? error =
             token.SecretId.Length > 0 && !string.Equals(token.SecretId, present.SecretId, StringComparison.Ordinal) ? "Changing a tokens SecretID is not permitted"
             : token.Local != present.Local ? $"cannot toggle local mode of {id}"
             : token.AuthMethod.Length > 0 && !string.Equals(token.AuthMethod, present.AuthMethod, StringComparison.Ordinal) ? $"Cannot change AuthMethod of {id}"
             : lifetime != TimeSpan.Zero || (token.ExpirationTime is { } end && !IsSameSecond(end, present.ExpirationTime)) ? "Cannot change expiration time of " + id
             : null;
-        return wrong is not null
-            ? throw ApiRefusedException.Failed(wrong)
+        return error is not null
+            ? throw ApiRefusedException.Failed(error)
             : await StoreAsync(request, token with
             {
                 AccessorId = present.AccessorId,
@@ -176,14 +179,14 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
             return forward;
         }
 
-        TokenRecord original = Good(reader.Current, reader.Current.AclToken(id).Token) ?? throw AclDenial.UnknownToken;
-        string? wrong =
+        TokenRecord original = Unexpired(reader.Current, reader.Current.AclToken(id).Token) ?? throw AclDenial.UnknownToken;
+        string? error =
             original.AuthMethod.Length > 0 ? "Cannot clone a token created from an auth method"
             : original.LegacyRules.Length > 0 ? "Cannot clone a legacy ACL with this endpoint"
             : null;
-        if (wrong is not null)
+        if (error is not null)
         {
-            throw ApiRefusedException.Failed(wrong);
+            throw ApiRefusedException.Failed(error);
         }
 
         TokenRecord wanted = Decode(request).Token;
@@ -226,7 +229,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
     }
 
     /// <summary>Returns the token with up-to-date links; null if it is missing or has expired.</summary>
-    private TokenRecord? Good(StateSnapshot state, TokenRecord? token) =>
+    private TokenRecord? Unexpired(StateSnapshot state, TokenRecord? token) =>
         token is null || token.IsExpiredAt(time.GetUtcNow()) ? null : AclNames.Present(state, token);
 
     /// <summary>Only callers that could create any token see secrets.</summary>
@@ -238,7 +241,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
         .Concat(from policy in token.TemplatedPolicies where policy.TemplateName == PolicyTemplate.Service select policy.Variable)
         .Contains(service, StringComparer.OrdinalIgnoreCase);
 
-    private static DateTimeOffset? End(DateTimeOffset? end, TimeSpan lifetime, DateTimeOffset now)
+    private static DateTimeOffset? ExpirationTimeOf(DateTimeOffset? end, TimeSpan lifetime, DateTimeOffset now)
     {
         if (lifetime < TimeSpan.Zero)
         {
