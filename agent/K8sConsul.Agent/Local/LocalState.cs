@@ -9,10 +9,7 @@ namespace K8sConsul.Agent.Local;
 /// Default 5 min. Lower shows fresher output, higher spares the servers.
 /// </param>
 /// <param name="DiscardCheckOutput">Keep no output at all.</param>
-public sealed record LocalStateOptions(string NodeName, TimeSpan CheckUpdateInterval, bool DiscardCheckOutput = false)
-{
-    public static readonly TimeSpan DefaultCheckUpdateInterval = TimeSpan.FromMinutes(5);
-}
+public sealed record LocalStateOptions(string NodeName, TimeSpan CheckUpdateInterval, bool DiscardCheckOutput = false);
 
 /// <summary>
 /// The services and checks of this agent, which the catalog is corrected towards. Writers take a lock for the moment of

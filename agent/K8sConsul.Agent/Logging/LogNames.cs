@@ -11,7 +11,6 @@ public static class LogNames
     public const string Autopilot = "agent.server.autopilot";
     public const string Client = "agent.client";
     public const string Dns = "agent.dns";
-    public const string Fsm = "agent.fsm";
     public const string Http = "agent.http";
     public const string Leader = "agent.leader";
     public const string Raft = "agent.server.raft";
