@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using K8sConsul.Acl;
 using K8sConsul.Api;
-using K8sConsul.Api.Filtering;
 using K8sConsul.Server.Catalog;
 using K8sConsul.Server.Reading;
 using K8sConsul.Server.Tests.Support;

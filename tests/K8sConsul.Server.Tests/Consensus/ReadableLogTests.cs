@@ -4,7 +4,6 @@ using K8sConsul.Mesh;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Acl;
-using K8sConsul.State.Commands;
 
 namespace K8sConsul.Server.Tests.Consensus;
 
