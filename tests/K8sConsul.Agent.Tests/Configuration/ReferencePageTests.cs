@@ -27,7 +27,7 @@ public sealed class ReferencePageTests
 
     private static string Generate(string present)
     {
-        Assert.True(ConfigDefaults.Common.TryRead([], out Settings defaults, out string error), error);
+        Assert.True(ConfigDefaults.Common.TryRead(new ConfigWarnings(), out Settings defaults, out string error), error);
         Dictionary<string, string> descriptions = Descriptions(present);
         Dictionary<string, string> effects = File.ReadLines(Testdata.PathOf("keys.txt"))
             .Select(line => line.Split(": ", 2)).ToDictionary(parts => parts[0], parts => parts[1].Split(',')[0]);

@@ -26,7 +26,7 @@ public sealed class BackupMetricsTests
                 Status = new() { LastSuccess = successHour is { } hour ? created.AddHours(hour) : null },
             },
         ];
-        CollectorRegistry registry = Metrics.NewCustomRegistry();
+        CollectorRegistry registry = Prometheus.Metrics.NewCustomRegistry();
         BackupMetrics.Register(registry, () => backups, new FakeTimeProvider(new DateTimeOffset(created.AddHours(5))));
 
         const string Labels = """{backup_namespace="n",backup="b",consul_cluster="c"}""";

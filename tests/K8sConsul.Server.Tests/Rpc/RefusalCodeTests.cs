@@ -4,12 +4,12 @@ using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Mesh;
 using K8sConsul.Server.Catalog;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.Tests.Support;
-using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Tests.Rpc;
@@ -93,7 +93,8 @@ public sealed class RefusalCodeTests
             case RefusalCode.UnknownField:
                 throw RegisterBody.Refused(Assert.Throws<GoJsonException>(() => RegisterBody.Decode("""{"Future":1}"""u8, "dc2")));
             case RefusalCode.UpgradeRequired:
-                await new ReadableLog(log, log.Store, (_, _) => new("s1 is older")).RequireReadersAsync(CommandType.MeshRecords, default);
+                var gate = new ReadableLog(log, log.Store, (_, _) => new("s1 is older"));
+                await gate.RequireReadersAsync(FormatVersion.ServiceMesh, default);
                 break;
             default:
                 Assert.Fail($"add the refusal that has the code {code}");
