@@ -60,6 +60,6 @@ public static class ServerModules
         modules.Add((server, cluster) => new ConfigEntryModule(server, modules.Get<CaModule>().Endpoints.EnsureInitializedAsync));
         modules.Add((server, cluster) => new MeshCatalogModule(server));
         modules.Add((server, cluster) => new SummaryModule(server));
-        modules.Add((server, cluster) => new SubscriptionModule(server, cluster));
+        modules.Add((server, cluster) => new SubscriptionModule(server, cluster, modules.Get<MeshCatalogModule>().ProxyInputs));
     }
 }

@@ -3,7 +3,6 @@ using K8sConsul.Agent.Views;
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.MeshCatalog;
-using K8sConsul.Server.Subscriptions;
 
 namespace K8sConsul.Agent.Proxies;
 
@@ -18,7 +17,7 @@ internal sealed class ProxyInputSource(ViewStore? views, IClusterApi cluster)
     /// <exception cref="ApiRefusedException">There is no view, and no server provides the inputs.</exception>
     public async Task<ProxyInputs> ReadAsync(ApiRequest request, ProxyQuery query, ProxyInputs? known, CancellationToken cancellationToken)
     {
-        if (views?.Open(Topics.ProxyInputs, query.ToParameters().Encode(), request.Token) is { } view)
+        if (views?.Open(MeshTopics.ProxyInputs, query.ToParameters().Encode(), request.Token) is { } view)
         {
             await views.WaitForSnapshotAsync(view, cancellationToken).ConfigureAwait(false);
             for (Task changed = view.Changed.Next; views.Read(view, out _) is { } snapshot; changed = view.Changed.Next)

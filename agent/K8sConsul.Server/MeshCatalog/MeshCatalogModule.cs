@@ -11,7 +11,7 @@ namespace K8sConsul.Server.MeshCatalog;
 /// <summary>The routes that the service mesh adds to the catalog.</summary>
 internal sealed class MeshCatalogModule(ServerContext server) : IServerModule<MeshCatalogModule>
 {
-    private readonly ProxyInputTopic _inputs = new(server.Options.Mesh, server.Loggers.CreateLogger<ProxyInputTopic>());
+    public ProxyInputTopic ProxyInputs { get; } = new(server.Options.Mesh, server.Loggers.CreateLogger<ProxyInputTopic>());
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<MeshCatalogModule> bind)
     {
@@ -41,7 +41,7 @@ internal sealed class MeshCatalogModule(ServerContext server) : IServerModule<Me
 
     private ValueTask<ApiResponse> ProxyInputsAsync(ApiRequest request, CancellationToken cancellationToken) => server.Reader.ReadAsync(
         request,
-        (state, watches) => _inputs.Read(state.Whole, ProxyQuery.Parse(request.Query), watches),
+        (state, watches) => ProxyInputs.Read(state.Whole, ProxyQuery.Parse(request.Query), watches),
         inputs => ApiResponse.Json(request, json =>
             RecordJson.WriteList(json, [.. inputs.Where(input => input.IsVisibleTo(request.Authorizer))], ProxyInput.Write)),
         tellConsistency: false,

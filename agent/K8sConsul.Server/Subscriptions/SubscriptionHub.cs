@@ -1,24 +1,16 @@
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
-using K8sConsul.Server.Settings;
 using K8sConsul.State;
 using K8sConsul.Timing;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Server.Subscriptions;
 
 /// <summary>What the sessions of one server share. A feed exists while it has a subscriber. Thread-safe.</summary>
-public sealed class SubscriptionHub(StateStore store, TokenAuthorizers authorizers, Func<ReadFreshness> freshness, TimeProvider time)
+public sealed class SubscriptionHub(
+    StateStore store, IReadOnlyList<Topic> topics, TokenAuthorizers authorizers, Func<ReadFreshness> freshness, TimeProvider time)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<(Topic Topic, string Subject), Feed> _feeds = [];
-    private Topic[]? _topics;
-
-    /// <summary>Published to agents with the configuration of their proxies.</summary>
-    public MeshOptions Mesh { get; init; } = new();
-
-    public ILogger Logger { get; init; } = NullLogger.Instance;
 
     public int FeedCount
     {
@@ -38,8 +30,7 @@ public sealed class SubscriptionHub(StateStore store, TokenAuthorizers authorize
     /// <summary>Opens a session that sends nothing older than the present state.</summary>
     public SubscriptionSession OpenSession() => new(this, store, authorizers, freshness, time);
 
-    internal Topic? FindTopic(string name) =>
-        Array.Find(LazyInitializer.EnsureInitialized(ref _topics, () => Topics.Published(Mesh, Logger)), topic => topic.Name == name);
+    internal Topic? FindTopic(string name) => topics.FirstOrDefault(topic => topic.Name == name);
 
     internal FeedCursor Subscribe(Topic topic, string subject, ChangeSignal signal)
     {

@@ -1,19 +1,16 @@
 using K8sConsul.Api;
 using K8sConsul.Server.Modules;
-using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Subscriptions;
 
 /// <summary>The subscriptions that feed the views of client agents. They use a gRPC service of their own, and no routes.</summary>
 internal sealed class SubscriptionModule : IServerModule<SubscriptionModule>
 {
-    public SubscriptionModule(ServerContext server, ClusterParts cluster)
+    /// <param name="topics">The topics of other features, which are published beside those of the catalog.</param>
+    public SubscriptionModule(ServerContext server, ClusterParts cluster, params Topic[] topics)
     {
-        var hub = new SubscriptionHub(server.Store, cluster.Authorizers, () => cluster.Raft.Freshness, server.Time)
-        {
-            Mesh = server.Options.Mesh,
-            Logger = server.Loggers.CreateLogger<SubscriptionHub>(),
-        };
+        var hub = new SubscriptionHub(
+            server.Store, [.. Topics.All, .. topics], cluster.Authorizers, () => cluster.Raft.Freshness, server.Time);
         Service = server.Options.EnableStreaming ? new SubscriptionService(hub, cluster.Api.TryBecomeFreshAsync, server.Time) : null;
     }
 

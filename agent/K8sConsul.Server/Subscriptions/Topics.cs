@@ -2,18 +2,14 @@ using System.Net;
 using System.Text;
 using K8sConsul.Acl;
 using K8sConsul.MessagePack;
-using K8sConsul.Server.MeshCatalog;
-using K8sConsul.Server.Settings;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 using K8sConsul.State.Watching;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Server.Subscriptions;
 
-/// <summary>The topics that servers publish. Catalog records are encoded as in the log and in snapshots.</summary>
+/// <summary>The topics of the catalog. Their records are encoded as in the log and in snapshots.</summary>
 public static class Topics
 {
     /// <summary>The instances of a service, as in <c>/v1/health/service</c>.</summary>
@@ -28,11 +24,7 @@ public static class Topics
     /// <summary>The virtual IP of a service, if it has one.</summary>
     public static Topic<VirtualIpRecord> VirtualIp { get; } = new VirtualIpTopic();
 
-    /// <summary>Intentions and config entries for one proxy. This instance only decodes: a server has one with its own options.</summary>
-    public static Topic<ProxyInput> ProxyInputs { get; } = new ProxyInputTopic(new MeshOptions(), NullLogger.Instance);
-
-    internal static Topic[] Published(MeshOptions mesh, ILogger logger) =>
-        [ServiceHealth, ConnectHealth, Node, VirtualIp, new ProxyInputTopic(mesh, logger)];
+    public static IReadOnlyList<Topic> All { get; } = [ServiceHealth, ConnectHealth, Node, VirtualIp];
 
     private sealed class HealthTopic(string name, bool isConnect) : Topic<HealthRecord>(name)
     {

@@ -1,5 +1,6 @@
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
+using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.State;
 using K8sConsul.State.Acl;
@@ -22,7 +23,8 @@ internal sealed class TestReplica
     public TestReplica(TimeProvider time)
     {
         Authorities = new TokenAuthorizers(new AclOptions { IsEnabled = true, AllowsByDefault = false }, Store, "dc1", time);
-        Hub = new SubscriptionHub(Store, Authorities, () => new ReadFreshness(KnownLeader: true, Lag), time);
+        Topic[] topics = [.. Topics.All, MeshTopics.ProxyInputs];
+        Hub = new SubscriptionHub(Store, topics, Authorities, () => new ReadFreshness(KnownLeader: true, Lag), time);
         Apply(SetRules(ReadAll));
         Apply(SetToken());
     }

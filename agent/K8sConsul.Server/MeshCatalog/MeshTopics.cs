@@ -1,0 +1,12 @@
+using K8sConsul.Server.Settings;
+using K8sConsul.Server.Subscriptions;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace K8sConsul.Server.MeshCatalog;
+
+/// <summary>The topics of the mesh, as subscribers use them. A server publishes instances that have its own options.</summary>
+public static class MeshTopics
+{
+    /// <summary>Intentions and config entries for one proxy.</summary>
+    public static Topic<ProxyInput> ProxyInputs { get; } = new ProxyInputTopic(new MeshOptions(), NullLogger.Instance);
+}
