@@ -13,10 +13,10 @@ public sealed class ReadableLog(
 {
     /// <inheritdoc cref="ICommandLog.ApplyAsync"/>
     /// <exception cref="ApiRefusedException">500: a server cannot read the command.</exception>
-    public async ValueTask<ApplyOutcome> ApplyAsync(StateCommand command)
+    public ValueTask<ApplyOutcome> ApplyAsync(StateCommand command)
     {
-        await RequireReadersAsync(command.RequiredVersion(), CancellationToken.None).ConfigureAwait(false);
-        return await log.ApplyAsync(command).ConfigureAwait(false);
+        FormatVersion version = command.RequiredVersion();
+        return IsInUse(version) ? log.ApplyAsync(command) : ApplyFirstAsync(command, version);
     }
 
     /// <summary>Checks the gate in advance, for a caller that does other work before it proposes its command.</summary>
@@ -43,9 +43,17 @@ public sealed class ReadableLog(
         return FormatVersions.Unstated;
     }
 
+    private async ValueTask<ApplyOutcome> ApplyFirstAsync(StateCommand command, FormatVersion version)
+    {
+        await RequireReadersAsync(version, CancellationToken.None).ConfigureAwait(false);
+        return await log.ApplyAsync(command).ConfigureAwait(false);
+    }
+
     /// <summary>A version that is in use needs no new check, so an unreachable server blocks only its first use.</summary>
+    private bool IsInUse(FormatVersion version) => version == FormatVersion.Initial || store.Current.Knows(version);
+
     private ValueTask<string?> FindObstacleAsync(FormatVersion version, CancellationToken cancellationToken) =>
-        version == FormatVersion.Initial || store.Current.Knows(version) ? default : findObstacle(version, cancellationToken);
+        IsInUse(version) ? default : findObstacle(version, cancellationToken);
 
     /// <summary>These texts were released, and must not change. Later versions share the last one.</summary>
     private static string NameInRefusal(FormatVersion version) => version switch
