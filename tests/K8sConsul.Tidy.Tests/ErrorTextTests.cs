@@ -17,7 +17,7 @@ public sealed class ErrorTextTests
         ("ClientTls.cs", "frame"), // .NET's TLS
         ("TlsDialer.cs", "frame"),
         ("TlsDialer.cs", "EOF"),
-        ("SigningCall.cs", "no application protocol"), // OpenSSL
+        ("SigningProtocol.cs", "no application protocol"), // OpenSSL
         ("GrpcFailure.cs", "reset the stream"), // .NET's HTTP/2
         ("Exchange.Forwarding.cs", "Stream was already consumed."), // YARP
         ("KvApi.cs", "true"), // the body of a successful write

@@ -42,7 +42,7 @@ public static class CatalogRules
     }
 
     /// <summary>Finds the errors that Consul's state store reports partway through a registration, which it then rolls back.</summary>
-    public static string? Storable(RegisterCommand command)
+    public static string? FindStoreError(RegisterCommand command)
     {
         if (command.Service is { } service)
         {

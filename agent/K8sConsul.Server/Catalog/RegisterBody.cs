@@ -36,7 +36,7 @@ internal static class RegisterBody
     {
         string? refused = CatalogRules.Node(command.Node, mayLackAddress: command.SkipNodeUpdate)
             ?? (command.Service is { } service ? CatalogRules.Service(service) : null)
-            ?? CatalogRules.Storable(command);
+            ?? CatalogRules.FindStoreError(command);
         if (refused is not null)
         {
             throw ApiRefusedException.Failed(refused);

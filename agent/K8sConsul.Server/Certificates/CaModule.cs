@@ -15,7 +15,7 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
     private readonly ConsulServerOptions _options;
     private readonly SigningEndpoints _signing;
 
-    /// <param name="sendToLeader">Runs a request of this server in its own datacenter.</param>
+    /// <param name="sendToLeader">Sends this server's own requests to the leader of its datacenter.</param>
     /// <param name="findAuthorizer">Resolves a token; returns null for an unknown one.</param>
     public CaModule(ServerContext server, ApiHandler sendToLeader, Func<string, CancellationToken, ValueTask<Authorizer?>> findAuthorizer)
     {

@@ -57,7 +57,7 @@ internal sealed partial class CertificateSigner(
     public SslServerAuthenticationOptions RpcServer()
     {
         SslServerAuthenticationOptions options = tls.RpcServer();
-        options.ApplicationProtocols = [SslApplicationProtocol.Http2, SigningCall.Protocol];
+        options.ApplicationProtocols = [SslApplicationProtocol.Http2, SigningProtocol.Protocol];
         if (options.RemoteCertificateValidationCallback is { } isTrusted)
         {
             options.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
@@ -71,7 +71,7 @@ internal sealed partial class CertificateSigner(
 
     public ConnectionDelegate Guard(ConnectionDelegate next) => async connection =>
     {
-        if (connection.Features.Get<ITlsApplicationProtocolFeature>()?.ApplicationProtocol.Span.SequenceEqual(SigningCall.Protocol.Protocol.Span) == true)
+        if (connection.Features.Get<ITlsApplicationProtocolFeature>()?.ApplicationProtocol.Span.SequenceEqual(SigningProtocol.Protocol.Protocol.Span) == true)
         {
             await ServeAsync(connection).ConfigureAwait(false);
         }
@@ -97,12 +97,12 @@ internal sealed partial class CertificateSigner(
         {
             SignReply reply = lease.IsAcquired
                 ? await SignAsync(
-                    await SigningCall.ReadAsync(connection.Transport.Input.AsStream(leaveOpen: true), SignRequest.Parser, either.Token).ConfigureAwait(false),
+                    await SigningProtocol.ReadAsync(connection.Transport.Input.AsStream(leaveOpen: true), SignRequest.Parser, either.Token).ConfigureAwait(false),
                     either.Token).ConfigureAwait(false)
                 : new SignReply { Refusal = "too many requests for certificates; try again later" };
 
             // A client that has its reply may close the connection before this write completes, so only the timeout cancels it.
-            await SigningCall.WriteAsync(connection.Transport.Output.AsStream(leaveOpen: true), reply, limit.Token).ConfigureAwait(false);
+            await SigningProtocol.WriteAsync(connection.Transport.Output.AsStream(leaveOpen: true), reply, limit.Token).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException)
         {

@@ -66,7 +66,7 @@ internal sealed class SigningEndpoints(ServerContext server, CaStateCache states
 
     private static PublicKey ReadKey(ApiRequest request)
     {
-        if (request.Body.Length > SigningCall.MessageBytesMax)
+        if (request.Body.Length > SigningProtocol.MessageBytesMax)
         {
             throw ApiRefusedException.BadRequest("the signing request is too large");
         }

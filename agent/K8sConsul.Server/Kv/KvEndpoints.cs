@@ -11,14 +11,14 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Server.Kv;
 
 /// <summary><c>/v1/kv/:key</c></summary>
-public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTable lockDelays, bool tellsListingFromReading)
+public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTable lockDelays, bool requiresListPermission)
 {
     /// <summary>GET: one entry, a tree (<c>?recurse</c>), key names (<c>?keys</c>), or the bare value (<c>?raw</c>).</summary>
     internal ValueTask<ApiResponse> GetAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         string key = request.Argument;
         bool isList = request.Query.Has("keys") || request.Query.Has("recurse");
-        if (isList && tellsListingFromReading)
+        if (isList && requiresListPermission)
         {
             request.Authorizer.Demand(AclAccess.List, AclResource.Key, key);
         }

@@ -55,7 +55,7 @@ internal sealed class ServiceSummary(string name)
     public int LinkedServiceCount { get; private set; }
 
     /// <summary>A sort key that puts services with critical checks first, then those with warnings.</summary>
-    public int Urgency => Critical > 0 ? 0 : Warning > 0 ? 1 : 2;
+    public int HealthRank => Critical > 0 ? 0 : Warning > 0 ? 1 : 2;
 
     /// <summary>Returns one summary for each service name, in ordinal order.</summary>
     public static IReadOnlyList<ServiceSummary> Of(IEnumerable<HealthRecord> instances, StateSnapshot state)

@@ -31,7 +31,7 @@ public sealed class SummaryEndpoints(StateReader reader)
                 index = Math.Max(index, state.Whole.ConfigEntries(string.Empty, watches).Index);
                 IReadOnlyList<ServiceSummary> services =
                     ServiceSummary.Of(keep is null ? instances : instances.Where(instance => keep(instance)), state.Whole);
-                return (index, first is { } count ? [.. services.OrderBy(static service => service.Urgency).Take(count)] : services);
+                return (index, first is { } count ? [.. services.OrderBy(static service => service.HealthRank).Take(count)] : services);
             },
             services => ApiResponse.Json(request, json => RecordJson.WriteList(json, services, Write)),
             tellConsistency: false,

@@ -55,7 +55,7 @@ public sealed class TxnEndpoints(
 
         long started = metrics.Now;
         CommandResult result = await writer
-            .WriteAsync(request.Authorizer, new TxnCommand(operations), catalog => TxnRights.Refuse(catalog, operations), cancellationToken)
+            .WriteAsync(request.Authorizer, new TxnCommand(operations), catalog => TxnPermissions.Refuse(catalog, operations), cancellationToken)
             .ConfigureAwait(false);
         metrics.TxnApply.Since(started);
         return Respond(request, result, read: null);
@@ -66,7 +66,7 @@ public sealed class TxnEndpoints(
         var errors = new List<TxnError>();
         for (int i = 0; i < operations.Count; i++)
         {
-            if ((TxnBody.Refuse(operations[i], lockDelays) ?? TxnRights.Refuse(authorizer, operations[i])) is { } what)
+            if ((TxnBody.Refuse(operations[i], lockDelays) ?? TxnPermissions.Refuse(authorizer, operations[i])) is { } what)
             {
                 errors.Add(new TxnError(i, what));
             }
@@ -110,7 +110,7 @@ public sealed class TxnEndpoints(
         }
 
         json.BeginArray();
-        foreach (TxnResult row in result.Results.Where(row => authorizer.IsUnlimited || TxnRights.Sees(authorizer, row)))
+        foreach (TxnResult row in result.Results.Where(row => authorizer.IsUnlimited || TxnPermissions.MayRead(authorizer, row)))
         {
             json.BeginObject();
             switch (row)

@@ -95,7 +95,7 @@ public sealed class AutoEncryptTests : IDisposable
         // A message that says it is larger than any may be ends the connection.
         using var socket = new TcpClient("127.0.0.1", _ports[2]);
         SslClientAuthenticationOptions options = tls.RpcClient("dc1");
-        options.ApplicationProtocols = [SigningCall.Protocol];
+        options.ApplicationProtocols = [SigningProtocol.Protocol];
         await using SslStream stream = await TlsDialer.AuthenticateAsync(socket.GetStream(), options, CancellationToken.None);
         await stream.WriteAsync(new byte[] { 0, 1, 0, 0 });
         Assert.Equal(0, await stream.ReadAsync(new byte[1]).AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
@@ -145,7 +145,7 @@ public sealed class AutoEncryptTests : IDisposable
             Token = token,
         };
         var tls = new AgentTls(Config("auto_encrypt { tls = true }").Tls);
-        return await SigningCall.AskAsync(Address, tls.RpcClient("dc1"), request, CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(30));
+        return await SigningProtocol.AskAsync(Address, tls.RpcClient("dc1"), request, CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(30));
     }
 
     private AgentContext Client(string autoEncrypt, TimeProvider time) =>

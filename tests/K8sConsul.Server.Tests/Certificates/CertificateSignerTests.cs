@@ -37,8 +37,8 @@ public sealed class CertificateSignerTests
         var connection = new DefaultConnectionContext("c", new Ends(requests.Reader, replies.Writer), new Ends(replies.Reader, requests.Writer));
         connection.Features.Set<ITlsApplicationProtocolFeature>(new Spoken());
         Task serving = desk.Guard(_ => throw new InvalidOperationException("it is no call"))(connection);
-        await SigningCall.WriteAsync(requests.Writer.AsStream(), new SignRequest(), CancellationToken.None);
-        SignReply reply = await SigningCall.ReadAsync(replies.Reader.AsStream(), SignReply.Parser, CancellationToken.None).InTimeAsync();
+        await SigningProtocol.WriteAsync(requests.Writer.AsStream(), new SignRequest(), CancellationToken.None);
+        SignReply reply = await SigningProtocol.ReadAsync(replies.Reader.AsStream(), SignReply.Parser, CancellationToken.None).InTimeAsync();
         await serving.InTimeAsync();
         return reply.Refusal;
     }
@@ -47,6 +47,6 @@ public sealed class CertificateSignerTests
 
     private sealed class Spoken : ITlsApplicationProtocolFeature
     {
-        public ReadOnlyMemory<byte> ApplicationProtocol => SigningCall.Protocol.Protocol;
+        public ReadOnlyMemory<byte> ApplicationProtocol => SigningProtocol.Protocol.Protocol;
     }
 }

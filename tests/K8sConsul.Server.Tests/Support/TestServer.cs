@@ -60,7 +60,7 @@ internal sealed class TestServer : IAsyncDisposable
             TestMetrics.New().Rpc);
         var reader = new StateReader(
             Store, new ReadLimits(TimeSpan.FromSeconds(300), TimeSpan.FromSeconds(600)), TimeProvider.System, static longest => longest, () => Raft.Freshness, TestMetrics.New().Rpc);
-        var kv = new KvEndpoints(reader, Raft, new LockDelayTable(TimeProvider.System), tellsListingFromReading: false);
+        var kv = new KvEndpoints(reader, Raft, new LockDelayTable(TimeProvider.System), requiresListPermission: false);
         Api.Use(new ApiRouter(
         [
             new ApiRoute(

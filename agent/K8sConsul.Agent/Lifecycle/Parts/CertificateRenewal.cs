@@ -76,7 +76,7 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
             try
             {
                 using var limit = new Deadline(RequestTimeout, agent.Time, cancellationToken);
-                SignReply reply = await SigningCall.AskAsync(server, agent.Tls.RpcClient(request.Datacenter), request, limit.Token).ConfigureAwait(false);
+                SignReply reply = await SigningProtocol.AskAsync(server, agent.Tls.RpcClient(request.Datacenter), request, limit.Token).ConfigureAwait(false);
                 if (reply.Refusal.Length == 0)
                 {
                     return Join(reply, key);

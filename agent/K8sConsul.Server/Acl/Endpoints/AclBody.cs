@@ -80,7 +80,7 @@ internal static class AclBody
                 "name" => token with { Description = JsonDecode.Text(value, "ACL.Name") },
                 "type" => value.IsNull ? token : token with { LegacyType = JsonDecode.Text(value, "ACL.Type") },
                 "rules" => token with { LegacyRules = JsonDecode.Text(value, "ACL.Rules") },
-                _ => PassOver(token, name, value),
+                _ => IgnoreOrRefuseField(token, name, value),
             };
         }
 
@@ -100,7 +100,7 @@ internal static class AclBody
                 "description" => policy with { Description = JsonDecode.Text(value, "ACLPolicy.Description") },
                 "rules" => policy with { Rules = JsonDecode.Text(value, "ACLPolicy.Rules") },
                 "datacenters" => policy with { Datacenters = JsonDecode.Texts(value, "ACLPolicy.Datacenters") },
-                _ => PassOver(policy, name, value),
+                _ => IgnoreOrRefuseField(policy, name, value),
             };
         }
 
@@ -134,7 +134,7 @@ internal static class AclBody
     /// Ignores empty fields, and the fields that the server sets, which clients send back with a record that they have read. Refuses any
     /// other field.
     /// </summary>
-    public static T PassOver<T>(T unchanged, string name, GoJsonValue value) => name.ToLowerInvariant() switch
+    public static T IgnoreOrRefuseField<T>(T unchanged, string name, GoJsonValue value) => name.ToLowerInvariant() switch
     {
         "hash" or "createindex" or "modifyindex" or "namespace" or "partition" => unchanged,
         _ when IsEmpty(value) => unchanged,
@@ -149,7 +149,7 @@ internal static class AclBody
             "serviceidentities" => grant with { ServiceIdentities = [.. JsonDecode.List(value, "ServiceIdentities", "[]*structs.ACLServiceIdentity").Select(ServiceIdentity)] },
             "nodeidentities" => grant with { NodeIdentities = [.. JsonDecode.List(value, "NodeIdentities", "[]*structs.ACLNodeIdentity").Select(NodeIdentity)] },
             "templatedpolicies" => grant with { TemplatedPolicies = [.. JsonDecode.List(value, "TemplatedPolicies", "[]*structs.ACLTemplatedPolicy").Select(TemplatedPolicy)] },
-            _ => PassOver(grant, name, value),
+            _ => IgnoreOrRefuseField(grant, name, value),
         };
 
     private static AclLink[] Links(GoJsonValue value, string field) =>
@@ -162,7 +162,7 @@ internal static class AclBody
                 {
                     "id" => link with { Id = JsonDecode.Text(member, field + ".ID") },
                     "name" => link with { Name = JsonDecode.Text(member, field + ".Name") },
-                    _ => PassOver(link, name, member),
+                    _ => IgnoreOrRefuseField(link, name, member),
                 };
             }
 
@@ -178,7 +178,7 @@ internal static class AclBody
             {
                 "servicename" => identity with { ServiceName = JsonDecode.Text(member, "ServiceIdentities.ServiceName") },
                 "datacenters" => identity with { Datacenters = JsonDecode.Texts(member, "ServiceIdentities.Datacenters") },
-                _ => PassOver(identity, name, member),
+                _ => IgnoreOrRefuseField(identity, name, member),
             };
         }
 
@@ -194,7 +194,7 @@ internal static class AclBody
             {
                 "nodename" => identity with { NodeName = JsonDecode.Text(member, "NodeIdentities.NodeName") },
                 "datacenter" => identity with { Datacenter = JsonDecode.Text(member, "NodeIdentities.Datacenter") },
-                _ => PassOver(identity, name, member),
+                _ => IgnoreOrRefuseField(identity, name, member),
             };
         }
 
@@ -211,7 +211,7 @@ internal static class AclBody
                 "templatename" => policy with { TemplateName = JsonDecode.Text(member, "TemplatedPolicies.TemplateName") },
                 "templatevariables" => policy with { Variable = TemplateVariables(member) },
                 "datacenters" => policy with { Datacenters = JsonDecode.Texts(member, "TemplatedPolicies.Datacenters") },
-                _ => PassOver(policy, name, member),
+                _ => IgnoreOrRefuseField(policy, name, member),
             };
         }
 
@@ -224,7 +224,7 @@ internal static class AclBody
         string variable = string.Empty;
         foreach ((string name, GoJsonValue member) in JsonDecode.Members(value, "TemplateVariables", "structs.ACLTemplatedPolicyVariables"))
         {
-            variable = string.Equals(name, "Name", StringComparison.OrdinalIgnoreCase) ? JsonDecode.Text(member, "TemplateVariables.Name") : PassOver(variable, name, member);
+            variable = string.Equals(name, "Name", StringComparison.OrdinalIgnoreCase) ? JsonDecode.Text(member, "TemplateVariables.Name") : IgnoreOrRefuseField(variable, name, member);
         }
 
         return variable;

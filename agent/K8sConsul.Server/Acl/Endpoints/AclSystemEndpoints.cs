@@ -204,7 +204,7 @@ public sealed class AclSystemEndpoints(
             {
                 secret = string.Equals(name, "BootstrapSecret", StringComparison.OrdinalIgnoreCase)
                     ? JsonDecode.Text(value, "BootstrapSecret")
-                    : AclBody.PassOver(secret, name, value);
+                    : AclBody.IgnoreOrRefuseField(secret, name, value);
             }
 
             return secret.Length == 0 || Uuid.Parse(secret) is null

@@ -60,7 +60,7 @@ public sealed class AuthMethodEndpoints(StateReader reader, ICommandLog log, Acl
     }
 
     internal ValueTask<ApiResponse> DeleteAsync(ApiRequest request, CancellationToken cancellationToken) =>
-        AclCall.DeleteAsync(log, request, CommandType.AclAuthMethodDelete, RequireName(request));
+        AclRequests.DeleteAsync(log, request, CommandType.AclAuthMethodDelete, RequireName(request));
 
     private async ValueTask<ApiResponse> StoreAsync(ApiRequest request, AuthMethodRecord method)
     {
@@ -87,7 +87,7 @@ public sealed class AuthMethodEndpoints(StateReader reader, ICommandLog log, Acl
         }
 
         _ = AuthMethod.Of(method, time);
-        await AclCall.StoreAsync(log, method).ConfigureAwait(false);
+        await AclRequests.StoreAsync(log, method).ConfigureAwait(false);
         AuthMethodRecord stored = reader.Current.AclAuthMethod(method.Name).Method ?? method;
         return ApiResponse.Json(request, json => Write(json, stored, isWhole: true));
     }
@@ -95,7 +95,7 @@ public sealed class AuthMethodEndpoints(StateReader reader, ICommandLog log, Acl
     private static string RequireName(ApiRequest request) =>
         request.Argument.Length > 0 ? request.Argument : throw ApiRefusedException.BadRequest("Bad request: Missing auth method name");
 
-    private static AuthMethodRecord Decode(ApiRequest request) => AclCall.Decode(request, "AuthMethod decoding failed", Read);
+    private static AuthMethodRecord Decode(ApiRequest request) => AclRequests.Decode(request, "AuthMethod decoding failed", Read);
 
     private static AuthMethodRecord Read(ReadOnlySpan<byte> body)
     {
@@ -112,7 +112,7 @@ public sealed class AuthMethodEndpoints(StateReader reader, ICommandLog log, Acl
                 "tokenlocality" => method with { TokenLocality = JsonDecode.Text(value, "ACLAuthMethod.TokenLocality") },
                 "tokennameformat" => method with { TokenNameFormat = JsonDecode.Text(value, "ACLAuthMethod.TokenNameFormat") },
                 "config" => method with { ConfigJson = ServiceBody.Compact(value) },
-                _ => AclBody.PassOver(method, name, value),
+                _ => AclBody.IgnoreOrRefuseField(method, name, value),
             };
         }
 

@@ -37,7 +37,7 @@ public sealed class BindingRuleEndpoints(StateReader reader, ICommandLog log, Ti
 
     internal ValueTask<ApiResponse> ReadAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        string id = AclCall.RequireId(request, "binding rule");
+        string id = AclRequests.RequireId(request, "binding rule");
         return reader.ReadAsync(
             request,
             (state, watches) => state.Whole.AclBindingRule(id, watches),
@@ -57,7 +57,7 @@ public sealed class BindingRuleEndpoints(StateReader reader, ICommandLog log, Ti
 
     internal ValueTask<ApiResponse> UpdateAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        string id = AclCall.RequireId(request, "binding rule");
+        string id = AclRequests.RequireId(request, "binding rule");
         BindingRuleRecord rule = Decode(request);
         if (rule.Id.Length > 0 && !string.Equals(rule.Id, id, StringComparison.OrdinalIgnoreCase))
         {
@@ -69,7 +69,7 @@ public sealed class BindingRuleEndpoints(StateReader reader, ICommandLog log, Ti
     }
 
     internal ValueTask<ApiResponse> DeleteAsync(ApiRequest request, CancellationToken cancellationToken) =>
-        AclCall.DeleteAsync(log, request, CommandType.AclBindingRuleDelete, AclCall.RequireId(request, "binding rule"));
+        AclRequests.DeleteAsync(log, request, CommandType.AclBindingRuleDelete, AclRequests.RequireId(request, "binding rule"));
 
     private async ValueTask<ApiResponse> StoreAsync(ApiRequest request, BindingRuleRecord rule)
     {
@@ -96,7 +96,7 @@ public sealed class BindingRuleEndpoints(StateReader reader, ICommandLog log, Ti
 
         _ = Template.Replace(rule.BindName, Known);
         _ = Template.Replace(rule.BindVariable, Known);
-        await AclCall.StoreAsync(log, rule).ConfigureAwait(false);
+        await AclRequests.StoreAsync(log, rule).ConfigureAwait(false);
         BindingRuleRecord stored = reader.Current.AclBindingRule(rule.Id).Rule ?? rule;
         return ApiResponse.Json(request, json => Write(json, stored));
 
@@ -112,7 +112,7 @@ public sealed class BindingRuleEndpoints(StateReader reader, ICommandLog log, Ti
         : PolicyTemplate.Find(rule.BindName) is not { } template ? $"no such templated policy {GoText.Quote(rule.BindName)}"
         : template.FindError(rule.BindVariable.Replace("${", string.Empty, StringComparison.Ordinal));
 
-    private static BindingRuleRecord Decode(ApiRequest request) => AclCall.Decode(request, "BindingRule decoding failed", Read);
+    private static BindingRuleRecord Decode(ApiRequest request) => AclRequests.Decode(request, "BindingRule decoding failed", Read);
 
     private static BindingRuleRecord Read(ReadOnlySpan<byte> body)
     {
@@ -128,7 +128,7 @@ public sealed class BindingRuleEndpoints(StateReader reader, ICommandLog log, Ti
                 "bindtype" => rule with { BindType = JsonDecode.Text(value, "ACLBindingRule.BindType") },
                 "bindname" => rule with { BindName = JsonDecode.Text(value, "ACLBindingRule.BindName") },
                 "bindvars" => rule with { BindVariable = AclBody.TemplateVariables(value) },
-                _ => AclBody.PassOver(rule, name, value),
+                _ => AclBody.IgnoreOrRefuseField(rule, name, value),
             };
         }
 

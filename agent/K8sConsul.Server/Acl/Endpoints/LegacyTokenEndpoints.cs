@@ -51,7 +51,7 @@ public sealed class LegacyTokenEndpoints(StateReader reader, ICommandLog log, Ti
         }
 
         return reader.Current.AclTokenBySecret(id) is { } token
-            ? await AclCall.DeleteAsync(log, request, CommandType.AclTokenDelete, token.AccessorId).ConfigureAwait(false)
+            ? await AclRequests.DeleteAsync(log, request, CommandType.AclTokenDelete, token.AccessorId).ConfigureAwait(false)
             : ApiResponse.Json(request, value: true);
     }
 
@@ -84,7 +84,7 @@ public sealed class LegacyTokenEndpoints(StateReader reader, ICommandLog log, Ti
     /// </summary>
     internal ValueTask<ApiResponse> TranslateAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        TokenRecord? token = reader.Current.AclToken(AclCall.RequireId(request, "token")).Token;
+        TokenRecord? token = reader.Current.AclToken(AclRequests.RequireId(request, "token")).Token;
         return token is null || token.IsExpiredAt(time.GetUtcNow()) ? throw AclDenial.UnknownToken
             : token.LegacyRules.Length == 0 ? throw ApiRefusedException.Failed("The specified token does not have any rules set")
             : LegacyRules.TryTranslate(token.LegacyRules, out string rules, out string error) ? new(ApiResponse.Bytes(200, "text/plain; charset=utf-8", Encoding.UTF8.GetBytes(rules)))
@@ -121,7 +121,7 @@ public sealed class LegacyTokenEndpoints(StateReader reader, ICommandLog log, Ti
             SecretId = token.SecretId.Length > 0 ? token.SecretId : Uuid.Create(),
             Policies = token.LegacyType == TokenRecord.ManagementType ? [AclReconciler.ToEverything] : [],
         });
-        await AclCall.StoreAsync(log, stored).ConfigureAwait(false);
+        await AclRequests.StoreAsync(log, stored).ConfigureAwait(false);
         return ApiResponse.Json(request, json =>
         {
             json.BeginObject();

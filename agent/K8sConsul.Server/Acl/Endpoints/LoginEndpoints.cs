@@ -49,7 +49,7 @@ public sealed class LoginEndpoints(StateReader reader, ICommandLog log, TokenAut
             throw AclDenial.Deny();
         }
 
-        await AclCall.StoreAsync(log, AclContents.Hashed(token)).ConfigureAwait(false);
+        await AclRequests.StoreAsync(log, AclContents.Hashed(token)).ConfigureAwait(false);
         TokenRecord stored = reader.Current.AclToken(token.AccessorId).Token ?? token;
         return ApiResponse.Json(request, json => AclJson.WriteToken(json, stored, stored.SecretId));
     }
@@ -60,7 +60,7 @@ public sealed class LoginEndpoints(StateReader reader, ICommandLog log, TokenAut
         TokenRecord token = (request.Token.Length == 0 ? null : authorizers.FindToken(reader.Current, request.Token)) ?? throw AclDenial.UnknownToken;
         return token.AuthMethod.Length == 0
             ? throw AclDenial.Deny()
-            : AclCall.DeleteAsync(log, request, CommandType.AclTokenDelete, token.AccessorId);
+            : AclRequests.DeleteAsync(log, request, CommandType.AclTokenDelete, token.AccessorId);
     }
 
     /// <summary>
@@ -95,7 +95,7 @@ public sealed class LoginEndpoints(StateReader reader, ICommandLog log, TokenAut
         return System.Text.Encoding.UTF8.GetString(buffer.Span);
     }
 
-    private static (string Method, string Bearer, StringMap? Meta) Decode(ApiRequest request) => AclCall.Decode(request, "Failed to decode request body", Read);
+    private static (string Method, string Bearer, StringMap? Meta) Decode(ApiRequest request) => AclRequests.Decode(request, "Failed to decode request body", Read);
 
     private static (string Method, string Bearer, StringMap? Meta) Read(ReadOnlySpan<byte> body)
     {
@@ -107,7 +107,7 @@ public sealed class LoginEndpoints(StateReader reader, ICommandLog log, TokenAut
                 "authmethod" => login with { Method = JsonDecode.Text(value, "ACLLoginParams.AuthMethod") },
                 "bearertoken" => login with { Bearer = JsonDecode.Text(value, "ACLLoginParams.BearerToken") },
                 "meta" => login with { Meta = JsonDecode.Map(value, "ACLLoginParams.Meta") },
-                _ => AclBody.PassOver(login, name, value),
+                _ => AclBody.IgnoreOrRefuseField(login, name, value),
             };
         }
 

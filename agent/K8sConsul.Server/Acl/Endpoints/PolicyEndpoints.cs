@@ -29,7 +29,7 @@ public sealed class PolicyEndpoints(StateReader reader, ICommandLog log)
 
     internal ValueTask<ApiResponse> ReadAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        string id = AclCall.RequireId(request, "policy");
+        string id = AclRequests.RequireId(request, "policy");
         return ReadAsync(request, (state, watches) => state.Whole.AclPolicy(id, watches), cancellationToken);
     }
 
@@ -49,7 +49,7 @@ public sealed class PolicyEndpoints(StateReader reader, ICommandLog log)
 
     internal ValueTask<ApiResponse> UpdateAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        string id = AclCall.RequireId(request, "policy");
+        string id = AclRequests.RequireId(request, "policy");
         PolicyRecord policy = Decode(request);
         if (policy.Id.Length > 0 && !string.Equals(policy.Id, id, StringComparison.OrdinalIgnoreCase))
         {
@@ -75,13 +75,13 @@ public sealed class PolicyEndpoints(StateReader reader, ICommandLog log)
 
     internal async ValueTask<ApiResponse> DeleteAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        string id = AclCall.RequireId(request, "policy");
+        string id = AclRequests.RequireId(request, "policy");
         if (BuiltinPolicies.Find(id) is { } builtin)
         {
             throw ApiRefusedException.Failed($"Delete operation not permitted on the builtin {builtin.Name} policy");
         }
 
-        return await AclCall.DeleteAsync(log, request, CommandType.AclPolicyDelete, id).ConfigureAwait(false);
+        return await AclRequests.DeleteAsync(log, request, CommandType.AclPolicyDelete, id).ConfigureAwait(false);
     }
 
     private async ValueTask<ApiResponse> StoreAsync(ApiRequest request, PolicyRecord policy)
@@ -96,7 +96,7 @@ public sealed class PolicyEndpoints(StateReader reader, ICommandLog log)
             throw ApiRefusedException.Failed(error);
         }
 
-        await AclCall.StoreAsync(log, AclContents.Hashed(policy)).ConfigureAwait(false);
+        await AclRequests.StoreAsync(log, AclContents.Hashed(policy)).ConfigureAwait(false);
         PolicyRecord stored = reader.Current.AclPolicy(policy.Id).Policy ?? throw ApiRefusedException.Failed($"cannot find policy {policy.Id}");
         return ApiResponse.Json(request, json => AclJson.WritePolicy(json, stored, withRules: true));
     }
@@ -111,5 +111,5 @@ public sealed class PolicyEndpoints(StateReader reader, ICommandLog log)
         tellConsistency: false,
         cancellationToken);
 
-    private static PolicyRecord Decode(ApiRequest request) => AclCall.Decode(request, "Policy decoding failed", AclBody.Policy);
+    private static PolicyRecord Decode(ApiRequest request) => AclRequests.Decode(request, "Policy decoding failed", AclBody.Policy);
 }

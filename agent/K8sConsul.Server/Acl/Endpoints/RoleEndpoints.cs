@@ -37,7 +37,7 @@ public sealed class RoleEndpoints(StateReader reader, ICommandLog log)
 
     internal ValueTask<ApiResponse> ReadAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        string id = AclCall.RequireId(request, "role");
+        string id = AclRequests.RequireId(request, "role");
         return ReadAsync(request, (state, watches) => state.Whole.AclRole(id, watches), cancellationToken);
     }
 
@@ -57,7 +57,7 @@ public sealed class RoleEndpoints(StateReader reader, ICommandLog log)
 
     internal ValueTask<ApiResponse> UpdateAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        string id = AclCall.RequireId(request, "role");
+        string id = AclRequests.RequireId(request, "role");
         RoleRecord role = Decode(request);
         if (role.Id.Length > 0 && !string.Equals(role.Id, id, StringComparison.OrdinalIgnoreCase))
         {
@@ -70,8 +70,8 @@ public sealed class RoleEndpoints(StateReader reader, ICommandLog log)
 
     internal async ValueTask<ApiResponse> DeleteAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        string id = AclCall.RequireId(request, "role");
-        return await AclCall.DeleteAsync(log, request, CommandType.AclRoleDelete, id).ConfigureAwait(false);
+        string id = AclRequests.RequireId(request, "role");
+        return await AclRequests.DeleteAsync(log, request, CommandType.AclRoleDelete, id).ConfigureAwait(false);
     }
 
     /// <param name="links">The links of a role or token.</param>
@@ -82,7 +82,7 @@ public sealed class RoleEndpoints(StateReader reader, ICommandLog log)
     private async ValueTask<ApiResponse> StoreAsync(ApiRequest request, RoleRecord role)
     {
         AclNames.RequireRoleName(role.Name);
-        await AclCall.StoreAsync(log, AclContents.Hashed(AclNames.Resolve(reader.Current, role, "role"))).ConfigureAwait(false);
+        await AclRequests.StoreAsync(log, AclContents.Hashed(AclNames.Resolve(reader.Current, role, "role"))).ConfigureAwait(false);
         StateSnapshot state = reader.Current;
         RoleRecord stored = state.AclRole(role.Id).Role ?? throw ApiRefusedException.Failed($"cannot find role {role.Id}");
         return ApiResponse.Json(request, json => AclJson.WriteRole(json, AclNames.Present(state, stored)));
@@ -100,5 +100,5 @@ public sealed class RoleEndpoints(StateReader reader, ICommandLog log)
         tellConsistency: false,
         cancellationToken);
 
-    private static RoleRecord Decode(ApiRequest request) => AclCall.Decode(request, "Role decoding failed", AclBody.Role);
+    private static RoleRecord Decode(ApiRequest request) => AclRequests.Decode(request, "Role decoding failed", AclBody.Role);
 }

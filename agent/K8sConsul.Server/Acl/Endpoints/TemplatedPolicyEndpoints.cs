@@ -34,7 +34,7 @@ internal static class TemplatedPolicyEndpoints
     public static ValueTask<ApiResponse> PreviewAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         PolicyTemplate template = Find(request);
-        string variable = request.Body.IsEmpty ? string.Empty : AclCall.Decode(request, "Templated policy decoding failed", AclBody.TemplateVariables);
+        string variable = request.Body.IsEmpty ? string.Empty : AclRequests.Decode(request, "Templated policy decoding failed", AclBody.TemplateVariables);
         if (template.FindError(variable) is { } error)
         {
             throw ApiRefusedException.BadRequest("Bad request: " + error);

@@ -52,7 +52,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
 
     internal ValueTask<ApiResponse> ReadAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        string id = AclCall.RequireId(request, "token");
+        string id = AclRequests.RequireId(request, "token");
         bool expands = request.Query.Has("expanded") && request.Query["expanded"] != "false";
         return reader.ReadAsync(
             request,
@@ -122,7 +122,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
             return await CloneAsync(request, request.Argument[..^CloneSuffix.Length]).ConfigureAwait(false);
         }
 
-        string id = AclCall.RequireId(request, "token");
+        string id = AclRequests.RequireId(request, "token");
         (TokenRecord token, TimeSpan lifetime) = Decode(request);
         if (token.AccessorId.Length > 0 && !string.Equals(token.AccessorId, id, StringComparison.OrdinalIgnoreCase))
         {
@@ -156,7 +156,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
 
     internal async ValueTask<ApiResponse> DeleteAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        string id = AclCall.RequireId(request, "token");
+        string id = AclRequests.RequireId(request, "token");
         if (id == TokenRecord.AnonymousAccessor)
         {
             throw ApiRefusedException.Failed("Delete operation not permitted on the anonymous token");
@@ -169,7 +169,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
 
         return string.Equals(id, request.Authorizer.AccessorId, StringComparison.OrdinalIgnoreCase)
             ? throw ApiRefusedException.Failed("Deletion of the request's authorization token is not permitted")
-            : await AclCall.DeleteAsync(log, request, CommandType.AclTokenDelete, id).ConfigureAwait(false);
+            : await AclRequests.DeleteAsync(log, request, CommandType.AclTokenDelete, id).ConfigureAwait(false);
     }
 
     private async ValueTask<ApiResponse> CloneAsync(ApiRequest request, string id)
@@ -223,7 +223,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
     {
         StateSnapshot state = reader.Current;
         TokenRecord resolved = AclNames.ResolveRoles(state, AclNames.Resolve(state, token, "token"));
-        await AclCall.StoreAsync(log, AclContents.Hashed(resolved)).ConfigureAwait(false);
+        await AclRequests.StoreAsync(log, AclContents.Hashed(resolved)).ConfigureAwait(false);
         TokenRecord stored = reader.Current.AclToken(token.AccessorId).Token ?? throw ApiRefusedException.Failed($"Cannot find token {GoText.Quote(token.AccessorId)}");
         return ApiResponse.Json(request, json => AclJson.WriteToken(json, stored, stored.SecretId));
     }
@@ -293,7 +293,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
     /// </exception>
     private static TokenInput Decode(ApiRequest request)
     {
-        TokenInput input = AclCall.Decode(request, "Token decoding failed", AclBody.Token);
+        TokenInput input = AclRequests.Decode(request, "Token decoding failed", AclBody.Token);
         return input.Token.LegacyRules.Length > 0 ? throw ApiRefusedException.Failed("Rules cannot be specified for this token") : input;
     }
 }

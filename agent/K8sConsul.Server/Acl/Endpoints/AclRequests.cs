@@ -7,7 +7,7 @@ using K8sConsul.State.Commands;
 namespace K8sConsul.Server.Acl.Endpoints;
 
 /// <summary>Helpers that the ACL endpoints share.</summary>
-internal static class AclCall
+internal static class AclRequests
 {
     /// <summary>Returns the UUID that follows the route's path.</summary>
     /// <param name="request">A request whose path ends in the ID.</param>

@@ -12,7 +12,7 @@ namespace K8sConsul.Server.Certificates;
 /// The protocol by which a client agent without a certificate requests one from a server. It uses a TLS connection with its own ALPN
 /// protocol, which carries one message in each direction. Each message is prefixed with its length.
 /// </summary>
-public static class SigningCall
+public static class SigningProtocol
 {
     /// <summary>Far more than a key, its names and a token need.</summary>
     public const int MessageBytesMax = 16 * 1024;

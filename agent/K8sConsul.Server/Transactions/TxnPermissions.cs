@@ -9,7 +9,7 @@ namespace K8sConsul.Server.Transactions;
 /// The permissions that the operations of a transaction require. Plain reads are always allowed, and results that the token may not see are
 /// filtered out. KV operations that assert a condition reveal information by failing, so they are authorized beforehand.
 /// </summary>
-internal static class TxnRights
+internal static class TxnPermissions
 {
     /// <returns>The reason why the token may not perform a KV operation; null if it may, and for all other operations.</returns>
     public static string? Refuse(Authorizer authorizer, TxnOperation operation)
@@ -48,7 +48,7 @@ internal static class TxnRights
         return errors;
     }
 
-    public static bool Sees(Authorizer authorizer, TxnResult row) => row switch
+    public static bool MayRead(Authorizer authorizer, TxnResult row) => row switch
     {
         { Kv: { } entry } => authorizer.May(AclAccess.Read, AclResource.Key, entry.Key),
         { Node: { } node } => authorizer.May(AclAccess.Read, AclResource.Node, node.Node),
