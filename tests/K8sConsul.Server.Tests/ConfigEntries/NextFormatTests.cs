@@ -67,6 +67,14 @@ public sealed class NextFormatTests
         ApiRefusedException refusal = await Assert.ThrowsAsync<ApiRefusedException>(() =>
             RestoreGate.RequireReadersAsync(new ReadableLog(log, log.Store, (_, _) => default), new MemoryStream(written[1]), default));
         Assert.StartsWith("failed to restore snapshot: the snapshot has format version 100, ", refusal.Message);
+
+        // Release 2.0 knows no versions, and reads the first key of the header as text.
+        Assert.Throws<MsgPackFormatException>(() =>
+        {
+            var header = new MsgPackReader(written[1]);
+            header.ReadMapHeader();
+            header.ReadTextBytes();
+        });
     }
 
     [Theory]

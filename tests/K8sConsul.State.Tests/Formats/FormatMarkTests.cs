@@ -65,9 +65,10 @@ public sealed class FormatMarkTests
     [Fact]
     public void A_snapshot_of_a_newer_format_is_refused()
     {
-        SnapshotReader reader = Read(static tables => tables.Set(Schema.Indexes, new IndexRecord(IndexNames.Of(Newer), 1)));
+        MsgPackFormatException refusal = Assert.Throws<MsgPackFormatException>(static () =>
+            Read(static tables => tables.Set(Schema.Indexes, new IndexRecord(IndexNames.Of(Newer), 1))));
 
-        Assert.StartsWith($"the snapshot has format version {(int)Newer}, ", Assert.Throws<MsgPackFormatException>(reader.Finish).Message);
+        Assert.StartsWith($"the snapshot has format version {(int)Newer}, ", refusal.Message);
     }
 
     [Fact]

@@ -1,5 +1,4 @@
 using K8sConsul.MessagePack;
-using K8sConsul.State.Codec;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Transactions;
 
@@ -28,7 +27,7 @@ public sealed class SnapshotReader
     /// <summary>Record types of a newer or fuller Consul that this version does not keep, with how many there were.</summary>
     public IReadOnlyDictionary<byte, int> Skipped => _skipped;
 
-    /// <exception cref="MsgPackFormatException">The stream is not a snapshot.</exception>
+    /// <exception cref="MsgPackFormatException">The stream is not a snapshot, or it needs a newer release.</exception>
     public void Feed(ReadOnlySpan<byte> piece)
     {
         if (_pending.Length < _pendingBytes + piece.Length)
@@ -45,7 +44,7 @@ public sealed class SnapshotReader
         }
     }
 
-    /// <exception cref="MsgPackFormatException">The stream ends within a record, or the snapshot needs a newer release.</exception>
+    /// <exception cref="MsgPackFormatException">The stream ends within a record.</exception>
     public StateSnapshot Finish()
     {
         if (!_headerRead || _pendingBytes > 0)
@@ -60,9 +59,7 @@ public sealed class SnapshotReader
             _tables.ImportMeshRecords();
         }
 
-        var state = new StateSnapshot(_tables.Commit(), _lastIndex, new StateSnapshot.Epoch(restores: 0));
-        StateCommand.RequireReadable("the snapshot", state.HighestMarkedVersion());
-        return state;
+        return new StateSnapshot(_tables.Commit(), _lastIndex, new StateSnapshot.Epoch(restores: 0));
     }
 
     private void TakeWholeRecords()
@@ -110,7 +107,19 @@ public sealed class SnapshotReader
     {
         for (int left = reader.ReadMapHeader(); left > 0; left--)
         {
-            _lastIndex = reader.ReadTextBytes().SequenceEqual("LastIndex"u8) ? reader.ReadUInt() : CatalogCodec.Skip(ref reader, _lastIndex);
+            if (reader.PeekKind() == MsgPackKind.Integer)
+            {
+                reader.Skip();
+                StateCommand.RequireReadable("the snapshot", reader.ReadInt());
+            }
+            else if (reader.ReadTextBytes().SequenceEqual("LastIndex"u8))
+            {
+                _lastIndex = reader.ReadUInt();
+            }
+            else
+            {
+                reader.Skip();
+            }
         }
 
         _headerRead = true;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Codec;
+using K8sConsul.State.Commands;
 
 namespace K8sConsul.State.Snapshots;
 
@@ -17,7 +18,7 @@ public static class SnapshotWriter
     public static IEnumerable<ReadOnlyMemory<byte>> Write(StateSnapshot snapshot)
     {
         var buffer = new ArrayBufferWriter<byte>(2 * ChunkBytes);
-        WriteHeader(buffer, snapshot.AppliedIndex);
+        WriteHeader(buffer, snapshot);
         foreach (SnapshotForm form in Schema.SnapshotForms)
         {
             foreach (int written in form.Write(buffer, snapshot.Tables))
@@ -33,10 +34,21 @@ public static class SnapshotWriter
         yield return buffer.WrittenMemory;
     }
 
-    private static void WriteHeader(ArrayBufferWriter<byte> buffer, ulong lastIndex)
+    /// <summary>
+    /// A format version above that of release 2.0 stands under a key that is a number. That release expects only text keys, so it
+    /// refuses the snapshot instead of skipping the fields that it does not know.
+    /// </summary>
+    private static void WriteHeader(ArrayBufferWriter<byte> buffer, StateSnapshot snapshot)
     {
         var writer = new MsgPackWriter(buffer);
-        writer.WriteMapHeader(1);
-        writer.Field("LastIndex"u8, lastIndex);
+        long version = snapshot.HighestMarkedVersion();
+        writer.WriteMapHeader(version > 0 ? 2 : 1);
+        if (version > 0)
+        {
+            writer.WriteInt(StateCommand.VersionPrefix);
+            writer.WriteInt(version);
+        }
+
+        writer.Field("LastIndex"u8, snapshot.AppliedIndex);
     }
 }
