@@ -29,12 +29,16 @@ public sealed class ReadableLog(
         }
     }
 
+    /// <summary>False also if a server does not respond.</summary>
+    public async ValueTask<bool> AllServersReadAsync(FormatVersion version, CancellationToken cancellationToken) =>
+        await FindObstacleAsync(version, cancellationToken).ConfigureAwait(false) is null;
+
     /// <summary>The highest version in which config entries can be stored now. It is never below that of release 2.0.</summary>
     public async ValueTask<FormatVersion> HighestEntryVersionAsync(CancellationToken cancellationToken)
     {
         foreach (FormatVersion version in FormatVersions.All.Where(static version => version > FormatVersions.Unstated).Reverse())
         {
-            if (await FindObstacleAsync(version, cancellationToken).ConfigureAwait(false) is null)
+            if (await AllServersReadAsync(version, cancellationToken).ConfigureAwait(false))
             {
                 return version;
             }

@@ -11,29 +11,36 @@ namespace K8sConsul.Server.Snapshots;
 internal static class RestoreGate
 {
     /// <summary>
-    /// Reads the whole snapshot before any of it enters the log. Otherwise newer followers could restore a snapshot that this server
-    /// refuses, and older ones could skip a part of it.
+    /// Checks the snapshot before any of it enters the log. Otherwise newer followers could restore a snapshot that this server refuses,
+    /// and older ones could skip a part of it.
     /// </summary>
     /// <exception cref="ApiRefusedException">500: the snapshot is damaged, or this server or another one cannot read it.</exception>
     public static async Task RequireReadersAsync(ReadableLog log, Stream state, CancellationToken cancellationToken)
     {
-        FormatVersion version = await ReadVersionAsync(state, cancellationToken).ConfigureAwait(false);
-        await log.RequireReadersAsync(version, cancellationToken).ConfigureAwait(false);
-    }
-
-    private static async Task<FormatVersion> ReadVersionAsync(Stream state, CancellationToken cancellationToken)
-    {
         try
         {
+            // The header says whether this server can read the snapshot. Reading the rest builds a whole copy of the state, so that is
+            // done only if another server may be older.
             var reader = new SnapshotReader();
             byte[] buffer = new byte[RestoreCommand.PieceBytes];
             state.Position = 0;
+            reader.Feed(buffer.AsSpan(0, await state.ReadAsync(buffer, cancellationToken).ConfigureAwait(false)));
+            if (await log.AllServersReadAsync(FormatVersions.Current, cancellationToken).ConfigureAwait(false))
+            {
+                return;
+            }
+
             while (await state.ReadAsync(buffer, cancellationToken).ConfigureAwait(false) is > 0 and var read)
             {
                 reader.Feed(buffer.AsSpan(0, read));
             }
 
-            return reader.Finish().RequiredVersion();
+            // Release 2.0 restores snapshots without the mesh while a server is down, and recoveries rely on that.
+            FormatVersion version = reader.Finish().RequiredVersion();
+            if (version >= FormatVersion.ServiceMesh)
+            {
+                await log.RequireReadersAsync(version, cancellationToken).ConfigureAwait(false);
+            }
         }
         catch (MsgPackFormatException failure)
         {

@@ -68,14 +68,14 @@ public sealed class ConfigEntryWriteTests
     }
 
     [Fact]
-    public async Task Beside_an_old_server_only_a_snapshot_that_it_can_read_is_restored()
+    public async Task Beside_an_old_server_only_a_snapshot_without_the_mesh_is_restored()
     {
-        var log = new ReadableLog(_log, _log.Store, (version, _) => new(version > FormatVersion.TemplatedPolicies ? "old" : null));
+        var log = new ReadableLog(_log, _log.Store, (_, _) => new("old or down"));
         _other.Apply(new ExportedServicesCommand(new ExportedServicesEntry(), CheckIndex: null));
         await CheckAsync();
 
         _other.Apply(new RegisterCommand { Node = new() { Node = "n", Locality = new() { Zone = "a" } } });
-        Assert.StartsWith("fields that are new in version 2.0 cannot", (await Assert.ThrowsAsync<ApiRefusedException>(CheckAsync)).Message);
+        await CheckAsync();
 
         _other.Apply(new ConfigEntryCommand([_http]));
         Assert.StartsWith("service mesh records cannot", (await Assert.ThrowsAsync<ApiRefusedException>(CheckAsync)).Message);
