@@ -1,4 +1,4 @@
-// What the test build adds to the product: one format version, with fields and an enumerated value.
+// What the test build adds to the product: one format version, with fields and enumerated values.
 namespace K8sConsul.Mesh;
 
 public static partial class FormatVersions
@@ -34,4 +34,9 @@ public sealed partial record ServiceDefaultsEntry
 public static partial class HttpMatchMethods
 {
     static HttpMatchMethods() => All = All.With(FormatVersions.Next, "QUERY");
+}
+
+public static partial class ServiceProtocols
+{
+    static ServiceProtocols() => All = All.With(FormatVersions.Next, "http3");
 }

@@ -43,6 +43,9 @@ public sealed class NextFormatTests
     public Task Other_new_fields_are_left_out_with_one_warning() => NextFormatBuild.RunAsync(OmitAsync);
 
     [Fact]
+    public Task A_new_protocol_is_left_out_of_the_proxy_defaults() => NextFormatBuild.RunAsync(OmitProtocolAsync);
+
+    [Fact]
     public void An_entry_of_a_newer_kind_is_left_out_unless_it_has_intentions()
     {
         Assert.Null(EntryDowngrade.Of(new ServiceDefaultsEntry { Name = "db" }, FormatVersion.Initial).Entry);
@@ -146,6 +149,17 @@ public sealed class NextFormatTests
         }
 
         Assert.Contains("kind=service-defaults field=WarmupSeconds", Assert.Single(logger.Lines));
+        return Task.CompletedTask;
+    }
+
+    private static Task OmitProtocolAsync()
+    {
+        const string Json = """{"Kind":"proxy-defaults","Name":"global","Config":{"protocol":"http3","bind_port":1}}""";
+
+        var downgrade = EntryDowngrade.Of(Change(Json).Entry, FormatVersions.Unstated);
+
+        Assert.Equal(["bind_port"], Assert.IsType<ProxyDefaultsEntry>(downgrade.Entry).Config.Keys);
+        Assert.Equal(["Config.protocol"], downgrade.Omitted);
         return Task.CompletedTask;
     }
 

@@ -1,6 +1,7 @@
 namespace K8sConsul.Mesh;
 
-public static class ServiceProtocols
+/// <summary>The class is partial so that a test build can add a value.</summary>
+public static partial class ServiceProtocols
 {
     public const string Tcp = "tcp";
     public const string Http = "http";

@@ -23,6 +23,14 @@ public sealed record EntryDowngrade(ConfigEntry? Entry, IReadOnlyList<string> Om
 
         var filter = new FieldFilter(reader);
         ConfigEntry older = MeshTree.DecodeEntry(filter.Apply(entry), strict: false, entry.Kind);
+
+        // This is the only enumerated value inside a free-form map, which the filter copies as it is.
+        if (older is ProxyDefaultsEntry defaults && ServiceProtocols.All.RequiredBy(defaults.Protocol) > reader)
+        {
+            older = defaults with { Config = defaults.Config.Where(static pair => pair.Key != "protocol").ToDictionary() };
+            filter.Omitted.Add("Config.protocol");
+        }
+
         if (older.RequiredVersion() > reader)
         {
             return WithoutEntry(entry);
