@@ -18,7 +18,7 @@ internal sealed class QueryTemplate
     private QueryTemplate(PreparedQueryRecord query)
     {
         _query = query;
-        if (query.Template.Type != PreparedQueryRecord.NamePrefixMatch)
+        if (!QueryTemplateTypes.All.Contains(query.Template.Type))
         {
             throw new InterpolationException($"Bad Template.Type '{query.Template.Type}'");
         }

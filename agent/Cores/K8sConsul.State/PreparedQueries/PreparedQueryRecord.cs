@@ -48,9 +48,15 @@ public sealed partial record PreparedQueryRecord
 /// <param name="Regexp">Of Go, matched with the name that was asked for; empty for none.</param>
 /// <param name="RemoveEmptyTags">Tags that turn out to be empty are no condition.</param>
 [WireRecord("structs.QueryTemplateOptions")]
-public sealed partial record PreparedQueryTemplate(string Type, string Regexp, bool RemoveEmptyTags)
+public sealed partial record PreparedQueryTemplate(
+    [property: Values(typeof(QueryTemplateTypes))] string Type, string Regexp, bool RemoveEmptyTags)
 {
     public static readonly PreparedQueryTemplate None = new(string.Empty, string.Empty, RemoveEmptyTags: false);
+}
+
+public static class QueryTemplateTypes
+{
+    public static ValueSet All { get; } = new(PreparedQueryRecord.NamePrefixMatch);
 }
 
 /// <summary>Which instances a query finds. Clients see the difference between an absent list and an empty one.</summary>
