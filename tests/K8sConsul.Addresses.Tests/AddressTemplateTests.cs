@@ -127,6 +127,20 @@ public sealed class AddressTemplateTests
         Assert.EndsWith(" 10.96.39.15 ", expanded, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void One_interface_is_found_among_sixty_thousand_addresses()
+    {
+        var node = new FakeMachine();
+        node.With("eth0", "10.0.0.5/24");
+        for (int i = 0; i < 60_000; i++)
+        {
+            node.With("kube-ipvs0", $"10.96.{i / 256}.{i % 256}/32");
+        }
+
+        Assert.True(new AddressTemplate(node).TryExpand("""{{ GetInterfaceIP "eth0" }}""", out string expanded, out string error), error);
+        Assert.Equal("10.0.0.5", expanded);
+    }
+
     /// <summary>The texts came from the real program.</summary>
     [Theory]
     [InlineData("x{{ zz }}", "unable to parse template \"x{{ zz }}\": template: sockaddr.Parse:1: function \"zz\" not defined")]

@@ -14,6 +14,9 @@ internal sealed class AddressFunctions(INetworkInterfaces interfaces)
     /// <summary>The sort is quadratic. It is charged one step for this many pairs of addresses.</summary>
     private const int PairsPerStep = 128;
 
+    /// <summary>The most that one sort of the machine's own addresses is charged, so that it succeeds however many there are.</summary>
+    private const int MachineSortStepsMax = 250_000;
+
     // The operating system is asked once, however often a loop calls a function.
     private readonly Lazy<IReadOnlyList<InterfaceAddress>> _all = new(interfaces.Addresses);
     private readonly Lazy<string?> _defaultInterface = new(interfaces.DefaultInterface);
@@ -96,7 +99,11 @@ internal sealed class AddressFunctions(INetworkInterfaces interfaces)
         return new AddressList(AddressAttributes.Compute(Text(arguments, 0), Text(arguments, 1), addresses));
     }
 
-    private static long SortSteps(long count) => count * count / PairsPerStep;
+    private long SortSteps(long count)
+    {
+        long steps = count * count / PairsPerStep;
+        return count <= All.Count ? Math.Min(steps, MachineSortStepsMax) : steps;
+    }
 
     private static void CountSteps(TemplateCall call, long steps) => call.CountSteps((int)Math.Min(steps, int.MaxValue));
 
