@@ -6,14 +6,16 @@ namespace K8sConsul.Addresses;
 /// <summary>Expands go-sockaddr templates such as <c>{{ GetInterfaceIP "eth0" }}</c>: Go templates with address functions.</summary>
 public sealed class AddressTemplate(INetworkInterfaces interfaces)
 {
+    /// <summary>Leaves room for a host with 60,000 addresses, such as a Kubernetes node with one for each Service.</summary>
+    public const int StepsMax = 10_000_000;
+
     /// <summary>The name of the template in error texts.</summary>
     private const string Name = "sockaddr.Parse";
 
-    /// <summary>The limits leave room for a host with 10,000 addresses, such as a Kubernetes node with one for each Service.</summary>
     private static readonly TemplateRun _run = new()
     {
         MissingKey = MissingKey.Error,
-        Limits = new TemplateLimits { StepsMax = 10_000_000, OutputLengthMax = 1024 * 1024, TemplateDepthMax = 100 },
+        Limits = new TemplateLimits { StepsMax = StepsMax, OutputLengthMax = 1024 * 1024, TemplateDepthMax = 100 },
     };
 
     /// <summary>Expands the text. A text without actions stays as it is.</summary>

@@ -53,7 +53,14 @@ internal sealed class MachineFunctions(EngineHost host, TemplateSource source)
 
     private string SocketAddress(TemplateCall call, IReadOnlyList<string> words)
     {
-        return _addresses.TryExpand($"{{{{ {string.Join(' ', words)} }}}}", out string address, out string error, call.Cancellation)
+        // An address template has a step limit of its own. One that may loop is charged all of it, or nested loops would multiply.
+        string text = string.Join(' ', words);
+        if (text.Contains("range", StringComparison.Ordinal) || text.Contains("template", StringComparison.Ordinal))
+        {
+            call.CountSteps(AddressTemplate.StepsMax);
+        }
+
+        return _addresses.TryExpand($"{{{{ {text} }}}}", out string address, out string error, call.Cancellation)
             ? address
             : throw new TemplateFunctionException(error);
     }
