@@ -8,10 +8,10 @@ using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Certificates;
 
-/// <summary>One leaf per service name. The caller authorizes each read.</summary>
+/// <summary>One leaf for each service name and token.</summary>
 /// <remarks>
-/// Readers drive the renewal, each with its own token. So the cache never renews with the token of a caller that has gone, and a leaf
-/// that nobody reads costs the servers nothing.
+/// A leaf is served only to the token for which the servers signed it. The agent's own check of a token is not enough, because its
+/// ACL settings may allow more than those of the servers. Readers drive the renewal, so a leaf that nobody reads costs the servers nothing.
 /// </remarks>
 internal sealed partial class LeafCache(
     CaWatch watch, ApiHandler send, ApiSource source, TimeProvider time, Func<double> random, ILogger logger) : IAsyncDisposable
@@ -32,10 +32,10 @@ internal sealed partial class LeafCache(
     private static readonly TimeSpan InUsePeriod = TimeSpan.FromMinutes(15);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string Service, string Token), Entry> _entries = [];
     private readonly CancellationTokenSource _stopping = new();
 
-    /// <summary>The least recently read leaf makes room for a new one.</summary>
+    /// <summary>An entry without a leaf makes room for a new one, or else the least recently read.</summary>
     public int Capacity { get; init; } = 4096;
 
     /// <summary>Blocking readers renew at a random time within this period after a rotation.</summary>
@@ -68,7 +68,7 @@ internal sealed partial class LeafCache(
             TimeSpan pause;
             lock (_lock)
             {
-                Entry entry = FindOrAdd(service);
+                Entry entry = FindOrAdd((service, token));
                 if (TryRead(entry, reader, ca, out pause) is { } leaf)
                 {
                     return (leaf, isFirst);
@@ -101,24 +101,26 @@ internal sealed partial class LeafCache(
 
     private static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;
 
-    private Entry FindOrAdd(string service)
+    private Entry FindOrAdd((string Service, string Token) key)
     {
-        if (_entries.TryGetValue(service, out Entry? entry))
+        if (_entries.TryGetValue(key, out Entry? entry))
         {
             return entry;
         }
 
         if (_entries.Count >= Capacity)
         {
-            string oldest = _entries
+            // Denied tokens leave entries without a leaf, which must not push out the leaves of others.
+            (string, string)? oldest = _entries
                 .Where(static pair => pair.Value.Signing is null)
-                .OrderBy(static pair => pair.Value.LastRead)
-                .Select(static pair => pair.Key)
-                .FirstOrDefault() ?? throw new ApiRefusedException(TooManyRequests, "too many leaves are being signed, try again later");
-            _entries.Remove(oldest);
+                .OrderBy(static pair => pair.Value.Leaf is not null)
+                .ThenBy(static pair => pair.Value.LastRead)
+                .Select(static pair => ((string, string)?)pair.Key)
+                .FirstOrDefault();
+            _entries.Remove(oldest ?? throw new ApiRefusedException(TooManyRequests, "too many leaves are being signed, try again later"));
         }
 
-        return _entries[service] = new Entry();
+        return _entries[key] = new Entry();
     }
 
     /// <summary>Starts a renewal if one is due, and decides whether the reader is served now. Runs under the lock.</summary>
@@ -129,7 +131,7 @@ internal sealed partial class LeafCache(
         TimeSpan waited = time.GetElapsedTime(reader.Started);
         Leaf? leaf = now < entry.Leaf?.NotAfter ? entry.Leaf : null;
 
-        // The servers know of a revoked token before this agent's ACL cache does. Their denial concerns only that token.
+        // The servers know of a revoked token before this agent's ACL cache does.
         if (reader.Denial is { } denial)
         {
             throw new ApiRefusedException(denial.Status, denial.Message) { Code = denial.Code };
@@ -194,7 +196,10 @@ internal sealed partial class LeafCache(
 
         lock (_lock)
         {
-            (entry.Leaf, entry.Failure, entry.Signing) = (leaf ?? entry.Leaf, failure, null);
+            // After a denial, the token must not get its former leaf either.
+            entry.Leaf = reader.Denial is null ? leaf ?? entry.Leaf : null;
+            entry.Failure = failure;
+            entry.Signing = null;
             entry.Changed.Set();
         }
     }

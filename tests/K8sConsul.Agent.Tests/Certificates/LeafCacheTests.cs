@@ -105,6 +105,42 @@ public sealed class LeafCacheTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task CVE_2026_105765_a_leaf_is_served_only_to_the_token_that_the_servers_allowed()
+    {
+        Leaf leaf = await ReadAsync(token: "first");
+
+        Assert.Equal(403, (await Assert.ThrowsAsync<ApiRefusedException>(() => ReadAsync(token: "revoked"))).Status);
+        _signingStatus = 500;
+        await Assert.ThrowsAsync<ApiRefusedException>(() => ReadAsync(token: string.Empty));
+        Assert.Same(leaf, await ReadAsync(token: "first"));
+    }
+
+    [Fact]
+    public async Task A_token_whose_renewal_was_denied_loses_its_leaf()
+    {
+        await ReadAsync();
+        _time.Advance(TimeSpan.FromHours(23));
+        _signingStatus = 403;
+        await Assert.ThrowsAsync<ApiRefusedException>(() => ReadAsync());
+
+        _signingStatus = 500;
+        await Assert.ThrowsAsync<ApiRefusedException>(() => ReadAsync());
+    }
+
+    [Fact]
+    public async Task Denied_readers_push_out_no_leaf()
+    {
+        Leaf leaf = await ReadAsync();
+        foreach (char service in "abc")
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            await Assert.ThrowsAsync<ApiRefusedException>(() => ReadAsync(service.ToString(), token: "revoked"));
+        }
+
+        Assert.Same(leaf, await ReadAsync());
+    }
+
+    [Fact]
     public async Task The_rate_limit_delays_a_reader_and_does_not_fail_it()
     {
         _signingStatus = 429;

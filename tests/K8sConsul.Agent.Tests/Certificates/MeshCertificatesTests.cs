@@ -24,7 +24,8 @@ public sealed class MeshCertificatesTests(RpcAdvisoryTests.TlsServer server) : I
     {
         JsonNode token = await Agent.JsonAsync("PUT acl/token", """{"ServiceIdentities":[{"ServiceName":"web"}]}""");
         JsonNode leaf = await Agent.JsonAsync(GetLeaf + "web", token: token.Text("SecretID"));
-        Assert.Equal(leaf.Text("CertPEM"), (await Agent.JsonAsync(GetLeaf + "web")).Text("CertPEM"));
+        Assert.Equal(leaf.Text("CertPEM"), (await Agent.JsonAsync(GetLeaf + "web", token: token.Text("SecretID"))).Text("CertPEM"));
+        Assert.NotEqual(leaf.Text("PrivateKeyPEM"), (await Agent.JsonAsync(GetLeaf + "web")).Text("PrivateKeyPEM"));
         Assert.Equal(403, await Agent.StatusAsync(await Agent.TokenAsync("service \"web\" { policy = \"read\" }"), GetLeaf + "web"));
 
         Task<int> blocked = Agent.StatusAsync(token.Text("SecretID"), $"{GetLeaf}web?index={leaf["ModifyIndex"]}");
