@@ -10,6 +10,7 @@ public sealed class ApiResponse : IDisposable
 {
     public const string JsonType = "application/json";
     public const string TextType = "text/plain; charset=utf-8";
+    public const string FilteredByAclsHeader = "X-Consul-Results-Filtered-By-ACLs";
 
     private PooledBuffer? _body;
     private List<KeyValuePair<string, string>>? _headers;
@@ -99,6 +100,12 @@ public sealed class ApiResponse : IDisposable
         return this;
     }
 
+    public ApiResponse WithoutHeader(string name)
+    {
+        _headers?.RemoveAll(header => header.Key == name);
+        return this;
+    }
+
     /// <summary>Suppresses the headers that <c>WithMeta</c> adds. A few reads must respond without them.</summary>
     public ApiResponse WithoutMeta()
     {
@@ -120,7 +127,7 @@ public sealed class ApiResponse : IDisposable
         WithHeader("X-Consul-Lastcontact", ((long)meta.LastContact.TotalMilliseconds).ToString(CultureInfo.InvariantCulture));
         if (meta.IsFilteredByAcls)
         {
-            WithHeader("X-Consul-Results-Filtered-By-ACLs", "true");
+            WithHeader(FilteredByAclsHeader, "true");
         }
 
         return meta.Consistency is null ? this : WithHeader("X-Consul-Effective-Consistency", meta.Consistency);

@@ -10,6 +10,7 @@ using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Grpc.Net;
 using K8sConsul.Server.Telemetry;
+using K8sConsul.State.Acl;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
@@ -327,6 +328,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
                 }
             }
 
+            string presentedToken = RequestReader.Token(query, request, fallback: string.Empty);
             var apiRequest = new ApiRequest
             {
                 Method = request.Method,
@@ -335,14 +337,19 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
                 Query = query,
                 Body = body?.Memory ?? ReadOnlyMemory<byte>.Empty,
                 BodyStream = route.StreamsBody ? request.Body : null,
-                Token = RequestReader.Token(query, request, options.DefaultToken),
+                Token = presentedToken.Length > 0 ? presentedToken : options.DefaultToken,
                 Pretty = options.AlwaysPretty || query.Has("pretty"),
                 Source = _source() with { ClientAddress = RequestReader.ClientAddress(context), TranslatesAddresses = options.TranslatesAddresses },
                 Headers = RequestReader.Headers(request),
             };
-            return operation.Scope == ApiScope.Agent
+            ApiResponse response = operation.Scope == ApiScope.Agent
                 ? await InvokeLocalAsync(route, operation, apiRequest, stop.Token).ConfigureAwait(false)
                 : await _cluster.InvokeAsync(apiRequest, stop.Token).ConfigureAwait(false);
+
+            // With this header, anyone could spell out hidden names by trying prefixes. It is removed here, so that caches, views and
+            // older servers are covered too.
+            bool hasNoToken = presentedToken is "" or TokenRecord.AnonymousSecret;
+            return hasNoToken ? response.WithoutHeader(ApiResponse.FilteredByAclsHeader) : response;
         }
         catch (Microsoft.AspNetCore.Http.BadHttpRequestException) when (body is null)
         {

@@ -18,7 +18,7 @@ internal static class MeshResponses
         List<T> visible = [.. records];
         bool hasHidden = visible.RemoveAll(record => !mayRead(record)) > 0;
         ApiResponse response = Of(request, filter is null ? visible : visible.FindAll(filter));
-        return hasHidden ? response.WithHeader("X-Consul-Results-Filtered-By-ACLs", "true") : response;
+        return hasHidden ? response.WithHeader(ApiResponse.FilteredByAclsHeader, "true") : response;
     }
 
     private static void Write(GoJsonWriter json, object? tree)

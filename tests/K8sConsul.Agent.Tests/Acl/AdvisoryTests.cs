@@ -177,4 +177,24 @@ public sealed class AdvisoryTests(SecuredAgents agents)
         string token = await Server.TokenAsync(WritesWeb);
         Assert.Equal(403, await Server.StatusAsync(token, "PUT agent/service/register", service with { Name = "web" }));
     }
+
+    [Theory]
+    [InlineData("kv/merger/?keys")]
+    [InlineData("catalog/services")]
+    [InlineData("catalog/services?cached")]
+    public async Task Only_a_caller_with_a_token_learns_that_results_are_hidden(string path)
+    {
+        await Server.JsonAsync("PUT kv/merger/acme");
+
+        Assert.True(await IsMarkedAsync(await Server.TokenAsync(WritesWeb)));
+        Assert.False(await IsMarkedAsync(string.Empty));
+        Assert.False(await IsMarkedAsync("anonymous"));
+
+        async Task<bool> IsMarkedAsync(string token)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Get, "/v1/" + path) { Headers = { { "X-Consul-Token", token } } };
+            using HttpResponseMessage response = await Server.Http.SendAsync(request);
+            return response.Headers.Contains("X-Consul-Results-Filtered-By-ACLs");
+        }
+    }
 }
