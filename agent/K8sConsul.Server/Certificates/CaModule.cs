@@ -31,7 +31,13 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
         if (_options is { SignsForClients: true, RpcTls: { } tls })
         {
             AgentSigner = new CertificateSigner(
-                tls, States, findAuthorizer, _options.Datacenter, server.Time, server.Loggers.CreateLogger<CertificateSigner>());
+                tls,
+                States,
+                findAuthorizer,
+                _options.Datacenter,
+                _options.Mesh.Domains,
+                server.Time,
+                server.Loggers.CreateLogger<CertificateSigner>());
         }
 
         float? SecondsUntil(DateTimeOffset? expiry) => (float?)(expiry - server.Time.GetUtcNow())?.TotalSeconds;

@@ -28,6 +28,7 @@ internal sealed partial class CertificateSigner(
     CaStateCache states,
     Func<string, CancellationToken, ValueTask<Authorizer?>> findAuthorizer,
     string datacenter,
+    IReadOnlyList<string> domains,
     TimeProvider time,
     ILogger<CertificateSigner> logger) : IRpcTls, IDisposable
 {
@@ -114,7 +115,7 @@ internal sealed partial class CertificateSigner(
     {
         try
         {
-            CertificateSigningRequest csr = CertificateSigningRequest.TryRead(request, datacenter, out string error)
+            CertificateSigningRequest csr = CertificateSigningRequest.TryRead(request, datacenter, domains, out string error)
                 ?? throw ApiRefusedException.BadRequest(error);
             Authorizer authorizer = await findAuthorizer(request.Token, cancellationToken).ConfigureAwait(false)
                 ?? throw AclDenial.UnknownToken;

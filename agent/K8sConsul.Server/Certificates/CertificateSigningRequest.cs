@@ -20,10 +20,11 @@ internal sealed record CertificateSigningRequest(string Node, string Datacenter,
     private const int NameLengthMax = 253;
 
     /// <param name="datacenter">This server's datacenter.</param>
+    /// <param name="domains">Consul's DNS domains, in which the servers of all datacenters have their names.</param>
     /// <param name="error">The reason why the request is refused; empty if it is accepted.</param>
-    public static CertificateSigningRequest? TryRead(SignRequest request, string datacenter, out string error)
+    public static CertificateSigningRequest? TryRead(SignRequest request, string datacenter, IReadOnlyList<string> domains, out string error)
     {
-        error = Validate(request, datacenter) ?? string.Empty;
+        error = Validate(request, datacenter, domains) ?? string.Empty;
         if (error.Length > 0)
         {
             return null;
@@ -46,7 +47,7 @@ internal sealed record CertificateSigningRequest(string Node, string Datacenter,
             : null;
     }
 
-    private static string? Validate(SignRequest request, string datacenter)
+    private static string? Validate(SignRequest request, string datacenter, IReadOnlyList<string> domains)
     {
         if (request.Node.Length is 0 or > NodeLengthMax)
         {
@@ -63,7 +64,7 @@ internal sealed record CertificateSigningRequest(string Node, string Datacenter,
             return $"the request has more than {AlternativeNamesMax} names or addresses";
         }
 
-        return request.Names.FirstOrDefault(name => !IsForClients(name, datacenter)) is { } refused
+        return request.Names.FirstOrDefault(name => !IsForClients(name, datacenter, domains)) is { } refused
             ? $"{GoText.Quote(refused)} is no host name that a client may have"
             : null;
     }
@@ -71,13 +72,20 @@ internal sealed record CertificateSigningRequest(string Node, string Datacenter,
     /// <summary>
     /// Whether a client may have this DNS name. A server's name, or a wildcard that matches it, would let the client impersonate a server.
     /// </summary>
-    private static bool IsForClients(string name, string datacenter)
+    private static bool IsForClients(string name, string datacenter, IReadOnlyList<string> domains)
     {
         string host = name.StartsWith("*.", StringComparison.Ordinal) ? "server" + name[1..] : name;
         return host.Length is > 0 and <= NameLengthMax
             && host.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_')
-            && !(host + ".").StartsWith($"server.{datacenter}.", StringComparison.OrdinalIgnoreCase);
+            && !(host + ".").StartsWith($"server.{datacenter}.", StringComparison.OrdinalIgnoreCase)
+            && !NamesServer(host, domains);
     }
+
+    /// <summary>One root serves all datacenters, so a server's name in any of them is reserved. The names of DNS lookups are not.</summary>
+    private static bool NamesServer(string host, IReadOnlyList<string> domains) =>
+        host.TrimEnd('.').ToLowerInvariant().Split('.', 3) is ["server", var datacenter, var domain]
+        && datacenter is not ("service" or "node" or "query" or "connect" or "ingress" or "virtual" or "addr")
+        && domains.Any(known => known.Trim('.').Equals(domain, StringComparison.OrdinalIgnoreCase));
 
     private static PublicKey? ReadKey(byte[] signingRequest, out string error)
     {

@@ -36,15 +36,27 @@ public sealed class SigningTests : IDisposable
     [InlineData("Server.DC1.example")]
     [InlineData("server.dc1")]
     [InlineData("*.dc1.consul")]
+    [InlineData("server.dc2.consul")]
+    [InlineData("SERVER.dc2.Consul.")]
+    [InlineData("*.dc2.consul")]
+    [InlineData("server.dc2.corp.example")]
     [InlineData("a b")]
     [InlineData("a/b")]
     [InlineData("")]
     [InlineData("ö.example")]
     public void A_client_cannot_have_the_name_of_a_server_or_what_is_no_host_name(string name)
     {
-        Assert.Null(CertificateSigningRequest.TryRead(Request(name), "dc1", out string error));
+        Assert.Null(CertificateSigningRequest.TryRead(Request(name), "dc1", ["consul.", "corp.example", ""], out string error));
         Assert.EndsWith("is no host name that a client may have", error, StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("server.example.com")]
+    [InlineData("*.service.consul")]
+    [InlineData("client.dc2.consul")]
+    [InlineData("server.node.dc2.consul")]
+    public void A_client_can_have_a_name_that_only_resembles_a_servers(string name) =>
+        Assert.NotNull(CertificateSigningRequest.TryRead(Request(name), "dc1", ["consul."], out _));
 
     [Fact]
     public void What_is_not_a_whole_request_is_refused()
@@ -69,7 +81,7 @@ public sealed class SigningTests : IDisposable
         {
             SignRequest request = Request();
             spoil(request);
-            Assert.Null(CertificateSigningRequest.TryRead(request, "dc1", out string error));
+            Assert.Null(CertificateSigningRequest.TryRead(request, "dc1", ["consul.", "corp.example", ""], out string error));
             Assert.Equal(expected, error);
         }
     }
@@ -129,7 +141,7 @@ public sealed class SigningTests : IDisposable
 
     private X509Certificate2 Sign(CaState authority, SignRequest request)
     {
-        CertificateSigningRequest? wish = CertificateSigningRequest.TryRead(request, "dc1", out string error);
+        CertificateSigningRequest? wish = CertificateSigningRequest.TryRead(request, "dc1", ["consul.", "corp.example", ""], out string error);
         Assert.True(wish is not null, error);
         return X509Certificate2.CreateFromPem(authority.SignAgent(wish, _time.GetUtcNow()));
     }
