@@ -3,7 +3,7 @@ using K8sConsul.Go;
 
 namespace K8sConsul.Cli;
 
-/// <summary>Creates files that only their owner can read, because they contain tokens.</summary>
+/// <summary>Creates files that only their owner can read, because they contain tokens or keys.</summary>
 internal static class OwnerOnlyFile
 {
     public static FileStreamOptions CreateOptions()

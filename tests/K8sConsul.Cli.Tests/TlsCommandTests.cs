@@ -39,6 +39,18 @@ public sealed class TlsCommandTests : IDisposable
         Assert.Equal(Describe(real), Describe(ours));
     }
 
+    [Fact]
+    [System.Runtime.Versioning.UnsupportedOSPlatform("windows")]
+    public void Only_the_owner_can_read_a_key()
+    {
+        Assert.Equal(0, Run($"tls ca create -domain={_folder}/c").ExitCode);
+        Assert.Equal(0, Run($"tls cert create -client -dc={_folder}/dc1 -ca={Ca} -key={CaKey}").ExitCode);
+
+        string[] keys = Directory.GetFiles(_folder, "*-key.pem");
+        Assert.Equal(2, keys.Length);
+        Assert.All(keys, key => Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(key)));
+    }
+
     /// <summary>Where later releases accept more keys than 1.8.7, or a mistake is told before a file is written.</summary>
     [Theory]
     [InlineData("tls cert create -cli -days=0", "-days must be greater than zero")]

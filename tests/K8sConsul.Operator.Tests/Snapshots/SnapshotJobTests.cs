@@ -39,6 +39,7 @@ public sealed class SnapshotJobTests : SnapshotTest
         string saved = await BackUpAsync(server, new() { ClaimName = "shared", Keep = 2 });
         await server.PutKeyAsync("key", "later");
 
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, new FileInfo(Path.Combine(Volume, saved)).UnixFileMode);
         Assert.StartsWith(Kept + ": ", (await RestoreAsync(server, "damaged", new() { Backup = "prod", File = Kept })).Message);
         Assert.Equal("later", await ValueAsync(server));
         ConsulRestoreStatus restored = await RestoreAsync(server, "back", new() { Backup = "prod" });

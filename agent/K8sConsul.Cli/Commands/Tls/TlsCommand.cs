@@ -21,7 +21,7 @@ internal abstract class TlsCommand(Terminal terminal) : Command(terminal)
             : null;
     }
 
-    /// <summary>Both files with the modes that the user's mask leaves, as Consul does. Neither may exist.</summary>
+    /// <summary>Writes both files, the key readable by its owner only. Neither file may exist.</summary>
     protected int Save(string certificateFile, string keyFile, IssuedCertificate issued)
     {
         foreach ((string file, string text) in new[] { (certificateFile, issued.Certificate), (keyFile, issued.Key) })
@@ -33,7 +33,10 @@ internal abstract class TlsCommand(Terminal terminal) : Command(terminal)
                     Directory.CreateDirectory(folder);
                 }
 
-                using var stream = new StreamWriter(new FileStream(file, FileMode.CreateNew, FileAccess.Write));
+                FileStreamOptions options = file == keyFile
+                    ? OwnerOnlyFile.CreateOptions()
+                    : new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+                using var stream = new StreamWriter(new FileStream(file, options));
                 stream.Write(text);
             }
             catch (Exception failure) when (GoErrors.IsFileFailure(failure))

@@ -53,11 +53,24 @@ public sealed class SnapshotTransfer(ConsulClient consul, ISnapshotStore store, 
         return report;
     }
 
+    /// <summary>A snapshot holds every token and key. An existing file is deleted first, because it would keep its mode.</summary>
+    private static FileStream CreateOwnerOnly(string path)
+    {
+        File.Delete(path);
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Share = FileShare.None };
+        if (!OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        }
+
+        return new FileStream(path, options);
+    }
+
     /// <param name="stagingName">The same for each run, which then overwrites what a killed run left.</param>
     private async Task<SnapshotStatus> SaveAsync(string name, string stagingName, CancellationToken cancellation)
     {
         string staged = Path.Combine(store.StagingFolder, stagingName);
-        FileStream file = File.Create(staged);
+        FileStream file = CreateOwnerOnly(staged);
         try
         {
             SnapshotStatus saved;
