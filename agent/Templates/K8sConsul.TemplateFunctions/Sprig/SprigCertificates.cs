@@ -117,13 +117,17 @@ internal sealed class SprigCertificates
 
     private static nint Days(object? given) => (nint)GoData.Signed(given);
 
+    /// <summary>.NET also reads <c>010.0.0.1</c>, <c>10.1</c>, brackets and zones. Go refuses those, and they would certify another address.</summary>
+    private static bool IsPlain(string text, IPAddress address) =>
+        text.Contains(':', StringComparison.Ordinal) ? !text.AsSpan().ContainsAny('%', '[') : address.ToString() == text;
+
     private static List<IPAddress> Addresses(TemplateCall call, object? list)
     {
         var addresses = new List<IPAddress>();
         foreach (object? item in GoData.TryItems(list) ?? [])
         {
             string text = item as string ?? throw new TemplateFunctionException($"error parsing ip: {call.Print(item)} is not a string");
-            addresses.Add(IPAddress.TryParse(text, out IPAddress? address)
+            addresses.Add(IPAddress.TryParse(text, out IPAddress? address) && IsPlain(text, address)
                 ? address
                 : throw new TemplateFunctionException($"error parsing ip: {text}"));
         }
