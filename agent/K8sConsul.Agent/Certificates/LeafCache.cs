@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using K8sConsul.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Server.Certificates;
@@ -32,10 +33,10 @@ internal sealed partial class LeafCache(
     private static readonly TimeSpan InUsePeriod = TimeSpan.FromMinutes(15);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<(string Service, string Token), Entry> _entries = [];
+    private readonly Dictionary<Key, Entry> _entries = [];
     private readonly CancellationTokenSource _stopping = new();
 
-    /// <summary>An entry without a leaf makes room for a new one, or else the least recently read.</summary>
+    /// <summary>An entry without a valid leaf makes room for a new one, or else the least recently read.</summary>
     public int Capacity { get; init; } = 4096;
 
     /// <summary>Blocking readers renew at a random time within this period after a rotation.</summary>
@@ -61,6 +62,7 @@ internal sealed partial class LeafCache(
         string service, string token, ulong minIndex, TimeSpan wait, CancellationToken cancellationToken)
     {
         var reader = new Reader(service, token, minIndex, wait, time.GetTimestamp());
+        var key = new Key(service, Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(token))));
         for (bool isFirst = true; ; isFirst = false)
         {
             CaVersion ca = await watch.GetAsync(cancellationToken).ConfigureAwait(false);
@@ -68,7 +70,7 @@ internal sealed partial class LeafCache(
             TimeSpan pause;
             lock (_lock)
             {
-                Entry entry = FindOrAdd((service, token));
+                Entry entry = FindOrAdd(key);
                 if (TryRead(entry, reader, ca, out pause) is { } leaf)
                 {
                     return (leaf, isFirst);
@@ -101,7 +103,7 @@ internal sealed partial class LeafCache(
 
     private static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;
 
-    private Entry FindOrAdd((string Service, string Token) key)
+    private Entry FindOrAdd(Key key)
     {
         if (_entries.TryGetValue(key, out Entry? entry))
         {
@@ -110,14 +112,15 @@ internal sealed partial class LeafCache(
 
         if (_entries.Count >= Capacity)
         {
-            // Denied tokens leave entries without a leaf, which must not push out the leaves of others.
-            (string, string)? oldest = _entries
+            // Denied tokens leave entries without a leaf, and replaced tokens leave leaves that expire. Those go first.
+            DateTimeOffset now = time.GetUtcNow();
+            Key oldest = _entries
                 .Where(static pair => pair.Value.Signing is null)
-                .OrderBy(static pair => pair.Value.Leaf is not null)
+                .OrderBy(pair => now < pair.Value.Leaf?.NotAfter)
                 .ThenBy(static pair => pair.Value.LastRead)
-                .Select(static pair => ((string, string)?)pair.Key)
-                .FirstOrDefault();
-            _entries.Remove(oldest ?? throw new ApiRefusedException(TooManyRequests, "too many leaves are being signed, try again later"));
+                .Select(static pair => pair.Key)
+                .FirstOrDefault() ?? throw new ApiRefusedException(TooManyRequests, "too many leaves are being signed, try again later");
+            _entries.Remove(oldest);
         }
 
         return _entries[key] = new Entry();
@@ -177,7 +180,7 @@ internal sealed partial class LeafCache(
         Failure? failure = null;
         try
         {
-            leaf = await SignAsync(reader, ca, entry.Leaf?.Index ?? 0, stopping).ConfigureAwait(false);
+            leaf = await SignAsync(reader, ca, entry.LastIndex, stopping).ConfigureAwait(false);
         }
         catch (ApiRefusedException denied) when (denied.Status == 403)
         {
@@ -198,6 +201,7 @@ internal sealed partial class LeafCache(
         {
             // After a denial, the token must not get its former leaf either.
             entry.Leaf = reader.Denial is null ? leaf ?? entry.Leaf : null;
+            entry.LastIndex = leaf?.Index ?? entry.LastIndex;
             entry.Failure = failure;
             entry.Signing = null;
             entry.Changed.Set();
@@ -221,6 +225,9 @@ internal sealed partial class LeafCache(
     [LoggerMessage(3054, LogLevel.Warning, "cannot get a leaf certificate: service={Service} error={Error}")]
     private partial void LogFailed(string service, string error);
 
+    /// <param name="TokenHash">A hash, because the token may be unchecked text of any length.</param>
+    private sealed record Key(string Service, string TokenHash);
+
     private sealed record Reader(string Service, string Token, ulong MinIndex, TimeSpan Wait, long Started)
     {
         /// <summary>A reader is not refused for a failure that happened before it came.</summary>
@@ -236,6 +243,9 @@ internal sealed partial class LeafCache(
     private sealed class Entry
     {
         public Leaf? Leaf { get; set; }
+
+        /// <summary>The index of the last leaf, which stays when a denial removes that leaf.</summary>
+        public ulong LastIndex { get; set; }
 
         public Task? Signing { get; set; }
 

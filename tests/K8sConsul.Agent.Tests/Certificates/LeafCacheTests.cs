@@ -118,13 +118,16 @@ public sealed class LeafCacheTests : IAsyncDisposable
     [Fact]
     public async Task A_token_whose_renewal_was_denied_loses_its_leaf()
     {
-        await ReadAsync();
+        Leaf first = await ReadAsync();
         _time.Advance(TimeSpan.FromHours(23));
         _signingStatus = 403;
         await Assert.ThrowsAsync<ApiRefusedException>(() => ReadAsync());
 
         _signingStatus = 500;
         await Assert.ThrowsAsync<ApiRefusedException>(() => ReadAsync());
+
+        _signingStatus = 200;
+        Assert.True((await ReadAsync()).Index > first.Index);
     }
 
     [Fact]
