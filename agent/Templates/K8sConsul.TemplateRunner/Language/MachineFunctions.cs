@@ -55,7 +55,8 @@ internal sealed class MachineFunctions(EngineHost host, TemplateSource source)
     {
         // An address template has a step limit of its own. One that may loop is charged all of it, or nested loops would multiply.
         string text = string.Join(' ', words);
-        if (text.Contains("range", StringComparison.Ordinal) || text.Contains("template", StringComparison.Ordinal))
+        bool hasLoopKeyword = text.Contains("range", StringComparison.Ordinal) || text.Contains("template", StringComparison.Ordinal);
+        if (hasLoopKeyword && text.Contains("}}", StringComparison.Ordinal))
         {
             call.CountSteps(AddressTemplate.StepsMax);
         }
