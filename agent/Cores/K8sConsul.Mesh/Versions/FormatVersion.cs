@@ -24,4 +24,7 @@ public enum FormatVersion
 
     /// <summary>Config entries, the mesh CA, and the mesh's fields of a proxy registration.</summary>
     ServiceMesh = 7,
+
+    /// <summary>Everything that release 2.1 added.</summary>
+    Release21 = 8,
 }

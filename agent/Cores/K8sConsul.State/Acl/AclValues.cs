@@ -11,10 +11,11 @@ public static class AuthMethodTypes
 /// <summary>The keys of <c>Config</c>, for all types of auth methods.</summary>
 public static class AuthMethodConfigKeys
 {
-    public static ValueSet All { get; } = new(
+    public static ValueSet All { get; } = new ValueSet(
         "JWTSupportedAlgs", "BoundAudiences", "BoundIssuer", "ClaimMappings", "ListClaimMappings", "OIDCDiscoveryURL",
         "OIDCDiscoveryCACert", "JWKSURL", "JWKSCACert", "JWTValidationPubKeys", "ExpirationLeeway", "NotBeforeLeeway", "ClockSkewLeeway",
-        "Host", "CACert", "ServiceAccountJWT");
+        "Host", "CACert", "ServiceAccountJWT")
+        .With(FormatVersion.Release21, "MaxJWTAge");
 }
 
 public static class TokenLocalities

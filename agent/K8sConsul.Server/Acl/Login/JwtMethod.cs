@@ -73,7 +73,7 @@ internal sealed class JwtMethod(JwtSettings settings, TimeProvider time) : AuthM
             throw ApiRefusedException.Failed($"error validating claims: invalid issuer (iss) claim, expected {GoText.Quote(issuer)}");
         }
 
-        if (WrongWith(token, claims) is { } wrong)
+        if ((WrongWith(token, claims) ?? WrongWithAge(claims)) is { } wrong)
         {
             throw ApiRefusedException.Failed("error validating claims: " + wrong);
         }
@@ -140,6 +140,30 @@ internal sealed class JwtMethod(JwtSettings settings, TimeProvider time) : AuthM
             : settings.BoundIssuer.Length > 0 && !string.Equals(token.Issuer, settings.BoundIssuer, StringComparison.Ordinal) ? "invalid issuer (iss) claim"
             : settings.BoundAudiences.Count == 0 && audiences.Length > 0 ? "audience claim found in JWT but no audiences are bound"
             : settings.BoundAudiences.Count > 0 && !settings.BoundAudiences.Intersect(audiences, StringComparer.Ordinal).Any() ? "aud claim does not match any bound audience"
+            : null;
+    }
+
+    private string? WrongWithAge(GoJsonValue claims)
+    {
+        if (settings.MaxAge == TimeSpan.Zero)
+        {
+            return null;
+        }
+
+        long issued = SecondsOf(claims, "iat");
+        if (issued <= 0)
+        {
+            return "the token has no issue time (iat), which MaxJWTAge requires";
+        }
+
+        long ageSeconds = time.GetUtcNow().ToUnixTimeSeconds() - issued;
+        if (-ageSeconds > settings.ClockSkewLeeway.TotalSeconds)
+        {
+            return "the token was issued in the future (iat)";
+        }
+
+        return ageSeconds > settings.MaxAge.TotalSeconds + settings.ClockSkewLeeway.TotalSeconds
+            ? $"the token was issued more than {GoDuration.Format(settings.MaxAge)} ago (iat, MaxJWTAge)"
             : null;
     }
 

@@ -43,6 +43,9 @@ internal sealed record JwtSettings
 
     public TimeSpan ClockSkewLeeway { get; private init; } = TimeSpan.FromSeconds(60);
 
+    /// <summary>For how long after its <c>iat</c> claim a JWT logs in, even if it expires later. Zero means no bound.</summary>
+    public TimeSpan MaxAge { get; private init; }
+
     public static JwtSettings Read(GoJsonValue config)
     {
         var settings = new JwtSettings();
@@ -63,8 +66,14 @@ internal sealed record JwtSettings
                 "expirationleeway" => settings with { ExpirationLeeway = Leeway(value, settings.ExpirationLeeway) },
                 "notbeforeleeway" => settings with { NotBeforeLeeway = Leeway(value, settings.NotBeforeLeeway) },
                 "clockskewleeway" => settings with { ClockSkewLeeway = Leeway(value, settings.ClockSkewLeeway) },
+                "maxjwtage" => settings with { MaxAge = JsonDecode.Duration(value, "Config.MaxJWTAge") },
                 _ => throw JsonDecode.Unknown(name),
             };
+        }
+
+        if (settings.MaxAge < TimeSpan.Zero)
+        {
+            throw ApiRefusedException.Failed("Invalid Auth Method: 'MaxJWTAge' cannot be negative");
         }
 
         int sources = (settings.PublicKeys.Count > 0 ? 1 : 0) + (settings.KeysUrl.Length > 0 ? 1 : 0) + (settings.DiscoveryUrl.Length > 0 ? 1 : 0);
