@@ -1,22 +1,11 @@
-using System.Collections.Immutable;
 using System.Net;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Listeners;
 using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Transport;
-using K8sConsul.Proxy.Upstreams;
 
 namespace K8sConsul.Proxy;
-
-/// <summary>The whole input of a <see cref="DataPlane"/>.</summary>
-/// <param name="Instances">Lacks the queries that have no response yet.</param>
-internal sealed record ProxySnapshot(
-    ProxyConfig Config, Credentials Credentials, ImmutableDictionary<InstanceQuery, IReadOnlyList<CatalogInstance>> Instances)
-{
-    /// <summary>Asks for a later snapshot with a query of <see cref="ProxyConfig.OnDemand"/>.</summary>
-    public Action<InstanceQuery>? Demand { get; init; }
-}
 
 /// <summary>Gives connections and pools, which outlive a snapshot, the current one of their service.</summary>
 internal sealed class ServiceContext(ProxyRuntime runtime, ProxySnapshot first)
@@ -28,6 +17,9 @@ internal sealed class ServiceContext(ProxyRuntime runtime, ProxySnapshot first)
     public ProxyConfig Config => _snapshot.Config;
 
     public Credentials Credentials => _snapshot.Credentials;
+
+    /// <inheritdoc cref="ProxySnapshot.WhyNoInstance(Split)"/>
+    public NoInstanceReason? WhyNoInstance(Split split) => _snapshot.WhyNoInstance(split);
 
     public void Demand(InstanceQuery query) => _snapshot.Demand?.Invoke(query);
 

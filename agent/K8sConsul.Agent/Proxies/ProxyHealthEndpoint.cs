@@ -1,8 +1,10 @@
 using System.Globalization;
 using System.Text;
+using K8sConsul.Acl;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Mesh;
 using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Proxies;
@@ -15,6 +17,8 @@ namespace K8sConsul.Agent.Proxies;
 internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluster)
 {
     private const int TargetsMax = 4096;
+    private const string Connect = "/v1/health/connect/";
+    private const string Plain = "/v1/health/service/";
 
     public IEnumerable<ApiRoute> Routes() =>
         [new("/v1/agent/connect/proxy-health", new ApiOperation("GET", ApiScope.Agent, Permission.AnyToken, ReadAsync))];
@@ -27,9 +31,17 @@ internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluste
             throw ApiRefusedException.BadRequest($"Expected 1 to {TargetsMax} targets");
         }
 
+        // Only a proxy that sends the reasons it knows is told why a target has no instances.
+        string[]? absences = request.Query.Has("absences") ? request.Query["absences"].Split('.') : null;
+        if (absences is not null && absences.Length != targets.Length)
+        {
+            throw ApiRefusedException.BadRequest("Expected one of the absences for each target");
+        }
+
         using var deadline = new Deadline(LongPoll.WaitOf(request, agent.Config.Queries), agent.Time, cancellationToken);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
-        Task<Outcome?>[] reads = [.. targets.Select((target, position) => WatchAsync(request, target, position, stop.Token))];
+        Task<Outcome?>[] reads =
+            [.. targets.Select((target, position) => WatchAsync(request, target, position, absences?[position], stop.Token))];
         await Task.WhenAny(reads).ConfigureAwait(false);
         await stop.CancelAsync().ConfigureAwait(false);
         Outcome?[] outcomes = await Task.WhenAll(reads).ConfigureAwait(false);
@@ -42,28 +54,98 @@ internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluste
         });
     }
 
+    /// <param name="knownAbsence">Null if the proxy does not ask for reasons.</param>
     /// <returns>Null if it had no result yet.</returns>
-    private async Task<Outcome?> WatchAsync(ApiRequest request, ApiQuery target, int position, CancellationToken stop)
+    private async Task<Outcome?> WatchAsync(ApiRequest request, ApiQuery target, int position, string? knownAbsence, CancellationToken stop)
     {
+        var instances = new HealthRead(Connect, target["service"], target["dc"], target["filter"]);
         try
         {
-            // A blocking read would miss that the index has gone back since the last request, as it may after a restore.
-            using (ApiResponse present = await cluster.InvokeAsync(ReadOf(request, target, index: ""), stop).ConfigureAwait(false))
+            for (bool hasWaited = false; ; hasWaited = true)
             {
-                if (present.Status != 200 || LongPoll.IndexOf(present).ToString(CultureInfo.InvariantCulture) != target["index"])
-                {
-                    return Outcome.Of(position, present);
-                }
-            }
+                // A blocking read would miss that the index has gone back since the last request, as it may after a restore.
+                using ApiResponse present = await cluster.InvokeAsync(instances.ToRequest(request), stop).ConfigureAwait(false);
+                List<HealthRead> reads = [instances with { Index = LongPoll.IndexOf(present) }];
+                string absence = knownAbsence is not null && IsEmpty(present)
+                    ? await ExplainAsync(request, present, reads, stop).ConfigureAwait(false)
+                    : InstanceAbsence.None;
+                bool isKnown = present.Status == 200
+                    && reads[0].Index.ToString(CultureInfo.InvariantCulture) == target["index"]
+                    && (knownAbsence is null || knownAbsence == absence);
 
-            using ApiResponse next = await cluster.InvokeAsync(ReadOf(request, target, target["index"]), stop).ConfigureAwait(false);
-            return Outcome.Of(position, next);
+                // Returning after one wait leaves the pace to the proxy, even if a blocking read fails at once.
+                if (!isKnown || hasWaited)
+                {
+                    return Outcome.Of(position, present, absence);
+                }
+
+                await WaitForChangeAsync(request, reads, stop).ConfigureAwait(false);
+            }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             return null;
         }
     }
+
+    /// <summary>Finds out why a list is empty, by widening the query until it has results.</summary>
+    /// <param name="reads">Begins with the read of the empty list. Gets the other reads that the result depends on.</param>
+    private async Task<string> ExplainAsync(ApiRequest request, ApiResponse empty, List<HealthRead> reads, CancellationToken stop)
+    {
+        HealthRead first = reads[0];
+        if (HidesResults(empty) || !request.Authorizer.May(AclAccess.Read, AclResource.Service, first.Service))
+        {
+            return InstanceAbsence.NotVisible;
+        }
+
+        List<(HealthRead Read, string IfListed)> wider = [(new(Plain, first.Service, first.Datacenter), InstanceAbsence.NoSidecar)];
+        if (first.Filter.Length > 0)
+        {
+            wider.Insert(0, (new(Connect, first.Service, first.Datacenter), InstanceAbsence.EmptySubset));
+        }
+
+        foreach ((HealthRead read, string ifListed) in wider)
+        {
+            using ApiResponse response = await cluster.InvokeAsync(read.ToRequest(request), stop).ConfigureAwait(false);
+            if (response.Status != 200)
+            {
+                return InstanceAbsence.None;
+            }
+
+            reads.Add(read with { Index = LongPoll.IndexOf(response) });
+            if (!IsEmpty(response))
+            {
+                return ifListed;
+            }
+
+            if (HidesResults(response))
+            {
+                return InstanceAbsence.NotVisible;
+            }
+        }
+
+        return InstanceAbsence.NoSuchService;
+    }
+
+    private async Task WaitForChangeAsync(ApiRequest request, List<HealthRead> reads, CancellationToken cancellationToken)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task[] waits = [.. reads.Select(WaitAsync)];
+        Task first = await Task.WhenAny(waits).ConfigureAwait(false);
+        await stop.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(waits).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await first.ConfigureAwait(false);
+
+        async Task WaitAsync(HealthRead read)
+        {
+            using ApiResponse changed = await cluster.InvokeAsync(read.ToRequest(request), stop.Token).ConfigureAwait(false);
+        }
+    }
+
+    private static bool IsEmpty(ApiResponse response) => response.Status == 200 && response.Body.Span.Trim("[] \n"u8).IsEmpty;
+
+    private static bool HidesResults(ApiResponse response) =>
+        response.Headers.Any(static header => header is { Key: ApiResponse.FilteredByAclsHeader, Value: "true" });
 
     private static ApiQuery Parse(string text) =>
         ApiQuery.Parse(text) is { } target
@@ -72,24 +154,36 @@ internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluste
             ? target
             : throw ApiRefusedException.BadRequest("A target must be a query string with service, and optionally dc, filter and index");
 
-    private static ApiRequest ReadOf(ApiRequest request, ApiQuery target, string index) => new()
+    /// <param name="Index">The read waits for a later index. With zero it returns at once.</param>
+    private sealed record HealthRead(string Route, string Service, string Datacenter, string Filter = "", ulong Index = 0)
     {
-        Method = "GET",
-        Path = "/v1/health/connect/" + target["service"],
-        Argument = target["service"],
-        Query = ApiQuery.Of(
-            [.. target.Parameters.Where(static p => p.Key is "dc" or "filter"), new("index", index), new("cached", ""), new("stale", "")]),
-        Token = request.Token,
-        Source = request.Source,
-    };
+        public ApiRequest ToRequest(ApiRequest caller)
+        {
+            KeyValuePair<string, string>[] optional =
+            [
+                new("dc", Datacenter), new("filter", Filter),
+                new("index", Index == 0 ? string.Empty : Index.ToString(CultureInfo.InvariantCulture)),
+            ];
+            return new ApiRequest
+            {
+                Method = "GET",
+                Path = Route + Service,
+                Argument = Service,
+                Query = ApiQuery.Of([.. optional.Where(static pair => pair.Value.Length > 0), new("cached", ""), new("stale", "")]),
+                Token = caller.Token,
+                Source = caller.Source,
+            };
+        }
+    }
 
-    private sealed record Outcome(int Target, int Status, ulong Index, GoJsonValue Body)
+    private sealed record Outcome(int Target, int Status, ulong Index, GoJsonValue Body, string Absence)
     {
-        public static Outcome Of(int target, ApiResponse response) => new(
+        public static Outcome Of(int target, ApiResponse response, string absence) => new(
             target,
             response.Status,
             LongPoll.IndexOf(response),
-            response.Status == 200 ? GoJsonParser.Parse(response.Body.Span) : GoJsonValue.Of(Encoding.UTF8.GetString(response.Body.Span)));
+            response.Status == 200 ? GoJsonParser.Parse(response.Body.Span) : GoJsonValue.Of(Encoding.UTF8.GetString(response.Body.Span)),
+            absence);
 
         public void Write(GoJsonWriter json)
         {
@@ -102,6 +196,12 @@ internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluste
             json.Number(Index);
             json.Name(Status == 200 ? "Instances"u8 : "Error"u8);
             json.Value(Body);
+            if (Absence != InstanceAbsence.None)
+            {
+                json.Name("Absence"u8);
+                json.String(Absence);
+            }
+
             json.EndObject();
         }
     }

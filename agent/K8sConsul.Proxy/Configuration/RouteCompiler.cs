@@ -25,21 +25,23 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
                 Sni = SniNames.Query(name, datacenter, feed.TrustDomain),
             };
             Clusters.Add(cluster);
-            return SingleRoute(name, template.Protocol, cluster);
+            return SingleRoute(name, template.Protocol, new Split(100, [cluster]));
         }
 
         if (upstream.Chain is not { } chain || definition.DestinationPeer.Length > 0)
         {
-            warnings.Add($"upstream {name} has no instances: {(upstream.Error.Length > 0 ? upstream.Error : "peers are not supported")}");
-            return SingleRoute(name, template.Protocol);
+            NoInstanceReason reason =
+                upstream.Error.Length > 0 ? NoInstanceReason.OfChainError(upstream.Error) : NoInstanceReason.UnsupportedTarget;
+            warnings.Add($"upstream {name} has no instances: {reason.Text}");
+            return SingleRoute(name, template.Protocol, new Split(100, []) { NoClusters = reason });
         }
 
         IEnumerable<ChainRoute> routes = chain.Nodes[chain.StartNode].Routes.DefaultIfEmpty(new ChainRoute { NextNode = chain.StartNode });
         return new RouteTable(name, template.Protocol, [.. routes.Select(route => CompileRoute(chain, route, template, ingress))]);
     }
 
-    private static RouteTable SingleRoute(string name, Protocol protocol, params ClusterConfig[] clusters) =>
-        new(name, protocol, [new Route(new HttpMatcher(null), [new Split(100, clusters)])]);
+    private static RouteTable SingleRoute(string name, Protocol protocol, Split split) =>
+        new(name, protocol, [new Route(new HttpMatcher(null), [split])]);
 
     private static HeaderModifiers[] Present(params HeaderModifiers?[] modifiers) => [.. modifiers.OfType<HeaderModifiers>()];
 

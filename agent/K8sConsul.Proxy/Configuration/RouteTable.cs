@@ -39,6 +39,9 @@ internal sealed record Route(HttpMatcher Matcher, Split[] Splits)
 /// <param name="Clusters">The target, then its failover targets.</param>
 internal sealed record Split(double Weight, ClusterConfig[] Clusters)
 {
+    /// <summary>The reason if <see cref="Clusters"/> is empty.</summary>
+    public NoInstanceReason NoClusters { get; init; } = NoInstanceReason.UnsupportedTarget;
+
     public RequestTimeouts Timeouts { get; init; }
 
     public LoadBalancerConfig? LoadBalancer { get; init; }

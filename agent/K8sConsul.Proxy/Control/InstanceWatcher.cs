@@ -1,10 +1,15 @@
 using System.Text.Json;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Upstreams;
 
 namespace K8sConsul.Proxy.Control;
+
+/// <param name="Instances">Null if the agent answered the query with an error.</param>
+/// <param name="Absence">The reason to give if the query is left without instances.</param>
+internal sealed record InstanceUpdate(IReadOnlyList<CatalogInstance>? Instances, NoInstanceReason Absence);
 
 /// <summary>Watches all upstream services in one blocking query, and polls prepared queries, which cannot block.</summary>
 internal sealed class InstanceWatcher : IAsyncDisposable
@@ -12,13 +17,12 @@ internal sealed class InstanceWatcher : IAsyncDisposable
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(2);
 
     private readonly AgentSession _session;
-    private readonly Action<InstanceQuery, IReadOnlyList<CatalogInstance>?> _publish;
+    private readonly Action<InstanceQuery, InstanceUpdate> _publish;
     private readonly KeyedTasks<InstanceQuery[]> _health;
     private readonly KeyedTasks<InstanceQuery> _preparedQueries;
     private InstanceQuery[] _services = [];
 
-    /// <param name="publish">Gets null for a query that the agent answered with an error.</param>
-    public InstanceWatcher(AgentSession session, Action<InstanceQuery, IReadOnlyList<CatalogInstance>?> publish)
+    public InstanceWatcher(AgentSession session, Action<InstanceQuery, InstanceUpdate> publish)
     {
         _session = session;
         _publish = publish;
@@ -64,6 +68,7 @@ internal sealed class InstanceWatcher : IAsyncDisposable
                 ConsulRequest<byte[]> request = ProxyApi.Health(
                     due.Select(static target => (target.Query.Name, target.Query.Datacenter, target.Query.Filter, target.Index)),
                     due.Length < all.Length ? _pollInterval : _session.WaitTime);
+                request = ProxyApi.WithAbsences(request, due.Select(static target => target.Absence));
                 using var results = JsonDocument.Parse((await client.SendAsync(request, cancellationToken)).Value);
                 foreach (JsonElement result in results.RootElement.EnumerateArray())
                 {
@@ -79,7 +84,9 @@ internal sealed class InstanceWatcher : IAsyncDisposable
         if (result.GetProperty("Status").GetInt32() == 200)
         {
             (target.Index, target.Error) = (Math.Max(result.GetProperty("Index").GetUInt64(), 1), null);
-            _publish(query, CatalogReader.Instances(result.Member("Instances"), query.Name, query.Datacenter));
+            target.Absence = result.Text("Absence") ?? InstanceAbsence.None;
+            List<CatalogInstance> instances = CatalogReader.Instances(result.Member("Instances"), query.Name, query.Datacenter);
+            _publish(query, new InstanceUpdate(instances, NoInstanceReason.OfAbsence(target.Absence, query)));
             return;
         }
 
@@ -90,7 +97,7 @@ internal sealed class InstanceWatcher : IAsyncDisposable
         }
 
         (target.Index, target.Error, target.FailedAt) = (0, error, _session.Runtime.Time.GetTimestamp());
-        _publish(query, null);
+        _publish(query, new InstanceUpdate(Instances: null, NoInstanceReason.OfLookupError(error)));
     }
 
     private Task PollAsync(InstanceQuery query, CancellationToken stop) =>
@@ -102,12 +109,16 @@ internal sealed class InstanceWatcher : IAsyncDisposable
                     byte[] body = (await client.SendAsync(ProxyApi.ExecuteQuery(query.Name, query.Datacenter), cancellationToken)).Value;
                     using var result = JsonDocument.Parse(body);
                     JsonElement root = result.RootElement;
-                    _publish(
-                        query, CatalogReader.Instances(root.Member("Nodes"), root.Text("Service") ?? "", root.Text("Datacenter") ?? ""));
+                    List<CatalogInstance> instances =
+                        CatalogReader.Instances(root.Member("Nodes"), root.Text("Service") ?? "", root.Text("Datacenter") ?? "");
+                    _publish(query, new InstanceUpdate(instances, NoInstanceReason.NoQueryResult));
                 }
                 catch (ConsulException failure) when (failure.StatusCode != 0)
                 {
-                    _publish(query, failure.StatusCode == 404 ? [] : null);
+                    InstanceUpdate update = failure.StatusCode == 404
+                        ? new([], NoInstanceReason.NoSuchQuery)
+                        : new(Instances: null, NoInstanceReason.OfLookupError(failure.Body));
+                    _publish(query, update);
                     throw;
                 }
             },
@@ -118,6 +129,8 @@ internal sealed class InstanceWatcher : IAsyncDisposable
         public InstanceQuery Query => query;
 
         public ulong Index { get; set; }
+
+        public string Absence { get; set; } = InstanceAbsence.None;
 
         public string? Error { get; set; }
 

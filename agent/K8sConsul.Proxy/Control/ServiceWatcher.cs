@@ -30,6 +30,7 @@ internal sealed class ServiceWatcher
     private ConnectLeaf? _leaf;
     private Credentials? _credentials;
     private ImmutableDictionary<InstanceQuery, IReadOnlyList<CatalogInstance>> _instances = [];
+    private ImmutableDictionary<InstanceQuery, NoInstanceReason> _absences = [];
 
     /// <param name="waits">Whether the first read of the configuration is repeated if it fails. Later ones always are.</param>
     public ServiceWatcher(ProxySource source, AgentSession session, bool waits, Action<ProxySnapshot> publish)
@@ -91,6 +92,7 @@ internal sealed class ServiceWatcher
                         .Where(query => _demanded.TryRemove(query, out _) || _watched.Contains(query) || !_config.OnDemand.Contains(query)),
                 ];
                 _instances = _instances.RemoveRange(_instances.Keys.Except(_watched));
+                _absences = _absences.RemoveRange(_absences.Keys.Except(_watched));
             }
 
             await watcher.SetAsync(_watched);
@@ -143,11 +145,12 @@ internal sealed class ServiceWatcher
     }
 
     /// <summary>A failed query keeps its instances. Without any it counts as empty, so that failover and readiness proceed.</summary>
-    private void SetInstances(InstanceQuery query, IReadOnlyList<CatalogInstance>? instances) => Change(() =>
+    private void SetInstances(InstanceQuery query, InstanceUpdate update) => Change(() =>
     {
         if (_watched.Contains(query))
         {
-            _instances = _instances.SetItem(query, instances ?? _instances.GetValueOrDefault(query) ?? []);
+            _instances = _instances.SetItem(query, update.Instances ?? _instances.GetValueOrDefault(query) ?? []);
+            _absences = _instances[query].Count == 0 ? _absences.SetItem(query, update.Absence) : _absences.Remove(query);
         }
     });
 
@@ -158,7 +161,7 @@ internal sealed class ServiceWatcher
             change();
             if (_config is not null && _credentials is not null && _leaf?.Service == _config.Service)
             {
-                _publish(new ProxySnapshot(_config, _credentials, _instances) { Demand = Demand });
+                _publish(new ProxySnapshot(_config, _credentials, _instances) { Absences = _absences, Demand = Demand });
             }
         }
     }

@@ -145,6 +145,45 @@ public sealed class ProxyFeedTests(MeshAgents agents) : IClassFixture<MeshAgents
 
     [Theory]
     [MemberData(nameof(Roles))]
+    public async Task A_target_without_instances_has_a_reason_and_a_new_reason_ends_the_long_poll(string role)
+    {
+        OurAgent agent = agents[role];
+        string token = await IdentityAsync(agent, _web);
+        string subset = $"service={_db}&dc=dc1&filter=Service.Port==1";
+        JsonNode last = await WatchAsync(token, subset, "none");
+        Assert.Equal("no_such_service", last.Text("Absence"));
+
+        await ExpectAsync("no_sidecar", () => agent.JsonAsync("PUT agent/service/register", new { Name = _db }));
+        await ExpectAsync("empty_subset", () => RegisterAsync(agent, _db, new { }));
+        Assert.Null((await WatchAsync(token, "service=" + _db, "none"))["Absence"]);
+
+        string withoutNodes = await agent.TokenAsync("""service_prefix "" { policy = "read" }""");
+        string withoutServices = await agent.TokenAsync("""node_prefix "" { policy = "read" }""");
+        Assert.Equal("not_visible", (await WatchAsync(withoutNodes, "service=" + _db, "none")).Text("Absence"));
+        Assert.Equal("not_visible", (await WatchAsync(withoutServices, "service=unknown", "none")).Text("Absence"));
+        Assert.Equal(400, await agent.StatusAsync(token, "GET agent/connect/proxy-health?target=service%3Da&absences=none.none"));
+
+        async Task ExpectAsync(string absence, Func<Task> change)
+        {
+            Task following = FollowAsync(absence);
+            await change();
+            await following.InTimeAsync();
+        }
+
+        async Task FollowAsync(string absence)
+        {
+            while (last.Text("Absence") != absence)
+            {
+                last = await WatchAsync(token, $"{subset}&index={last["Index"]}", last.Text("Absence"));
+            }
+        }
+
+        async Task<JsonNode> WatchAsync(string secret, string target, string known) => (await agent.JsonAsync(
+            $"GET agent/connect/proxy-health?absences={known}&target={Uri.EscapeDataString(target)}", token: secret))[0]!;
+    }
+
+    [Theory]
+    [MemberData(nameof(Roles))]
     public async Task Missing_permissions_are_errors_and_never_defaults(string role)
     {
         OurAgent agent = agents[role];

@@ -35,6 +35,11 @@ public static class ProxyApi
         return request;
     }
 
+    /// <summary>Makes a <see cref="Health"/> request report why a target has no instances, and return when that reason changes.</summary>
+    /// <param name="known">For each target, the <c>Absence</c> of its last result, or <c>none</c>. Agents before 2.1 ignore it.</param>
+    public static ConsulRequest<byte[]> WithAbsences(ConsulRequest<byte[]> health, IEnumerable<string> known) =>
+        health.With("absences", string.Join('.', known));
+
     /// <summary>The mesh instances that a prepared query selects.</summary>
     public static ConsulRequest<byte[]> ExecuteQuery(string nameOrId, string datacenter) =>
         Get($"/v1/query/{nameOrId}/execute").With("connect", "true").With(new QueryOptions { Datacenter = datacenter, AllowStale = true });

@@ -1,0 +1,43 @@
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Upstreams;
+
+namespace K8sConsul.Proxy.Configuration;
+
+/// <summary>Why an upstream has no instance that can be called.</summary>
+/// <param name="Code">One of a small, fixed set, so that it can be the value of a metric's label.</param>
+/// <param name="Text">For users. It can quote a filter or an error of the agent, and so contain any character.</param>
+internal sealed record NoInstanceReason(string Code, string Text)
+{
+    public static readonly NoInstanceReason NotLoaded = new("not_loaded", "the agent has not listed the instances yet");
+
+    /// <summary>For an agent that gives no reason, as those before 2.1 do not.</summary>
+    public static readonly NoInstanceReason NotListed = new("not_listed", "the catalog lists no instance with a sidecar");
+
+    public static readonly NoInstanceReason NoQueryResult = new("unhealthy", "the prepared query returns no healthy instance");
+
+    public static readonly NoInstanceReason NoSuchQuery = new(InstanceAbsence.NoSuchService, "no such prepared query");
+
+    public static readonly NoInstanceReason UnsupportedTarget = new("unsupported", "peers and ExternalSNI are not supported");
+
+    /// <param name="absence">A value of <see cref="InstanceAbsence"/>.</param>
+    public static NoInstanceReason OfAbsence(string absence, InstanceQuery query) =>
+        InstanceAbsence.Describe(absence, query.Filter) is { } text ? new(absence, text) : NotListed;
+
+    public static NoInstanceReason OfLookupError(string error) => new("lookup_failed", $"the instances cannot be read: {error}");
+
+    /// <summary>The agent sent an error in place of the upstream's discovery chain, usually because the token may not read it.</summary>
+    public static NoInstanceReason OfChainError(string error) => new("no_chain", error);
+
+    /// <returns>Null if an instance is healthy.</returns>
+    public static NoInstanceReason? OfHealth(IReadOnlyList<CatalogInstance> instances, bool onlyPassing)
+    {
+        if (instances.Any(instance => instance.Weight > 0 && (instance.IsPassing || !onlyPassing)))
+        {
+            return null;
+        }
+
+        string text = $"0 of {instances.Count} instances healthy";
+        bool excludesWarnings = instances.Any(static instance => instance.Weight > 0);
+        return new("unhealthy", excludesWarnings ? $"{text} (OnlyPassing excludes those with a warning)" : text);
+    }
+}

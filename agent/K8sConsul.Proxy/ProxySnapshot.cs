@@ -1,0 +1,53 @@
+using System.Collections.Immutable;
+using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Security;
+using K8sConsul.Proxy.Upstreams;
+
+namespace K8sConsul.Proxy;
+
+/// <summary>The whole input of a <see cref="DataPlane"/>.</summary>
+/// <param name="Instances">Lacks the queries that have no response yet.</param>
+internal sealed record ProxySnapshot(
+    ProxyConfig Config, Credentials Credentials, ImmutableDictionary<InstanceQuery, IReadOnlyList<CatalogInstance>> Instances)
+{
+    /// <summary>The reasons for the empty lists in <see cref="Instances"/>.</summary>
+    public ImmutableDictionary<InstanceQuery, NoInstanceReason> Absences { get; init; } = [];
+
+    /// <summary>Asks for a later snapshot with a query of <see cref="ProxyConfig.OnDemand"/>.</summary>
+    public Action<InstanceQuery>? Demand { get; init; }
+
+    /// <summary>Why neither the target of a split nor a failover target has a healthy instance. The text names each target.</summary>
+    /// <returns>Null if one of them has a healthy instance.</returns>
+    public NoInstanceReason? WhyNoInstance(Split split)
+    {
+        string? code = null;
+        List<string> texts = [];
+        foreach (ClusterConfig cluster in split.Clusters)
+        {
+            if (WhyNoInstance(cluster) is not { } reason)
+            {
+                return null;
+            }
+
+            InstanceQuery query = cluster.Query;
+            string place = query.Datacenter == Credentials.Datacenter ? string.Empty : $" in {query.Datacenter}";
+            code ??= reason.Code;
+            texts.Add($"{query.Name}{place}: {reason.Text}");
+        }
+
+        return code is null ? split.NoClusters : new NoInstanceReason(code, string.Join("; failover to ", texts));
+    }
+
+    /// <returns>Null if the cluster has a healthy instance. The text does not name the cluster.</returns>
+    public NoInstanceReason? WhyNoInstance(ClusterConfig cluster)
+    {
+        if (!Instances.TryGetValue(cluster.Query, out IReadOnlyList<CatalogInstance>? instances))
+        {
+            return NoInstanceReason.NotLoaded;
+        }
+
+        return instances.Count == 0
+            ? Absences.GetValueOrDefault(cluster.Query, NoInstanceReason.NotListed)
+            : NoInstanceReason.OfHealth(instances, cluster.OnlyPassing);
+    }
+}
