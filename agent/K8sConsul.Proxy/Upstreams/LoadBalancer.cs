@@ -81,6 +81,17 @@ internal sealed class LoadBalancer<T>(OutlierPolicy outliers, TimeProvider time,
         }
     }
 
+    /// <summary>The state of each backend, for the admin port. <c>EjectedFor</c> is zero for a backend that is in service.</summary>
+    public (T Backend, int Active, TimeSpan EjectedFor)[] Inspect()
+    {
+        TimeSpan now = Now;
+        lock (_lock)
+        {
+            return Array.ConvertAll(
+                _backends, backend => (backend, backend.Active, backend.EjectedUntil > now ? backend.EjectedUntil - now : TimeSpan.Zero));
+        }
+    }
+
     private bool TryEject(T backend, TimeSpan now)
     {
         backend.ConsecutiveFailures = 0;
