@@ -14,7 +14,8 @@ using SnapshotRaftServer = K8sConsul.Contracts.Model.SnapshotRaftServer;
 namespace K8sConsul.Server.Snapshots;
 
 /// <summary><c>/v1/snapshot</c>: saves and restores the whole state as an archive.</summary>
-public sealed class SnapshotEndpoints(RaftHost raft, ReadableLog log, IConsistencyGate gate, TimeProvider time, RaftMetrics metrics)
+internal sealed class SnapshotEndpoints(
+    RaftHost raft, ReadableLog log, ArchiveImport import, IConsistencyGate gate, TimeProvider time, RaftMetrics metrics)
 {
     /// <summary>The maximum size of an uploaded archive, and of the state that it unpacks to.</summary>
     internal const long StateBytesMax = 16L * 1024 * 1024 * 1024;
@@ -107,6 +108,7 @@ public sealed class SnapshotEndpoints(RaftHost raft, ReadableLog log, IConsisten
                 return ApiResponse.Text(500, error);
             }
 
+            List<string> warnings = [.. import.Convert(state, scratch: archive, cancellationToken)];
             await RestoreGate.RequireReadersAsync(log, state, cancellationToken).ConfigureAwait(false);
             state.Position = 0;
             long started = time.GetTimestamp();
@@ -118,7 +120,7 @@ public sealed class SnapshotEndpoints(RaftHost raft, ReadableLog log, IConsisten
             }
 
             metrics.RestoreUserSnapshot.Since(started);
-            List<string> warnings = [.. MeshRestore.Warnings(raft.State)];
+            warnings.AddRange(MeshRestore.Warnings(raft.State));
             if (outcome.Skipped is { } skipped)
             {
                 warnings.Add($"Warning: these records of the snapshot are not supported and were not restored: {skipped}");

@@ -1,13 +1,15 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Server.Modules;
+using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Snapshots;
 
 /// <summary>Saves and restores the whole state as an archive.</summary>
 internal sealed class SnapshotModule(ServerContext server, ClusterParts cluster) : IServerModule<SnapshotModule>
 {
-    private readonly SnapshotEndpoints _snapshots = new(cluster.Raft, server.Log, cluster.Api, server.Time, server.Metrics.Raft);
+    private readonly SnapshotEndpoints _snapshots = new(
+        cluster.Raft, server.Log, new(server.Loggers.CreateLogger<ArchiveImport>()), cluster.Api, server.Time, server.Metrics.Raft);
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<SnapshotModule> bind)
     {

@@ -2,13 +2,15 @@ using System.Text;
 using System.Text.Json;
 using K8sConsul.Cli.Commands.Migration;
 using K8sConsul.State.Commands;
+using K8sConsul.State.Migration;
+using K8sConsul.State.Snapshots;
 
 namespace K8sConsul.Cli.Tests.Migration;
 
 /// <summary>Snapshots from text: each record is its type number and JSON with single quotes.</summary>
 internal static class Archives
 {
-    public static StateArchive Of(params string[] records) => new(100, [.. records.Select(Record)]);
+    public static StateArchive Of(params string[] records) => new(new SnapshotHeader(100), [.. records.Select(Record)]);
 
     private static StateRecord Record(string text)
     {

@@ -1,5 +1,6 @@
 using K8sConsul.Cli.Commands.Migration;
 using K8sConsul.State.Commands;
+using K8sConsul.State.Migration;
 
 namespace K8sConsul.Cli.Tests.Migration;
 

@@ -1,5 +1,6 @@
 using K8sConsul.Cli.Commands.Migration;
 using K8sConsul.MessagePack;
+using K8sConsul.State.Migration;
 
 namespace K8sConsul.Cli.Tests.Migration;
 
@@ -8,8 +9,7 @@ public sealed class ImportTests
     [Theory]
     [InlineData("77 {'A':'secret'}", "Loss: records of unknown type 77")]
     [InlineData("10 {'ID':'a'}", "Loss: network areas")]
-    [InlineData("35 {'Name':'east'}", "Loss: peering \"east\"")]
-    [InlineData("0 {'Node':'n','PeerName':'east'}", "Loss: peering \"east\": imported")]
+    [InlineData("0 {'Node':'n','PeerName':'east'}", "Loss: peering \"east\": left out")]
     [InlineData("2 {'Key':'k','Later':'secret'}", "Loss: key \"k\": not stored: \"Later\"")]
     [InlineData("2 {'Key':'k','Namespace':'team'}", "Blocker: Namespace \"team\"")]
     [InlineData("3 {'ID':'12345678-secret','Node':'n','Later':1}", "Loss: session \"12345678...\"")]
@@ -46,7 +46,7 @@ public sealed class ImportTests
             "0 {'Node':'holder','Service':{'ID':'consul'}}", "0 {'Node':'holder','Check':{'CheckID':'serfHealth','Status':'passing'}}",
             "0 {'Node':'failed','Checks':[{'CheckID':'serfHealth','Status':'critical'}]}", "3 {'ID':'s','Node':'holder'}");
 
-        var prepared = new Inventory(Handover.Prepare(source, new Findings()));
+        Inventory prepared = Handover.Prepare(source, new Findings()).ToInventory();
 
         Assert.Equal(
             ["holder _migration passing", "failed _migration critical"],
@@ -65,7 +65,7 @@ public sealed class ImportTests
             byte[] body = record.Body.ToArray();
             body[random.Next(body.Length)] = (byte)random.Next(256);
 
-            Exception? failure = Record.Exception(() => new Inventory(new StateArchive(1, [record with { Body = body }])));
+            Exception? failure = Record.Exception(() => new Inventory(SnapshotImport.Convert([record with { Body = body }], new())));
 
             Assert.True(failure is null or MsgPackFormatException, failure?.ToString());
         }
@@ -74,7 +74,7 @@ public sealed class ImportTests
     private static string Check(string record)
     {
         var findings = new Findings();
-        ImportRules.Check(Handover.Prepare(Archives.Of(record), findings), findings);
+        ImportRules.Check(Handover.Prepare(Archives.Of(record).Import(findings), findings), findings);
         return string.Join('\n', findings.Lines);
     }
 }

@@ -1,4 +1,6 @@
 using System.Globalization;
+using K8sConsul.State.Commands;
+using K8sConsul.State.Migration;
 
 namespace K8sConsul.State.Snapshots;
 
@@ -10,13 +12,10 @@ public static class SkippedRecords
     public static string? Describe(IReadOnlyDictionary<byte, int> counts)
     {
         string list = string.Join(", ", counts
-            .Where(static pair => !IsBookkeeping(pair.Key))
+            .Where(static pair => !HashiCorpTypes.IsBookkeeping((CommandType)pair.Key))
             .Select(static pair => string.Create(CultureInfo.InvariantCulture, $"{NameOf(pair.Key)} ({pair.Value})")));
         return list.Length > 0 ? list : null;
     }
-
-    /// <summary>Chunking state, federation states, system metadata, virtual IPs and the index of service kinds are derived.</summary>
-    private static bool IsBookkeeping(byte type) => type is >= 29 and <= 34;
 
     private static string NameOf(byte type) => type switch
     {

@@ -11,7 +11,7 @@ namespace K8sConsul.State.Snapshots;
 public sealed class SnapshotReader
 {
     /// <summary>Largest single record. Entries stay far below unless an operator raises <c>limits.kv_max_value_size</c>.</summary>
-    private const int RecordBytesMax = 64 * 1024 * 1024;
+    internal const int RecordBytesMax = 64 * 1024 * 1024;
 
     private static readonly Dictionary<byte, SnapshotForm> _forms = Schema.SnapshotForms.ToDictionary(static form => (byte)form.Type);
 
@@ -62,6 +62,8 @@ public sealed class SnapshotReader
         return new StateSnapshot(_tables.Commit(), _lastIndex, new StateSnapshot.Epoch(restores: 0));
     }
 
+    internal static bool Stores(CommandType type) => _forms.ContainsKey((byte)type);
+
     private void TakeWholeRecords()
     {
         int position = 0;
@@ -93,7 +95,8 @@ public sealed class SnapshotReader
             }
             else
             {
-                ReadHeader(ref reader);
+                _lastIndex = SnapshotHeader.Read(ref reader).LastIndex;
+                _headerRead = true;
             }
 
             position += typeBytes + (int)length;
@@ -101,28 +104,6 @@ public sealed class SnapshotReader
 
         _pending.AsSpan(position, _pendingBytes - position).CopyTo(_pending);
         _pendingBytes -= position;
-    }
-
-    private void ReadHeader(ref MsgPackReader reader)
-    {
-        for (int left = reader.ReadMapHeader(); left > 0; left--)
-        {
-            if (reader.PeekKind() == MsgPackKind.Integer)
-            {
-                reader.Skip();
-                StateCommand.RequireReadable("the snapshot", reader.ReadInt());
-            }
-            else if (reader.ReadTextBytes().SequenceEqual("LastIndex"u8))
-            {
-                _lastIndex = reader.ReadUInt();
-            }
-            else
-            {
-                reader.Skip();
-            }
-        }
-
-        _headerRead = true;
     }
 
     private void ReadRecord(byte type, ref MsgPackReader reader)

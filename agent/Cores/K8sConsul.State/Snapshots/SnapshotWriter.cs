@@ -1,7 +1,4 @@
 using System.Buffers;
-using K8sConsul.MessagePack;
-using K8sConsul.State.Codec;
-using K8sConsul.State.Commands;
 
 namespace K8sConsul.State.Snapshots;
 
@@ -18,7 +15,7 @@ public static class SnapshotWriter
     public static IEnumerable<ReadOnlyMemory<byte>> Write(StateSnapshot snapshot)
     {
         var buffer = new ArrayBufferWriter<byte>(2 * ChunkBytes);
-        WriteHeader(buffer, snapshot);
+        buffer.Write(new SnapshotHeader(snapshot.AppliedIndex, snapshot.HighestMarkedVersion()).Encode());
         foreach (SnapshotForm form in Schema.SnapshotForms)
         {
             foreach (int written in form.Write(buffer, snapshot.Tables))
@@ -32,23 +29,5 @@ public static class SnapshotWriter
         }
 
         yield return buffer.WrittenMemory;
-    }
-
-    /// <summary>
-    /// A format version above that of release 2.0 stands under a key that is a number. That release expects only text keys, so it
-    /// refuses the snapshot instead of skipping the fields that it does not know.
-    /// </summary>
-    private static void WriteHeader(ArrayBufferWriter<byte> buffer, StateSnapshot snapshot)
-    {
-        var writer = new MsgPackWriter(buffer);
-        long version = snapshot.HighestMarkedVersion();
-        writer.WriteMapHeader(version > 0 ? 2 : 1);
-        if (version > 0)
-        {
-            writer.WriteInt(StateCommand.VersionPrefix);
-            writer.WriteInt(version);
-        }
-
-        writer.Field("LastIndex"u8, snapshot.AppliedIndex);
     }
 }

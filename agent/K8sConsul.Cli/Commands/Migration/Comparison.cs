@@ -1,3 +1,5 @@
+using K8sConsul.State.Migration;
+
 namespace K8sConsul.Cli.Commands.Migration;
 
 /// <summary>The comparisons around a restore.</summary>

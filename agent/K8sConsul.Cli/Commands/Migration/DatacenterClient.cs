@@ -3,6 +3,7 @@ using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
 using K8sConsul.MessagePack;
+using K8sConsul.State.Migration;
 
 namespace K8sConsul.Cli.Commands.Migration;
 

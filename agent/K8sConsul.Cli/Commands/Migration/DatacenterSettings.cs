@@ -1,6 +1,7 @@
 using System.Text.Json;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
+using K8sConsul.State.Migration;
 
 namespace K8sConsul.Cli.Commands.Migration;
 

@@ -1,4 +1,5 @@
 using K8sConsul.State.Commands;
+using K8sConsul.State.Migration;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Cli.Commands.Migration;
@@ -15,21 +16,8 @@ internal static class Handover
 
     public static StateArchive Prepare(StateArchive source, Findings findings)
     {
-        List<StateRecord> catalog = [];
-        foreach (StateRecord record in source.Records.Where(static record => record.Type == CommandType.Register))
-        {
-            if (record.Decode().Text("PeerName") is { Length: > 0 } peer)
-            {
-                // Otherwise they would become local instances.
-                findings.Add(Severity.Loss, new ItemId(ItemId.Peering, peer), "imported nodes and services are not copied");
-            }
-            else
-            {
-                catalog.Add(record);
-            }
-        }
-
-        var inventory = new Inventory(source with { Records = catalog });
+        List<StateRecord> catalog = [.. source.Records.Where(static record => record.Type == CommandType.Register)];
+        var inventory = new Inventory(catalog);
         HashSet<string> inUse = NodesInUse(source, inventory, findings);
         List<StateRecord> records = [];
         foreach (StateRecord record in catalog)

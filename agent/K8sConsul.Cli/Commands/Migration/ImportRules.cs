@@ -3,6 +3,7 @@ using K8sConsul.Go;
 using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Commands;
+using K8sConsul.State.Migration;
 
 namespace K8sConsul.Cli.Commands.Migration;
 
@@ -11,24 +12,17 @@ internal static class ImportRules
 {
     private const string NoXds = "K8sConsul has no xDS server";
 
-    private static readonly string[] _tenancyFields = ["Namespace", "Partition"];
     private static readonly string[] _envoyFields = ["EnvoyExtensions", "JWT"];
 
     /// <returns>The state as our servers will have it.</returns>
     public static Inventory Check(StateArchive archive, Findings findings)
     {
-        // A trial restore finds every record and field that is dropped, also those of releases that this code does not know.
-        var before = new Inventory(archive);
-        var after = new Inventory(archive.AsRestored());
-        foreach ((ItemId id, string what) in before.NotIn(after))
-        {
-            findings.Add(Severity.Loss, id, id.Kind == ItemId.Peering ? "not copied; establish it again" : $"not stored: {what}");
-        }
+        Inventory restored = TrialRestore.Run(archive.Header, archive.Records, findings);
 
         // Record by record, because items of the same name in two namespaces replace each other in an inventory.
         foreach (StateRecord record in archive.Records)
         {
-            var single = new Inventory(archive with { Records = [record] });
+            var single = new Inventory([record]);
             foreach (ItemId id in single.Ids)
             {
                 CheckItem(id, single[id], findings);
@@ -42,17 +36,13 @@ internal static class ImportRules
             }
         }
 
-        CheckSessions(archive, before, findings);
-        return after;
+        CheckSessions(archive, restored, findings);
+        return restored;
     }
 
     private static void CheckItem(ItemId id, Fields item, Findings findings)
     {
-        foreach (string field in _tenancyFields.Where(field => item.Text(field) is not ("" or "default")))
-        {
-            findings.Add(Severity.Blocker, $"{field} {GoText.Quote(item.Text(field))} has data, which needs Consul Enterprise");
-        }
-
+        SnapshotImport.CheckTenancy(item, findings);
         foreach (string loss in LossesOf(id.Kind, item))
         {
             findings.Add(Severity.Loss, id, loss);
@@ -99,8 +89,7 @@ internal static class ImportRules
         HashSet<ItemId> probed = [.. inventory.Ids.Where(id => id.Kind == ItemId.Check && inventory[id].Text("Type") is not ("" or "ttl"))];
         foreach (Fields session in archive.All(CommandType.Session))
         {
-            IEnumerable<string> checks =
-                [.. session.Texts("Checks"), .. session.Texts("NodeChecks"), .. session.Maps("ServiceChecks").Select(c => c.Text("ID"))];
+            IEnumerable<string> checks = [.. session.Texts("NodeChecks"), .. session.Maps("ServiceChecks").Select(c => c.Text("ID"))];
             foreach (ItemId check in checks.Select(id => new ItemId(ItemId.Check, id, session.Text("Node"))).Where(probed.Contains))
             {
                 findings.Add(Severity.Note, new ItemId(ItemId.Session, session.Text("ID")), $"may end when the agent restarts its {check}");

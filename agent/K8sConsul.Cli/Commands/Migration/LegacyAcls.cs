@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using K8sConsul.Acl;
 using K8sConsul.State.Commands;
+using K8sConsul.State.Migration;
 
 namespace K8sConsul.Cli.Commands.Migration;
 
@@ -109,7 +110,7 @@ internal sealed class LegacyAcls(StateArchive archive, DatacenterSettings settin
             ["ModifyIndex"] = archive.LastIndex,
         };
         byte[] hash = SHA256.HashData(policy.Encode());
-        string id = LegacyExport.IdOf(Convert.ToHexString(hash));
+        string id = ItemId.UuidOf(Convert.ToHexString(hash));
         (policy["ID"], policy["Name"], policy["Hash"]) = (id, "exported-" + id, hash);
         _added[id] = StateRecord.Of(CommandType.AclPolicySet, policy);
         grant.Append("Policies", new Fields { ["ID"] = id, ["Name"] = policy["Name"] });

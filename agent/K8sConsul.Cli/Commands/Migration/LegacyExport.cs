@@ -1,6 +1,5 @@
-using System.Security.Cryptography;
-using System.Text;
 using K8sConsul.State.Commands;
+using K8sConsul.State.Migration;
 
 namespace K8sConsul.Cli.Commands.Migration;
 
@@ -15,9 +14,6 @@ internal sealed class LegacyExport(StateArchive source, DatacenterSettings setti
 
     private readonly string? _globalProtocol = source.All(CommandType.ConfigEntry)
         .FirstOrDefault(static entry => entry.Text("Kind") == "proxy-defaults")?.Map("Config").Text("protocol");
-
-    /// <summary>A UUID for a record that the export adds. Exporting again gives the same one.</summary>
-    public static string IdOf(string name) => new Guid(SHA256.HashData(Encoding.UTF8.GetBytes(name)).AsSpan(0, 16)).ToString();
 
     public StateArchive Convert()
     {

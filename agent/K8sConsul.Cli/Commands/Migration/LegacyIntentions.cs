@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using K8sConsul.State.Commands;
+using K8sConsul.State.Migration;
 
 namespace K8sConsul.Cli.Commands.Migration;
 
@@ -69,7 +70,7 @@ internal static class LegacyIntentions
 
     private static Fields Intention(Fields entry, Fields source) => new()
     {
-        ["ID"] = source.Has("LegacyID") ? source["LegacyID"] : LegacyExport.IdOf($"{source.Text("Name")}\0{entry.Text("Name")}"),
+        ["ID"] = source.Has("LegacyID") ? source["LegacyID"] : ItemId.UuidOf($"{source.Text("Name")}\0{entry.Text("Name")}"),
         ["SourceNS"] = "default",
         ["SourceName"] = source["Name"],
         ["SourceType"] = "consul",

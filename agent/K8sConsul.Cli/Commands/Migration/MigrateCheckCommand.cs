@@ -1,6 +1,7 @@
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Cli.GoFlags;
+using K8sConsul.State.Migration;
 
 namespace K8sConsul.Cli.Commands.Migration;
 
@@ -52,7 +53,7 @@ internal sealed class MigrateCheckCommand : MigrateCommand
             DatacenterSettings settings = source.ReadSettings();
             Terminal.Print($"Checking {settings}");
             source.CheckTopology(settings, Findings);
-            PrintCounts(ImportRules.Check(Handover.Prepare(source.Save(), Findings), Findings).Ids);
+            PrintCounts(ImportRules.Check(Handover.Prepare(source.Save().Import(Findings), Findings), Findings).Ids);
         }
 
         if (!Report(acceptsLosses: false))

@@ -1,6 +1,7 @@
 using K8sConsul.Cli.Commands.Snapshots;
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.Go;
+using K8sConsul.State.Migration;
 
 namespace K8sConsul.Cli.Commands.Migration;
 
@@ -50,7 +51,7 @@ internal sealed class MigrateExportCommand : MigrateCommand
         }
 
         Write(export, path);
-        PrintCounts(new Inventory(export).Ids);
+        PrintCounts(export.ToInventory().Ids);
         Terminal.Print($"Exported {settings}. Restore it on servers with the same datacenter name and ACL settings.");
         return ExitCode.Success;
     }

@@ -1,6 +1,7 @@
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Model;
+using K8sConsul.State.Migration;
 
 namespace K8sConsul.Cli.Commands.Migration;
 
@@ -37,7 +38,7 @@ internal sealed class MigrateFinishCommand : MigrateCommand
 
         // From a snapshot, because the health endpoints would hide nodes from a weaker token without an error.
         using var target = new DatacenterClient("target", Http.ToOptions(Terminal));
-        var state = new Inventory(target.Save());
+        Inventory state = target.Save().ToInventory();
         bool isComplete = true;
         foreach (ItemId check in state.Ids.Where(static id => id is { Kind: ItemId.Check, Name: Handover.PendingCheck }))
         {

@@ -1,6 +1,7 @@
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
+using K8sConsul.State.Migration;
 
 namespace K8sConsul.Cli.Commands.Migration;
 
@@ -54,16 +55,16 @@ internal sealed class MigrateRunCommand : MigrateCommand
 
         Progress($"Saving a snapshot of {from}");
         StateArchive original = source.Save();
-        StateArchive copy = Handover.Prepare(original, Findings);
+        StateArchive copy = Handover.Prepare(from.IsK8sConsul ? original : original.Import(Findings), Findings);
         copy = to.IsK8sConsul ? copy : new LegacyExport(copy, from, Findings).Convert();
-        Inventory expected = to.IsK8sConsul ? ImportRules.Check(copy, Findings) : new Inventory(copy);
+        Inventory expected = to.IsK8sConsul ? ImportRules.Check(copy, Findings) : copy.ToInventory();
         if (!Report(_acceptLosses.Value))
         {
             return StopForFindings();
         }
 
         Progress("Checking the target for data");
-        var present = new Inventory(target.Save());
+        Inventory present = target.Save().ToInventory();
         if (!_overwrite.Value && PrintItems(Comparison.DataOf(present, expected).Select(static id => $"On the target: {id}")))
         {
             return Stop("The target has data. Nothing was changed. Use empty servers, or discard that data with -overwrite.");
@@ -76,7 +77,7 @@ internal sealed class MigrateRunCommand : MigrateCommand
         Progress("Comparing the target with the snapshot");
         using var restored = new DatacenterClient(
             "restored target", targetOptions with { Token = sourceOptions.Token, TokenFile = sourceOptions.TokenFile });
-        if (PrintItems(expected.NotIn(new Inventory(restored.Save()))
+        if (PrintItems(expected.NotIn(restored.Save().ToInventory())
             .Where(difference => !present.HasAgent(difference.Id.Node))
             .Select(static difference => $"Differs on the target: {difference.Id}: {difference.What}")))
         {
@@ -84,7 +85,7 @@ internal sealed class MigrateRunCommand : MigrateCommand
         }
 
         Progress("Checking the source for writes since the snapshot");
-        if (PrintItems(Comparison.Writes(new Inventory(original), new Inventory(source.Save())).Select(static id => $"Written: {id}")))
+        if (PrintItems(Comparison.Writes(original.ToInventory(), source.Save().ToInventory()).Select(static id => $"Written: {id}")))
         {
             return Stop("The target lacks these writes. Stop the writers, then run again with -overwrite and the source's token for both.");
         }

@@ -2,15 +2,18 @@ using K8sConsul.Contracts.Model;
 using K8sConsul.Contracts.Snapshot;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Commands;
+using K8sConsul.State.Migration;
 using K8sConsul.State.Snapshots;
 
 namespace K8sConsul.Cli.Commands.Migration;
 
 /// <summary>A snapshot in memory. It holds every token and private key, so a migration writes no temporary file.</summary>
-/// <param name="LastIndex">No record has a higher index.</param>
-internal sealed record StateArchive(ulong LastIndex, IReadOnlyList<StateRecord> Records)
+internal sealed record StateArchive(SnapshotHeader Header, IReadOnlyList<StateRecord> Records)
 {
     private const int StateBytesMax = 2_000_000_000;
+
+    /// <summary>No record has a higher index.</summary>
+    public ulong LastIndex => Header.LastIndex;
 
     /// <exception cref="MsgPackFormatException">The archive is damaged or too large.</exception>
     public static StateArchive Read(Stream archive)
@@ -18,28 +21,28 @@ internal sealed record StateArchive(ulong LastIndex, IReadOnlyList<StateRecord> 
         using var state = new MemoryStream();
         SnapshotMeta meta = SnapshotArchive.TryRead(archive, state, StateBytesMax, out string error)
             ?? throw new MsgPackFormatException(error);
-        return Split(state, meta.Index);
+        ReadOnlyMemory<byte> bytes = state.GetBuffer().AsMemory(0, (int)state.Length);
+        SnapshotHeader header = RecordStream.HeaderOf(bytes.Span);
+        return new StateArchive(header with { LastIndex = Math.Max(header.LastIndex, meta.Index) }, [.. RecordStream.Split([bytes])]);
     }
 
     public IEnumerable<Fields> All(CommandType type) => Records.Where(record => record.Type == type).Select(record => record.Decode());
 
-    /// <summary>What this release's servers keep of it: the result of their own restore code.</summary>
-    /// <exception cref="MsgPackFormatException">They would refuse it.</exception>
-    public StateArchive AsRestored()
-    {
-        var reader = new SnapshotReader();
-        foreach (ReadOnlyMemory<byte> piece in Pieces())
-        {
-            reader.Feed(piece.Span);
-        }
+    /// <summary>Converts a snapshot of HashiCorp's Consul as a leader does. Leaders of release 2.0 do not do it themselves.</summary>
+    public StateArchive Import(Findings findings) =>
+        SnapshotImport.IsNeededFor(Records) ? this with { Records = [.. SnapshotImport.Convert(Records, findings)] } : this;
 
-        using MemoryStream state = Concatenate(SnapshotWriter.Write(reader.Finish()));
-        return Split(state, LastIndex);
-    }
+    public Inventory ToInventory() => new(Records);
 
     public void Write(Stream output, DateTimeOffset now)
     {
-        using MemoryStream state = Concatenate(Pieces());
+        using var state = new MemoryStream();
+        foreach (ReadOnlyMemory<byte> piece in RecordStream.Join(Header, Records))
+        {
+            state.Write(piece.Span);
+        }
+
+        state.Position = 0;
 
         // HashiCorp's Raft continues after this index. Ours may be far below the indexes of the records after a restore.
         var meta = new SnapshotMeta
@@ -50,56 +53,5 @@ internal sealed record StateArchive(ulong LastIndex, IReadOnlyList<StateRecord> 
             Size = state.Length,
         };
         SnapshotArchiveWriter.WriteAsync(output, meta, state, now, CancellationToken.None).AsTask().GetAwaiter().GetResult();
-    }
-
-    private IEnumerable<ReadOnlyMemory<byte>> Pieces()
-    {
-        yield return new Fields { ["LastIndex"] = LastIndex }.Encode();
-        foreach (StateRecord record in Records)
-        {
-            yield return new[] { (byte)record.Type };
-            yield return record.Body;
-        }
-    }
-
-    private static MemoryStream Concatenate(IEnumerable<ReadOnlyMemory<byte>> pieces)
-    {
-        var state = new MemoryStream();
-        foreach (ReadOnlyMemory<byte> piece in pieces)
-        {
-            state.Write(piece.Span);
-        }
-
-        state.Position = 0;
-        return state;
-    }
-
-    private static StateArchive Split(MemoryStream state, ulong raftIndex)
-    {
-        ReadOnlyMemory<byte> rest = state.GetBuffer().AsMemory(0, (int)state.Length);
-        ulong lastIndex = Fields.Decode(TakeValue().Span)["LastIndex"] switch
-        {
-            ulong index => index,
-            long index and >= 0 => (ulong)index,
-            _ => throw new MsgPackFormatException("the state has no header"),
-        };
-        List<StateRecord> records = [];
-        while (!rest.IsEmpty)
-        {
-            var type = (CommandType)rest.Span[0];
-            rest = rest[1..];
-            records.Add(new StateRecord(type, TakeValue()));
-        }
-
-        return new StateArchive(Math.Max(lastIndex, raftIndex), records);
-
-        ReadOnlyMemory<byte> TakeValue()
-        {
-            var reader = new MsgPackReader(rest.Span);
-            reader.Skip();
-            ReadOnlyMemory<byte> value = rest[..reader.Position];
-            rest = rest[reader.Position..];
-            return value;
-        }
     }
 }

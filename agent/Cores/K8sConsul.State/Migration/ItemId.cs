@@ -1,12 +1,14 @@
+using System.Security.Cryptography;
+using System.Text;
 using K8sConsul.Go;
 using K8sConsul.State.Commands;
 
-namespace K8sConsul.Cli.Commands.Migration;
+namespace K8sConsul.State.Migration;
 
 /// <summary>Names one thing that users store, in whichever record form it comes.</summary>
 /// <param name="Kind">As reports show it.</param>
 /// <param name="Node">Set for the catalog only.</param>
-internal readonly record struct ItemId(string Kind, string Name, string Node = "")
+public readonly record struct ItemId(string Kind, string Name, string Node = "")
 {
     public const string NodeKind = "node";
     public const string Service = "service";
@@ -26,8 +28,10 @@ internal readonly record struct ItemId(string Kind, string Name, string Node = "
     public const string CaRoot = "CA root";
     public const string CaKey = "CA key";
     public const string CaConfig = "CA configuration";
+    public const string VirtualIp = "virtual IP";
 
-    private const CommandType HashiCorpPeering = (CommandType)35;
+    /// <summary>A UUID for a record that a migration adds. The same name gives the same UUID.</summary>
+    public static string UuidOf(string name) => new Guid(SHA256.HashData(Encoding.UTF8.GetBytes(name)).AsSpan(0, 16)).ToString();
 
     /// <returns>For records that hold one item: its kind, and the field that names it.</returns>
     public static (string Kind, string NameField)? FormOf(CommandType type) => type switch
@@ -44,7 +48,7 @@ internal readonly record struct ItemId(string Kind, string Name, string Node = "
         CommandType.ConnectCa => (CaRoot, "ID"),
         CommandType.AgentCa => (CaKey, "ID"),
         CommandType.ConnectCaConfig => (CaConfig, string.Empty),
-        CommandType.Peering or HashiCorpPeering => (Peering, "Name"),
+        CommandType.Peering or HashiCorpTypes.Peering => (Peering, "Name"),
         _ => null,
     };
 
@@ -52,6 +56,15 @@ internal readonly record struct ItemId(string Kind, string Name, string Node = "
 
     public static ItemId OfSource(Fields entry, Fields source) =>
         new(Intention, $"{(source.Has("Peer") ? $"peer:{source.Text("Peer")}/" : null)}{source.Text("Name")} => {entry.Text("Name")}");
+
+    /// <summary>For an intention of Consul before 1.9, or one that the intentions API lists.</summary>
+    public static ItemId OfIntention(Fields intention)
+    {
+        string NameOf(string side) =>
+            (intention.Text(side + "NS") is not ("" or "default") and var space ? space + "/" : null) + intention.Text(side + "Name");
+        string peer = intention.Has("SourcePeer") ? $"peer:{intention.Text("SourcePeer")}/" : string.Empty;
+        return new ItemId(Intention, $"{peer}{NameOf("Source")} => {NameOf("Destination")}");
+    }
 
     /// <summary>The items of a catalog record, each with its part of the record. The last one is what the record adds.</summary>
     public static IEnumerable<(ItemId Id, Fields Fields)> OfRegistration(Fields registration)

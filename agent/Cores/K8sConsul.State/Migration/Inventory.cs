@@ -3,19 +3,19 @@ using K8sConsul.Go;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Cli.Commands.Migration;
+namespace K8sConsul.State.Migration;
 
 /// <summary>The contents of a snapshot in a form that is the same for both products and all their releases.</summary>
-internal sealed class Inventory
+public sealed class Inventory
 {
     /// <summary>The start of the IDs of built-in policies and of the anonymous token.</summary>
     public const string BuiltinIdPrefix = "00000000-0000-0000-0000-0000000000";
 
     private readonly Dictionary<ItemId, ReadOnlyMemory<byte>> _items = [];
 
-    public Inventory(StateArchive archive)
+    public Inventory(IEnumerable<StateRecord> records)
     {
-        foreach (StateRecord record in archive.Records.Where(static record => !IsDerived(record.Type)))
+        foreach (StateRecord record in records.Where(static record => !IsDerived(record.Type)))
         {
             Add(record);
         }
@@ -25,22 +25,28 @@ internal sealed class Inventory
 
     public Fields this[ItemId id] => Fields.Decode(_items[id].Span);
 
-    /// <summary>Tombstones, coordinates, indexes, chunks, federation states, system metadata, virtual IPs and service kinds.</summary>
-    public static bool IsDerived(CommandType type) => (int)type is 5 or 6 or 16 or (>= 29 and <= 34);
+    /// <summary>Records that hold nothing that a user stored.</summary>
+    public static bool IsDerived(CommandType type) =>
+        type is CommandType.Tombstone or CommandType.CoordinateBatch or CommandType.Index || HashiCorpTypes.IsBookkeeping(type);
 
-    public static ItemId IdOfOther(CommandType type) => (int)type switch
+    public static ItemId IdOfOther(CommandType type) => type switch
     {
-        4 => new("ACL tokens of Consul before 1.4", string.Empty),
-        10 => new("network areas (Consul Enterprise)", string.Empty),
-        38 or 40 => new("trust bundles and secrets of peerings", string.Empty),
-        42 => new("resources of the v2 API", string.Empty),
-        (int)CommandType.ExportedServices => new(ItemId.ConfigEntry, "exported-services/default"),
+        HashiCorpTypes.LegacyAcl => new("ACL tokens of Consul before 1.4", string.Empty),
+        HashiCorpTypes.NetworkArea => new("network areas (Consul Enterprise)", string.Empty),
+        HashiCorpTypes.PeeringTrustBundle or HashiCorpTypes.PeeringSecrets => new("trust bundles and secrets of peerings", string.Empty),
+        HashiCorpTypes.Resource => new("resources of the v2 API", string.Empty),
+        CommandType.ExportedServices => new(ItemId.ConfigEntry, "exported-services/default"),
         _ => new(string.Create(CultureInfo.InvariantCulture, $"records of unknown type {(int)type}"), string.Empty),
     };
+
+    public bool Contains(ItemId id) => _items.ContainsKey(id);
 
     public bool HasAgent(string node) => _items.ContainsKey(new ItemId(ItemId.Check, CheckRecord.SerfHealthId, node));
 
     public bool IsServer(string node) => HasAgent(node) && _items.ContainsKey(new ItemId(ItemId.Service, "consul", node));
+
+    /// <summary>Adds or replaces an item, without its indexes and its hash.</summary>
+    public void Add(ItemId id, Fields fields) => _items[id] = fields.Remove("CreateIndex", "ModifyIndex", "Hash").Encode();
 
     /// <summary>What is here, but missing or different in the other. It names fields, never their values.</summary>
     public IEnumerable<(ItemId Id, string What)> NotIn(Inventory other)
@@ -92,20 +98,13 @@ internal sealed class Inventory
         }
     }
 
-    private void Add(ItemId id, Fields fields) => _items[id] = fields.Remove("CreateIndex", "ModifyIndex", "Hash").Encode();
-
-    private void AddLegacyIntention(Fields intention)
+    private void AddLegacyIntention(Fields intention) => Add(ItemId.OfIntention(intention), new Fields
     {
-        string NameOf(string side) =>
-            (intention.Text(side + "NS") is not ("" or "default") and var space ? space + "/" : null) + intention.Text(side + "Name");
-        Add(new ItemId(ItemId.Intention, $"{NameOf("Source")} => {NameOf("Destination")}"), new Fields
-        {
-            ["Action"] = intention["Action"],
-            ["Description"] = intention["Description"],
-            ["LegacyID"] = intention["ID"],
-            ["LegacyMeta"] = intention["Meta"],
-        });
-    }
+        ["Action"] = intention["Action"],
+        ["Description"] = intention["Description"],
+        ["LegacyID"] = intention["ID"],
+        ["LegacyMeta"] = intention["Meta"],
+    });
 
     private void AddEntry(Fields entry)
     {

@@ -2,11 +2,11 @@ using System.Buffers;
 using System.Text;
 using K8sConsul.MessagePack;
 
-namespace K8sConsul.Cli.Commands.Migration;
+namespace K8sConsul.State.Migration;
 
 /// <summary>A MessagePack map with all its fields. Typed records drop the unknown ones, which a migration must report.</summary>
 /// <remarks>A value is null, a bool, a number, bytes (also for text), a list of values or a map. A string is stored as its bytes.</remarks>
-internal sealed class Fields
+public sealed class Fields
 {
     private const byte UInt64Code = 0xcf;
 
@@ -32,6 +32,8 @@ internal sealed class Fields
     public static bool IsZero(object? value) => value is Fields map
         ? map._values.Values.All(IsZero)
         : value is null or false or 0L or 0UL or 0d or byte[] { Length: 0 } or List<object?> { Count: 0 };
+
+    public static object ListOf(IEnumerable<string> texts) => texts.Select(static object? (text) => Encoding.UTF8.GetBytes(text)).ToList();
 
     public bool Has(string name) => !IsZero(this[name]);
 

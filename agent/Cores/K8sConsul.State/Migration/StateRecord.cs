@@ -2,10 +2,10 @@ using System.Buffers;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Commands;
 
-namespace K8sConsul.Cli.Commands.Migration;
+namespace K8sConsul.State.Migration;
 
 /// <summary>One record of a snapshot, decoded on demand.</summary>
-internal readonly record struct StateRecord(CommandType Type, ReadOnlyMemory<byte> Body)
+public readonly record struct StateRecord(CommandType Type, ReadOnlyMemory<byte> Body)
 {
     public static StateRecord Of(CommandType type, Fields fields)
     {
@@ -22,14 +22,27 @@ internal readonly record struct StateRecord(CommandType Type, ReadOnlyMemory<byt
         return new StateRecord(type, body.WrittenMemory);
     }
 
-    /// <summary>A config entry is stored as bytes that hold its kind and a request. In it, proxy-defaults are bytes once more.</summary>
-    public Fields Decode()
-    {
-        if (Type != CommandType.ConfigEntry)
-        {
-            return Fields.Decode(Body.Span);
-        }
+    /// <summary>The same record with bytes of its own.</summary>
+    public StateRecord Copy() => this with { Body = Body.ToArray() };
 
+    /// <exception cref="MsgPackFormatException">The record does not have the form of its type.</exception>
+    public Fields Decode() => Type switch
+    {
+        CommandType.ConfigEntry => DecodeEntry(),
+        HashiCorpTypes.Peering or HashiCorpTypes.PeeringTrustBundle => DecodePeerName(),
+        _ => Fields.Decode(Body.Span),
+    };
+
+    /// <summary>Consul's <c>pbpeering.Peering</c> and <c>PeeringTrustBundle</c> are bytes, and have the peer's name in field 2.</summary>
+    private Fields DecodePeerName()
+    {
+        var reader = new MsgPackReader(Body.Span);
+        return new Fields { ["Name"] = Protobuf.LeadingText(reader.ReadBytesSpan(), fieldNumber: 2) };
+    }
+
+    /// <summary>A config entry is stored as bytes that hold its kind and a request. In it, proxy-defaults are bytes once more.</summary>
+    private Fields DecodeEntry()
+    {
         var outer = new MsgPackReader(Body.Span);
         var reader = new MsgPackReader(outer.ReadBytesSpan());
         string kind = reader.ReadText();
