@@ -64,6 +64,56 @@ public sealed class IntentionTests
         Assert.False(rules.Connection.Allowed);
     }
 
+    /// <summary>CVE-2024-10005. The last permission allows everything, so only the form of the path can deny.</summary>
+    [Theory]
+    [InlineData("/public/..%2fadmin", false)]
+    [InlineData("/public/..%2Fadmin", false)]
+    [InlineData("/public/%2e%2e%2fadmin", false)]
+    [InlineData("/public/..%5cadmin", false)]
+    [InlineData("/public/..;/admin", false)]
+    [InlineData("/public/.%2E;a=b/admin", false)]
+    [InlineData("/public/..%3b/admin", false)]
+    [InlineData("/public/a%2f..%2f..%2fadmin", false)]
+    [InlineData("/public/a;b%2f..%2f..%2fadmin", false)]
+    [InlineData("/public/%2f..", false)]
+    [InlineData("/public/..;", false)]
+    [InlineData("/public/group%2fproject", true)]
+    [InlineData("/public/a;v=..", true)]
+    [InlineData("/public/a..b/..c/d../...", true)]
+    [InlineData("/public/..%252fadmin", true)]
+    [InlineData("/public/a?next=..%2f..;/", true)]
+    public void Path_rules_deny_a_path_that_hides_a_parent_segment(string path, bool allowed)
+    {
+        string[] pathRules = ["'PathPrefix':'/public/'", "'PathExact':'/'", "'PathRegex':'/.*'", "'Header':{'Name':':path','Prefix':'/'}"];
+        foreach (bool disabled in new[] { false, true })
+        {
+            var target = RequestTarget.Normalize(path, new() { InsecureDisablePathNormalization = disabled });
+            var request = new DescribedRequest("GET", target, []);
+            Assert.All(pathRules, rule => Assert.Equal(allowed, Allows(rule, request)));
+            Assert.True(Allows("'Methods':'GET'", request));
+        }
+
+        static bool Allows(string rule, DescribedRequest request) =>
+            Compile("{'Action':'allow','HTTP':{" + rule + "}},{'Action':'allow'}").For("web").Decide(request).Allowed;
+    }
+
+    /// <summary>CVE-2024-10006.</summary>
+    [Theory]
+    [InlineData("deny", "'Exact':'root'", "role=user role=root", true)]
+    [InlineData("deny", "'Exact':'root'", "role=root,\tuser", true)]
+    [InlineData("deny", "'Exact':'root','IgnoreCase':true", "role=user,\tROOT", true)]
+    [InlineData("deny", "'Prefix':'ro'", "role=user role=root", true)]
+    [InlineData("deny", "'Suffix':'ot'", "role=root role=user", true)]
+    [InlineData("deny", "'Regex':'r.*t'", "role=a role=root role=b", true)]
+    [InlineData("deny", "'Exact':'root'", "role=user role=rooted", false)]
+    [InlineData("deny", "'Exact':'user','Invert':true", "role=user role=root", true)]
+    [InlineData("allow", "'Exact':'user'", "role=user role=root", false)]
+    public void A_second_value_of_a_header_does_not_avoid_a_deny(string action, string condition, string headers, bool matches)
+    {
+        SourceRules rules = Compile("{'Action':'" + action + "','HTTP':{'Header':{'Name':'role'," + condition + "}}}").For("web");
+        Assert.Equal(matches, rules.Decide(Request("GET / " + headers)).PermissionIndex == 0);
+    }
+
     [Fact]
     public void An_imported_JWT_requirement_denies()
     {

@@ -35,8 +35,9 @@ public sealed class AuthorizationTests : MeshTest
         {
             string raw = "/" + string.Concat(random.GetItems(pieces, random.Next(1, 7)));
             var target = RequestTarget.Normalize(raw, options);
+            bool hidesParent = Regex.IsMatch(target.Path, @"(?i)(/|%2f|%5c)\.\.($|/|%2f|%5c|;|%3b)");
             string expected = target.Action == TargetAction.Reject ? "400 invalid request target"
-                : target.Value.StartsWith("/admin", StringComparison.Ordinal) ? "403 RBAC: access denied"
+                : hidesParent || target.Value.StartsWith("/admin", StringComparison.Ordinal) ? "403 RBAC: access denied"
                 : $"200 db GET {target.Value}";
             string response = await SendRawAsync(direct, $"GET {raw}");
             Assert.Equal((raw, expected), (raw, response));

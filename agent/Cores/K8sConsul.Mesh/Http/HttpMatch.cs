@@ -20,6 +20,10 @@ public sealed partial record HttpMatch
 
     [Values(typeof(HttpMatchMethods))]
     public IReadOnlyList<string> Methods { get; init; } = [];
+
+    /// <summary>Whether the result depends on the request's path.</summary>
+    public bool TestsPath() =>
+        PathExact.Length > 0 || PathPrefix.Length > 0 || PathRegex.Length > 0 || Header.Any(static header => header.Name == ":path");
 }
 
 [MeshRecord]

@@ -13,7 +13,7 @@ public sealed class HttpMatcher
     /// <param name="match">Null matches every request.</param>
     /// <param name="denies">
     /// A match denies the request. Cases that Envoy does not match then do, so that a caller cannot evade the rule: a missing header
-    /// under an inverted condition, and a method in another case.
+    /// under an inverted condition, a method in another case, and one of several values of a header.
     /// </param>
     public HttpMatcher(HttpMatch? match, bool denies = false)
     {
@@ -76,6 +76,25 @@ public sealed class HttpMatcher
         return false;
     }
 
+    /// <summary>An application may read only the first or the last line of a repeated header, or one member of a list.</summary>
+    private static bool MatchesOneValue(ReadOnlySpan<char> values, TextMatcher matcher)
+    {
+        if (!values.Contains(','))
+        {
+            return false;
+        }
+
+        foreach (Range range in values.Split(','))
+        {
+            if (matcher.Matches(values[range].Trim(" \t")))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     internal static bool IsPseudoHeader(string name) => name is ":authority" or ":method" or ":path";
 
     private static TextMatcher Compile(HeaderMatch rule) => new(rule.Regex)
@@ -94,7 +113,9 @@ public sealed class HttpMatcher
         {
             ":method" => value.Matches(request.Method),
             ":path" => value.Matches(request.Query.IsEmpty ? request.Path : $"{request.Path}?{request.Query}"),
-            _ => request.Header(rule.Name == ":authority" ? "Host" : rule.Name) is { } text ? value.Matches(text) : null,
+            _ => request.Header(rule.Name == ":authority" ? "Host" : rule.Name) is { } text
+                ? value.Matches(text) || (_denies && !rule.Invert && MatchesOneValue(text, value))
+                : null,
         };
         return matches is null ? rule.Invert && (rule.Present || _denies) : matches != rule.Invert;
     }

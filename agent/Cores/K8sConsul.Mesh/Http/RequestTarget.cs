@@ -44,6 +44,21 @@ public readonly record struct RequestTarget(TargetAction Action, string Value)
         return isPlain ? target : Rewrite(path.ToString(), rawTarget.AsSpan(path.Length), options ?? Defaults);
     }
 
+    /// <summary>
+    /// Whether an application may find a <c>..</c> segment in the path, although normalization left it. Common servers decode an escaped
+    /// slash or cut off a segment's <c>;parameters</c> before they resolve dot segments. A plain path causes no allocation.
+    /// </summary>
+    internal static bool HidesParentSegment(ReadOnlySpan<char> path)
+    {
+        if (!path.Contains("..", StringComparison.Ordinal) && !path.Contains("%2E", StringComparison.OrdinalIgnoreCase))
+        {
+            return false;
+        }
+
+        string decoded = Uri.UnescapeDataString(path);
+        return decoded.Split('/', '\\').Any(static segment => segment is ".." or ['.', '.', ';', ..]);
+    }
+
     /// <summary>A fragment is refused because applications cut it off, and would see another path than the matcher.</summary>
     internal static bool IsOriginForm(ReadOnlySpan<char> target) =>
         target is ['/', ..] && !target.ContainsAnyExceptInRange('!', '~') && !target.Contains('#');

@@ -11,6 +11,9 @@ public sealed class SourceRules
     /// <summary>For a request that matches no permission. The default applies, not the next intention.</summary>
     private readonly IntentionDecision _otherwise;
 
+    /// <summary>For a path that the application may resolve to another one than the rules saw. Null unless a rule tests the path.</summary>
+    private readonly IntentionDecision? _ambiguousPath;
+
     internal SourceRules(Intention? intention, bool defaultAllow)
     {
         string byDefault = $"the default is {(defaultAllow ? Intention.Allow : Intention.Deny)}";
@@ -25,6 +28,10 @@ public sealed class SourceRules
         {
             _rules = new(() => [.. Enumerable.Range(0, intention.Permissions.Count).Select(index => Compile(intention, index))]);
             _otherwise = Decision(defaultAllow, $"no permission of intention {intention} matches; {byDefault}");
+            if (intention.Permissions.Any(static permission => permission.Http?.TestsPath() == true))
+            {
+                _ambiguousPath = Decision(allowed: false, $"intention {intention} has path rules, and the path hides a \"..\" segment");
+            }
         }
 
         IntentionDecision Decision(bool allowed, string reason) => new(allowed, intention, PermissionIndex: -1, reason);
@@ -39,6 +46,11 @@ public sealed class SourceRules
     public IntentionDecision Decide<TRequest>(TRequest request)
         where TRequest : IHttpRequestView, allows ref struct
     {
+        if (_ambiguousPath is not null && RequestTarget.HidesParentSegment(request.Path))
+        {
+            return _ambiguousPath;
+        }
+
         foreach ((HttpMatcher matcher, IntentionDecision decision) in _rules?.Value ?? [])
         {
             if (!matcher.IsValid || matcher.Matches(request))
