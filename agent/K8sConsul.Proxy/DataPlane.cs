@@ -15,6 +15,12 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
     private Dictionary<ApplicationConfig, Application> _applications = [];
     private ServiceContext? _service;
 
+    /// <summary>
+    /// The upstreams of a configuration were all loaded once. One that is added later only delays its own calls: failing readiness
+    /// for it would take a working pod out of service because of its agent or the servers.
+    /// </summary>
+    private bool _hasStarted;
+
     public ProxyConfig? Config => _service?.Config;
 
     /// <summary>What keeps the proxy from serving; null when it is ready.</summary>
@@ -24,7 +30,7 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
         {
             return _service is null ? "waiting for the configuration and the certificates"
                 : _service.Credentials.Expires <= runtime.Time.GetUtcNow() ? "the certificate has expired"
-                : _clusters.Values.FirstOrDefault(IsAwaited) is { } late ? $"waiting for {late.Config.Query.Name}"
+                : !_hasStarted && _clusters.Values.FirstOrDefault(IsAwaited) is { } late ? $"waiting for {late.Config.Query.Name}"
                 : _listeners.Error;
         }
     }
@@ -41,6 +47,7 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
                 _listeners.Update([]);
                 RetirePools();
                 _service = new ServiceContext(runtime, snapshot);
+                _hasStarted = false;
             }
             else if (_service.Config.OutgoingTls != snapshot.Config.OutgoingTls)
             {
@@ -61,6 +68,7 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
                 }
             }
 
+            _hasStarted = _hasStarted || !_clusters.Values.Any(IsAwaited);
             runtime.Metrics.CertificateExpiry.WithLabels(snapshot.Config.Service).Set(snapshot.Credentials.Expires.ToUnixTimeSeconds());
         }
     }

@@ -22,6 +22,7 @@ internal sealed class AgentSession(ConsulClientOptions options, LoginOptions? lo
     private readonly ConsulClientOptions _options = (login is null ? options : options with { Token = "", TokenFile = "" }) with
     {
         ConnectTimeout = TimeSpan.FromSeconds(3),
+        ResolveHost = new AgentAddressCache(AgentAddressCache.LookUpOnOwnThreadAsync, runtime).ResolveAsync,
     };
 
     private volatile LoginToken? _token;
@@ -57,7 +58,8 @@ internal sealed class AgentSession(ConsulClientOptions options, LoginOptions? lo
                 await LogoutAsync(old is { IsLost: true, Lifetime: null } ? old : null);
             }
         }
-        catch (ConsulException failure) when (_token is { IsLost: false } valid && Age(valid) < valid.Lifetime)
+        catch (Exception failure) when (failure is ConsulException or OperationCanceledException
+            && !cancellationToken.IsCancellationRequested && _token is { IsLost: false } valid && Age(valid) < valid.Lifetime)
         {
             runtime.Logger.AgentCallFailed("login", failure.Message);
         }

@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace K8sConsul.Contracts.Client;
 
 /// <summary>How an agent is reached. Nothing is taken from the environment here: the programs resolve that themselves.</summary>
@@ -49,6 +51,9 @@ public sealed record ConsulClientOptions
 
     /// <summary>How long a new connection may take, name lookup included. Null waits as long as the system does. Pooled sends only.</summary>
     public TimeSpan? ConnectTimeout { get; init; }
+
+    /// <summary>Finds the addresses of a host name, in place of the system's resolver. It fails with a <c>SocketException</c>.</summary>
+    public Func<string, CancellationToken, Task<IPAddress[]>>? ResolveHost { get; init; }
 
     /// <summary>An unused connection is closed after this. Null for .NET's minute. Pooled sends only.</summary>
     public TimeSpan? IdleConnectionTimeout { get; init; }

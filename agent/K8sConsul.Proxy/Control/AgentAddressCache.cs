@@ -1,0 +1,75 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace K8sConsul.Proxy.Control;
+
+/// <summary>Resolves the agent's name for each new connection, and uses the last result while DNS fails or is slow.</summary>
+/// <param name="lookup">Fails with a <see cref="SocketException"/>.</param>
+internal sealed class AgentAddressCache(Func<string, Task<IPAddress[]>> lookup, ProxyRuntime runtime)
+{
+    /// <summary>Well below the connect timeout, which includes the lookup.</summary>
+    private static readonly TimeSpan _lookupTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _lock = new();
+
+    // The keys are the configured address of the agent, or of an HTTP proxy in front of it.
+    private readonly Dictionary<string, Task<IPAddress[]>> _lookups = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, IPAddress[]> _known = new(StringComparer.Ordinal);
+    private bool _isFailing;
+
+    /// <summary>The system's resolver blocks until it times out. On a thread of the small pool it would delay traffic.</summary>
+    public static Task<IPAddress[]> LookUpOnOwnThreadAsync(string host) => Task.Factory.StartNew(
+        () => Dns.GetHostAddresses(host), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    /// <exception cref="SocketException">The lookup failed, and no earlier one has succeeded.</exception>
+    public async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellationToken)
+    {
+        Task<IPAddress[]>? pending;
+        IPAddress[]? known;
+        lock (_lock)
+        {
+            known = _known.GetValueOrDefault(host);
+            if (!_lookups.TryGetValue(host, out pending) || pending.IsCompleted)
+            {
+                pending = _lookups[host] = RefreshAsync(host);
+            }
+        }
+
+        if (known is null)
+        {
+            return await pending.WaitAsync(cancellationToken);
+        }
+
+        try
+        {
+            return await pending.WaitAsync(_lookupTimeout, runtime.Time, cancellationToken);
+        }
+        catch (Exception failure) when (failure is SocketException or TimeoutException)
+        {
+            if (!Interlocked.Exchange(ref _isFailing, true))
+            {
+                runtime.Logger.UsingLastAddress(host, known[0], failure.Message);
+            }
+
+            return known;
+        }
+    }
+
+    /// <summary>Continues after its callers have stopped waiting, so that the next connection gets a late result.</summary>
+    private async Task<IPAddress[]> RefreshAsync(string host)
+    {
+        IPAddress[] addresses = await lookup(host);
+        if (addresses.Length == 0)
+        {
+            throw new SocketException((int)SocketError.NoData);
+        }
+
+        lock (_lock)
+        {
+            _known[host] = addresses;
+            _isFailing = false;
+        }
+
+        return addresses;
+    }
+}

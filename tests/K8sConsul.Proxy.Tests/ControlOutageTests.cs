@@ -1,0 +1,91 @@
+using System.Net;
+using System.Net.Sockets;
+using K8sConsul.Contracts.Api;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Control;
+using K8sConsul.Proxy.Tests.Support;
+using Microsoft.AspNetCore.Http;
+
+namespace K8sConsul.Proxy.Tests;
+
+/// <summary>A proxy that serves keeps serving while parts of the control path are away.</summary>
+public sealed class ControlOutageTests : MeshTest
+{
+    private static readonly IPAddress[] _first = [IPAddress.Loopback];
+    private static readonly IPAddress[] _second = [IPAddress.IPv6Loopback];
+
+    private Task<IPAddress[]> _dns = Task.FromResult(_first);
+
+    private static Task<IPAddress[]> NoSuchHost => Task.FromException<IPAddress[]>(new SocketException((int)SocketError.HostNotFound));
+
+    [Fact]
+    public async Task Only_the_upstreams_of_the_start_delay_readiness()
+    {
+        Sidecar db = await AddServiceAsync();
+        Web.Plane.Apply(new ProxySnapshot(ConfigCompiler.Compile(Web.Feed([])), Web.Credentials, []));
+        Assert.Equal("waiting for db", Web.Plane.NotReady());
+        Apply();
+
+        string failover = "{'Kind':'service-resolver','Name':'db','Failover':{'*':{'Service':'spare'}}}";
+        Web.Plane.Apply(new ProxySnapshot(ConfigCompiler.Compile(Web.Feed(Entries(failover))), Web.Credentials, []));
+
+        Assert.Null(Web.Plane.NotReady());
+        Assert.Equal($"200 {db.Name} GET /", await CallAsync());
+    }
+
+    [Fact]
+    public async Task New_connections_reach_the_agent_while_its_name_does_not_resolve()
+    {
+        int port = await StartServerAsync(context => context.Response.WriteAsync("\"leader\""));
+        var options = new ConsulClientOptions
+        {
+            Address = $"agent.invalid:{port}",
+            CloseAfterRequest = true,
+            ResolveHost = new AgentAddressCache(_ => _dns, Runtime).ResolveAsync,
+        };
+        using ConsulClient client = ConsulClient.TryCreate(options, out _)!;
+
+        _dns = NoSuchHost;
+        ConsulException failure = await Assert.ThrowsAsync<ConsulException>(ReadLeaderAsync);
+        Assert.EndsWith("no such host", failure.Message);
+        foreach (Task<IPAddress[]> response in new[] { Task.FromResult(_first), NoSuchHost, Task.FromResult<IPAddress[]>([]) })
+        {
+            _dns = response;
+            Assert.Equal("leader", await ReadLeaderAsync());
+        }
+
+        Assert.Single(Log.Lines, line => line.Contains("using its last address"));
+
+        async Task<string> ReadLeaderAsync() => (await client.SendAsync(StatusApi.Leader(), CancellationToken.None)).Value;
+    }
+
+    [Fact]
+    public async Task A_slow_lookup_is_shared_and_its_late_result_is_kept()
+    {
+        int lookups = 0;
+        var cache = new AgentAddressCache(LookUpAsync, Runtime);
+        await ResolveAsync();
+        var slow = new TaskCompletionSource<IPAddress[]>();
+        _dns = slow.Task;
+
+        Task<IPAddress[]>[] early = [ResolveAsync(), ResolveAsync()];
+        Time.Advance(TimeSpan.FromSeconds(1));
+        Assert.All(await Task.WhenAll(early).InTimeAsync(), addresses => Assert.Equal(_first, addresses));
+        Task<IPAddress[]> late = ResolveAsync();
+        slow.SetResult(_second);
+        Assert.Equal(_second, await late.InTimeAsync());
+        Assert.Equal(2, lookups);
+
+        _dns = NoSuchHost;
+        Assert.Equal(_second, await ResolveAsync());
+
+        Task<IPAddress[]> ResolveAsync() => cache.ResolveAsync("agent", CancellationToken.None);
+
+        Task<IPAddress[]> LookUpAsync(string host)
+        {
+            lookups++;
+            return _dns;
+        }
+    }
+}
