@@ -135,7 +135,7 @@ public sealed class ProxyHost : IAsyncDisposable
     {
         foreach ((ServiceWatcher watcher, DataPlane plane) in _services)
         {
-            if ((_isDraining ? "draining" : plane.NotReady()) is { } reason)
+            if ((_isDraining ? "draining" : plane.NotReady() ?? watcher.NotReady) is { } reason)
             {
                 return new StatusResponse(HttpStatusCode.ServiceUnavailable, watcher.Error is null ? reason : $"{reason}; see the log");
             }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Control;
 using K8sConsul.Proxy.Tests.Support;
@@ -32,6 +33,27 @@ public sealed class ControlOutageTests : MeshTest
 
         Assert.Null(Web.Plane.NotReady());
         Assert.Equal($"200 {db.Name} GET /", await CallAsync());
+    }
+
+    [Theory]
+    [InlineData("tcp strict", "tcp strict", "http permissive")]
+    [InlineData("http permissive", "http strict", "http strict")]
+    [InlineData("tcp strict", "grpc strict", "grpc permissive")]
+    public void Without_its_registration_a_proxy_adopts_only_central_settings_that_change(string first, string last, string expected)
+    {
+        ProxyFeed registered = Feed("http permissive") with { Entries = [new IngressGatewayEntry(), .. Entries(DenyWeb)] };
+
+        ProxyFeed combined = FeedFollower.Combine(registered, Feed(first), Feed(last));
+
+        Assert.Equal(expected, $"{combined.Service.Proxy.Config["protocol"]} {combined.Service.Proxy.MutualTlsMode}");
+        Assert.IsType<IngressGatewayEntry>(Assert.Single(combined.Entries));
+
+        static ProxyFeed Feed(string settings)
+        {
+            string[] values = settings.Split(' ');
+            var proxy = new FeedProxy { Config = new Dictionary<string, object?> { ["protocol"] = values[0] }, MutualTlsMode = values[1] };
+            return new ProxyFeed { Service = new() { Proxy = proxy } };
+        }
     }
 
     [Fact]

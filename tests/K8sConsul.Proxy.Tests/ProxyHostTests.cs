@@ -3,6 +3,7 @@ using System.Net;
 using System.Text.Json;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
+using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Control;
 using K8sConsul.Proxy.Tests.Support;
 using Microsoft.AspNetCore.Http;
@@ -21,6 +22,10 @@ public sealed class ProxyHostTests : MeshTest
     private volatile int _failWith;
     private volatile string _deletedToken = "none";
     private volatile string _lastToken = "";
+    private volatile string _leader = "";
+    private volatile bool _isDeregistered;
+    private volatile bool _refusesLogins;
+    private int _leaderRequests;
 
     [Fact]
     public async Task It_waits_for_its_registration_and_keeps_serving_when_the_agent_forgets_it()
@@ -45,6 +50,59 @@ public sealed class ProxyHostTests : MeshTest
             await UntilAsync(() => Log.Lines.Any(line => line.Contains("Denied")));
             Assert.Equal("closed", await CallAsync());
         });
+    }
+
+    [Fact]
+    public async Task A_deregistered_proxy_keeps_serving_and_follows_intentions_by_name()
+    {
+        await RunAsync(await OptionsAsync(), async () =>
+        {
+            await ReadyAsync();
+            await using Stream open = await ConnectAsync(Web.UpstreamPort);
+            _isDeregistered = true;
+            await UntilAsync(() => Log.Lines.Count(line => line.Contains("following intentions by name")) == 2);
+            Assert.Equal("200 db GET /", await SendRawAsync(open));
+            Assert.Equal("200 ok\n", await CallAsync(_admin, "GET /ready"));
+
+            _entries = [DenyWeb];
+            await UntilAsync(() => Log.Lines.Any(line => line.Contains("Denied")));
+            Assert.Equal("closed", await SendRawAsync(open));
+
+            _entries = [];
+            _isDeregistered = false;
+            await UntilAsync("the call is allowed again", async () => await CallAsync() == "200 db GET /");
+            await UntilAsync(() => Log.Lines.Count(line => line.Contains("registration is back")) == 2);
+        });
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_token_that_cannot_be_replaced_fails_readiness_unless_the_servers_are_away(bool logsIn)
+    {
+        string file = Path.GetTempFileName();
+        await File.WriteAllTextAsync(file, "token-1");
+        ProxyOptions options = await OptionsAsync();
+        options = options with { Login = logsIn ? new("pods", file, []) : null, Agent = options.Agent with { TokenFile = file } };
+        await RunAsync(options, async () =>
+        {
+            await ReadyAsync();
+            Time.Advance(TimeSpan.FromSeconds(5));
+            _refusesLogins = true;
+            _deletedToken = "token-1";
+            await UntilAsync(() => Volatile.Read(ref _leaderRequests) > 8);
+            Assert.Equal("200 ok\n", await CallAsync(_admin, "GET /ready"));
+
+            _leader = "127.0.0.1:8300";
+            await UntilAsync("it is not ready", async () => (await CallAsync(_admin, "GET /ready")).StartsWith("503 no valid token"));
+            Assert.Equal("200 db GET /", await CallAsync());
+
+            await File.WriteAllTextAsync(file, "token-2");
+            _refusesLogins = false;
+            await UntilAsync("it is ready again", async () => await CallAsync(_admin, "GET /ready") == "200 ok\n");
+        });
+
+        File.Delete(file);
     }
 
     [Fact]
@@ -186,10 +244,32 @@ public sealed class ProxyHostTests : MeshTest
         },
         "the proxy follows the agent");
 
+    private Task UntilAsync(string what, Func<Task<bool>> condition) => Eventually.TrueAsync(what, () =>
+    {
+        Time.Advance(TimeSpan.FromMilliseconds(50));
+        return condition();
+    });
+
+    /// <returns>Zero if the request succeeds.</returns>
+    private int FailureOf(string path, string token) => path.Split('/') switch
+    {
+        _ when token == _deletedToken => 403,
+        [.., "login"] when _refusesLogins => 500,
+        [.., "proxy-config", not ""] when _isDeregistered => 404,
+        _ => _failWith,
+    };
+
     private async Task AgentAsync(HttpContext context)
     {
+        if (context.Request.Path == "/v1/status/leader")
+        {
+            await context.Response.WriteAsync($"\"{_leader}\"", context.RequestAborted);
+            Interlocked.Increment(ref _leaderRequests);
+            return;
+        }
+
         string token = _lastToken = context.Request.Headers["X-Consul-Token"].ToString();
-        if ((token == _deletedToken ? 403 : _failWith) is > 0 and int status)
+        if (FailureOf(context.Request.Path.Value!, token) is > 0 and int status)
         {
             context.Response.StatusCode = status;
             await context.Response.WriteAsync("ACL not found", context.RequestAborted);
@@ -205,6 +285,8 @@ public sealed class ProxyHostTests : MeshTest
         var instance = new { Node = new { Address = "127.0.0.1" }, Service = new { _registered["db"].Port } };
         object body = context.Request.Path.Value!.Split('/') switch
         {
+            [.., "proxy-config", ""] => MeshJson.Serialize(
+                new ProxyFeed { Hash = $"{entries.Length}", DefaultAllow = true, Entries = Entries(entries) }),
             [.., "proxy-config", var id] => MeshJson.Serialize(_registered[id].Feed(Entries(entries)) with { Hash = $"{entries.Length}" }),
             [.., "proxy-health"] => new[] { new { Target = 0, Status = 200, Index = 1, Instances = new[] { instance } } },
             [.., "roots"] => TestCa.Roots(TestCa.Shared),

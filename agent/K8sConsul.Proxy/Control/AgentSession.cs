@@ -16,6 +16,7 @@ internal sealed class AgentSession(ConsulClientOptions options, LoginOptions? lo
     private static readonly TimeSpan _tokenAgeMin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan _loginTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan _logoutTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan _leaderTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan _waitMax = TimeSpan.FromMinutes(1);
 
     private readonly SemaphoreSlim _loggingIn = new(1);
@@ -77,6 +78,26 @@ internal sealed class AgentSession(ConsulClientOptions options, LoginOptions? lo
             && _token is { } token && token.Secret == secret && Age(token) >= _tokenAgeMin)
         {
             token.IsLost = true;
+        }
+    }
+
+    /// <summary>Whether the agent refused the token, and not only because a lagging server does not know it yet.</summary>
+    public bool IsRefused(string? secret, Exception failure) =>
+        failure is ConsulException { Code: RefusalCode.TokenNotFound or RefusalCode.PermissionDenied }
+        && (_token is not { } token || (token.Secret == secret && Age(token) >= _tokenAgeMin));
+
+    /// <summary>Asks without a token. False also if the agent does not respond.</summary>
+    public async Task<bool> HasLeaderAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            using var deadline = new Deadline(_leaderTimeout, runtime.Time, cancellationToken);
+            using ConsulClient? client = ConsulClient.TryCreate(_options with { Token = "", TokenFile = "" }, out _);
+            return client is not null && (await client.SendAsync(StatusApi.Leader(), deadline.Token)).Value.Length > 0;
+        }
+        catch (Exception failure) when (failure is ConsulException or OperationCanceledException)
+        {
+            return false;
         }
     }
 

@@ -30,6 +30,9 @@ internal sealed class AgentWatch(string name, AgentSession session)
     /// <summary>Called after each attempt.</summary>
     public Action? Attempted { get; init; }
 
+    /// <summary>Is told of successes, and of failures for the lack of a valid token.</summary>
+    public LockoutDetector? Lockout { get; init; }
+
     /// <summary>Null unless the last attempt failed.</summary>
     public string? Error => _error;
 
@@ -38,10 +41,12 @@ internal sealed class AgentWatch(string name, AgentSession session)
         for (int failures = 0; !stop.IsCancellationRequested;)
         {
             string? token = null;
+            bool hasCredentials = false;
             try
             {
                 token = await session.TokenAsync(stop);
                 using ConsulClient client = session.Connect(token);
+                hasCredentials = true;
                 for (bool isFresh = true; token == await session.TokenAsync(stop); isFresh = false)
                 {
                     using (var deadline = new Deadline(session.WaitTime + _responseMargin, _runtime.Time, stop))
@@ -50,6 +55,7 @@ internal sealed class AgentWatch(string name, AgentSession session)
                     }
 
                     failures = 0;
+                    Lockout?.ReportSuccess();
                     Report(error: null);
                     await Task.Delay(Interval, _runtime.Time, stop);
                 }
@@ -67,6 +73,11 @@ internal sealed class AgentWatch(string name, AgentSession session)
 
                 session.ReportFailure(token, failure);
                 Report(failure.Message);
+                if (Lockout is not null && (!hasCredentials || session.IsRefused(token, failure)))
+                {
+                    await Lockout.ReportRefusalAsync(failure.Message, stop);
+                }
+
                 TimeSpan pause = _backoff.Pause(failures++) * (1 + _runtime.Random.NextDouble()) / 2;
                 await Task.Delay(pause, _runtime.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }

@@ -12,6 +12,11 @@ public abstract class ProxySource
     /// <param name="hash">Blocks while the feed has this hash; null returns at once.</param>
     internal abstract Task<ProxyFeed> ReadAsync(ConsulClient client, string? hash, TimeSpan wait, CancellationToken cancellationToken);
 
+    /// <summary>The feed of a proxy without a registration and without upstreams.</summary>
+    internal static Task<ProxyFeed> ReadByNameAsync(
+        ConsulClient client, string service, string? hash, TimeSpan wait, CancellationToken cancellationToken) =>
+        FetchAsync(client, ProxyApi.Config(service, upstreams: [], hash, wait), cancellationToken);
+
     /// <summary>States this proxy's format version, so that the agent sends no field that the proxy would skip.</summary>
     private protected static async Task<ProxyFeed> FetchAsync(
         ConsulClient client, ConsulRequest<byte[]> request, CancellationToken cancellationToken)

@@ -13,7 +13,8 @@ namespace K8sConsul.Proxy.Control;
 /// <summary>Watches one proxy's configuration, certificates and upstream instances, and publishes them as snapshots.</summary>
 internal sealed class ServiceWatcher
 {
-    private readonly ProxySource _source;
+    private readonly FeedFollower _feed;
+    private readonly LockoutDetector _lockout;
     private readonly AgentSession _session;
     private readonly Action<ProxySnapshot> _publish;
     private readonly AgentWatch _configWatch;
@@ -35,19 +36,24 @@ internal sealed class ServiceWatcher
     /// <param name="waits">Whether the first read of the configuration is repeated if it fails. Later ones always are.</param>
     public ServiceWatcher(ProxySource source, AgentSession session, bool waits, Action<ProxySnapshot> publish)
     {
-        _source = source;
+        _feed = new FeedFollower(source, session);
+        _lockout = new LockoutDetector(session);
         _session = session;
         _publish = publish;
         _configWatch = new AgentWatch("configuration", session)
         {
             Attempted = ReportAgent,
+            Lockout = _lockout,
             IsFatal = failure => !waits && _config is null && failure is not ConsulException { StatusCode: >= 500 },
         };
         _rootsWatch = new AgentWatch("roots", session) { Attempted = ReportAgent };
         _leafWatch = new AgentWatch("leaf", session) { Attempted = ReportAgent };
     }
 
-    public string? Error => _configWatch.Error ?? _rootsWatch.Error ?? _leafWatch.Error;
+    public string? Error => _configWatch.Error ?? _feed.RegistrationError ?? _rootsWatch.Error ?? _leafWatch.Error;
+
+    /// <summary>Why the proxy must not be ready although it can serve; null if there is no such reason.</summary>
+    public string? NotReady => _lockout.IsLockedOut ? "no valid token, so intentions cannot be read" : null;
 
     public async Task RunAsync(CancellationToken stop)
     {
@@ -66,7 +72,7 @@ internal sealed class ServiceWatcher
 
         async Task ReadConfigAsync(ConsulClient client, bool isFresh, CancellationToken cancellationToken)
         {
-            ProxyFeed feed = await _source.ReadAsync(client, isFresh ? null : hash, _session.WaitTime, cancellationToken);
+            ProxyFeed feed = await _feed.NextAsync(client, isFresh, cancellationToken);
             if (feed.Hash != hash)
             {
                 ProxyConfig config = ConfigCompiler.Compile(feed);

@@ -1,0 +1,103 @@
+using K8sConsul.Contracts.Client;
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Configuration;
+
+namespace K8sConsul.Proxy.Control;
+
+/// <summary>
+/// Reads the successive versions of one proxy's feed. While the agent refuses the registration, for example because it was removed,
+/// the listeners and upstreams stay as they were, and what decides access is read by the service's name. For one caller at a time.
+/// </summary>
+internal sealed class FeedFollower(ProxySource source, AgentSession session)
+{
+    /// <summary>How often a registration that was lost is tried again.</summary>
+    private static readonly TimeSpan _retryInterval = TimeSpan.FromSeconds(2);
+
+    /// <summary>The last feed of the registration.</summary>
+    private ProxyFeed? _registered;
+
+    /// <summary>The first and the last feed that were read by name. Null while the registration can be read.</summary>
+    private (ProxyFeed First, ProxyFeed Last)? _byName;
+    private volatile string? _registrationError;
+
+    /// <summary>Null unless the feed is being read by name.</summary>
+    public string? RegistrationError => _registrationError;
+
+    /// <summary>Combines a lost registration with what the servers say about its service.</summary>
+    /// <remarks>
+    /// A feed that is read by name lacks the settings of the registration, which override the central ones. A central setting is
+    /// therefore adopted only once it differs from <paramref name="first"/>, so that losing the registration changes nothing by itself.
+    /// </remarks>
+    public static ProxyFeed Combine(ProxyFeed registered, ProxyFeed first, ProxyFeed last)
+    {
+        FeedProxy proxy = registered.Service.Proxy;
+        if (last.Service.Proxy.MutualTlsMode != first.Service.Proxy.MutualTlsMode)
+        {
+            proxy = proxy with { MutualTlsMode = last.Service.Proxy.MutualTlsMode };
+        }
+
+        if (!Equals(ProtocolOf(last), ProtocolOf(first)))
+        {
+            proxy = proxy with { Config = new Dictionary<string, object?>(proxy.Config) { ["protocol"] = ProtocolOf(last) } };
+        }
+
+        return registered with
+        {
+            Hash = $"{registered.Hash}+{last.Hash}",
+            DefaultAllow = last.DefaultAllow,
+            Service = registered.Service with { Proxy = proxy },
+            Entries = [.. registered.Entries.Where(static entry => !DecidesAccess(entry)), .. last.Entries.Where(DecidesAccess)],
+        };
+    }
+
+    /// <summary>Waits for a change, unless <paramref name="isFresh"/>. After a while it returns the same feed again.</summary>
+    public async Task<ProxyFeed> NextAsync(ConsulClient client, bool isFresh, CancellationToken cancellationToken)
+    {
+        try
+        {
+            string? hash = isFresh || _byName is not null ? null : _registered?.Hash;
+            _registered = await source.ReadAsync(client, hash, session.WaitTime, cancellationToken);
+        }
+        catch (ConsulException failure) when (_registered is not null && IsAboutRegistration(failure))
+        {
+            return await ReadByNameAsync(client, _registered, failure, isFresh, cancellationToken);
+        }
+
+        if (_byName is not null)
+        {
+            session.Runtime.Logger.RegistrationBack(ServiceOf(_registered));
+        }
+
+        _byName = null;
+        _registrationError = null;
+        return _registered;
+    }
+
+    /// <summary>The ID is unknown (404), or belongs to a service that is no proxy (400) or that the token may not act as.</summary>
+    private static bool IsAboutRegistration(ConsulException failure) =>
+        failure is { StatusCode: 400 or 404 } or { Code: RefusalCode.PermissionDenied };
+
+    private static bool DecidesAccess(ConfigEntry entry) => entry is ServiceIntentionsEntry or MeshEntry;
+
+    private static object? ProtocolOf(ProxyFeed feed) => feed.Service.Proxy.Config.GetValueOrDefault("protocol");
+
+    private static string ServiceOf(ProxyFeed feed) =>
+        feed.Service.Kind == ConfigEntryKinds.IngressGateway ? feed.Service.Service : feed.Service.Proxy.DestinationServiceName;
+
+    private async Task<ProxyFeed> ReadByNameAsync(
+        ConsulClient client, ProxyFeed registered, ConsulException refusal, bool isFresh, CancellationToken cancellationToken)
+    {
+        string service = ServiceOf(registered);
+        string? hash = isFresh ? null : _byName?.Last.Hash;
+        ProxyFeed last = await ProxySource.ReadByNameAsync(client, service, hash, _retryInterval, cancellationToken);
+        if (_byName is null)
+        {
+            session.Runtime.Logger.FollowingByName(service, refusal.Message);
+        }
+
+        ProxyFeed first = _byName?.First ?? last;
+        _byName = (first, last);
+        _registrationError = refusal.Message;
+        return Combine(registered, first, last);
+    }
+}
