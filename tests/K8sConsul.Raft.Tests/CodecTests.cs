@@ -25,6 +25,7 @@ public sealed class CodecTests
             new AppendEntries(s_from, s_to, s_term, default, default, default),
             new AppendEntriesReply(s_from, s_to, s_term, IsSuccess: true, new LogIndex(128), id),
             new Heartbeat(s_from, s_to, s_term, new LogIndex(16384), 17, long.MaxValue),
+            new Heartbeat(s_from, s_to, s_term, new LogIndex(16384), 17, 5) { LeaderCommit = new LogIndex(20_000) },
             new HeartbeatReply(s_from, s_to, s_term, ulong.MaxValue, 0),
             new RequestVote(s_from, s_to, s_term, id, IsPreVote: true, IsTransfer: false),
             new RequestVote(s_from, s_to, s_term, id, IsPreVote: false, IsTransfer: true),

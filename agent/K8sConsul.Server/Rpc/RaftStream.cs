@@ -22,7 +22,7 @@ internal abstract class RaftStream : IDisposable
         try
         {
             return await batches.ResponseStream.MoveNext(stop).ConfigureAwait(false)
-                ? new BatchStream(batches)
+                ? new BatchStream(batches, batches.ResponseStream.Current.ReadsLeaderCommit)
                 : throw new RpcException(new Status(StatusCode.Unavailable, "the peer has ended the stream"));
         }
         catch (RpcException refused) when (refused.StatusCode == StatusCode.Unimplemented)
@@ -48,7 +48,8 @@ internal abstract class RaftStream : IDisposable
 
     public abstract void Dispose();
 
-    private abstract class CallStream<TRequest, TResponse>(AsyncDuplexStreamingCall<TRequest, TResponse> call) : RaftStream
+    private abstract class CallStream<TRequest, TResponse>(AsyncDuplexStreamingCall<TRequest, TResponse> call, bool readsLeaderCommit)
+        : RaftStream
     {
         /// <summary>Room for messages that are being sent.</summary>
         protected PooledBuffer Buffer { get; } = new(4096);
@@ -63,10 +64,22 @@ internal abstract class RaftStream : IDisposable
             Buffer.Dispose();
         }
 
+        /// <summary>Appends a message to the buffer, without the fields that the peer's release cannot decode.</summary>
+        protected void Encode(RaftMessage message)
+        {
+            if (message is Heartbeat heartbeat && !readsLeaderCommit)
+            {
+                message = heartbeat with { LeaderCommit = null };
+            }
+
+            RaftMessageCodec.Encode(message, Buffer);
+        }
+
         protected Task WriteAsync(TRequest request, CancellationToken stop) => call.RequestStream.WriteAsync(request, stop);
     }
 
-    private sealed class BatchStream(AsyncDuplexStreamingCall<RaftBatch, RaftAccepted> call) : CallStream<RaftBatch, RaftAccepted>(call)
+    private sealed class BatchStream(AsyncDuplexStreamingCall<RaftBatch, RaftAccepted> call, bool readsLeaderCommit)
+        : CallStream<RaftBatch, RaftAccepted>(call, readsLeaderCommit)
     {
         /// <summary>Upper bound of what protobuf adds to each message.</summary>
         private const int FieldBytesMax = 8;
@@ -89,7 +102,7 @@ internal abstract class RaftStream : IDisposable
             while (Buffer.Length + (_messages.Count * FieldBytesMax) < InternalService.RaftBatchBytes && queue.TryRead(out RaftMessage? message))
             {
                 int start = Buffer.Length;
-                RaftMessageCodec.Encode(message, Buffer);
+                Encode(message);
                 _messages.Add(start..Buffer.Length);
             }
 
@@ -103,14 +116,15 @@ internal abstract class RaftStream : IDisposable
         }
     }
 
-    private sealed class SingleStream(AsyncDuplexStreamingCall<byte[], byte[]> call) : CallStream<byte[], byte[]>(call)
+    private sealed class SingleStream(AsyncDuplexStreamingCall<byte[], byte[]> call)
+        : CallStream<byte[], byte[]>(call, readsLeaderCommit: false)
     {
         public override async Task SendAsync(ChannelReader<RaftMessage> queue, CancellationToken stop)
         {
             while (queue.TryRead(out RaftMessage? message))
             {
                 Buffer.Clear();
-                RaftMessageCodec.Encode(message, Buffer);
+                Encode(message);
                 await WriteAsync(Buffer.Span.ToArray(), stop).ConfigureAwait(false);
             }
         }

@@ -24,7 +24,8 @@ public sealed partial class RpcEndpoints(RaftHost raft, RoleHistory history, Ser
         ServerId peer = PeerOf(context);
         try
         {
-            await responseStream.WriteAsync(new RaftAccepted(), context.CancellationToken).ConfigureAwait(false);
+            var accepted = new RaftAccepted { ReadsLeaderCommit = true };
+            await responseStream.WriteAsync(accepted, context.CancellationToken).ConfigureAwait(false);
             await foreach (RaftBatch batch in requestStream.ReadAllAsync(context.CancellationToken).ConfigureAwait(false))
             {
                 foreach (ByteString message in batch.Messages)

@@ -29,6 +29,9 @@ public static class RaftMessageCodec
         ReadIndexRequest = 10,
         ReadIndexReply = 11,
         CommitNotice = 12,
+
+        /// <summary>Since release 2.1. The transport sends it only to peers that have said that they read it.</summary>
+        HeartbeatWithLeaderCommit = 13,
     }
 
     public static void Encode(RaftMessage message, IBufferWriter<byte> output)
@@ -55,6 +58,11 @@ public static class RaftMessageCodec
                 writer.Number(heartbeat.Commit.Value);
                 writer.Number(heartbeat.Round);
                 writer.Number((ulong)heartbeat.SentTick);
+                if (heartbeat.LeaderCommit is { } leaderCommit)
+                {
+                    writer.Number(leaderCommit.Value);
+                }
+
                 break;
             case HeartbeatReply reply:
                 writer.Number(reply.Round);
@@ -147,6 +155,11 @@ public static class RaftMessageCodec
                 return new AppendEntriesReply(from, to, term, reader.Bool(), reader.Index(), reader.Id());
             case Kind.Heartbeat:
                 return new Heartbeat(from, to, term, reader.Index(), reader.Number(), reader.Size("tick"));
+            case Kind.HeartbeatWithLeaderCommit:
+                return new Heartbeat(from, to, term, reader.Index(), reader.Number(), reader.Size("tick"))
+                {
+                    LeaderCommit = reader.Index(),
+                };
             case Kind.HeartbeatReply:
                 return new HeartbeatReply(from, to, term, reader.Number(), reader.Size("tick"));
             case Kind.RequestVote:
@@ -243,7 +256,8 @@ public static class RaftMessageCodec
     {
         AppendEntries => Kind.AppendEntries,
         AppendEntriesReply => Kind.AppendEntriesReply,
-        Heartbeat => Kind.Heartbeat,
+        Heartbeat { LeaderCommit: null } => Kind.Heartbeat,
+        Heartbeat => Kind.HeartbeatWithLeaderCommit,
         HeartbeatReply => Kind.HeartbeatReply,
         RequestVote => Kind.RequestVote,
         VoteReply => Kind.VoteReply,

@@ -48,7 +48,14 @@ public sealed record CommitNotice(ServerId From, ServerId To, Term Term, EntryId
 /// <param name="Round">The newest read round; see <see cref="RaftNode.RequestReadIndex"/>.</param>
 /// <param name="SentTick">The leader's clock at sending, returned unchanged; the lease counts from it.</param>
 public sealed record Heartbeat(ServerId From, ServerId To, Term Term, LogIndex Commit, ulong Round, long SentTick)
-    : RaftMessage(From, To, Term);
+    : RaftMessage(From, To, Term)
+{
+    /// <summary>
+    /// The leader's own commit index. It commits nothing at the follower, and only tells how far behind the follower is. Null from
+    /// leaders before release 2.1, and on the way to followers of those releases, which cannot decode it.
+    /// </summary>
+    public LogIndex? LeaderCommit { get; init; }
+}
 
 public sealed record HeartbeatReply(ServerId From, ServerId To, Term Term, ulong Round, long SentTick)
     : RaftMessage(From, To, Term);

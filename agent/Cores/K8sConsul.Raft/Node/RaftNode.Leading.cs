@@ -74,7 +74,8 @@ public sealed partial class RaftNode
         foreach (PeerProgress peer in _peers)
         {
             // The commit index stays within what the follower acknowledged: behind that its log may still differ from ours.
-            Send(new Heartbeat(_self, peer.Id, _hard.Term, LogIndex.Min(peer.Match, _log.Committed), _readRound, _now));
+            LogIndex commit = LogIndex.Min(peer.Match, _log.Committed);
+            Send(new Heartbeat(_self, peer.Id, _hard.Term, commit, _readRound, _now) { LeaderCommit = _log.Committed });
         }
     }
 
