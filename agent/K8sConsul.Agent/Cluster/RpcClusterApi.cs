@@ -16,11 +16,20 @@ namespace K8sConsul.Agent.Cluster;
 
 /// <summary>
 /// Sends a client agent's requests to the servers that gossip knows. The first server in the list gets all requests, and a server that
-/// fails moves to the end. Each client starts with its own order, so that clients spread over the servers.
+/// fails or has old data moves to the end. Each client has its own order, and returns to it from time to time, so that clients spread
+/// over the servers.
 /// </summary>
 internal sealed class RpcClusterApi : IClusterApi, IAgentPart
 {
     private const int HoldFraction = 16;
+
+    /// <summary>In a large cluster the interval of rebalancing grows, so that at most this many agents move in a second.</summary>
+    private const int RebalancesPerSecondMax = 16;
+
+    private static readonly TimeSpan RebalanceIntervalMin = TimeSpan.FromSeconds(45);
+
+    /// <summary>Longer than most elections. A server with older data is cut off from the leader, or cannot keep up with it.</summary>
+    private static readonly TimeSpan AgeMax = TimeSpan.FromSeconds(10);
 
     private readonly RpcPool _pool;
     private readonly ApiForwarder _forwarder;
@@ -30,6 +39,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     private readonly TimeProvider _time;
 
     private readonly ServerOrder _order = new((ulong)Random.Shared.NextInt64());
+    private readonly ITimer _rebalancing;
     private readonly Counter _calls;
     private readonly Counter _failures;
     private readonly Counter _exceeded;
@@ -44,6 +54,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         _forwarder = new ApiForwarder(_pool);
         Router = new ApiRouter(ServerModules.RoutesForClients(ServerSettings.Routes(agent)));
         _rateLimiter = new RateLimiter(_time);
+        _rebalancing = _time.CreateTimer(_ => Rebalance(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         MetricsRegistry metrics = agent.Telemetry.Registry;
         _calls = metrics.Counter("client.rpc", isHot: true);
         _failures = metrics.Counter("client.rpc.failed");
@@ -83,7 +94,9 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
             {
                 try
                 {
-                    return await _forwarder.SendAsync(server, request, toLeader: false, streamed, cancellationToken, TimeoutFor(request, config)).ConfigureAwait(false);
+                    ApiResponse response = await _forwarder.SendAsync(server, request, toLeader: false, streamed, cancellationToken, TimeoutFor(request, config)).ConfigureAwait(false);
+                    AvoidIfOutdated(server, request, response);
+                    return response;
                 }
                 catch (RpcException error) when (request.BodyStream is null && (isRead || GrpcFailure.WasNotSent(error)))
                 {
@@ -128,13 +141,35 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     /// <summary>The connection to one of <see cref="Servers"/>.</summary>
     public ChannelBase Channel(string server) => _pool.Channel(server);
 
-    /// <summary>Does nothing: a connection is opened by the first request that needs it.</summary>
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StopAsync()
+    /// <summary>Starts the rebalancing. A connection is opened by the first request that needs it.</summary>
+    public Task StartAsync(CancellationToken cancellationToken)
     {
-        _pool.Dispose();
+        Rebalance();
         return Task.CompletedTask;
+    }
+
+    public async Task StopAsync()
+    {
+        await _rebalancing.DisposeAsync().ConfigureAwait(false);
+        _pool.Dispose();
+    }
+
+    private void Rebalance()
+    {
+        _order.Rebalance();
+        double seconds = Math.Max(RebalanceIntervalMin.TotalSeconds, (double)_lan.Members.Count / RebalancesPerSecondMax);
+        _rebalancing.Change(TimeSpan.FromSeconds(seconds * (1 + Random.Shared.NextDouble())), Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>The age of data from another datacenter or a peer says nothing about the server that passed it on.</summary>
+    private void AvoidIfOutdated(string server, ApiRequest request, ApiResponse response)
+    {
+        if (ResponseAge.Of(response) > AgeMax
+            && !request.Query.Has("peer")
+            && (request.Query["dc"] is not { Length: > 0 } datacenter || datacenter == _agent.Source.Datacenter))
+        {
+            _order.MoveToEnd(server);
+        }
     }
 
     /// <summary>

@@ -1,12 +1,13 @@
 using Grpc.Core;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.Server.Subscriptions.Wire;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Views;
 
 /// <summary>Connects a <see cref="ViewStore"/> to one server at a time, from the first view on.</summary>
-/// <param name="servers">The RPC addresses of the live servers.</param>
+/// <param name="servers">The RPC addresses of the live servers, the preferred one first.</param>
 /// <param name="connect">The client for an address.</param>
 internal sealed partial class ViewStream(
     ViewStore views,
@@ -26,6 +27,9 @@ internal sealed partial class ViewStream(
 
     /// <summary>For the first message, before which the server may have to catch up with its leader.</summary>
     private static readonly TimeSpan OpenTimeout = TimeSpan.FromSeconds(8);
+
+    /// <summary>How often a working stream is compared with the preferred server, plus a random part of the same length.</summary>
+    private static readonly TimeSpan RebalanceInterval = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan UnsupportedRetryInterval = TimeSpan.FromSeconds(10);
@@ -57,8 +61,8 @@ internal sealed partial class ViewStream(
             long started = time.GetTimestamp();
             bool isUnsupported = false;
 
-            // A random order spreads the agents of a server that stops over the others.
-            foreach (string server in servers().OrderBy(server => server == previous).ThenBy(_ => random.Next()).ToArray())
+            // Each agent has its own order, which spreads the agents of a server that stops over the others.
+            foreach (string server in servers().OrderBy(server => server == previous).ToArray())
             {
                 Outcome outcome = await FollowAsync(server, stop).ConfigureAwait(false);
                 isUnsupported |= outcome == Outcome.Unsupported;
@@ -90,6 +94,7 @@ internal sealed partial class ViewStream(
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop, silence.Token);
         long started = time.GetTimestamp();
         Task sending = Task.CompletedTask;
+        Task rebalancing = WaitForPreferredServerAsync(server, ended.Token);
         Outcome outcome = Outcome.Unreachable;
         string reason = "the server closed the stream";
         try
@@ -106,6 +111,13 @@ internal sealed partial class ViewStream(
                 {
                     (outcome, _logged) = (Outcome.Interrupted, null);
                     LogConnected(server);
+                }
+
+                if (rebalancing.IsCompleted)
+                {
+                    await rebalancing.ConfigureAwait(false);
+                    reason = "moving to another server to balance the load";
+                    break;
                 }
 
                 if (ReasonToMove(server, response, time.GetElapsedTime(started)) is { } cause)
@@ -134,7 +146,7 @@ internal sealed partial class ViewStream(
         await ended.CancelAsync().ConfigureAwait(false);
 
         // A failed write has the same cause as the failed read.
-        await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(sending, rebalancing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stop.ThrowIfCancellationRequested();
         LogEnded(_logged >= outcome ? LogLevel.Debug : LogLevel.Information, server, reason);
         _logged = _logged >= outcome ? _logged : outcome;
@@ -144,9 +156,44 @@ internal sealed partial class ViewStream(
     private string? ReasonToMove(string server, SubscribeResponse response, TimeSpan connected) => servers() switch
     {
         { Count: > 0 } live when !live.Contains(server, StringComparer.Ordinal) => "the server is stopping or has failed",
-        { Count: > 1 } when response.LastContactMs > LagMax.TotalMilliseconds && connected > LagMax => "the server has no leader",
+        { Count: > 1 } when !response.KnownLeader && response.LastContactMs > LagMax.TotalMilliseconds && connected > LagMax =>
+            "the server has no leader",
         _ => null,
     };
+
+    /// <summary>Completes when the agent prefers another server than <paramref name="current"/>, and that server takes streams.</summary>
+    private async Task WaitForPreferredServerAsync(string current, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            await Task.Delay(RebalanceInterval * (1 + random.NextDouble()), time, cancellationToken).ConfigureAwait(false);
+            if (servers() is [{ } preferred, ..]
+                && preferred != current
+                && await TakesStreamsAsync(preferred, cancellationToken).ConfigureAwait(false))
+            {
+                return;
+            }
+        }
+    }
+
+    /// <summary>Opens a stream without subscriptions, so that a working stream is never given up for a server that is no use.</summary>
+    private async Task<bool> TakesStreamsAsync(string server, CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(OpenTimeout, time, cancellationToken);
+        try
+        {
+            using AsyncDuplexStreamingCall<SubscribeRequest, SubscribeResponse> call =
+                connect(server).Subscribe(cancellationToken: deadline.Token);
+            await call.RequestStream.WriteAsync(new SubscribeRequest(), deadline.Token).ConfigureAwait(false);
+            return await call.ResponseStream.MoveNext(deadline.Token).ConfigureAwait(false) && call.ResponseStream.Current.KnownLeader;
+        }
+        catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
+        {
+            // A write to a server that dies fails with an exception of HTTP, not of gRPC.
+            LogEnded(LogLevel.Debug, server, failure.Message);
+            return false;
+        }
+    }
 
     /// <summary>A status that results from a broken connection carries its exception.</summary>
     private static bool IsRefusal(Status status) =>

@@ -37,12 +37,26 @@ public sealed class ServerOrder(ulong seed)
         }
     }
 
+    /// <summary>
+    /// Returns to the order that this agent prefers, so that servers that have restarted or failed get their share again. The order is a
+    /// rendezvous hash, so only as many agents move as the balance needs.
+    /// </summary>
+    public void Rebalance()
+    {
+        lock (_gate)
+        {
+            _servers = [.. _servers.OrderBy(Mix)];
+        }
+    }
+
     private ulong Mix(string address)
     {
         ulong hash = seed;
         foreach (char c in address)
         {
-            hash = (hash ^ c) * 0x100000001b3;
+            // The shift spreads a difference in the last characters, such as in the port, over all bits.
+            hash = (hash ^ c) * 0x9e3779b97f4a7c15;
+            hash ^= hash >> 32;
         }
 
         return hash;
