@@ -89,7 +89,7 @@ public sealed class ApiRequest
     public string RequireArgument(string missing) => Argument.Length > 0 ? Argument : throw ApiRefusedException.BadRequest(missing);
 
     /// <summary>A copy of this read that does not block.</summary>
-    internal ApiRequest WithoutBlocking()
+    public ApiRequest WithoutBlocking()
     {
         var copy = (ApiRequest)MemberwiseClone();
         copy._query = ApiQuery.Of(Query.Parameters.Where(static parameter => parameter.Key is not ("index" or "hash")));

@@ -48,7 +48,7 @@ public sealed class ApiResponse : IDisposable
     /// <summary>The index and freshness of a read that this server performed; null for other responses.</summary>
     public ReadMeta? Meta { get; private set; }
 
-    /// <summary>How stale the data may be: the time since the server's last contact with the leader.</summary>
+    /// <summary>How stale the data may be: the age of the server's state.</summary>
     public TimeSpan LastContact => Meta?.LastContact ?? TimeSpan.Zero;
 
     /// <summary>200 with neither body nor Content-Type.</summary>

@@ -8,6 +8,7 @@ using K8sConsul.Server.Authorization;
 namespace K8sConsul.Agent.Acl;
 
 /// <summary>What tokens grant, for the calls that an agent answers itself. A server knows from its state; a client asks one and remembers the answer.</summary>
+/// <remarks>A server that is behind its leader asks as a client does, because its state may hold tokens that were deleted.</remarks>
 internal sealed class AgentAuthorizers(
     AclOptions options, ConsulServer? server, IClusterApi cluster, ApiSource source, AgentTokens tokens, TimeProvider time) : ITokenResolver
 {
@@ -48,14 +49,14 @@ internal sealed class AgentAuthorizers(
     public ValueTask<Authorizer?> ResolveAsync(string secret, CancellationToken cancellationToken) =>
         !options.IsEnabled ? new(Authorizer.Unlimited)
         : Secrets.Match(secret, tokens.Recovery) ? new(_recovery)
-        : server is null ? _remembered.ResolveAsync(secret, cancellationToken)
+        : server is null || server.Raft.IsBehind ? _remembered.ResolveAsync(secret, cancellationToken)
         : server.Api.FindAuthorizerAsync(secret, cancellationToken);
 
     public async Task WaitForChangeAsync(string secret, Authorizer? known, CancellationToken cancellationToken)
     {
         if (options.IsEnabled && known != _recovery)
         {
-            ITokenResolver resolver = server is null ? _remembered : server.Authorizers;
+            ITokenResolver resolver = server is null || server.Raft.IsBehind ? _remembered : server.Authorizers;
             await resolver.WaitForChangeAsync(secret, known, cancellationToken).ConfigureAwait(false);
             return;
         }

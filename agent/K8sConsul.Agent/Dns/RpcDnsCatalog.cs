@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
+using K8sConsul.Agent.Cluster;
 using K8sConsul.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
@@ -21,15 +22,15 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
         using ApiResponse answer = await InvokeAsync($"/v1/catalog/node/{name}", consistency, cancellation, datacenterAsked).ConfigureAwait(false);
         if (answer.Status != 200)
         {
-            return DnsLookup<DnsNode>.Without(WhyNot(answer));
+            return DnsLookup<DnsNode>.Without(WhyNot(answer), ResponseAge.Of(answer));
         }
 
         CatalogNodeServices? found = JsonSerializer.Deserialize(answer.Body.Span, ConsulJsonContext.Default.CatalogNodeServices);
 
         // The endpoint also finds nodes by ID, which names of DNS do not.
         return found?.Node is { } node && string.Equals(node.Node, name, StringComparison.OrdinalIgnoreCase)
-            ? DnsLookup<DnsNode>.Found(Node(node), version: null, AgeOf(answer))
-            : DnsLookup<DnsNode>.Without(DnsLookupStatus.NotFound);
+            ? DnsLookup<DnsNode>.Found(Node(node), version: null, ResponseAge.Of(answer))
+            : DnsLookup<DnsNode>.Without(DnsLookupStatus.NotFound, ResponseAge.Of(answer));
     }
 
     public async ValueTask<DnsLookup<IReadOnlyList<DnsInstance>>> FindInstancesAsync(
@@ -44,11 +45,11 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
         using ApiResponse answer = await InvokeAsync($"/v1/health/{endpoint}/{query.Service}", consistency, cancellation, query.Datacenter, query.Tag).ConfigureAwait(false);
         if (answer.Status != 200)
         {
-            return DnsLookup<IReadOnlyList<DnsInstance>>.Without(WhyNot(answer));
+            return DnsLookup<IReadOnlyList<DnsInstance>>.Without(WhyNot(answer), ResponseAge.Of(answer));
         }
 
         List<ServiceEntry> entries = JsonSerializer.Deserialize(answer.Body.Span, ConsulJsonContext.Default.ListServiceEntry) ?? [];
-        return DnsLookup<IReadOnlyList<DnsInstance>>.Found(entries.ConvertAll(Instance), version: null, AgeOf(answer));
+        return DnsLookup<IReadOnlyList<DnsInstance>>.Found(entries.ConvertAll(Instance), version: null, ResponseAge.Of(answer));
     }
 
     private async ValueTask<DnsLookup<IReadOnlyList<DnsInstance>>> FindAtPeerAsync(
@@ -62,7 +63,7 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
         }
 
         List<ServiceEntry> entries = JsonSerializer.Deserialize(answer.Body.Span, ConsulJsonContext.Default.ListServiceEntry) ?? [];
-        return DnsLookup<IReadOnlyList<DnsInstance>>.Found(entries.ConvertAll(PeerInstance), version: null, AgeOf(answer));
+        return DnsLookup<IReadOnlyList<DnsInstance>>.Found(entries.ConvertAll(PeerInstance), version: null, ResponseAge.Of(answer));
     }
 
     public async ValueTask<DnsLookup<DnsReverseMatch>> FindByAddressAsync(IPAddress address, DnsConsistency consistency, CancellationToken cancellation)
@@ -81,8 +82,8 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
         }
 
         return GoJsonParser.Parse(answer.Body.Span).Members is [var (kind, name), ..]
-            ? DnsLookup<DnsReverseMatch>.Found(new DnsReverseMatch(name.Text, IsService: kind == "Service", datacenter), version: null, AgeOf(answer))
-            : DnsLookup<DnsReverseMatch>.Without(DnsLookupStatus.NotFound);
+            ? DnsLookup<DnsReverseMatch>.Found(new DnsReverseMatch(name.Text, IsService: kind == "Service", datacenter), version: null, ResponseAge.Of(answer))
+            : DnsLookup<DnsReverseMatch>.Without(DnsLookupStatus.NotFound, ResponseAge.Of(answer));
     }
 
     public async ValueTask<DnsLookup<IPAddress>> FindVirtualIpAsync(
@@ -91,8 +92,8 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
         using ApiResponse response =
             await InvokeAsync(MeshCatalogPaths.VirtualIp + service, consistency, cancellation, datacenterAsked).ConfigureAwait(false);
         return response.Status == 200
-            ? DnsLookup<IPAddress>.Found(IPAddress.Parse(response.Body.Span), version: null, AgeOf(response))
-            : DnsLookup<IPAddress>.Without(WhyNot(response));
+            ? DnsLookup<IPAddress>.Found(IPAddress.Parse(response.Body.Span), version: null, ResponseAge.Of(response))
+            : DnsLookup<IPAddress>.Without(WhyNot(response), ResponseAge.Of(response));
     }
 
     public async ValueTask<DnsLookup<DnsQueryResult>> ExecuteQueryAsync(DnsPreparedQuery query, DnsConsistency consistency, CancellationToken cancellation)
@@ -101,7 +102,7 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
             $"/v1/query/{query.NameOrId}/execute", consistency, cancellation, query.Datacenter, client: query.Source).ConfigureAwait(false);
         if (answer.Status != 200)
         {
-            return DnsLookup<DnsQueryResult>.Without(WhyNot(answer));
+            return DnsLookup<DnsQueryResult>.Without(WhyNot(answer), ResponseAge.Of(answer));
         }
 
         PreparedQueryResult found = JsonSerializer.Deserialize(answer.Body.Span, ConsulJsonContext.Default.PreparedQueryResult) ?? new();
@@ -113,7 +114,7 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
         DnsQueryResult result = string.IsNullOrEmpty(found.PeerName)
             ? new(found.Datacenter, found.Service, ttl, found.Nodes.ConvertAll(Instance))
             : new(datacenter, found.Service, ttl, found.Nodes.ConvertAll(PeerInstance));
-        return DnsLookup<DnsQueryResult>.Found(result, version: null, AgeOf(answer));
+        return DnsLookup<DnsQueryResult>.Found(result, version: null, ResponseAge.Of(answer));
     }
 
     /// <summary>For servers of the first release, which cannot search for an address: a call for the nodes, and one for each service.</summary>
@@ -130,7 +131,7 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
         List<CatalogNode> known = JsonSerializer.Deserialize(nodes.Body.Span, ConsulJsonContext.Default.ListCatalogNode) ?? [];
         if (known.Find(node => address.Equals(AnswerBuilder.ParseAddress(node.Address))) is { } owner)
         {
-            return DnsLookup<DnsReverseMatch>.Found(new DnsReverseMatch(owner.Node, IsService: false, datacenter), version: null, AgeOf(nodes));
+            return DnsLookup<DnsReverseMatch>.Found(new DnsReverseMatch(owner.Node, IsService: false, datacenter), version: null, ResponseAge.Of(nodes));
         }
 
         Dictionary<string, List<string>> names = JsonSerializer.Deserialize(services.Body.Span, ConsulJsonContext.Default.DictionaryStringListString) ?? [];
@@ -141,11 +142,11 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
                 && JsonSerializer.Deserialize(instances.Body.Span, ConsulJsonContext.Default.ListCatalogService) is { } rows
                 && rows.Exists(row => address.Equals(AnswerBuilder.ParseAddress(row.ServiceAddress))))
             {
-                return DnsLookup<DnsReverseMatch>.Found(new DnsReverseMatch(name, IsService: true, datacenter), version: null, AgeOf(instances));
+                return DnsLookup<DnsReverseMatch>.Found(new DnsReverseMatch(name, IsService: true, datacenter), version: null, ResponseAge.Of(instances));
             }
         }
 
-        return DnsLookup<DnsReverseMatch>.Without(DnsLookupStatus.NotFound);
+        return DnsLookup<DnsReverseMatch>.Without(DnsLookupStatus.NotFound, ResponseAge.Of(nodes));
     }
 
     /// <returns>Null when the server could not answer.</returns>
@@ -213,16 +214,6 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
     {
         ["cache-control"] = string.Create(CultureInfo.InvariantCulture, $"max-age={(long)Math.Ceiling(age.TotalSeconds)}"),
     };
-
-    /// <summary>How long the server that answered had not heard its leader.</summary>
-    private static TimeSpan AgeOf(ApiResponse answer)
-    {
-        string? milliseconds = answer.Headers
-            .FirstOrDefault(header => string.Equals(header.Key, "X-Consul-Lastcontact", StringComparison.OrdinalIgnoreCase)).Value;
-        return long.TryParse(milliseconds, NumberStyles.None, CultureInfo.InvariantCulture, out long age)
-            ? TimeSpan.FromMilliseconds(age)
-            : TimeSpan.Zero;
-    }
 
     private static DnsNode Node(CatalogNode node) => new(node.Node, node.Datacenter, node.Address)
     {

@@ -1,5 +1,6 @@
 using System.Net;
 using K8sConsul.Acl;
+using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Reading;
 using K8sConsul.State;
 
@@ -8,7 +9,7 @@ namespace K8sConsul.Agent.Dns;
 /// <summary>A server's catalog for DNS: straight from its state, as the agent's token sees it.</summary>
 /// <param name="elsewhere">The catalog of the other datacenters and of peers. It executes all prepared queries, because each may lead there.</param>
 internal sealed class StoreDnsCatalog(
-    StateStore store, DnsAuthorizer rights, Func<TimeSpan> lastContact, string localDatacenter, IDnsCatalog elsewhere) : IDnsCatalog
+    StateStore store, DnsAuthorizer rights, Func<ReadFreshness> freshness, string localDatacenter, IDnsCatalog elsewhere) : IDnsCatalog
 {
     public ValueTask<DnsLookup<DnsNode>> FindNodeAsync(
         string datacenter, string name, DnsConsistency consistency, CancellationToken cancellation) =>
@@ -55,19 +56,24 @@ internal sealed class StoreDnsCatalog(
     private async ValueTask<DnsLookup<T>> ReadAsync<T>(Func<StateView, T?> read, CancellationToken cancellation)
         where T : class
     {
+        TimeSpan age = freshness().LastContact;
         StateSnapshot state = store.Current;
         Authorizer authorizer = await rights.GetAsync(cancellation).ConfigureAwait(false);
         return read(new StateView(state, authorizer)) is { } found
-            ? DnsLookup<T>.Found(found, new StoreVersion(this, state.Restores, state.CatalogIndex, authorizer), lastContact())
-            : DnsLookup<T>.Without(DnsLookupStatus.NotFound, lastContact());
+            ? DnsLookup<T>.Found(found, new StoreVersion(this, state.Restores, state.CatalogIndex, authorizer), age)
+            : DnsLookup<T>.Without(DnsLookupStatus.NotFound, age);
     }
 
     /// <summary>Key/value writes leave cached answers alone. A restored state may have the index of the one that it replaced.</summary>
     private bool IsCurrent(StoreVersion version, out TimeSpan age)
     {
-        age = lastContact();
+        ReadFreshness now = freshness();
+        age = now.LastContact;
         StateSnapshot state = store.Current;
-        return state.Restores == version.Restores && state.CatalogIndex == version.CatalogIndex && rights.IsCurrent(version.Authorizer);
+        return !now.IsBehind
+            && state.Restores == version.Restores
+            && state.CatalogIndex == version.CatalogIndex
+            && rights.IsCurrent(version.Authorizer);
     }
 
     private bool IsLocal(string asked) => asked.Length == 0 || string.Equals(asked, localDatacenter, StringComparison.OrdinalIgnoreCase);

@@ -124,9 +124,7 @@ internal sealed class AgentControl(
             return "0";
         }
 
-        return stats.LastContactTicks is null
-            ? "never"
-            : GoDuration.Format(raft.Freshness.LastContact);
+        return raft.Freshness is { IsReady: true } freshness ? GoDuration.Format(freshness.LastContact) : "never";
     }
 
     private static SortedDictionary<string, string> Gossip(GossipStats stats) => Group(

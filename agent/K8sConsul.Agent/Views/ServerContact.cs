@@ -27,12 +27,15 @@ internal sealed class ServerContact(TimeProvider time)
     private sealed record Report(long At, TimeSpan Lag, bool KnownLeader, bool AclsEnabled);
 }
 
-/// <param name="ServerLag">How long the server had not heard from its leader at its last message.</param>
+/// <param name="ServerLag">The age of the server's data at its last message.</param>
 /// <param name="Silence">Time since that message.</param>
 internal readonly record struct ViewFreshness(bool IsConnected, bool KnownLeader, TimeSpan ServerLag, TimeSpan Silence)
 {
     /// <summary>How old the content can be. This is compared with <c>max_stale</c>.</summary>
     public TimeSpan Age => ServerLag + Silence;
+
+    /// <summary>Whether changes still arrive: the stream works, and its server follows the leader.</summary>
+    public bool IsFollowing => IsConnected && ServerLag < 2 * SubscriptionLimits.HeartbeatInterval;
 
     /// <summary>For response headers: the time between two heartbeats of a working stream does not count.</summary>
     public TimeSpan LastContact => IsConnected ? ServerLag : Age;

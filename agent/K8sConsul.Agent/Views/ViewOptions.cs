@@ -20,7 +20,7 @@ internal sealed record ViewOptions
     /// <remarks>Generous: if the server is overloaded, forwarding all waiting reads costs it far more than the one snapshot.</remarks>
     public TimeSpan SnapshotTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long ACL decisions hold without a server: <c>acl.token_ttl</c> if <c>acl.down_policy</c> is <c>deny</c>.</summary>
+    /// <summary>Up to which age ACL decisions hold: <c>acl.token_ttl</c> if <c>acl.down_policy</c> is <c>deny</c>.</summary>
     public TimeSpan AclTimeout { get; init; } = TimeSpan.MaxValue;
 
     /// <summary>Asked before each new subscription (<c>limits.rpc_rate</c>).</summary>

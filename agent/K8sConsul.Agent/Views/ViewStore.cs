@@ -107,7 +107,7 @@ internal sealed class ViewStore(ViewOptions options, TimeProvider time)
         view.LastUsed = now;
         freshness = contact.FreshnessAt(now);
         bool isDenied = time.GetElapsedTime(_created, now) >= view.TokenExpiry
-            || (contact.AclsEnabled && !freshness.IsConnected && freshness.Silence > options.AclTimeout);
+            || (contact.AclsEnabled && !freshness.IsFollowing && freshness.Age > options.AclTimeout);
         return isDenied ? null : view.Current;
     }
 

@@ -24,6 +24,9 @@ public enum ConsensusFailure
     /// <summary>This server's disk is full. Nothing new is taken; what came just before may yet take effect, when there is room.</summary>
     OutOfSpace,
 
+    /// <summary>This follower cannot keep up with its leader, so the leader must serve the read.</summary>
+    Behind,
+
     /// <summary>The server is stopping.</summary>
     Stopping,
 }
@@ -44,6 +47,7 @@ public sealed class ConsensusException(ConsensusFailure failure, string text) : 
         ConsensusFailure.Overloaded => "timed out enqueuing operation",
         ConsensusFailure.TooLarge => $"command is too large for the log, max size: {RaftLimits.EntryBytesMax} bytes",
         ConsensusFailure.OutOfSpace => "no space left on device: the server's data directory is full",
+        ConsensusFailure.Behind => "this server is behind its leader",
         _ => "raft is already shutdown",
     });
 }

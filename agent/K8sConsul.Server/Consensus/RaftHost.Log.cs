@@ -29,6 +29,9 @@ public sealed partial class RaftHost
     [LoggerMessage(1008, LogLevel.Information, "there is room for the raft log again: writes are taken")]
     private partial void LogSpaceAgain();
 
+    [LoggerMessage(1021, LogLevel.Warning, "this server cannot keep up with the leader, and forwards reads to it: applied_index={Index}")]
+    private partial void LogBehind(ulong index);
+
     /// <summary>The core's own lines, at the logger's levels.</summary>
     private sealed class LoggerTrace(ILogger logger) : IRaftTrace
     {

@@ -65,6 +65,7 @@ public sealed partial class RaftHost
                 // After the inputs: whatever read was delivered came before this look at the clock, and so is answered under
                 // a lease only if that still ran when the read was asked for.
                 DeliverTicks(upTo: long.MaxValue);
+                AnnounceToSelf();
                 WatchSpace();
                 if (_bootstrap is not null)
                 {
@@ -77,6 +78,7 @@ public sealed partial class RaftHost
                 }
 
                 PublishLease();
+                PublishFreshness();
                 ScheduleWakeUp(timer);
             }
             while (await _inputs.Reader.WaitToReadAsync(_stopping.Token).ConfigureAwait(false));
@@ -110,11 +112,7 @@ public sealed partial class RaftHost
                 long arrived = _time.GetTimestamp();
                 _node.Step(message);
                 _metrics.Receive(message)?.Since(arrived);
-                if (message.From == _node.Leader)
-                {
-                    Volatile.Write(ref _lastLeaderContact, _time.GetTimestamp());
-                }
-
+                NoteAnnouncement(message, arrived);
                 break;
             case ServerId peer:
                 _node.ConnectionLost(peer);
@@ -387,7 +385,7 @@ public sealed partial class RaftHost
     /// <summary>Sets the timer to the next tick at which the core has work. Wake-ups are most of what an idle server costs.</summary>
     private void ScheduleWakeUp(ITimer timer)
     {
-        long longest = _isOutOfSpace ? 1 : Math.Max(1, _options.Raft.HeartbeatTimeoutTicks / 4);
+        long longest = _isOutOfSpace || _isBehind ? 1 : Math.Max(1, _options.Raft.HeartbeatTimeoutTicks / 4);
         long wakeTick = _ticks + Math.Min(_node.TicksUntilDue, longest);
         if (wakeTick != _wakeTick)
         {

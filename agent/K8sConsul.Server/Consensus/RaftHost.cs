@@ -38,11 +38,9 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
     private Task _applier = Task.CompletedTask;
     private Task _snapshots = Task.CompletedTask;
     private volatile ConsensusView _view;
-    private volatile bool _leaderSeen;
 
     /// <summary>The loop takes nothing more: it was stopped, or the disk or an invariant has failed.</summary>
     private volatile bool _hasEnded;
-    private long _lastLeaderContact;
     private ulong _lastIndex;
 
     public RaftHost(
@@ -72,9 +70,6 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
     /// <summary>What the loop last published: role, leader, term and why. Never waits.</summary>
     public ConsensusView View => _view;
 
-    /// <summary>Whether a leader was ever heard of: before that, even stale reads have nothing to go by.</summary>
-    public bool HasKnownLeader => _leaderSeen;
-
     /// <summary>
     /// Whether this server leads under a lease that still runs, and has applied an entry of its own term. Then its state, once it holds
     /// <paramref name="index"/>, holds everything that was acknowledged or read anywhere before the call.
@@ -86,32 +81,19 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
         return _view is { IsLeader: true } view && _applied.Last.Term.Value == view.Term && _time.GetTimestamp() < Volatile.Read(ref _leaseEnd);
     }
 
-    /// <summary>How far this server is from its leader.</summary>
-    public ReadFreshness Freshness
-    {
-        get
-        {
-            ConsensusView view = _view;
-            return view.IsLeader
-                ? new ReadFreshness(KnownLeader: true, TimeSpan.Zero)
-                : new ReadFreshness(!view.Leader.IsNone, _time.GetElapsedTime(Volatile.Read(ref _lastLeaderContact)));
-        }
-    }
-
     /// <summary>Where this server stands, for the leader's autopilot.</summary>
     /// <exception cref="ConsensusException">Too much is waiting, or the loop has ended.</exception>
     public async Task<ServerStats> StatsAsync()
     {
         RaftStats now = await CallAsync(static node => node.Stats()).ConfigureAwait(false);
-        TimeSpan? contact = now.Role == RaftRole.Leader ? TimeSpan.Zero
-            : now.LastContactTicks is null ? null : _time.GetElapsedTime(Volatile.Read(ref _lastLeaderContact));
-        return new ServerStats(contact, now.LastEntry);
+        ReadFreshness freshness = Freshness;
+        return new ServerStats(freshness.IsReady ? freshness.LastContact : null, now.LastEntry);
     }
 
     /// <summary>Called by the loop with each change, before <see cref="View"/> shows it.</summary>
     public Action<StateChange>? OnStateChange { get; set; }
 
-    /// <summary>Completes when <see cref="View"/> changes next.</summary>
+    /// <summary>Completes when <see cref="View"/> changes next, or the state becomes ready or outdated.</summary>
     public Task NextViewAsync() => _viewChanged.Next;
 
     /// <summary>Role changes in order, for the leader's duties. One reader.</summary>
@@ -232,13 +214,10 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
 
         bool lost = _view.IsLeader && !(view.IsLeader && view.Term == _view.Term);
         _view = view;
-        _leaderSeen |= !view.Leader.IsNone;
         _changes.Writer.TryWrite(view);
         _viewChanged.Set();
         if (lost)
         {
-            // Until now this server was the leader that it has contact with.
-            Volatile.Write(ref _lastLeaderContact, _time.GetTimestamp());
             FailPlaced(ConsensusFailure.LeadershipLost);
             FailChanges();
         }

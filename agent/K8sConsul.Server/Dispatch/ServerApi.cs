@@ -91,25 +91,21 @@ public sealed class ServerApi(
 
             request.IsFromRemoteDatacenter = !IsOwn(request.Source.Datacenter);
             ApiResponse response;
-            switch (operation.Scope)
+            try
             {
-                case ApiScope.Leader:
-                case ApiScope.Read when MustLeaderRead(request):
-                    response = await AtLeaderAsync(request, operation, cancellationToken, route).ConfigureAwait(false);
-                    break;
-                case ApiScope.Read:
-                    var reading = ReadOptions.Parse(request);
-                    await EnterReadAsync(request, reading, cancellationToken).ConfigureAwait(false);
-                    response = await RunAsync(request, operation, cancellationToken).ConfigureAwait(false);
-                    if (!reading.Allows(response.LastContact))
-                    {
-                        response = await ReadAgainAsync(request, reading, operation, response, cancellationToken).ConfigureAwait(false);
-                    }
-
-                    break;
-                default:
-                    response = await RunAsync(request, operation, cancellationToken).ConfigureAwait(false);
-                    break;
+                response = operation.Scope switch
+                {
+                    ApiScope.Leader => await AtLeaderAsync(request, operation, cancellationToken, route).ConfigureAwait(false),
+                    _ when MustLeaderServe(request, operation) =>
+                        await AtLeaderAsync(request, operation, cancellationToken, route).ConfigureAwait(false),
+                    ApiScope.Read when request.MayBlock => await BlockAsync(request, operation, cancellationToken).ConfigureAwait(false),
+                    ApiScope.Read => await ReadAsync(request, operation, cancellationToken).ConfigureAwait(false),
+                    _ => await RunAsync(request, operation, cancellationToken).ConfigureAwait(false),
+                };
+            }
+            catch (ConsensusException failure) when (failure.Failure == ConsensusFailure.Behind && !request.Forwarded)
+            {
+                response = await AtLeaderAsync(request, operation, cancellationToken, route).ConfigureAwait(false);
             }
 
             if (response.ForwardDatacenter is not { } datacenter)
@@ -144,11 +140,15 @@ public sealed class ServerApi(
 
     /// <summary>Waits as a read in default mode does. It is for code that reads the local state outside an API request.</summary>
     /// <returns>False when there is no leader, or this server cannot catch up with it.</returns>
-    public async ValueTask<bool> TryBecomeFreshAsync(CancellationToken cancellationToken)
+    public ValueTask<bool> TryBecomeFreshAsync(CancellationToken cancellationToken) =>
+        TryEnterReadAsync(Consistency.Default, cancellationToken);
+
+    /// <summary>The same for a read in any mode. A stale read waits only until the state has been current once.</summary>
+    public async ValueTask<bool> TryEnterReadAsync(Consistency consistency, CancellationToken cancellationToken)
     {
         try
         {
-            await AwaitFreshnessAsync(default, cancellationToken).ConfigureAwait(false);
+            await AwaitFreshnessAsync(default(ReadOptions) with { Consistency = consistency }, cancellationToken).ConfigureAwait(false);
             return true;
         }
         catch (ConsensusException)
@@ -194,23 +194,58 @@ public sealed class ServerApi(
         return await RevocationGuard.RunAsync(operation, request, authorizers, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>A follower with a full disk cannot catch up with the leader, so it forwards reads that need fresh data.</summary>
-    private bool MustLeaderRead(ApiRequest request) =>
-        raft.IsOutOfSpace && !raft.View.IsLeader && !request.Forwarded && ReadOptions.Parse(request).Consistency != Consistency.Stale;
-
-
-    /// <summary>The data is older than <c>max_stale</c>, so repeat the read in default consistency mode.</summary>
-    private async ValueTask<ApiResponse> ReadAgainAsync(
-        ApiRequest request, ReadOptions reading, ApiOperation operation, ApiResponse tooOld, CancellationToken cancellationToken)
+    /// <summary>
+    /// A follower that is behind its leader would not see the change that a blocking query waits for, nor that a token was revoked. Other
+    /// requests are forwarded only if they need fresh data, which <see cref="AwaitFreshnessAsync"/> finds out.
+    /// </summary>
+    private bool MustLeaderServe(ApiRequest request, ApiOperation operation)
     {
-        tooOld.Dispose();
-        reading = reading with { Consistency = Consistency.Default, MaxStale = TimeSpan.Zero };
-        request.Options = reading;
-        if (MustLeaderRead(request))
+        if (!raft.IsBehind || request.Forwarded || operation.Scope == ApiScope.Agent)
         {
-            return await AtLeaderAsync(request, operation, cancellationToken, route: null).ConfigureAwait(false);
+            return false;
         }
 
+        bool isBlockingRead = operation.Scope == ApiScope.Read && request.MayBlock;
+        return isBlockingRead || (authorizers.IsEnabled && operation.Permission != Permission.Open);
+    }
+
+    /// <summary>Runs a blocking query. If the local state stops following the cluster, the wait ends and the read is made at once.</summary>
+    private async ValueTask<ApiResponse> BlockAsync(ApiRequest request, ApiOperation operation, CancellationToken cancellationToken)
+    {
+        CancellationToken outdated = raft.Outdated;
+        try
+        {
+            if (!raft.IsBehind)
+            {
+                using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, outdated);
+                return await ReadAsync(request, operation, wait.Token).ConfigureAwait(false);
+            }
+        }
+        catch (OperationCanceledException) when (outdated.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        {
+            // Consul's clients expect that a blocking query may return early and unchanged.
+        }
+
+        ApiRequest immediate = request.WithoutBlocking();
+        return raft.IsBehind
+            ? await AtLeaderAsync(immediate, operation, cancellationToken, route: null).ConfigureAwait(false)
+            : await ReadAsync(immediate, operation, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async ValueTask<ApiResponse> ReadAsync(ApiRequest request, ApiOperation operation, CancellationToken cancellationToken)
+    {
+        var reading = ReadOptions.Parse(request);
+        await EnterReadAsync(request, reading, cancellationToken).ConfigureAwait(false);
+        ApiResponse response = await RunAsync(request, operation, cancellationToken).ConfigureAwait(false);
+        if (reading.Allows(response.LastContact))
+        {
+            return response;
+        }
+
+        // The data is older than max_stale, so repeat the read in default consistency mode.
+        response.Dispose();
+        reading = reading with { Consistency = Consistency.Default, MaxStale = TimeSpan.Zero };
+        request.Options = reading;
         await EnterReadAsync(request, reading, cancellationToken).ConfigureAwait(false);
         return await RunAsync(request, operation, cancellationToken).ConfigureAwait(false);
     }
@@ -224,7 +259,7 @@ public sealed class ServerApi(
 
     private ValueTask AwaitFreshnessAsync(ReadOptions options, CancellationToken cancellationToken)
     {
-        if (options.Consistency == Consistency.Stale && raft.HasKnownLeader)
+        if (options.Consistency == Consistency.Stale && raft.Freshness.IsReady)
         {
             return ValueTask.CompletedTask;
         }
@@ -242,23 +277,30 @@ public sealed class ServerApi(
         while (true)
         {
             Task changed = raft.NextViewAsync();
+            CancellationToken outdated = raft.Outdated;
+            if (options.Consistency == Consistency.Stale && raft.Freshness.IsReady)
+            {
+                return;
+            }
+
+            if (raft.IsBehind)
+            {
+                throw ConsensusException.Of(ConsensusFailure.Behind);
+            }
+
             try
             {
-                if (options.Consistency == Consistency.Stale && raft.HasKnownLeader)
-                {
-                    return;
-                }
-
                 if (options.Consistency != Consistency.Stale)
                 {
-                    if (raft.IsOutOfSpace && !raft.View.IsLeader)
-                    {
-                        throw ConsensusException.Of(ConsensusFailure.OutOfSpace);
-                    }
-
-                    await raft.ReadBarrierAsync(mode, cancellationToken).ConfigureAwait(false);
+                    using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, outdated);
+                    await raft.ReadBarrierAsync(mode, wait.Token).ConfigureAwait(false);
                     return;
                 }
+            }
+            catch (OperationCanceledException) when (outdated.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+            {
+                // This server may never apply the read index. The next round finds out whether the leader must serve the read.
+                continue;
             }
             catch (ConsensusException failure) when (failure.Failure is ConsensusFailure.NoLeader or ConsensusFailure.NotLeader)
             {
@@ -285,6 +327,12 @@ public sealed class ServerApi(
             {
                 if (view.IsLeader)
                 {
+                    if (operation.Scope == ApiScope.Read)
+                    {
+                        // This server was elected while it looked for the leader, and may not have applied its log yet.
+                        return await ReadAsync(request, operation, cancellationToken).ConfigureAwait(false);
+                    }
+
                     long started = time.GetTimestamp();
                     ApiResponse response = await RunAsync(request, operation, cancellationToken).ConfigureAwait(false);
                     if (route is not null && response.ForwardDatacenter is null)

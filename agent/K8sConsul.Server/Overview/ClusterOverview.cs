@@ -9,7 +9,7 @@ namespace K8sConsul.Server.Overview;
 /// <param name="Version">Of its program; empty when gossip does not know it.</param>
 /// <param name="Term">As the other figures, 0 when it did not answer.</param>
 /// <param name="Lag">Entries that the most advanced log has and this one has not.</param>
-/// <param name="LastContact">Since it heard the leader; null when it never did, or did not answer.</param>
+/// <param name="LastContact">The age of its state; null when that was never current, or it did not answer.</param>
 public sealed record OverviewServer(
     string Id, string Name, string Address, ServerRole Role, bool IsVoter, bool IsHealthy, string Version, ulong Term, ulong LastIndex, ulong Lag, TimeSpan? LastContact);
 

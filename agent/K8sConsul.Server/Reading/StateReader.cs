@@ -22,6 +22,9 @@ public sealed class StateReader(
     /// <summary>Consul adds a jitter of up to one sixteenth to the wait time of a blocking query.</summary>
     private const int JitterFraction = 16;
 
+    /// <summary>Up to this age, which spans several heartbeats, a blocking query that is not stale reports an age of zero.</summary>
+    private static readonly TimeSpan BlockingAgeMax = TimeSpan.FromSeconds(1);
+
     public StateSnapshot Current => store.Current;
 
     /// <inheritdoc cref="ReadAsync{T}(ApiRequest, StateQuery{T}, Predicate{T}, Rendering{T}, bool, CancellationToken)"/>
@@ -58,8 +61,9 @@ public sealed class StateReader(
     private ApiResponse ReadOnce<T>(ApiRequest request, in ReadOptions options, StateQuery<T> query, Rendering<T> render, bool tellConsistency)
     {
         StateSnapshot state = store.Current;
+        ReadMeta meta = Meta(state, index: 0, options, tellConsistency);
         (ulong index, T found, StateView view) = RunQuery(state, request, query, watches: null);
-        return render(found).WithMeta(Meta(state, index, options, tellConsistency) with { IsFilteredByAcls = view.IsFilteredByAcls });
+        return render(found).WithMeta(meta with { Index = index, IsFilteredByAcls = view.IsFilteredByAcls });
     }
 
     private async ValueTask<ApiResponse> BlockAsync<T>(
@@ -73,6 +77,7 @@ public sealed class StateReader(
         {
             using var watches = new WatchSet();
             StateSnapshot state = store.Current;
+            ReadMeta meta = Meta(state, index: 0, options, tellConsistency);
             state.WatchRestore(watches);
             (ulong index, T found, StateView view) = RunQuery(state, request, query, watches);
             TimeSpan left = deadlineIn - time.GetElapsedTime(started);
@@ -80,7 +85,7 @@ public sealed class StateReader(
             bool absent = isAbsent(found);
             if ((Math.Max(index, 1) > options.MinIndex && !(absent && knownAbsent)) || left <= TimeSpan.Zero)
             {
-                return render(found).WithMeta(Meta(state, index, options, tellConsistency) with { IsFilteredByAcls = view.IsFilteredByAcls });
+                return render(found).WithMeta(meta with { Index = index, IsFilteredByAcls = view.IsFilteredByAcls });
             }
 
             knownAbsent = absent;
@@ -123,6 +128,7 @@ public sealed class StateReader(
         }
     }
 
+    /// <summary>Call this when taking the state, not after the query: the server may catch up while the query runs.</summary>
     internal ReadMeta Meta(StateSnapshot state, ulong index, in ReadOptions options, bool tellConsistency)
     {
         ReadFreshness now = freshness();
@@ -132,7 +138,10 @@ public sealed class StateReader(
             Consistency.Stale => "stale",
             _ => "leader",
         };
-        return options.Consistency == Consistency.Stale
+
+        // A blocking query was fresh when it began, but the server may have lost its leader since.
+        bool hasAged = options.MinIndex > 0 && now.IsReady && now.LastContact > BlockingAgeMax;
+        return options.Consistency == Consistency.Stale || hasAged
             ? new ReadMeta(index, now.KnownLeader, now.LastContact, consistency) { Restores = state.Restores }
             : new ReadMeta(index, KnownLeader: true, TimeSpan.Zero, consistency) { Restores = state.Restores };
     }

@@ -31,8 +31,8 @@ internal sealed class SnapshotEndpoints(
             Consistency = request.Query.Has("stale") ? Consistency.Stale : Consistency.Consistent,
         };
         await gate.EnterReadAsync(request, options, cancellationToken).ConfigureAwait(false);
-        AppliedPoint point = raft.Applied;
         ReadFreshness now = options.Consistency == Consistency.Stale ? raft.Freshness : new ReadFreshness(KnownLeader: true, TimeSpan.Zero);
+        AppliedPoint point = raft.Applied;
         SnapshotMeta meta = Describe(point);
         return new ApiResponse
         {

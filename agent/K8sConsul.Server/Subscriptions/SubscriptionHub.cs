@@ -12,6 +12,10 @@ public sealed class SubscriptionHub(
     private readonly Lock _gate = new();
     private readonly Dictionary<(Topic Topic, string Subject), Feed> _feeds = [];
 
+    public ReadFreshness Freshness => freshness();
+
+    public bool AclsEnabled => authorizers.IsEnabled;
+
     public int FeedCount
     {
         get

@@ -31,13 +31,19 @@ public sealed class SubscriptionService(SubscriptionHub hub, Func<CancellationTo
             return;
         }
 
+        RefuseIfBehind();
+
         // A server that has caught up is right even if its index is still lower: the cluster was then rebuilt or recovered.
-        if (!hub.HasReached(requestStream.Current.MinAppliedIndex) && !await catchUp(ended.Token).ConfigureAwait(false))
+        ulong agentIndex = requestStream.Current.MinAppliedIndex;
+        bool mayTakeOver = hub.Freshness.IsReady && hub.HasReached(agentIndex);
+        if (!mayTakeOver && !await catchUp(ended.Token).ConfigureAwait(false))
         {
             throw new RpcException(new Status(StatusCode.Unavailable, "No cluster leader"));
         }
 
         using SubscriptionSession session = hub.OpenSession();
+        await using var sender = new SubscriptionSender(hub, responseStream, agentIndex, time, context.CancellationToken);
+        Func<IEnumerable<SubscribeResponse>> poll = session.Poll;
         Interlocked.Increment(ref _streams);
         try
         {
@@ -54,11 +60,9 @@ public sealed class SubscriptionService(SubscriptionHub hub, Func<CancellationTo
                     received = requestStream.MoveNext(ended.Token);
                 }
 
+                RefuseIfBehind();
                 Task changed = session.Changed;
-                foreach (SubscribeResponse response in session.Poll())
-                {
-                    await responseStream.WriteAsync(response, context.CancellationToken).ConfigureAwait(false);
-                }
+                await sender.SendAsync(poll).ConfigureAwait(false);
 
                 var pause = TimeSpan.FromMilliseconds(Math.Min(Volatile.Read(ref _streams) * 1000 / PollsPerSecondMax, PauseMsMax));
                 await Task.WhenAny(received, Task.Delay(pause, time, ended.Token)).ConfigureAwait(false);
@@ -73,6 +77,15 @@ public sealed class SubscriptionService(SubscriptionHub hub, Func<CancellationTo
             // No read may outlive the call.
             await ended.CancelAsync().ConfigureAwait(false);
             await ((Task)received).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Ending the stream makes agents of every release move to another server.</summary>
+    private void RefuseIfBehind()
+    {
+        if (hub.Freshness.IsBehind)
+        {
+            throw new RpcException(new Status(StatusCode.Unavailable, "the server is behind its leader"));
         }
     }
 }

@@ -36,10 +36,10 @@ public sealed class TxnEndpoints(
         long started = metrics.Now;
         ReadOptions options = ReadOptions.Parse(request);
         await gate.EnterReadAsync(request, options, cancellationToken).ConfigureAwait(false);
+        ReadFreshness now = options.Consistency == Consistency.Stale ? freshness() : new ReadFreshness(KnownLeader: true, TimeSpan.Zero);
         List<TxnError> refused = Refuse(request.Authorizer, operations);
         CommandResult result = refused.Count > 0 ? new CommandResult { Errors = refused } : store.Read(operations);
         metrics.TxnRead.Since(started);
-        ReadFreshness now = options.Consistency == Consistency.Stale ? freshness() : new ReadFreshness(KnownLeader: true, TimeSpan.Zero);
         return Respond(request, result, now)
             .WithHeader("X-Consul-Knownleader", now.KnownLeader ? "true" : "false")
             .WithHeader("X-Consul-Lastcontact", ((long)now.LastContact.TotalMilliseconds).ToString(CultureInfo.InvariantCulture));

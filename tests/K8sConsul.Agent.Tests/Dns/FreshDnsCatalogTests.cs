@@ -1,21 +1,39 @@
 using K8sConsul.Agent.Dns;
+using K8sConsul.Api;
 
 namespace K8sConsul.Agent.Tests.Dns;
 
-/// <summary><c>allow_stale = false</c> on a server: its own state is asked only when it is as new as the leader's.</summary>
+/// <summary>A server's DNS reads its own state only when an API read of the same consistency would.</summary>
 public sealed class FreshDnsCatalogTests
 {
     [Theory]
-    [InlineData(true, false, DnsLookupStatus.Found)]
-    [InlineData(false, true, DnsLookupStatus.Found)]
-    [InlineData(false, false, DnsLookupStatus.Failed)]
-    public async Task Old_data_answers_only_where_it_is_allowed(bool allowStale, bool isFresh, object expected)
+    [InlineData(true, "never had a leader", null)]
+    [InlineData(false, "never had a leader", null)]
+    [InlineData(true, "lost its leader", "local")]
+    [InlineData(false, "lost its leader", null)]
+    [InlineData(true, "current", "local")]
+    [InlineData(false, "current", "local")]
+    [InlineData(true, "behind", "leader")]
+    [InlineData(false, "behind", "leader")]
+    public async Task Old_data_answers_only_where_it_is_allowed(bool allowStale, string server, string? expected)
     {
-        var store = new InMemoryDnsCatalog();
-        store.Add(new DnsNode("n1", "dc1", "10.0.0.1"));
-        var catalog = new FreshDnsCatalog(store, _ => ValueTask.FromResult(isFresh));
-        DnsLookup<DnsNode> found = await catalog.FindNodeAsync(
-            "dc1", "n1", new DnsConsistency(allowStale, TimeSpan.MaxValue, UseCache: false, TimeSpan.Zero), TestContext.Current.CancellationToken);
-        Assert.Equal((DnsLookupStatus)expected, found.Status);
+        var catalog = new FreshDnsCatalog(
+            CatalogWith("local"),
+            CatalogWith("leader"),
+            () => server == "behind",
+            (mode, _) => ValueTask.FromResult(server == "current" || (mode == Consistency.Stale && server != "never had a leader")));
+        var consistency = new DnsConsistency(allowStale, TimeSpan.MaxValue, UseCache: false, TimeSpan.Zero);
+
+        DnsLookup<DnsNode> found = await catalog.FindNodeAsync("dc1", "n1", consistency, TestContext.Current.CancellationToken);
+
+        Assert.Equal(expected is null ? DnsLookupStatus.Failed : DnsLookupStatus.Found, found.Status);
+        Assert.Equal(expected, found.Value?.Address);
+    }
+
+    private static InMemoryDnsCatalog CatalogWith(string address)
+    {
+        var catalog = new InMemoryDnsCatalog();
+        catalog.Add(new DnsNode("n1", "dc1", address));
+        return catalog;
     }
 }

@@ -80,7 +80,7 @@ public sealed class DnsViewTests : IDisposable
         _server.Apply(TestReplica.SetToken(limit == "expiry" ? _time.GetUtcNow().AddSeconds(10) : null));
         DnsResponder dns = AtClient(
             limit == "max_stale" ? new DnsOptions { MaxStale = TimeSpan.FromSeconds(10) + _server.Lag } : null,
-            limit == "down_policy" ? new ViewOptions { AclTimeout = TimeSpan.FromSeconds(10) } : null);
+            limit == "down_policy" ? new ViewOptions { AclTimeout = TimeSpan.FromSeconds(10) + _server.Lag } : null);
         await AskAsync(dns, Web);
         _link!.Dispose();
         _link = null;

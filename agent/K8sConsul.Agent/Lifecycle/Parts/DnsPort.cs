@@ -98,8 +98,10 @@ internal sealed partial class DnsPort : IAgentPart
 
         var rights = new DnsAuthorizer(server.Authorizers, Token, _agent.Time);
         return new FreshDnsCatalog(
-            new StoreDnsCatalog(server.Store, rights, () => server.Raft.Freshness.LastContact, datacenter, remote),
-            server.Api.TryBecomeFreshAsync);
+            new StoreDnsCatalog(server.Store, rights, () => server.Raft.Freshness, datacenter, remote),
+            remote,
+            () => server.Raft.IsBehind,
+            server.Api.TryEnterReadAsync);
 
         string Token() => _agent.Tokens.Dns;
     }

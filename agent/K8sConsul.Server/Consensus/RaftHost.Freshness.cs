@@ -1,0 +1,110 @@
+using K8sConsul.Raft;
+
+namespace K8sConsul.Server.Consensus;
+
+/// <summary>The age of the state. The loop computes it with <see cref="CommitAnnouncements"/>, and any thread reads it.</summary>
+public sealed partial class RaftHost
+{
+    private const long Never = long.MinValue;
+
+    /// <summary>A follower is behind when a commit index that was announced this long ago is still not applied.</summary>
+    private static readonly TimeSpan LagMax = TimeSpan.FromSeconds(5);
+
+    /// <summary>A leader that has been silent for this long may be gone, so reads are not sent to it in place of the local state.</summary>
+    private static readonly TimeSpan LeaderSilenceMax = TimeSpan.FromSeconds(1);
+
+    /// <summary>Longer than an election. A server whose state is older may be cut off from a cluster that goes on without it.</summary>
+    private static readonly TimeSpan OutdatedAge = TimeSpan.FromSeconds(15);
+
+    private readonly CommitAnnouncements _announcements = new();
+    private long _leaderHeardAt = Never;
+    private bool _isOld;
+
+    /// <summary>The published <see cref="CommitAnnouncements.CurrentAt"/>.</summary>
+    private long _currentAt = Never;
+    private volatile bool _isBehind;
+
+    /// <summary>Never disposed: it has no timer, and readers take its token at any time.</summary>
+    private volatile CancellationTokenSource _outdated = new();
+
+    /// <summary>How old the state is. Read it before the state, which may become newer in between but never older.</summary>
+    public ReadFreshness Freshness
+    {
+        get
+        {
+            long currentAt = Volatile.Read(ref _currentAt);
+            TimeSpan age = currentAt == Never ? ReadFreshness.UnknownAge : _time.GetElapsedTime(currentAt);
+
+            // A leader reports zero, as in Consul, unless its own disk or applier is more than a tick behind its commits.
+            if (HoldsLease(out ulong committed) && (AppliedIndex >= committed || age < _options.Tick))
+            {
+                age = TimeSpan.Zero;
+            }
+
+            return new ReadFreshness(!_view.Leader.IsNone, age) { IsBehind = _isBehind };
+        }
+    }
+
+    /// <summary>The same as <see cref="ReadFreshness.IsBehind"/>, without reading the clock.</summary>
+    public bool IsBehind => _isBehind;
+
+    /// <summary>
+    /// Cancelled the next time that this server falls behind its leader or its state becomes very old. A wait for a change of the local
+    /// state may never end after that. Take the token before checking <see cref="IsBehind"/>.
+    /// </summary>
+    public CancellationToken Outdated => _outdated.Token;
+
+    private void NoteAnnouncement(RaftMessage message, long arrived)
+    {
+        if (message.From == _node.Leader && message.Term == _node.Term)
+        {
+            _leaderHeardAt = arrived;
+            _announcements.Receive(message, _node.LastEntry.Index, arrived);
+        }
+    }
+
+    /// <summary>
+    /// A leader dates its state as a follower does, because the followers can commit entries that its own disk has not written. Call this
+    /// after the ticks, which end the reign of a leader without a quorum, and before a newer commit index leaves this server.
+    /// </summary>
+    private void AnnounceToSelf()
+    {
+        if (_node.Role == RaftRole.Leader)
+        {
+            _announcements.Announce(_node.Term, new LogIndex(_committed), _time.GetTimestamp());
+        }
+    }
+
+    private void PublishFreshness()
+    {
+        _announcements.Apply(_applied.Last);
+        long currentAt = _announcements.CurrentAt ?? Never;
+        bool hearsLeader = _node.Role != RaftRole.Leader && !_node.Leader.IsNone && !IsOlder(_leaderHeardAt, LeaderSilenceMax);
+        bool isBehind = hearsLeader && (_isOutOfSpace || (_announcements.PendingSince is { } since && IsOlder(since, LagMax)));
+        bool isOld = currentAt != Never && IsOlder(currentAt, OutdatedAge);
+        bool becomesReady = _currentAt == Never && currentAt != Never;
+        bool becomesOutdated = (isBehind && !_isBehind) || (isOld && !_isOld);
+        if (isBehind && !_isBehind)
+        {
+            LogBehind(AppliedIndex);
+        }
+
+        Volatile.Write(ref _currentAt, currentAt);
+        _isBehind = isBehind;
+        _isOld = isOld;
+        if (becomesOutdated)
+        {
+            // The waiting reads continue on other threads, not in this loop.
+            CancellationTokenSource outdated = _outdated;
+            _outdated = new CancellationTokenSource();
+            _background.Add(outdated.CancelAsync());
+        }
+
+        if (becomesReady || becomesOutdated)
+        {
+            _viewChanged.Set();
+        }
+    }
+
+    private bool IsOlder(long timestamp, TimeSpan age) => timestamp == Never || _time.GetElapsedTime(timestamp) > age;
+}
