@@ -3,7 +3,6 @@ using System.Net;
 using System.Text.Json;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
-using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Control;
 using K8sConsul.Proxy.Tests.Support;
 using Microsoft.AspNetCore.Http;

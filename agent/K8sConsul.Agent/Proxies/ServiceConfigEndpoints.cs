@@ -103,13 +103,12 @@ internal sealed class ServiceConfigEndpoints(
         ProxyQuery query = QueryOf(service, registered) with { Format = format };
         ProxyInputs inputs = await source.ReadAsync(request, query, known: null, cancellationToken).ConfigureAwait(false);
         CentralConfig? central = agent.Config.Mesh.MergesCentralConfig ? new CentralConfig(inputs.Entries) : null;
-        var config = new ProxyConfig(
-            WithExposedChecks(central?.Merge(registered) ?? registered),
-            inputs,
-            upstream => central?.Merge(registered, upstream) ?? upstream,
-            request.Source.Datacenter,
-            trustDomain);
-        return new Result(config.Hash, config.Write, stop => source.ReadAsync(request, query, inputs, stop));
+        ProxyFeed feed = new ProxyFeedBuilder(inputs, request.Source.Datacenter, trustDomain).Build(
+            WithExposedChecks(central?.Merge(registered) ?? registered), upstream => central?.Merge(registered, upstream) ?? upstream);
+        return new Result(
+            feed.Hash,
+            json => json.Value(GoJsonParser.Parse(MeshJson.Serialize(feed))),
+            stop => source.ReadAsync(request, query, inputs, stop));
     }
 
     private ProxyQuery QueryOf(string service, ServiceRecord registered)

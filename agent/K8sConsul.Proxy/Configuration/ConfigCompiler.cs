@@ -20,7 +20,7 @@ internal sealed class ConfigCompiler
     private readonly ProxyFeed _feed;
     private readonly FeedProxy _proxy;
     private readonly MeshEntry _mesh;
-    private readonly ConfigMap _config;
+    private readonly ProxySettings _settings;
     private readonly RouteCompiler _routes;
     private readonly string _bindHost;
     private readonly Protocol _protocol;
@@ -32,10 +32,10 @@ internal sealed class ConfigCompiler
         _feed = feed;
         _proxy = feed.Service.Proxy;
         _mesh = feed.Entries.OfType<MeshEntry>().FirstOrDefault() ?? new();
-        _config = new ConfigMap("Proxy.Config", _proxy.Config, _warnings);
+        _settings = ProxySettings.Read(_proxy.Config, isSidecar: feed.Service.Kind == "connect-proxy", _warnings);
         _routes = new RouteCompiler(feed, _warnings);
-        _bindHost = _config.Text("bind_address") ?? (IsBindable(feed.Service.Address) ? feed.Service.Address : string.Empty);
-        _protocol = ConfigMap.ProtocolOf(_config.Text("protocol"));
+        _bindHost = _settings.BindAddress ?? (IsBindable(feed.Service.Address) ? feed.Service.Address : string.Empty);
+        _protocol = ConfigValues.ProtocolOf(_settings.Protocol);
     }
 
     /// <exception cref="FormatException">The service is neither a sidecar nor an ingress gateway.</exception>
@@ -51,9 +51,9 @@ internal sealed class ConfigCompiler
             ConfigEntryKinds.IngressGateway => AddGateway(),
             var kind => throw new FormatException($"only the kinds connect-proxy and ingress-gateway can be run, not \"{kind}\""),
         };
-        if (_config.Text("envoy_prometheus_bind_addr") is { } metrics)
+        if (_settings.PrometheusAddress is { } metrics)
         {
-            Add("envoy_prometheus_bind_addr", () => new MetricsListenerConfig(EndPoints.Bind(metrics)));
+            Add(ConfigKeys.PrometheusAddress, () => new MetricsListenerConfig(EndPoints.Bind(metrics)));
         }
 
         if (_mesh.ValidateClusters)
@@ -61,7 +61,6 @@ internal sealed class ConfigCompiler
             _warnings.Add("mesh: ValidateClusters has no effect, because every route has its clusters");
         }
 
-        _config.WarnOfUnread();
         return new ProxyConfig(service)
         {
             Listeners = _listeners,
@@ -76,8 +75,8 @@ internal sealed class ConfigCompiler
 
     private string AddSidecar()
     {
-        TimeSpan connectTimeout = _config.Milliseconds("local_connect_timeout_ms") ?? RouteCompiler.DefaultConnectTimeout;
-        if ((_config.Positive("bind_port") ?? _feed.Service.Port) is > 0 and int port)
+        TimeSpan connectTimeout = ConfigValues.Timeout(_settings.LocalConnectTimeout) ?? RouteCompiler.DefaultConnectTimeout;
+        if ((_settings.BindPort ?? _feed.Service.Port) is > 0 and int port)
         {
             Add("the public listener", () => PublicListener(port, connectTimeout));
         }
@@ -87,7 +86,7 @@ internal sealed class ConfigCompiler
             Add($"exposed path {path.Path}", () => new ExposeListenerConfig(
                 EndPoints.Bind(_bindHost, path.ListenerPort),
                 path.Path.Split('?')[0],
-                ConfigMap.ProtocolOf(path.Protocol),
+                ConfigValues.ProtocolOf(path.Protocol),
                 new ApplicationConfig(EndPoints.Dial(_proxy.LocalServiceAddress, path.LocalPathPort), connectTimeout)));
         }
 
@@ -117,7 +116,7 @@ internal sealed class ConfigCompiler
             : null;
         Intention[] all = [.. _feed.Entries.OfType<ServiceIntentionsEntry>().SelectMany(static entry => entry.ToIntentions())];
         var intentions = new IntentionSet(_proxy.DestinationServiceName, all, _feed.DefaultAllow);
-        int? headerKilobytes = _config.Positive("max_request_headers_kb");
+        int? headerKilobytes = _settings.MaxRequestHeadersKb;
         if (headerKilobytes > HttpServer.HeaderKilobytesMax)
         {
             _warnings.Add($"max_request_headers_kb is limited to {HttpServer.HeaderKilobytesMax}");
@@ -132,9 +131,10 @@ internal sealed class ConfigCompiler
         return new PublicListenerConfig(EndPoints.Bind(_bindHost, port), _protocol, application, intentions)
         {
             Tls = TlsPolicy.Of(_mesh.Tls?.Incoming, _warnings),
-            HandshakeTimeout = _config.Milliseconds("handshake_timeout_ms") ?? MeshTls.HandshakeTimeout,
-            Timeouts = new RequestTimeouts(_config.Milliseconds("local_request_timeout_ms"), _config.Milliseconds("local_idle_timeout_ms")),
-            ConnectionsMax = _config.Positive("max_inbound_connections"),
+            HandshakeTimeout = ConfigValues.Timeout(_settings.HandshakeTimeout) ?? MeshTls.HandshakeTimeout,
+            Timeouts = new RequestTimeouts(
+                ConfigValues.Timeout(_settings.LocalRequestTimeout), ConfigValues.Timeout(_settings.LocalIdleTimeout)),
+            ConnectionsMax = _settings.MaxInboundConnections,
             HeaderKilobytesMax = headerKilobytes,
             PermissivePort = _proxy is { MutualTlsMode: "permissive", Mode: "transparent" } ? _proxy.LocalServicePort : null,
             ForwardsClientCert = _mesh.Http?.SanitizeXForwardedClientCert != true,
@@ -178,7 +178,7 @@ internal sealed class ConfigCompiler
         {
             Add($"ingress listener {listener.Port}", () => new IngressListenerConfig(
                 EndPoints.Bind(_bindHost, listener.Port),
-                ConfigMap.ProtocolOf(listener.Protocol),
+                ConfigValues.ProtocolOf(listener.Protocol),
                 GatewayTls(gateway.Tls, listener),
                 [.. VirtualHosts(listener, gateway.Defaults ?? new()).OrderBy(host => host.Rank).ThenBy(host => -host.Pattern.Length)]));
         }

@@ -47,23 +47,30 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
 
     private static int? Positive(int? value) => value > 0 ? value : null;
 
+    private static OutlierPolicy OutliersOf(PassiveHealthCheck check)
+    {
+        var defaults = new OutlierPolicy();
+        return new OutlierPolicy
+        {
+            FailuresMax = Positive(check.MaxFailures) ?? defaults.FailuresMax,
+            EnforcingPercent = check.EnforcingConsecutive5xx is >= 0 and int enforcing ? enforcing : defaults.EnforcingPercent,
+            EjectedPercentMax = check.MaxEjectionPercent is >= 0 and int ejected ? ejected : defaults.EjectedPercentMax,
+            BaseEjectionTime = ConfigValues.Timeout(check.BaseEjectionTime) ?? defaults.BaseEjectionTime,
+            Interval = ConfigValues.Timeout(check.Interval) ?? defaults.Interval,
+        };
+    }
+
     private ClusterConfig ReadSettings(FeedUpstream upstream, IngressService? ingress)
     {
         string name = upstream.Upstream.DestinationName;
-        var config = new ConfigMap($"upstream {name}", upstream.Upstream.Config, warnings);
-        string? configured = config.Text("protocol");
-        Protocol protocol = ConfigMap.ProtocolOf(upstream.Chain?.Protocol ?? configured);
-        ConfigMap limits = config.Section("limits");
-        int? connections = Positive(ingress?.MaxConnections) ?? limits.Positive("max_connections");
-        int? requests = Positive(ingress?.MaxConcurrentRequests) ?? limits.Positive("max_concurrent_requests");
-        ConfigMap health = ingress?.PassiveHealthCheck is { } check
-            ? new ConfigMap($"ingress service {name}", (IReadOnlyDictionary<string, object?>)MeshTree.Encode(check)!, warnings)
-            : config.Section("passive_health_check");
-        var defaults = new OutlierPolicy();
-        TimeSpan timeout = config.Milliseconds("connect_timeout_ms") ?? DefaultConnectTimeout;
+        var settings = UpstreamSettings.Read(upstream.Upstream, warnings);
+        Protocol protocol = ConfigValues.ProtocolOf(upstream.Chain?.Protocol ?? settings.Protocol);
+        int? connections = Positive(ingress?.MaxConnections) ?? settings.Limits.MaxConnections;
+        int? requests = Positive(ingress?.MaxConcurrentRequests) ?? settings.Limits.MaxConcurrentRequests;
+        TimeSpan timeout = ConfigValues.Timeout(settings.ConnectTimeout) ?? DefaultConnectTimeout;
         var template = new ClusterConfig(new InstanceQuery(name, feed.Datacenter), protocol, string.Empty, timeout)
         {
-            UsesTunnels = config.Flag("multiplex") != false && protocol == Protocol.Tcp,
+            UsesTunnels = settings.Multiplex && protocol == Protocol.Tcp,
 
             // An HTTP/1.1 request occupies one of the application's connections, however it travels between the proxies.
             ActiveMax = protocol switch
@@ -72,22 +79,14 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
                 Protocol.Http => new[] { connections, requests }.Min(),
                 _ => requests,
             },
-            PendingMax = Positive(ingress?.MaxPendingRequests) ?? limits.Number("max_pending_requests") ?? 0,
-            Outliers = new OutlierPolicy
-            {
-                FailuresMax = health.Positive("max_failures") ?? defaults.FailuresMax,
-                EnforcingPercent = health.Number("enforcing_consecutive_5xx") ?? defaults.EnforcingPercent,
-                EjectedPercentMax = health.Number("max_ejection_percent") ?? defaults.EjectedPercentMax,
-                BaseEjectionTime = health.Duration("base_ejection_time") ?? defaults.BaseEjectionTime,
-                Interval = health.Duration("interval") ?? defaults.Interval,
-            },
+            PendingMax = Positive(ingress?.MaxPendingRequests) ?? settings.Limits.MaxPendingRequests ?? 0,
+            Outliers = OutliersOf(ingress?.PassiveHealthCheck ?? settings.PassiveHealthCheck),
         };
         if ((protocol, connections, requests) is (Protocol.Http2, not null, _) or (Protocol.Tcp, _, not null))
         {
             warnings.Add($"upstream {name}: max_connections has no effect on HTTP/2, and max_concurrent_requests none on TCP");
         }
 
-        config.WarnOfUnread();
         return template;
     }
 
@@ -114,14 +113,14 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
                     OnlyPassing = target.Subset.OnlyPassing,
                     DialedDirectly = target.TransparentProxy.DialedDirectly,
                     Sni = target.Sni,
-                    ConnectTimeout = ConfigMap.Timeout(resolver.ConnectTimeout) ?? template.ConnectTimeout,
+                    ConnectTimeout = ConfigValues.Timeout(resolver.ConnectTimeout) ?? template.ConnectTimeout,
                 }),
             ];
             Clusters.UnionWith(clusters);
             TimeSpan total = destination.RequestTimeout == TimeSpan.Zero ? resolver.RequestTimeout : destination.RequestTimeout;
             splits.Add(new Split(split.Weight, clusters)
             {
-                Timeouts = new RequestTimeouts(ConfigMap.Timeout(total), ConfigMap.Timeout(destination.IdleTimeout)),
+                Timeouts = new RequestTimeouts(ConfigValues.Timeout(total), ConfigValues.Timeout(destination.IdleTimeout)),
                 LoadBalancer = node.LoadBalancer,
                 RequestHeaders = Present(split.Definition.RequestHeaders, destination.RequestHeaders, ingress?.RequestHeaders),
                 ResponseHeaders = Present(split.Definition.ResponseHeaders, destination.ResponseHeaders, ingress?.ResponseHeaders),

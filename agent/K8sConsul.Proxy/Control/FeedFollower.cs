@@ -1,6 +1,5 @@
 using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
-using K8sConsul.Proxy.Configuration;
 
 namespace K8sConsul.Proxy.Control;
 
@@ -38,7 +37,8 @@ internal sealed class FeedFollower(ProxySource source, AgentSession session)
 
         if (!Equals(ProtocolOf(last), ProtocolOf(first)))
         {
-            proxy = proxy with { Config = new Dictionary<string, object?>(proxy.Config) { ["protocol"] = ProtocolOf(last) } };
+            var config = new Dictionary<string, object?>(proxy.Config, StringComparer.Ordinal) { [ConfigKeys.Protocol] = ProtocolOf(last) };
+            proxy = proxy with { Config = config };
         }
 
         return registered with
@@ -79,7 +79,7 @@ internal sealed class FeedFollower(ProxySource source, AgentSession session)
 
     private static bool DecidesAccess(ConfigEntry entry) => entry is ServiceIntentionsEntry or MeshEntry;
 
-    private static object? ProtocolOf(ProxyFeed feed) => feed.Service.Proxy.Config.GetValueOrDefault("protocol");
+    private static object? ProtocolOf(ProxyFeed feed) => feed.Service.Proxy.Config.GetValueOrDefault(ConfigKeys.Protocol);
 
     private static string ServiceOf(ProxyFeed feed) =>
         feed.Service.Kind == ConfigEntryKinds.IngressGateway ? feed.Service.Service : feed.Service.Proxy.DestinationServiceName;

@@ -2,7 +2,6 @@ using System.Text.Json;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
-using K8sConsul.Proxy.Configuration;
 
 namespace K8sConsul.Proxy.Control;
 

@@ -4,6 +4,7 @@ using System.Threading.Channels;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Upstreams;

@@ -1,7 +1,7 @@
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
-using K8sConsul.Proxy.Configuration;
+using K8sConsul.Mesh;
 using K8sConsul.Proxy.Transport;
 
 namespace K8sConsul.Proxy.Control;
@@ -51,7 +51,7 @@ public sealed class StandaloneProxy : ProxySource
             Mode = "direct",
             Expose = new(),
             Config = feed.Service.Proxy.Config
-                .Where(static pair => pair.Key is not ("bind_address" or "bind_port" or "envoy_prometheus_bind_addr"))
+                .Where(static pair => pair.Key is not (ConfigKeys.BindAddress or ConfigKeys.BindPort or ConfigKeys.PrometheusAddress))
                 .ToDictionary(StringComparer.Ordinal),
         };
         return feed with

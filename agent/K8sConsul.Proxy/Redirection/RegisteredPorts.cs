@@ -1,5 +1,6 @@
 using System.Net;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Control;
 

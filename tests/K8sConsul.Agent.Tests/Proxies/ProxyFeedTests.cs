@@ -77,6 +77,36 @@ public sealed class ProxyFeedTests(MeshAgents agents) : IClassFixture<MeshAgents
         Assert.Null((await InstanceAsync(agent, "catalog/connect/" + _web))["ServiceProxy"]!["Config"]!["protocol"]);
     }
 
+    /// <summary>Sidecars of 2.0 were sent the registration as <c>/v1/agent/service/:id</c> shows it.</summary>
+    [Fact]
+    public async Task The_feed_has_every_setting_of_the_registration_under_the_same_name()
+    {
+        OurAgent agent = agents["server"];
+        JsonNode proxy = JsonNode.Parse($$"""
+            { "LocalServiceAddress": "127.0.0.5", "LocalServicePort": 1, "Mode": "transparent", "MutualTLSMode": "strict",
+              "TransparentProxy": { "OutboundListenerPort": 2, "DialedDirectly": true }, "MeshGateway": { "Mode": "local" },
+              "Config": { "a": [1.5, { "b": "<c>" }] },
+              "AccessLogs": { "Enabled": true, "DisableListenerLogs": true, "Type": "file", "Path": "/log", "TextFormat": "t" },
+              "Expose": { "Checks": true, "Paths": [{ "ListenerPort": 3, "Path": "/p", "LocalPathPort": 4, "Protocol": "http2" }] },
+              "Upstreams": [
+                { "DestinationName": "{{_db}}", "Datacenter": "dc2", "LocalBindAddress": "127.0.0.6", "LocalBindPort": 5,
+                  "Config": { "multiplex": false }, "MeshGateway": { "Mode": "none" } },
+                { "DestinationType": "prepared_query", "DestinationName": "q", "LocalBindSocketPath": "/s", "LocalBindSocketMode": "600",
+                  "MeshGateway": { "Mode": "none" } }] }
+            """)!;
+        await RegisterAsync(agent, _web, proxy);
+
+        JsonNode feed = await agent.JsonAsync(Config);
+        JsonNode service = await agent.JsonAsync($"GET agent/service/{_web}-sidecar-proxy");
+
+        foreach (string member in new[] { "ID", "Kind", "Service", "Address", "Port", "Tags", "Meta", "Proxy" })
+        {
+            Assert.True(JsonNode.DeepEquals(service[member], feed["Service"]![member]), $"{service[member]} != {feed["Service"]![member]}");
+        }
+
+        Assert.True(JsonNode.DeepEquals(service["Proxy"]!["Upstreams"]![0], feed["Upstreams"]![0]!["Upstream"]));
+    }
+
     [Theory]
     [MemberData(nameof(Roles))]
     public async Task A_transparent_proxy_gets_the_services_that_it_may_call_with_the_addresses_of_dns(string role)

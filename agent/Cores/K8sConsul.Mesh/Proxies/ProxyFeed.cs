@@ -1,46 +1,71 @@
 using System.Collections.ObjectModel;
-using K8sConsul.Mesh;
 using K8sConsul.Mesh.Serialization;
 
-namespace K8sConsul.Proxy.Configuration;
+namespace K8sConsul.Mesh;
 
-/// <summary>The response of <c>/v1/agent/connect/proxy-config</c>. The agent has merged the central configuration into it.</summary>
+/// <summary>
+/// The contract between an agent and its proxies: the response of <c>/v1/agent/connect/proxy-config</c>. It has all that a proxy needs
+/// except certificates and instances, with the central configuration merged in.
+/// </summary>
+/// <remarks>Agents and proxies of different releases work together, so members are only added, and must be optional.</remarks>
 [MeshRecord]
-internal sealed partial record ProxyFeed
+public sealed partial record ProxyFeed
 {
+    /// <summary>Of all other members. A blocking read waits until it changes.</summary>
     public string Hash { get; init; } = string.Empty;
 
     public string Datacenter { get; init; } = string.Empty;
 
     public string TrustDomain { get; init; } = string.Empty;
 
+    /// <summary>The verdict when no intention matches.</summary>
+    [MeshField(Always = true)]
     public bool DefaultAllow { get; init; }
 
     public FeedService Service { get; init; } = new();
 
+    /// <summary>The intentions that apply to the service, the <c>mesh</c> entry, and a gateway's own entry.</summary>
+    [MeshField(KeepEmpty = true)]
     public IReadOnlyList<ConfigEntry> Entries { get; init; } = [];
 
+    /// <summary>Those of the registration, then the implicit ones of a transparent proxy or a gateway.</summary>
+    [MeshField(KeepEmpty = true)]
     public IReadOnlyList<FeedUpstream> Upstreams { get; init; } = [];
 }
 
+/// <summary>The proxy's registration.</summary>
 [MeshRecord]
-internal sealed partial record FeedService
+public sealed partial record FeedService
 {
+    [MeshField("ID", Always = true)]
+    public string Id { get; init; } = string.Empty;
+
     public string Kind { get; init; } = string.Empty;
 
     public string Service { get; init; } = string.Empty;
 
+    [MeshField(Always = true)]
     public string Address { get; init; } = string.Empty;
 
+    [MeshField(Always = true)]
     public int Port { get; init; }
+
+    [MeshField(KeepEmpty = true)]
+    public IReadOnlyList<string> Tags { get; init; } = [];
+
+    [MeshField(KeepEmpty = true)]
+    public IReadOnlyDictionary<string, string> Meta { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 
     public FeedProxy Proxy { get; init; } = new();
 }
 
 [MeshRecord]
-internal sealed partial record FeedProxy
+public sealed partial record FeedProxy
 {
     public string DestinationServiceName { get; init; } = string.Empty;
+
+    [MeshField("DestinationServiceID")]
+    public string DestinationServiceId { get; init; } = string.Empty;
 
     public string LocalServiceAddress { get; init; } = string.Empty;
 
@@ -53,7 +78,13 @@ internal sealed partial record FeedProxy
     [MeshField("MutualTLSMode")]
     public string MutualTlsMode { get; init; } = string.Empty;
 
+    /// <summary>As users wrote it. <see cref="ProxySettings"/> reads it.</summary>
     public IReadOnlyDictionary<string, object?> Config { get; init; } = ReadOnlyDictionary<string, object?>.Empty;
+
+    /// <summary>Only those of the registration. A proxy serves <see cref="ProxyFeed.Upstreams"/>.</summary>
+    public IReadOnlyList<UpstreamDefinition> Upstreams { get; init; } = [];
+
+    public MeshGatewayConfig MeshGateway { get; init; } = new();
 
     public TransparentProxyConfig TransparentProxy { get; init; } = new();
 
@@ -63,24 +94,26 @@ internal sealed partial record FeedProxy
 }
 
 [MeshRecord]
-internal sealed partial record FeedUpstream
+public sealed partial record FeedUpstream
 {
     public UpstreamDefinition Upstream { get; init; } = new();
 
     /// <summary>Null for a prepared query, and with an <see cref="Error"/>.</summary>
     public DiscoveryChain? Chain { get; init; }
 
+    [MeshField(Always = true)]
     public string Error { get; init; } = string.Empty;
 
-    [MeshField("VirtualIPs")]
+    [MeshField("VirtualIPs", KeepEmpty = true)]
     public IReadOnlyList<string> VirtualIps { get; init; } = [];
 }
 
 [MeshRecord]
-internal sealed partial record UpstreamDefinition
+public sealed partial record UpstreamDefinition
 {
     public const string PreparedQuery = "prepared_query";
 
+    [MeshField(Always = true)]
     public string DestinationType { get; init; } = string.Empty;
 
     public string DestinationName { get; init; } = string.Empty;
@@ -91,13 +124,17 @@ internal sealed partial record UpstreamDefinition
 
     public string LocalBindAddress { get; init; } = string.Empty;
 
+    [MeshField(Always = true)]
     public int LocalBindPort { get; init; }
 
     public string LocalBindSocketPath { get; init; } = string.Empty;
 
     public string LocalBindSocketMode { get; init; } = string.Empty;
 
+    /// <summary>As users wrote it. <see cref="UpstreamSettings"/> reads it.</summary>
     public IReadOnlyDictionary<string, object?> Config { get; init; } = ReadOnlyDictionary<string, object?>.Empty;
+
+    public MeshGatewayConfig MeshGateway { get; init; } = new();
 }
 
 internal static class FeedDecoding

@@ -2,26 +2,13 @@ using System.Collections.ObjectModel;
 using System.Globalization;
 using K8sConsul.Go;
 
-namespace K8sConsul.Proxy.Configuration;
+namespace K8sConsul.Mesh;
 
 /// <summary>Reads a free-form <c>Config</c>, and warns of invalid values and of keys that nobody read.</summary>
-internal sealed class ConfigMap(string owner, IReadOnlyDictionary<string, object?> values, ICollection<string> warnings)
+internal sealed class ConfigReader(string owner, IReadOnlyDictionary<string, object?> values, ICollection<string> warnings)
 {
-    /// <summary>Timers accept little more.</summary>
-    private static readonly TimeSpan _timeoutMax = TimeSpan.FromDays(24);
-
     private readonly HashSet<string> _read = new(StringComparer.Ordinal);
-    private readonly List<ConfigMap> _sections = [];
-
-    /// <returns>Null for a timeout that is off.</returns>
-    public static TimeSpan? Timeout(TimeSpan? value) => value > _timeoutMax ? _timeoutMax : value > TimeSpan.Zero ? value : null;
-
-    public static Protocol ProtocolOf(string? name) => name?.ToLowerInvariant() switch
-    {
-        "http" => Protocol.Http,
-        "http2" or "grpc" => Protocol.Http2,
-        _ => Protocol.Tcp,
-    };
+    private readonly List<ConfigReader> _sections = [];
 
     public string? Text(string key) => Convert.ToString(Find(key), CultureInfo.InvariantCulture) is { Length: > 0 } text ? text : null;
 
@@ -35,16 +22,16 @@ internal sealed class ConfigMap(string owner, IReadOnlyDictionary<string, object
     /// <summary>Zero means that the key is not set.</summary>
     public int? Positive(string key) => Number(key) is > 0 and int number ? number : null;
 
-    public TimeSpan? Milliseconds(string key) => Timeout(TimeSpan.FromMilliseconds(Number(key) ?? 0));
+    public TimeSpan? Milliseconds(string key) => Positive(key) is { } number ? TimeSpan.FromMilliseconds(number) : null;
 
     /// <summary>Nanoseconds, or a text such as <c>10s</c>.</summary>
-    public TimeSpan? Duration(string key) => Timeout(
+    public TimeSpan? Duration(string key) =>
         Text(key) is not { } text ? null
         : TryNumber(text, out double nanoseconds) ? TimeSpan.FromTicks((long)(nanoseconds / TimeSpan.NanosecondsPerTick))
         : GoDuration.TryParse(text, out TimeSpan duration, out _) ? duration
-        : Invalid<TimeSpan>(key));
+        : Invalid<TimeSpan>(key);
 
-    public ConfigMap Section(string key)
+    public ConfigReader Section(string key)
     {
         // HCL turns a block into a list of one object.
         object? value = Find(key);
@@ -54,7 +41,7 @@ internal sealed class ConfigMap(string owner, IReadOnlyDictionary<string, object
             warnings.Add($"{owner}: {key} is not an object and has no effect");
         }
 
-        _sections.Add(new ConfigMap($"{owner}: {key}", members ?? ReadOnlyDictionary<string, object?>.Empty, warnings));
+        _sections.Add(new ConfigReader($"{owner}: {key}", members ?? ReadOnlyDictionary<string, object?>.Empty, warnings));
         return _sections[^1];
     }
 

@@ -1,0 +1,33 @@
+namespace K8sConsul.Mesh;
+
+/// <summary>
+/// The keys in the free-form <c>Config</c> of a proxy or an upstream that have a meaning. The central configuration is merged into a
+/// registration under these keys, and <see cref="ProxySettings"/> and <see cref="UpstreamSettings"/> read them.
+/// </summary>
+public static class ConfigKeys
+{
+    public const string Protocol = "protocol";
+
+    public const string BindAddress = "bind_address";
+    public const string BindPort = "bind_port";
+    public const string PrometheusAddress = "envoy_prometheus_bind_addr";
+    public const string LocalConnectTimeout = "local_connect_timeout_ms";
+    public const string LocalRequestTimeout = "local_request_timeout_ms";
+    public const string LocalIdleTimeout = "local_idle_timeout_ms";
+    public const string HandshakeTimeout = "handshake_timeout_ms";
+    public const string MaxInboundConnections = "max_inbound_connections";
+    public const string MaxRequestHeadersKb = "max_request_headers_kb";
+
+    public const string ConnectTimeout = "connect_timeout_ms";
+    public const string Multiplex = "multiplex";
+    public const string Limits = "limits";
+    public const string MaxConnections = "max_connections";
+    public const string MaxPendingRequests = "max_pending_requests";
+    public const string MaxConcurrentRequests = "max_concurrent_requests";
+    public const string PassiveHealthCheck = "passive_health_check";
+    public const string Interval = "interval";
+    public const string MaxFailures = "max_failures";
+    public const string EnforcingConsecutive5xx = "enforcing_consecutive_5xx";
+    public const string MaxEjectionPercent = "max_ejection_percent";
+    public const string BaseEjectionTime = "base_ejection_time";
+}

@@ -1,0 +1,78 @@
+using System.Security.Cryptography;
+using K8sConsul.Api;
+using K8sConsul.Go;
+using K8sConsul.Mesh;
+using K8sConsul.Server.MeshCatalog;
+using K8sConsul.State.Records;
+
+namespace K8sConsul.Agent.Proxies;
+
+/// <summary>Makes a proxy's <see cref="ProxyFeed"/> from its registration and what the servers have sent for it.</summary>
+internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, string trustDomain)
+{
+    private const int HashBytes = 12;
+
+    /// <param name="proxy">With central configuration merged.</param>
+    /// <param name="merge">Applies central configuration to an implicit upstream.</param>
+    /// <exception cref="ApiRefusedException">The inputs are incomplete, or a <c>Config</c> cannot be read.</exception>
+    public ProxyFeed Build(ServiceRecord proxy, Func<UpstreamRecord, UpstreamRecord> merge)
+    {
+        FeedService service = FeedRecords.Of(proxy);
+        IReadOnlyList<UpstreamDefinition> registered = service.Proxy.Upstreams;
+        IEnumerable<UpstreamDefinition> implied = inputs.Upstreams
+            .Where(input => input.IsImplicit && !registered.Any(own => IsLocalService(own) && own.DestinationName == input.Service))
+            .Select(input => FeedRecords.Of(merge(new UpstreamRecord { DestinationType = "service", DestinationName = input.Service })));
+        var byName = inputs.Upstreams.ToDictionary(static input => input.Service, StringComparer.Ordinal);
+        var feed = new ProxyFeed
+        {
+            Datacenter = datacenter,
+            TrustDomain = trustDomain,
+            DefaultAllow = inputs.Intentions.AllowsByDefault,
+            Service = service,
+            Entries =
+            [
+                .. inputs.Intentions.Entries,
+                .. inputs.Settings.Entries.OfType<MeshEntry>(),
+                .. inputs.Settings.Entries.OfType<IngressGatewayEntry>().Select(WithoutSds),
+            ],
+            Upstreams = [.. registered.Concat(implied).Select(u => Compile(u, byName.GetValueOrDefault(u.DestinationName)))],
+        };
+        return feed with { Hash = Convert.ToHexStringLower(SHA256.HashData(MeshJson.Serialize(feed)), 0, HashBytes) };
+    }
+
+    /// <summary>An imported listener whose certificates come from SDS would otherwise serve plain text.</summary>
+    private static IngressGatewayEntry WithoutSds(IngressGatewayEntry entry) => entry with
+    {
+        Listeners = [.. entry.Listeners.Where(listener =>
+            (entry.Tls.Sds ?? listener.Tls?.Sds) is null && listener.Services.All(static service => service.Tls?.Sds is null))],
+    };
+
+    private bool IsLocalService(UpstreamDefinition upstream) =>
+        upstream.DestinationType != UpstreamDefinition.PreparedQuery
+        && (upstream.Datacenter.Length == 0 || upstream.Datacenter == datacenter);
+
+    /// <summary>An upstream that fails has an error of its own, so that the others and inbound traffic still work.</summary>
+    private FeedUpstream Compile(UpstreamDefinition definition, ProxyInput? input)
+    {
+        var upstream = new FeedUpstream { Upstream = definition };
+        if (definition.DestinationType == UpstreamDefinition.PreparedQuery)
+        {
+            return upstream;
+        }
+
+        if (input is null)
+        {
+            return upstream with { Error = $"{AclDenial.Denied}: token lacks service:read on {GoText.Quote(definition.DestinationName)}" };
+        }
+
+        var request = new ChainRequest(definition.DestinationName, datacenter, trustDomain)
+        {
+            EvaluateInDatacenter = definition.Datacenter,
+            Overrides = UpstreamSettings.OverridesOf(definition),
+        };
+        upstream = upstream with { VirtualIps = IsLocalService(definition) ? input.VirtualIps : [] };
+        return ChainCompiler.TryCompile(inputs.Entries, request, out DiscoveryChain? chain, out string? error)
+            ? upstream with { Chain = chain }
+            : upstream with { Error = error };
+    }
+}
