@@ -1,0 +1,175 @@
+namespace K8sConsul.Api.Memory;
+
+/// <summary>
+/// Knows how much memory the agent's data takes, and decides whether it may grow. The data is all that survives a garbage collection and
+/// belongs to no request: the state, views, caches, and the program's own objects. Any thread may call it.
+/// </summary>
+/// <remarks>
+/// The size is what the last collection left, plus the estimates of the writes since. That errs on the high side, because it includes old
+/// garbage and values that were replaced. So a write is refused only on the result of a full collection.
+/// </remarks>
+public sealed class DataGauge
+{
+    /// <summary>The least time between two full collections that writes ask for.</summary>
+    private static readonly TimeSpan CollectionPauseMin = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>The pause is also this many times the duration of a collection, which bounds their share of the CPU.</summary>
+    private const int PausePerDuration = 3;
+
+    private readonly Lock _lock = new();
+    private readonly IHeap _heap;
+    private readonly MemoryShares _shares;
+    private readonly Func<long> _requestBytes;
+    private readonly TimeProvider _time;
+
+    /// <summary>The last measurement, plus the growth that was admitted since.</summary>
+    private long _bytes;
+
+    /// <summary>The value of <see cref="IHeap.Collections"/> at that measurement.</summary>
+    private int _collections = -1;
+
+    /// <summary>The last full collection that was asked for; it may still run.</summary>
+    private Task<FullCollection>? _full;
+
+    /// <param name="requestBytes">Returns the part of the heap that requests hold.</param>
+    internal DataGauge(IHeap heap, MemoryShares shares, Func<long> requestBytes, TimeProvider time)
+    {
+        _heap = heap;
+        _shares = shares;
+        _requestBytes = requestBytes;
+        _time = time;
+    }
+
+    /// <summary>Called for each write or restore that is refused.</summary>
+    public Action? OnRefused { get; set; }
+
+    /// <summary>The size as last known. See <see cref="Refresh"/>.</summary>
+    public long Bytes => Volatile.Read(ref _bytes);
+
+    /// <summary>Takes over the result of the last garbage collection, if there was one since the last call.</summary>
+    /// <returns>The size.</returns>
+    public long Refresh()
+    {
+        int collections = _heap.Collections;
+        return collections != Volatile.Read(ref _collections) && Interlocked.Exchange(ref _collections, collections) != collections
+            ? Measure()
+            : Bytes;
+    }
+
+    /// <summary>Counts the growth if it surely fits. This is the path of every write, so it takes no lock.</summary>
+    public bool TryGrow(long bytes)
+    {
+        Refresh();
+        if (Interlocked.Add(ref _bytes, bytes) <= _shares.DataBytesMaxFor(bytes))
+        {
+            return true;
+        }
+
+        Interlocked.Add(ref _bytes, -bytes);
+        return false;
+    }
+
+    /// <summary>Counts growth that must not be refused.</summary>
+    public void Grow(long bytes) => Interlocked.Add(ref _bytes, bytes);
+
+    /// <summary>Counts the growth, if necessary after a full collection has shown that it fits.</summary>
+    /// <exception cref="ApiRefusedException">503: it does not fit.</exception>
+    public async ValueTask GrowAsync(long bytes)
+    {
+        long limit = _shares.DataBytesMaxFor(bytes);
+        if (TryGrow(bytes))
+        {
+            return;
+        }
+
+        // While the data is known to fill its share, writes are refused at once and do not wait for the next collection.
+        bool isKnownFull = RecentCollection() is { } recent && recent.DataBytes + bytes > limit;
+        if (!isKnownFull)
+        {
+            await CollectAsync().ConfigureAwait(false);
+            if (TryGrow(bytes))
+            {
+                return;
+            }
+        }
+
+        OnRefused?.Invoke();
+        string container = MemoryText.Mebibytes(MemoryShares.ContainerForHeap(_shares.HeapBytes));
+        throw new ApiRefusedException(
+            503,
+            $"Not enough memory: the data has reached the {MemoryText.Mebibytes(limit)} that it may take with a memory limit of "
+            + $"{container}; delete data, or raise the limit of all servers");
+    }
+
+    /// <summary>Checks that a second state of this size fits beside the present one.</summary>
+    /// <exception cref="ApiRefusedException">503: it does not fit. The text states the memory limit with which it would.</exception>
+    public async ValueTask RequireRoomForRestoreAsync(long stateBytes)
+    {
+        if (Refresh() + stateBytes <= _shares.RestoreBytesMax)
+        {
+            return;
+        }
+
+        long present = (await CollectAsync().ConfigureAwait(false)).DataBytes;
+        if (present + stateBytes <= _shares.RestoreBytesMax)
+        {
+            return;
+        }
+
+        OnRefused?.Invoke();
+        long needed = MemoryShares.ContainerForHeap(MemoryShares.HeapForRestore(present + stateBytes));
+        throw new ApiRefusedException(
+            503,
+            $"Not enough memory: the restore needs a memory limit of {MemoryText.Mebibytes(needed)} on all servers, and the leader has "
+            + $"{MemoryText.Mebibytes(MemoryShares.ContainerForHeap(_shares.HeapBytes))}. The snapshot takes about "
+            + $"{MemoryText.Mebibytes(stateBytes)} beside the {MemoryText.Mebibytes(present)} of the present data. Nothing was changed");
+    }
+
+    private long Measure()
+    {
+        long bytes = Math.Max(_heap.SurvivedBytes - _requestBytes(), 0);
+        Volatile.Write(ref _bytes, bytes);
+        return bytes;
+    }
+
+    /// <returns>Null unless the last full collection has ended, and it is too early for the next.</returns>
+    private FullCollection? RecentCollection()
+    {
+        lock (_lock)
+        {
+            return _full is { IsCompletedSuccessfully: true, Result: var last } && PauseLeft(last) > TimeSpan.Zero ? last : null;
+        }
+    }
+
+    /// <summary>All callers share the next collection.</summary>
+    private Task<FullCollection> CollectAsync()
+    {
+        lock (_lock)
+        {
+            if (_full is null or { IsCompleted: true })
+            {
+                _full = CollectAfterAsync(_full is { IsCompletedSuccessfully: true, Result: var last } ? PauseLeft(last) : TimeSpan.Zero);
+            }
+
+            return _full;
+        }
+    }
+
+    private async Task<FullCollection> CollectAfterAsync(TimeSpan pause)
+    {
+        // Yielding keeps the collection outside of the caller's lock.
+        await Task.Delay(pause > TimeSpan.Zero ? pause : TimeSpan.Zero, _time).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        long started = _time.GetTimestamp();
+        await _heap.CollectAsync().ConfigureAwait(false);
+        Volatile.Write(ref _collections, _heap.Collections);
+        return new FullCollection(Measure(), _time.GetTimestamp(), _time.GetElapsedTime(started));
+    }
+
+    private TimeSpan PauseLeft(FullCollection last)
+    {
+        TimeSpan pause = last.Duration * PausePerDuration;
+        return (pause > CollectionPauseMin ? pause : CollectionPauseMin) - _time.GetElapsedTime(last.Ended);
+    }
+
+    private sealed record FullCollection(long DataBytes, long Ended, TimeSpan Duration);
+}

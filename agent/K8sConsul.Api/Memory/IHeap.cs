@@ -1,0 +1,16 @@
+namespace K8sConsul.Api.Memory;
+
+/// <summary>The heap of the process, as far as the budget needs to know it.</summary>
+public interface IHeap
+{
+    long LimitBytes { get; }
+
+    /// <summary>How many collections have begun. It is cheap to read.</summary>
+    int Collections { get; }
+
+    /// <summary>What the last collection left. Unless that was a full one, this includes old objects that are garbage.</summary>
+    long SurvivedBytes { get; }
+
+    /// <summary>Runs a full collection, and completes when it has ended.</summary>
+    Task CollectAsync();
+}

@@ -1,0 +1,37 @@
+namespace K8sConsul.Api.Memory;
+
+/// <summary>How an agent divides its heap: 72 % for data, 7 % each for writes and reads in progress, and a reserve of 14 %.</summary>
+/// <remarks>
+/// The reserve is never given out. Consensus uses it for its log cache and its messages, and the garbage collector needs room to work.
+/// </remarks>
+/// <param name="HeapBytes">The runtime's limit for the heap. In a container, that is three quarters of the container's limit.</param>
+public readonly record struct MemoryShares(long HeapBytes)
+{
+    /// <summary>A write that adds at most this much may use the last part of the data's share.</summary>
+    public const int SmallGrowthBytesMax = 16 * 1024;
+
+    private const int DataPercent = 72;
+    private const int LargeGrowthPercent = 68;
+    private const int RestorePercent = 80;
+    private const int RequestsPercent = 7;
+
+    /// <summary>The data does not grow beyond this size.</summary>
+    public long DataBytesMax => Percent(DataPercent);
+
+    /// <summary>The limit for the present state and a restored one together. Both exist only until the restore is committed.</summary>
+    public long RestoreBytesMax => Percent(RestorePercent);
+
+    /// <summary>The smallest heap in which a restore may need so many bytes.</summary>
+    public static long HeapForRestore(long bytes) => ((bytes * 100) + RestorePercent - 1) / RestorePercent;
+
+    /// <summary>The container limit from which the runtime derives a heap of this size.</summary>
+    public static long ContainerForHeap(long heapBytes) => ((heapBytes * 4) + 2) / 3;
+
+    /// <summary>Large writes stop earlier than small ones, so that a burst of them leaves room for registrations and small keys.</summary>
+    public long DataBytesMaxFor(long growthBytes) => growthBytes <= SmallGrowthBytesMax ? DataBytesMax : Percent(LargeGrowthPercent);
+
+    /// <summary>What the reads in progress may hold, and the writes separately. Each may borrow a quarter of what the data leaves.</summary>
+    public long RequestBytesMax(long dataBytes) => Percent(RequestsPercent) + (Math.Max(DataBytesMax - dataBytes, 0) / 4);
+
+    private long Percent(int percent) => (long)((Int128)HeapBytes * percent / 100);
+}

@@ -1,0 +1,169 @@
+namespace K8sConsul.Api.Memory;
+
+/// <summary>The memory of the large reads, or of the large writes, that are in progress. Any thread may call it.</summary>
+public sealed class RequestPool
+{
+    /// <summary>How long a request waits for memory. It exceeds the time after which <see cref="StallWatch"/> frees some.</summary>
+    public static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(4);
+
+    /// <summary>How long memory counts as scarce after a refusal.</summary>
+    private static readonly TimeSpan ScarcePeriod = TimeSpan.FromSeconds(5);
+
+    private readonly Lock _lock = new();
+    private readonly MemoryAccount _account = new();
+    private readonly string _name;
+    private readonly Func<long> _capacity;
+    private long? _lastRefusal;
+
+    /// <param name="name">What the requests are called in a refusal, in the plural.</param>
+    internal RequestPool(string name, Func<long> capacity, TimeProvider time)
+    {
+        _name = name;
+        _capacity = capacity;
+        Time = time;
+    }
+
+    /// <summary>Called for each request that is refused.</summary>
+    public Action? OnRefused { get; set; }
+
+    public long CapacityBytes => _capacity();
+
+    public long UsedBytes
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _account.GrantedBytes + _account.WaitingBytes;
+            }
+        }
+    }
+
+    /// <summary>Whether requests are waiting, or were refused a moment ago.</summary>
+    internal bool IsScarce
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _account.HasWaiters
+                    || _account.GrantedBytes > _capacity()
+                    || (_lastRefusal is { } refusal && Time.GetElapsedTime(refusal) < ScarcePeriod);
+            }
+        }
+    }
+
+    internal TimeProvider Time { get; }
+
+    /// <summary>Takes memory, and waits for it for at most <see cref="WaitMax"/>.</summary>
+    /// <param name="heldBytes">What the request holds while it waits.</param>
+    /// <exception cref="ApiRefusedException">429: other requests hold the memory. 503: the request is too large for this agent.</exception>
+    public async ValueTask<MemoryLease> AcquireAsync(long bytes, long heldBytes, CancellationToken cancellationToken)
+    {
+        var claim = new Waiter(bytes, heldBytes);
+        ClaimState state = Request(claim);
+        if (state == ClaimState.Waiting)
+        {
+            await claim.Granted.Task.WaitAsync(WaitMax, Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            state = claim.Granted.Task.IsCompleted ? ClaimState.Granted : ClaimState.Busy;
+        }
+
+        return Conclude(claim, state, cancellationToken);
+    }
+
+    /// <summary>Takes memory without waiting.</summary>
+    /// <exception cref="ApiRefusedException">As for <see cref="AcquireAsync"/>.</exception>
+    public MemoryLease Acquire(long bytes)
+    {
+        var claim = new Waiter(bytes, heldBytes: 0);
+        return Conclude(claim, Request(claim), CancellationToken.None);
+    }
+
+    /// <summary>Counts memory of a request that must not be refused.</summary>
+    public MemoryLease Charge(long bytes)
+    {
+        var claim = new MemoryClaim(bytes, heldBytes: 0);
+        Force(claim, bytes);
+        return new MemoryLease(this, claim);
+    }
+
+    internal void Force(MemoryClaim claim, long bytes)
+    {
+        lock (_lock)
+        {
+            _account.Force(claim, bytes);
+        }
+    }
+
+    internal void Release(MemoryClaim claim)
+    {
+        lock (_lock)
+        {
+            _account.Release(claim);
+            _account.GrantWaiting(_capacity(), static granted => ((Waiter)granted).Granted.SetResult());
+        }
+    }
+
+    private ClaimState Request(Waiter claim)
+    {
+        lock (_lock)
+        {
+            return _account.Request(claim, _capacity());
+        }
+    }
+
+    private MemoryLease Conclude(Waiter claim, ClaimState state, CancellationToken cancellationToken)
+    {
+        if (state == ClaimState.Granted)
+        {
+            return new MemoryLease(this, claim);
+        }
+
+        // This also gives back a claim that was granted just after its wait had ended.
+        Release(claim);
+        cancellationToken.ThrowIfCancellationRequested();
+        OnRefused?.Invoke();
+        string capacity = MemoryText.Mebibytes(_capacity());
+        if (state == ClaimState.TooLarge)
+        {
+            throw new ApiRefusedException(
+                503, $"Not enough memory: the request needs {MemoryText.Mebibytes(claim.Bytes)}, and this agent has {capacity} for {_name}");
+        }
+
+        lock (_lock)
+        {
+            _lastRefusal = Time.GetTimestamp();
+        }
+
+        throw new ApiRefusedException(429, $"Not enough memory: other {_name} use the {capacity} that this agent has for them; try again");
+    }
+
+    private sealed class Waiter(long bytes, long heldBytes) : MemoryClaim(bytes, heldBytes)
+    {
+        public TaskCompletionSource Granted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+}
+
+/// <summary>Memory that a request holds until the lease is disposed.</summary>
+public sealed class MemoryLease : IDisposable
+{
+    private readonly RequestPool _pool;
+    private readonly MemoryClaim _claim;
+
+    internal MemoryLease(RequestPool pool, MemoryClaim claim)
+    {
+        _pool = pool;
+        _claim = claim;
+    }
+
+    /// <summary>Counts memory that the request has turned out to need.</summary>
+    public void RaiseTo(long bytes)
+    {
+        if (bytes > _claim.Bytes)
+        {
+            _pool.Force(_claim, bytes);
+        }
+    }
+
+    public void Dispose() => _pool.Release(_claim);
+}

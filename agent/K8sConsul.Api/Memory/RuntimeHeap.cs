@@ -1,0 +1,36 @@
+namespace K8sConsul.Api.Memory;
+
+/// <summary>The heap of the .NET runtime.</summary>
+public sealed class RuntimeHeap : IHeap
+{
+    /// <summary>The runtime does not signal the end of a background collection.</summary>
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
+
+    public long LimitBytes { get; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+
+    public int Collections => GC.CollectionCount(0);
+
+    public long SurvivedBytes
+    {
+        get
+        {
+            GCMemoryInfo last = GC.GetGCMemoryInfo();
+            return last.HeapSizeBytes - last.FragmentedBytes;
+        }
+    }
+
+    private static long LastFullCollection =>
+        Math.Max(GC.GetGCMemoryInfo(GCKind.Background).Index, GC.GetGCMemoryInfo(GCKind.FullBlocking).Index);
+
+    /// <summary>Collects in the background, because a blocking collection of a large state would delay Raft's heartbeats.</summary>
+    public async Task CollectAsync()
+    {
+        long begun = Collections;
+        while (LastFullCollection <= begun)
+        {
+            // The runtime ignores the call while a background collection runs.
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+            await Task.Delay(PollInterval).ConfigureAwait(false);
+        }
+    }
+}
