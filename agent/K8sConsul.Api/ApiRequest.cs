@@ -57,6 +57,12 @@ public sealed class ApiRequest
     /// </summary>
     public Func<StateSnapshot, WatchSet?, (ulong Index, Authorizer Authorizer)>? Grants { get; init; }
 
+    /// <summary>
+    /// Whether the caller passes the response on, and so takes a body that is still arriving from another agent. All other callers get a
+    /// complete <see cref="ApiResponse.Body"/>.
+    /// </summary>
+    public bool AcceptsStream { get; init; }
+
     /// <summary>Whether to indent the JSON of the response.</summary>
     public bool Pretty { get; init; }
 
@@ -107,6 +113,7 @@ public sealed class ApiRequest
         Body = Body,
         BodyStream = BodyStream,
         Token = keepsToken ? Token : string.Empty,
+        AcceptsStream = AcceptsStream,
         Pretty = Pretty,
         Source = Source,
         Headers = Headers,

@@ -1,5 +1,7 @@
 using System.Globalization;
 using System.Text;
+using K8sConsul.Api.Json;
+using K8sConsul.Api.Memory;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 
@@ -13,6 +15,7 @@ public sealed class ApiResponse : IDisposable
     public const string FilteredByAclsHeader = "X-Consul-Results-Filtered-By-ACLs";
 
     private PooledBuffer? _body;
+    private JsonBody? _json;
     private List<KeyValuePair<string, string>>? _headers;
     private bool _omitsMetaHeaders;
 
@@ -26,7 +29,27 @@ public sealed class ApiResponse : IDisposable
 
     public IReadOnlyList<KeyValuePair<string, string>> Headers => _headers ?? (IReadOnlyList<KeyValuePair<string, string>>)[];
 
-    public ReadOnlyMemory<byte> Body => _body?.Memory ?? FixedBody;
+    /// <summary>The whole body. Reading it encodes all of a long list; <see cref="TryGetBody"/> has a limit.</summary>
+    public ReadOnlyMemory<byte> Body
+    {
+        get
+        {
+            _json?.Fill(int.MaxValue);
+            return EncodedBody;
+        }
+    }
+
+    /// <summary>Whether the body is in memory as a whole.</summary>
+    public bool IsComplete => Stream is null && _json is null or { IsComplete: true };
+
+    /// <summary>Whether the response is sent at once. Any other is sent by a <see cref="ResponseTransfer"/>.</summary>
+    public bool IsSmall => IsComplete && EncodedBody.Length <= MemoryBudget.SmallBytesMax;
+
+    /// <summary>The memory that the response keeps alive until it is sent, unless the budget counts it already.</summary>
+    public long HeldBytes => Resource is MemoryLease ? 0 : SourceBytes + (_json?.HeldBytes ?? _body?.Length ?? 0);
+
+    /// <summary>The memory behind <see cref="FixedBody"/> or <see cref="Stream"/> that no other response shares.</summary>
+    public long SourceBytes { get; init; }
 
     /// <summary>A body whose memory the response does not own, such as a cached one.</summary>
     public ReadOnlyMemory<byte> FixedBody { get; init; }
@@ -34,7 +57,10 @@ public sealed class ApiResponse : IDisposable
     /// <summary>Writes a body of unknown length as it is produced. When this is set, <see cref="Body"/> is empty.</summary>
     public Func<Stream, CancellationToken, Task>? Stream { get; set; }
 
-    /// <summary>Whether <see cref="Stream"/> is endless. Such a body ends normally when the agent stops.</summary>
+    /// <summary>Whether <see cref="Stream"/> is endless. It holds little memory, and is outside of the memory budget.</summary>
+    public bool IsEndless { get; init; }
+
+    /// <summary>Whether an endless body ends normally when the agent stops.</summary>
     public bool EndsWithAgent { get; init; }
 
     /// <summary>
@@ -50,6 +76,8 @@ public sealed class ApiResponse : IDisposable
 
     /// <summary>How stale the data may be: the age of the server's state.</summary>
     public TimeSpan LastContact => Meta?.LastContact ?? TimeSpan.Zero;
+
+    private ReadOnlyMemory<byte> EncodedBody => _json?.Memory ?? _body?.Memory ?? FixedBody;
 
     /// <summary>200 with neither body nor Content-Type.</summary>
     public static ApiResponse Empty() => new();
@@ -77,11 +105,12 @@ public sealed class ApiResponse : IDisposable
     /// <summary>A JSON response whose body <paramref name="write"/> produces.</summary>
     public static ApiResponse Json(ApiRequest request, Action<GoJsonWriter> write, int status = 200, string contentType = JsonType)
     {
-        var body = new PooledBuffer();
+        var body = new JsonBody();
         var writer = new GoJsonWriter(body, request.Pretty);
         write(writer);
         writer.EndDocument();
-        return new ApiResponse { Status = status, ContentType = contentType, _body = body };
+        body.EndComposing();
+        return new ApiResponse { Status = status, ContentType = contentType, _json = body };
     }
 
     public static ApiResponse Json(ApiRequest request, bool value) => Json(request, writer => writer.Bool(value));
@@ -93,6 +122,21 @@ public sealed class ApiResponse : IDisposable
         body.Advance(bytes.Length);
         return new ApiResponse { Status = status, ContentType = contentType, _body = body };
     }
+
+    /// <summary>Gets the whole body unless it is a stream or exceeds a size. A long list is encoded only up to that size.</summary>
+    public bool TryGetBody(int bytesMax, out ReadOnlyMemory<byte> body)
+    {
+        _json?.Fill(bytesMax);
+        bool fits = IsComplete && EncodedBody.Length <= bytesMax;
+        body = fits ? EncodedBody : default;
+        return fits;
+    }
+
+    /// <summary>Writes the body, in whichever form the response has it. This can be done once.</summary>
+    public Task WriteBodyAsync(Stream output, CancellationToken cancellationToken) =>
+        Stream?.Invoke(output, cancellationToken)
+        ?? _json?.WriteToAsync(output, cancellationToken)
+        ?? output.WriteAsync(EncodedBody, cancellationToken).AsTask();
 
     public ApiResponse WithHeader(string name, string value)
     {
@@ -133,8 +177,22 @@ public sealed class ApiResponse : IDisposable
         return meta.Consistency is null ? this : WithHeader("X-Consul-Effective-Consistency", meta.Consistency);
     }
 
+    /// <summary>A response with the same status and headers, which owns <paramref name="body"/> and its lease.</summary>
+    internal ApiResponse WithBody(PooledBuffer body, MemoryLease? lease) => new()
+    {
+        Status = Status,
+        Code = Code,
+        ContentType = ContentType,
+        Meta = Meta,
+        Resource = lease,
+        _headers = _headers,
+        _body = body,
+    };
+
     public void Dispose()
     {
+        _json?.Dispose();
+        _json = null;
         _body?.Dispose();
         _body = null;
         Resource?.Dispose();

@@ -198,6 +198,7 @@ internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs)
         bool asJson = request.Query.Has("logjson");
         return new ApiResponse
         {
+            IsEndless = true,
             Stream = async (output, stop) =>
             {
                 using LogSubscription subscription = logs.Subscribe(level, asJson);

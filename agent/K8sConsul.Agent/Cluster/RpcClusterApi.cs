@@ -51,7 +51,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         _lan = lan;
         _time = agent.Time;
         _pool = new RpcPool(agent.Tls, agent.Source.Datacenter);
-        _forwarder = new ApiForwarder(_pool);
+        _forwarder = new ApiForwarder(_pool, agent.Memory, _time);
         Router = new ApiRouter(ServerModules.RoutesForClients(ServerSettings.Routes(agent)));
         _rateLimiter = new RateLimiter(_time);
         _rebalancing = _time.CreateTimer(_ => Rebalance(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -97,6 +97,11 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
                     ApiResponse response = await _forwarder.SendAsync(server, request, toLeader: false, streamed, cancellationToken, TimeoutFor(request, config)).ConfigureAwait(false);
                     AvoidIfOutdated(server, request, response);
                     return response;
+                }
+                catch (RpcException error) when (ApiForwarder.WasTooLarge(error))
+                {
+                    _failures.Increment();
+                    return ApiResponse.Text(500, $"rpc error making call: {error.Status.Detail}");
                 }
                 catch (RpcException error) when (request.BodyStream is null && (isRead || GrpcFailure.WasNotSent(error)))
                 {

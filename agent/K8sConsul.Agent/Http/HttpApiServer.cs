@@ -1,12 +1,12 @@
 using System.Diagnostics;
-using System.IO.Compression;
+using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using K8sConsul.Agent.Acl;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Api;
-using K8sConsul.Contracts.GoJson;
+using K8sConsul.Api.Memory;
 using K8sConsul.Go;
 using K8sConsul.Grpc.Net;
 using K8sConsul.Server.Telemetry;
@@ -27,8 +27,9 @@ namespace K8sConsul.Agent.Http;
 /// </summary>
 public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>, IAsyncDisposable
 {
-    /// <summary>Bodies below this are not worth compressing.</summary>
-    private const int GzipBytesMin = 1400;
+    /// <summary>IPPROTO_TCP and TCP_NOTSENT_LOWAT of Linux, for which .NET has no names.</summary>
+    private const int IpProtocolTcp = 6;
+    private const int TcpUnsentBytesMax = 25;
 
     private const int HeaderCountMax = 100_000;
 
@@ -42,6 +43,8 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
     private readonly ILoggerFactory _loggers;
     private readonly ILogger _logger;
     private readonly HttpMetrics _metrics;
+    private readonly MemoryBudget _budget;
+    private readonly ResponseWriter _responses;
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _stopping = new();
     private KestrelServer? _kestrel;
@@ -56,6 +59,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         Func<ApiSource> source,
         ILoggerFactory loggers,
         HttpMetrics metrics,
+        MemoryBudget budget,
         TimeProvider time)
     {
         Options = options;
@@ -65,6 +69,8 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         _source = source;
         _loggers = loggers;
         _metrics = metrics;
+        _budget = budget;
+        _responses = new ResponseWriter(budget, _stopping.Token);
         _time = time;
         _logger = loggers.CreateLogger("agent.http");
     }
@@ -120,10 +126,11 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             }
         }
 
+        // The default would read up to 1 MiB of each body that waits for memory.
+        var transport = new SocketTransportOptions { CreateBoundListenSocket = Bind, MaxReadBufferSize = MemoryBudget.SmallBytesMax };
         _kestrel = new KestrelServer(
             Microsoft.Extensions.Options.Options.Create(options),
-            new SocketTransportFactory(
-                Microsoft.Extensions.Options.Options.Create(new SocketTransportOptions { CreateBoundListenSocket = Bind }), _loggers),
+            new SocketTransportFactory(Microsoft.Extensions.Options.Options.Create(transport), _loggers),
             _loggers);
         try
         {
@@ -143,9 +150,27 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
 
     private Socket Bind(EndPoint endPoint)
     {
-        return endPoint is UnixDomainSocketEndPoint
-            ? UnixSocketFile.Bind(endPoint.ToString()!, Options.UnixSockets)
-            : SocketTransportOptions.CreateDefaultBoundListenSocket(endPoint);
+        if (endPoint is UnixDomainSocketEndPoint)
+        {
+            return UnixSocketFile.Bind(endPoint.ToString()!, Options.UnixSockets);
+        }
+
+        Socket socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endPoint);
+        try
+        {
+            // The kernel would queue megabytes for each stalled reader, and charge them to the container. Connections inherit this.
+            if (OperatingSystem.IsLinux())
+            {
+                socket.SetRawSocketOption(IpProtocolTcp, TcpUnsentBytesMax, BitConverter.GetBytes(ResponseTransfer.OnePieceBytesMax));
+            }
+        }
+        catch (SocketException failure)
+        {
+            // Sandboxes that emulate Linux lack some options.
+            LogUnboundedSockets(failure.Message);
+        }
+
+        return socket;
     }
 
     public IFeatureCollection CreateContext(IFeatureCollection contextFeatures) => contextFeatures;
@@ -161,11 +186,16 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         using RequestDeadlines? deadlines = RequestDeadlines.Start(context, Options.Timeouts, _time);
         try
         {
-            await HandleAsync(context, response).ConfigureAwait(false);
+            await HandleAsync(context).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (IsAborted(context) || deadlines is { HasExpired: true })
         {
             // The client has disconnected, a deadline has passed or the agent is stopping, so no response is sent.
+            context.Get<IHttpRequestLifetimeFeature>()?.Abort();
+        }
+        catch (ReaderStalledException)
+        {
+            LogStalled(SafePath(context), RequestReader.ClientAddress(context));
             context.Get<IHttpRequestLifetimeFeature>()?.Abort();
         }
         catch (Exception failure)
@@ -175,7 +205,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             if (!response.HasStarted)
             {
                 using ApiResponse apiResponse = ApiResponse.Text(500, "internal error: " + failure.GetType().Name);
-                await WriteAsync(context, response, apiResponse, Options, wrapped: true).ConfigureAwait(false);
+                await _responses.WriteAsync(context, apiResponse, Options, wrapped: true).ConfigureAwait(false);
             }
             else
             {
@@ -201,14 +231,14 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
     /// <summary>
     /// Handles one request. The order is Consul's: path, blocked endpoints, method, networks that may write, and then the handler.
     /// </summary>
-    private async ValueTask HandleAsync(IFeatureCollection context, IHttpResponseFeature response)
+    private async ValueTask HandleAsync(IFeatureCollection context)
     {
         HttpApiOptions options = Options;
         var request = context.GetRequiredFeature<IHttpRequestFeature>();
         (string rawPath, string rawQuery) = SplitTarget(request.RawTarget);
         if (RefuseUnsupported(request, rawPath) is { } refusal)
         {
-            await WriteAsync(context, response, refusal, options, wrapped: false).ConfigureAwait(false);
+            await _responses.WriteAsync(context, refusal, options, wrapped: false).ConfigureAwait(false);
             return;
         }
 
@@ -217,13 +247,13 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         {
             // Go's server treats this as a malformed request line, and closes the connection.
             using ApiResponse unread = ApiResponse.Text(400, "400 Bad Request").WithHeader("Connection", "close");
-            await WriteAsync(context, response, unread, options, wrapped: false).ConfigureAwait(false);
+            await _responses.WriteAsync(context, unread, options, wrapped: false).ConfigureAwait(false);
             return;
         }
 
         if (!options.AllowUnprintable && GoPath.HasUnprintable(path))
         {
-            await WriteAsync(context, response, ApiResponse.EmptyWithStatus(400), options, wrapped: false).ConfigureAwait(false);
+            await _responses.WriteAsync(context, ApiResponse.EmptyWithStatus(400), options, wrapped: false).ConfigureAwait(false);
             return;
         }
 
@@ -235,7 +265,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
 
         if (!ReferenceEquals(clean, path))
         {
-            await RedirectAsync(context, response, GoPath.Encode(clean) + (rawQuery.Length > 0 ? "?" + rawQuery : string.Empty), options).ConfigureAwait(false);
+            await RedirectAsync(context, GoPath.Encode(clean) + (rawQuery.Length > 0 ? "?" + rawQuery : string.Empty), options).ConfigureAwait(false);
             return;
         }
 
@@ -244,7 +274,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         {
             using ApiResponse? page = options.Page?.Answer(path, request);
             using ApiResponse other = page ?? (path == "/" ? ApiResponse.Text(200, options.RootText) : ApiResponse.EmptyWithStatus(404));
-            await WriteAsync(context, response, other, options, wrapped: page is not null).ConfigureAwait(false);
+            await _responses.WriteAsync(context, other, options, wrapped: page is not null).ConfigureAwait(false);
             return;
         }
 
@@ -252,9 +282,9 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         using Activity? span = Spans.Http(route.Find(request.Method)?.Method ?? "HTTP", route.Path, request.Headers.TraceParent);
         using ApiResponse apiResponse = await DispatchAsync(context, request, route, path, argument, rawQuery, options)
             .ConfigureAwait(false);
-        await WriteAsync(context, response, apiResponse, options, wrapped: true).ConfigureAwait(false);
-        span?.SetTag("http.response.status_code", apiResponse.Status);
-        _metrics.Served(route, request.Method, started, apiResponse.Status);
+        int status = await _responses.WriteAsync(context, apiResponse, options, wrapped: true).ConfigureAwait(false);
+        span?.SetTag("http.response.status_code", status);
+        _metrics.Served(route, request.Method, started, status);
         if (_logger.IsEnabled(LogLevel.Debug))
         {
             string url = LoggedUrl.Of(path, rawQuery);
@@ -314,17 +344,18 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
 
         CancellationToken aborted = context.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(aborted, _stopping.Token);
-        PooledBuffer? body = null;
+        long? announcedBytes = request.Headers.ContentLength;
+        using RequestBody? body = !route.StreamsBody && HasBody(context) ? new RequestBody(_budget, announcedBytes ?? 0) : null;
+        bool isBodyRead = false;
         try
         {
-            if (!route.StreamsBody && HasBody(context))
+            if (body is not null)
             {
-                (body, long? tooLarge) = await RequestReader
-                    .BodyAsync(request, context.GetRequiredFeature<IRequestBodyPipeFeature>().Reader, route.BodyBytesMax, stop.Token)
-                    .ConfigureAwait(false);
-                if (body is null)
+                PipeReader input = context.GetRequiredFeature<IRequestBodyPipeFeature>().Reader;
+                isBodyRead = await body.TryReadAsync(input, route.BodyBytesMax, stop.Token).ConfigureAwait(false);
+                if (!isBodyRead)
                 {
-                    return route.RefuseBody(tooLarge).WithHeader("Connection", "close");
+                    return route.RefuseBody(announcedBytes).WithHeader("Connection", "close");
                 }
             }
 
@@ -338,6 +369,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
                 Body = body?.Memory ?? ReadOnlyMemory<byte>.Empty,
                 BodyStream = route.StreamsBody ? request.Body : null,
                 Token = presentedToken.Length > 0 ? presentedToken : options.DefaultToken,
+                AcceptsStream = true,
                 Pretty = options.AlwaysPretty || query.Has("pretty"),
                 Source = _source() with { ClientAddress = RequestReader.ClientAddress(context), TranslatesAddresses = options.TranslatesAddresses },
                 Headers = RequestReader.Headers(request),
@@ -351,18 +383,18 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             bool hasNoToken = presentedToken is "" or TokenRecord.AnonymousSecret;
             return hasNoToken ? response.WithoutHeader(ApiResponse.FilteredByAclsHeader) : response;
         }
-        catch (Microsoft.AspNetCore.Http.BadHttpRequestException) when (body is null)
+        catch (Microsoft.AspNetCore.Http.BadHttpRequestException) when (!isBodyRead)
         {
             return route.BodyUnreadable("invalid byte in chunk length").WithHeader("Connection", "close");
         }
-        catch (IOException failure) when (body is null && failure is not ConnectionResetException && !aborted.IsCancellationRequested)
+        catch (IOException failure) when (!isBodyRead && failure is not ConnectionResetException && !aborted.IsCancellationRequested)
         {
             // Kestrel throws an IOException when the length of a chunk overflows.
             return route.BodyUnreadable("http chunk length too large").WithHeader("Connection", "close");
         }
-        finally
+        catch (ApiRefusedException unadmitted) when (!isBodyRead)
         {
-            body?.Dispose();
+            return unadmitted.ToResponse();
         }
     }
 
@@ -397,96 +429,14 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         }
     }
 
-    private async ValueTask WriteAsync(
-        IFeatureCollection context, IHttpResponseFeature response, ApiResponse apiResponse, HttpApiOptions options, bool wrapped)
-    {
-        response.StatusCode = apiResponse.Status;
-        if (wrapped)
-        {
-            response.Headers.Vary = "Accept-Encoding";
-            response.Headers["X-Consul-Default-Acl-Policy"] = options.DefaultAclPolicy;
-            if (options.TranslatesAddresses)
-            {
-                response.Headers["X-Consul-Translate-Addresses"] = "true";
-            }
-
-            foreach ((string name, string value) in options.ResponseHeaders)
-            {
-                response.Headers[name] = value;
-            }
-        }
-
-        bool isHttp2 = HttpProtocol.IsHttp2(context.GetRequiredFeature<IHttpRequestFeature>().Protocol);
-        foreach ((string name, string value) in apiResponse.Headers)
-        {
-            // HTTP/2 has no Connection header; there the client ends its stream.
-            if (!isHttp2 || name != "Connection")
-            {
-                response.Headers[name] = value;
-            }
-        }
-
-        // Added here, so that it also covers responses of older servers.
-        if (response.Headers.ContainsKey("X-Consul-Knownleader"))
-        {
-            response.Headers.TryAdd("X-Consul-Query-Backend", "blocking-query");
-        }
-
-        if (apiResponse.ContentType is { } type)
-        {
-            response.Headers.ContentType = type;
-        }
-
-        var body = context.GetRequiredFeature<IHttpResponseBodyFeature>();
-        if (apiResponse.Stream is { } write)
-        {
-            await body.StartAsync().ConfigureAwait(false);
-            CancellationToken gone = context.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
-            using var end = CancellationTokenSource.CreateLinkedTokenSource(
-                gone, apiResponse.EndsWithAgent ? _stopping.Token : CancellationToken.None);
-            try
-            {
-                await write(body.Stream, end.Token).ConfigureAwait(false);
-            }
-            catch (OperationCanceledException) when (apiResponse.EndsWithAgent && !gone.IsCancellationRequested)
-            {
-                // The agent is stopping, which is the normal end of this stream.
-            }
-
-            await body.CompleteAsync().ConfigureAwait(false);
-            return;
-        }
-
-        ReadOnlyMemory<byte> bytes = apiResponse.Body;
-        if (bytes.Length >= GzipBytesMin && AcceptsGzip(context.GetRequiredFeature<IHttpRequestFeature>()))
-        {
-            response.Headers.ContentEncoding = "gzip";
-            using var packed = new PooledBuffer(bytes.Length / 2);
-            await using (var gzip = new GZipStream(new BufferStream(packed), CompressionLevel.Fastest))
-            {
-                gzip.Write(bytes.Span);
-            }
-
-            response.Headers.ContentLength = packed.Length;
-            await body.Writer.WriteAsync(packed.Memory).ConfigureAwait(false);
-            return;
-        }
-
-        response.Headers.ContentLength = bytes.Length;
-        if (!bytes.IsEmpty)
-        {
-            await body.Writer.WriteAsync(bytes).ConfigureAwait(false);
-        }
-    }
-
-    private async ValueTask RedirectAsync(IFeatureCollection context, IHttpResponseFeature response, string location, HttpApiOptions options)
+    private async ValueTask RedirectAsync(IFeatureCollection context, string location, HttpApiOptions options)
     {
         string method = context.GetRequiredFeature<IHttpRequestFeature>().Method;
         using ApiResponse apiResponse = method is "GET" or "HEAD"
             ? ApiResponse.Bytes(301, "text/html; charset=utf-8", Encoding.UTF8.GetBytes($"<a href=\"{System.Net.WebUtility.HtmlEncode(location)}\">Moved Permanently</a>.\n\n"))
             : ApiResponse.EmptyWithStatus(301);
         apiResponse.WithHeader("Location", location);
-        await WriteAsync(context, response, apiResponse, options, wrapped: false).ConfigureAwait(false);
+        await _responses.WriteAsync(context, apiResponse, options, wrapped: false).ConfigureAwait(false);
     }
 
     private static (string Path, string Query) SplitTarget(string target)
@@ -503,9 +453,6 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
 
     private static bool HasBody(IFeatureCollection context) =>
         context.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody ?? true;
-
-    private static bool AcceptsGzip(IHttpRequestFeature request) =>
-        request.Headers.AcceptEncoding.ToString().Contains("gzip", StringComparison.OrdinalIgnoreCase);
 
     private static bool IsWriteAllowed(IFeatureCollection context, string method, HttpApiOptions options)
     {
@@ -529,4 +476,10 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
 
     [LoggerMessage(2002, LogLevel.Debug, "Request finished: method={Method} url={Url} from={From} latency={Latency}")]
     private partial void LogFinished(string method, string url, string from, string latency);
+
+    [LoggerMessage(2003, LogLevel.Warning, "Ended a response whose reader has stalled: url={Path} from={From}")]
+    private partial void LogStalled(string path, string from);
+
+    [LoggerMessage(2004, LogLevel.Debug, "Cannot limit the unsent data of connections: error={Error}")]
+    private partial void LogUnboundedSockets(string error);
 }

@@ -5,6 +5,7 @@ using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Api;
+using K8sConsul.Api.Memory;
 using K8sConsul.Logging;
 using Microsoft.Extensions.Logging;
 
@@ -25,6 +26,7 @@ internal sealed class AgentContext
         Restart = RestartSettings.Read(setup.Environment, _config.Server.Enabled);
         Tls = Load(_config.Tls);
         Telemetry = new AgentTelemetry(_config.Telemetry, Time, Logs.CreateLogger("agent.telemetry"));
+        Memory = MemoryBudget.OfProcess(Time);
         NodeId = NodeIdentity.LoadOrCreate(_config.Identity, Restart.NodeIdSeed);
         Tokens = new AgentTokens(_config.Acl, _config.Identity.DataDirectory);
         Source = new ApiSource(_config.Identity.NodeName, _config.Identity.Datacenter, string.Empty);
@@ -45,6 +47,8 @@ internal sealed class AgentContext
     public AgentTokens Tokens { get; }
 
     public AgentTelemetry Telemetry { get; }
+
+    public MemoryBudget Memory { get; }
 
     public LogHub Logs { get; }
 

@@ -35,6 +35,7 @@ internal sealed class MetricsEndpoint(MetricsRegistry registry, ProcessFigures p
     private ApiResponse Follow() => new()
     {
         ContentType = ApiResponse.JsonType,
+        IsEndless = true,
         EndsWithAgent = true,
         Stream = async (output, stop) =>
         {

@@ -178,11 +178,7 @@ public static class RecordJson
     public static void WriteList<T>(GoJsonWriter json, IReadOnlyList<T> rows, Action<GoJsonWriter, T> write)
     {
         json.BeginArray();
-        foreach (T row in rows)
-        {
-            write(json, row);
-        }
-
+        json.Items(rows, write);
         json.EndArray();
     }
 

@@ -22,6 +22,9 @@ public sealed class ResponseCache(StateReader reader)
     /// <summary>Shorter bodies are not cached, because encoding them is as fast as looking them up.</summary>
     private const int BodyBytesMin = 512;
 
+    /// <summary>Longer bodies are encoded for each request, while they are sent.</summary>
+    private const int BodyBytesMax = 4 * 1024 * 1024;
+
     private readonly ConcurrentDictionary<CacheKey, CacheEntry> _entries = new();
     private long _bytes;
 
@@ -44,7 +47,7 @@ public sealed class ResponseCache(StateReader reader)
     public void Add(ApiRequest request, ApiResponse response)
     {
         // Distances between nodes and config entries change without the service's index.
-        if (response.Meta is not { } meta || response.Body.Length < BodyBytesMin
+        if (response.Meta is not { } meta || response.TryGetBody(BodyBytesMin - 1, out _)
             || request.Query.Has("near") || request.Query.Has(CentralConfig.Parameter))
         {
             return;
@@ -54,7 +57,14 @@ public sealed class ResponseCache(StateReader reader)
         bool isRepeated = _entries.TryGetValue(key, out CacheEntry? former)
             && former.Index == meta.Index
             && former.Restores == meta.Restores;
-        byte[]? body = isRepeated ? response.Body.ToArray() : null;
+        bool isTooLong = isRepeated && former!.IsTooLong;
+        byte[]? body = null;
+        if (isRepeated && !isTooLong)
+        {
+            isTooLong = !response.TryGetBody(BodyBytesMax, out ReadOnlyMemory<byte> encoded);
+            body = isTooLong ? null : encoded.ToArray();
+        }
+
         long bytes = Interlocked.Add(ref _bytes, (body?.Length ?? 0) - (former?.Body?.Length ?? 0));
         if (bytes > BytesMax || _entries.Count >= EntriesMax)
         {
@@ -62,7 +72,7 @@ public sealed class ResponseCache(StateReader reader)
             Interlocked.Exchange(ref _bytes, body?.Length ?? 0);
         }
 
-        _entries[key] = new CacheEntry(meta.Index, meta.Restores, meta.IsFilteredByAcls, body);
+        _entries[key] = new CacheEntry(meta.Index, meta.Restores, meta.IsFilteredByAcls, body, isTooLong);
     }
 
     /// <summary>Everything that a response depends on, apart from the state.</summary>
@@ -72,6 +82,6 @@ public sealed class ResponseCache(StateReader reader)
             new(request.Path, request.Query, request.Pretty, request.WantsWanAddresses, request.Authorizer);
     }
 
-    /// <param name="Body">Null if the response has been requested only once.</param>
-    private sealed record CacheEntry(ulong Index, int Restores, bool IsFilteredByAcls, byte[]? Body);
+    /// <param name="Body">Null if the response has been requested only once, or is too long.</param>
+    private sealed record CacheEntry(ulong Index, int Restores, bool IsFilteredByAcls, byte[]? Body, bool IsTooLong);
 }

@@ -105,11 +105,7 @@ public sealed class CoordinateEndpoints(StateReader reader, ICoordinateSink sink
     private static void Write(GoJsonWriter json, IEnumerable<CoordinateRecord> coordinates)
     {
         json.BeginArray();
-        foreach (CoordinateRecord coordinate in coordinates)
-        {
-            RecordJson.WriteCoordinate(json, coordinate);
-        }
-
+        json.Items(coordinates, RecordJson.WriteCoordinate);
         json.EndArray();
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
 using K8sConsul.Api;
+using K8sConsul.Api.Memory;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Grpc;
 using K8sConsul.Server.Rpc;
@@ -14,7 +15,13 @@ namespace K8sConsul.Server.Datacenters;
 /// <param name="tls">Null speaks plain.</param>
 /// <param name="seed">Decides which server is asked first.</param>
 public sealed partial class DatacenterCalls(
-    Func<string, IReadOnlyList<string>?> serversOf, IRpcTls? tls, ulong seed, TimeProvider time, RpcMetrics metrics, ILogger<DatacenterCalls> logger) : IDisposable
+    Func<string, IReadOnlyList<string>?> serversOf,
+    IRpcTls? tls,
+    ulong seed,
+    MemoryBudget budget,
+    TimeProvider time,
+    RpcMetrics metrics,
+    ILogger<DatacenterCalls> logger) : IDisposable
 {
     /// <summary>The caller learns soon that a datacenter is cut off: no other server is tried after this time.</summary>
     private static readonly TimeSpan LongestSearch = TimeSpan.FromSeconds(3);
@@ -28,7 +35,7 @@ public sealed partial class DatacenterCalls(
         IReadOnlyList<string> servers = serversOf(datacenter)
             ?? throw ApiRefusedException.Failed("No path to datacenter", RefusalCode.UnknownDatacenter);
         metrics.CrossDatacenter.Increment();
-        Connections connections = _connections.GetOrAdd(datacenter, name => new Connections(new RpcPool(tls, name, isFar: true), new ServerOrder(seed)));
+        Connections connections = _connections.GetOrAdd(datacenter, Connect);
         bool isRead = request.Method is "GET" or "HEAD";
         long started = time.GetTimestamp();
         RpcException? failure = null;
@@ -46,8 +53,13 @@ public sealed partial class DatacenterCalls(
             catch (RpcException error)
             {
                 LogFailed(datacenter, server, request.Method, request.Path, error.Status.Detail);
-                connections.Order.MoveToEnd(server);
                 failure = error;
+                if (ApiForwarder.WasTooLarge(error))
+                {
+                    break;
+                }
+
+                connections.Order.MoveToEnd(server);
                 if (request.BodyStream is not null || !(isRead || GrpcFailure.WasNotSent(error)))
                 {
                     break; // The server may have done it: a write is not made twice.
@@ -82,11 +94,14 @@ public sealed partial class DatacenterCalls(
         }
     }
 
+    private Connections Connect(string datacenter)
+    {
+        var pool = new RpcPool(tls, datacenter, isFar: true);
+        return new Connections(pool, new ServerOrder(seed), new ApiForwarder(pool, budget, time));
+    }
+
     [LoggerMessage(1151, LogLevel.Error, "RPC failed to server in DC: datacenter={Datacenter} server={Server} method={Method} path={Path} error={Error}")]
     private partial void LogFailed(string datacenter, string server, string method, string path, string error);
 
-    private sealed record Connections(RpcPool Pool, ServerOrder Order)
-    {
-        public ApiForwarder Forwarder { get; } = new(Pool);
-    }
+    private sealed record Connections(RpcPool Pool, ServerOrder Order, ApiForwarder Forwarder);
 }

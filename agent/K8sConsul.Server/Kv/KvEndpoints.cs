@@ -68,7 +68,7 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
                 List<string> keys = Fold(entries, prefix, separator);
                 return keys.Count == 0 && prefix.Length > 0
                     ? ApiResponse.EmptyWithStatus(404)
-                    : ApiResponse.Json(request, json => RecordJson.WriteTexts(json, keys));
+                    : ApiResponse.Json(request, json => RecordJson.WriteList(json, keys, static (json, key) => json.String(key)));
             },
             tellConsistency: false,
             cancellationToken);
@@ -96,11 +96,7 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
     private static void WriteAll(GoJsonWriter json, RadixRange<KvRecord> entries)
     {
         json.BeginArray();
-        foreach (KvRecord entry in entries)
-        {
-            RecordJson.WriteKv(json, entry);
-        }
-
+        json.Items(entries, RecordJson.WriteKv);
         json.EndArray();
     }
 
@@ -113,7 +109,7 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
 
     /// <summary>A stored value can hold anything, so the headers tell browsers not to guess its content type and not to run it.</summary>
     private static ApiResponse Raw(KvRecord entry) =>
-        ApiResponse.Bytes(200, "text/plain", entry.Value)
+        new ApiResponse { ContentType = "text/plain", FixedBody = entry.Value }
             .WithHeader("X-Content-Type-Options", "nosniff")
             .WithHeader("Content-Security-Policy", "sandbox");
 

@@ -45,9 +45,16 @@ internal sealed class ClusterParts : IAsyncDisposable
         Raft = new RaftHost(options.Raft, storage, store, _transport, time, loggers.CreateLogger<RaftHost>(), metrics);
 
         _datacenters = new DatacenterCalls(
-            WideArea.ServersOf, options.RpcTls, (ulong)random.NextInt64(), time, metrics.Rpc, loggers.CreateLogger<DatacenterCalls>());
+            WideArea.ServersOf,
+            options.RpcTls,
+            (ulong)random.NextInt64(),
+            options.Memory,
+            time,
+            metrics.Rpc,
+            loggers.CreateLogger<DatacenterCalls>());
+        var forwarder = new ApiForwarder(Pool, options.Memory, time);
         var apiOptions = new ServerApiOptions(options.Datacenter, options.RpcHoldTimeout, RpcAddressOf) { HasPeering = options.HasPeering };
-        Api = new ServerApi(Raft, new ApiForwarder(Pool), _datacenters, Authorizers, apiOptions, time, random.NextDouble, metrics.Rpc);
+        Api = new ServerApi(Raft, forwarder, _datacenters, Authorizers, apiOptions, time, random.NextDouble, metrics.Rpc);
 
         Context = new ServerContext(
             options,

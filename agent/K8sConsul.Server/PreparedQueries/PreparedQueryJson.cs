@@ -28,11 +28,7 @@ internal static class PreparedQueryJson
         json.String(query.Service.Service);
         json.Name("Nodes"u8);
         json.BeginArray();
-        foreach (HealthRecord instance in instances)
-        {
-            RecordJson.WriteHealth(json, instance, nullable: true);
-        }
-
+        json.Items(instances, static (json, instance) => RecordJson.WriteHealth(json, instance, nullable: true));
         json.EndArray();
         json.Name("DNS"u8);
         ApiFields.Write(json, query.Dns);

@@ -39,6 +39,7 @@ public static class ApiWire
         Body = call.Body.Memory,
         BodyStream = bodyStream,
         Token = call.Token,
+        AcceptsStream = true,
         Pretty = call.Pretty,
         Source = new ApiSource(call.SourceNode, call.SourceDatacenter, call.ClientAddress) { TranslatesAddresses = call.TranslateAddresses },
         Forwarded = call.ToLeader,
@@ -58,15 +59,18 @@ public static class ApiWire
         return headers;
     }
 
-    /// <summary>The answer as a message. Its body stays owned by <paramref name="response"/> until the message is written.</summary>
-    public static ApiReply ToReply(ApiResponse response)
+    /// <summary>The response as one message, with a copy of its body.</summary>
+    public static ApiReply ToReply(ApiResponse response) => ToReply(response, ByteString.CopyFrom(response.Body.Span));
+
+    /// <summary>The status and the headers of the response, with this body.</summary>
+    public static ApiReply ToReply(ApiResponse response, ByteString body)
     {
         var reply = new ApiReply
         {
             Status = response.Status,
             HasContentType = response.ContentType is not null,
             ContentType = response.ContentType ?? string.Empty,
-            Body = ByteString.CopyFrom(response.Body.Span),
+            Body = body,
         };
         if (response.Status >= ErrorStatusMin)
         {
@@ -81,7 +85,9 @@ public static class ApiWire
     /// <param name="reply">The answer, or its head.</param>
     /// <param name="stream">Writes the body, all of it: then that of the head is not looked at.</param>
     /// <param name="resource">What the body comes from.</param>
-    public static ApiResponse FromReply(ApiReply reply, Func<Stream, CancellationToken, Task>? stream = null, IDisposable? resource = null)
+    /// <param name="streamBytes">The memory that <paramref name="resource"/> may take.</param>
+    public static ApiResponse FromReply(
+        ApiReply reply, Func<Stream, CancellationToken, Task>? stream = null, IDisposable? resource = null, long streamBytes = 0)
     {
         var response = new ApiResponse
         {
@@ -91,6 +97,7 @@ public static class ApiWire
             FixedBody = stream is null ? reply.Body.Memory : default,
             Stream = stream,
             Resource = resource,
+            SourceBytes = reply.Body.Length + streamBytes,
         };
         foreach (Pair header in reply.Headers)
         {

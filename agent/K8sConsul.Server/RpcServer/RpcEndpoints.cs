@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using System.IO.Pipelines;
 using Google.Protobuf;
 using Grpc.Core;
 using K8sConsul.Api;
+using K8sConsul.Api.Memory;
 using K8sConsul.Mesh;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
@@ -17,8 +17,12 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.Server.RpcServer;
 
 /// <summary>The receiving side of a server's RPC port.</summary>
-public sealed partial class RpcEndpoints(RaftHost raft, RoleHistory history, ServerApi api, ILogger<RpcEndpoints> logger, RpcMetrics metrics) : Internal.InternalBase
+public sealed partial class RpcEndpoints(
+    RaftHost raft, RoleHistory history, ServerApi api, MemoryBudget budget, ILogger<RpcEndpoints> logger, RpcMetrics metrics)
+    : Internal.InternalBase
 {
+    private readonly RpcResponses _responses = new(budget);
+
     public override async Task RaftBatches(IAsyncStreamReader<RaftBatch> requestStream, IServerStreamWriter<RaftAccepted> responseStream, ServerCallContext context)
     {
         ServerId peer = PeerOf(context);
@@ -83,7 +87,22 @@ public sealed partial class RpcEndpoints(RaftHost raft, RoleHistory history, Ser
         using Activity? span = Spans.RpcReceived("Internal/Call", context);
         using ApiResponse response = await api.InvokeAsync(ApiWire.FromCall(request), context.CancellationToken).ConfigureAwait(false);
         CountIfFailed(response);
-        return ApiWire.ToReply(response);
+        return await _responses.WholeAsync(response, request.Method, context).ConfigureAwait(false);
+    }
+
+    public override async Task StreamedCall(ApiCall request, IServerStreamWriter<ApiReply> responseStream, ServerCallContext context)
+    {
+        metrics.Request.Increment();
+        using Activity? span = Spans.RpcReceived("Internal/Call", context);
+        using ApiResponse response = await api.InvokeAsync(ApiWire.FromCall(request), context.CancellationToken).ConfigureAwait(false);
+        CountIfFailed(response);
+        await _responses.SendAsync(
+            response,
+            request.Method,
+            responseStream,
+            static head => head,
+            static bytes => new ApiReply { Body = bytes },
+            context.CancellationToken).ConfigureAwait(false);
     }
 
     public override async Task Transfer(IAsyncStreamReader<Piece> requestStream, IServerStreamWriter<Piece> responseStream, ServerCallContext context)
@@ -97,45 +116,13 @@ public sealed partial class RpcEndpoints(RaftHost raft, RoleHistory history, Ser
         await using var body = new PieceStream(requestStream);
         using ApiResponse response = await api.InvokeAsync(ApiWire.FromCall(call, body), context.CancellationToken).ConfigureAwait(false);
         CountIfFailed(response);
-        await responseStream.WriteAsync(new Piece { Reply = ApiWire.ToReply(response) }, context.CancellationToken).ConfigureAwait(false);
-        if (response.Stream is not { } write)
-        {
-            return;
-        }
-
-        var pipe = new Pipe();
-        Task writing = WriteAsync(write, pipe.Writer, context.CancellationToken);
-        try
-        {
-            await foreach (ByteString piece in ApiForwarder.PiecesAsync(pipe.Reader.AsStream(leaveOpen: true), context.CancellationToken).ConfigureAwait(false))
-            {
-                await responseStream.WriteAsync(new Piece { Data = piece }, context.CancellationToken).ConfigureAwait(false);
-            }
-        }
-        catch
-        {
-            // The caller has disconnected. Complete the reader so that the writer does not block, and ignore the writer's resulting error.
-            await pipe.Reader.CompleteAsync().ConfigureAwait(false);
-            await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            throw;
-        }
-
-        await pipe.Reader.CompleteAsync().ConfigureAwait(false);
-        await writing.ConfigureAwait(false);
-    }
-
-    private static async Task WriteAsync(Func<Stream, CancellationToken, Task> write, PipeWriter output, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await write(output.AsStream(leaveOpen: true), cancellationToken).ConfigureAwait(false);
-            await output.CompleteAsync().ConfigureAwait(false);
-        }
-        catch (Exception failure)
-        {
-            await output.CompleteAsync(failure).ConfigureAwait(false);
-            throw;
-        }
+        await _responses.SendAsync(
+            response,
+            call.Method,
+            responseStream,
+            static head => new Piece { Reply = head },
+            static bytes => new Piece { Data = bytes },
+            context.CancellationToken).ConfigureAwait(false);
     }
 
     private void CountIfFailed(ApiResponse response)

@@ -23,6 +23,22 @@ internal sealed partial class RpcFailures(CancellationToken stopping, ILogger<Rp
         }
     }
 
+    public override async Task ServerStreamingServerHandler<TRequest, TResponse>(
+        TRequest request,
+        IServerStreamWriter<TResponse> responseStream,
+        ServerCallContext context,
+        ServerStreamingServerMethod<TRequest, TResponse> continuation)
+    {
+        try
+        {
+            await continuation(request, responseStream, context).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is not RpcException)
+        {
+            throw new RpcException(StatusOf(failure, context));
+        }
+    }
+
     public override async Task DuplexStreamingServerHandler<TRequest, TResponse>(
         IAsyncStreamReader<TRequest> requestStream,
         IServerStreamWriter<TResponse> responseStream,
@@ -53,7 +69,7 @@ internal sealed partial class RpcFailures(CancellationToken stopping, ILogger<Rp
         }
 
         LogHandlerFailed(context.Method, failure);
-        return new Status(StatusCode.Unknown, failure.Message);
+        return new Status(failure is OutOfMemoryException ? StatusCode.ResourceExhausted : StatusCode.Unknown, failure.Message);
     }
 
     [LoggerMessage(1131, LogLevel.Error, "rpc handler failed: method={Method}")]

@@ -41,6 +41,7 @@ internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
         var application = new ApplicationBuilder(_services);
         application.UseRouting();
         application.Use(new RpcAuthorization(options, loggers.CreateLogger<RpcAuthorization>()).InvokeAsync);
+        application.Use(new RpcBodyAdmission(options.Memory).InvokeAsync);
         application.UseEndpoints(endpoints =>
         {
             endpoints.MapGrpcService<Internal.InternalBase>();

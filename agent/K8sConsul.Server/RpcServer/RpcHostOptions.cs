@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Api.Memory;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Subscriptions;
 using Microsoft.AspNetCore.Connections;
@@ -21,6 +22,9 @@ internal sealed record RpcHostOptions
     /// once. The default, 0, means no limit.
     /// </summary>
     public Func<int> ConnectionsPerClientMax { get; init; } = static () => 0;
+
+    /// <summary>Admits the bodies of forwarded requests.</summary>
+    public MemoryBudget Memory { get; init; } = MemoryBudget.OfProcess(TimeProvider.System);
 
     /// <summary>When this is null, only plaintext connections are accepted.</summary>
     public IRpcTls? Tls { get; init; }

@@ -120,11 +120,7 @@ public sealed class SessionEndpoints(StateReader reader, ICommandLog log, ISessi
     private static void Write(GoJsonWriter json, IEnumerable<SessionRecord> sessions)
     {
         json.BeginArray();
-        foreach (SessionRecord session in sessions)
-        {
-            RecordJson.WriteSession(json, session);
-        }
-
+        json.Items(sessions, RecordJson.WriteSession);
         json.EndArray();
     }
 

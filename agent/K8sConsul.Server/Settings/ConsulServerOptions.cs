@@ -1,5 +1,6 @@
 using System.Net;
 using K8sConsul.Api;
+using K8sConsul.Api.Memory;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Authorization;
@@ -28,6 +29,9 @@ public sealed record ConsulServerOptions
     public string? DataDirectory { get; init; }
 
     public required RaftHostOptions Raft { get; init; }
+
+    /// <summary>The budget that the server shares with the rest of its agent.</summary>
+    public MemoryBudget Memory { get; init; } = MemoryBudget.OfProcess(TimeProvider.System);
 
     /// <summary>Become a cluster of one when there is no log yet.</summary>
     public bool Bootstrap { get; init; }

@@ -110,35 +110,39 @@ public sealed class TxnEndpoints(
         }
 
         json.BeginArray();
-        foreach (TxnResult row in result.Results.Where(row => authorizer.IsUnlimited || TxnPermissions.MayRead(authorizer, row)))
-        {
-            json.BeginObject();
-            switch (row)
-            {
-                case { Kv: { } entry }:
-                    json.Name("KV"u8);
-                    RecordJson.WriteKv(json, entry);
-                    break;
-                case { Node: { } node }:
-                    json.Name("Node"u8);
-                    RecordJson.WriteNode(json, node);
-                    break;
-                case { Service: { } service }:
-                    json.Name("Service"u8);
-                    RecordJson.WriteNodeService(json, service, tagsNullable: true);
-                    break;
-                case { Check: { } check }:
-                    json.Name("Check"u8);
-                    RecordJson.WriteCheck(json, check, tagsNullable: true);
-                    break;
-                default:
-                    throw new System.Diagnostics.UnreachableException();
-            }
+        IReadOnlyList<TxnResult> rows = authorizer.IsUnlimited
+            ? result.Results
+            : [.. result.Results.Where(row => TxnPermissions.MayRead(authorizer, row))];
+        json.Items(rows, WriteResult);
+        json.EndArray();
+    }
 
-            json.EndObject();
+    private static void WriteResult(GoJsonWriter json, TxnResult row)
+    {
+        json.BeginObject();
+        switch (row)
+        {
+            case { Kv: { } entry }:
+                json.Name("KV"u8);
+                RecordJson.WriteKv(json, entry);
+                break;
+            case { Node: { } node }:
+                json.Name("Node"u8);
+                RecordJson.WriteNode(json, node);
+                break;
+            case { Service: { } service }:
+                json.Name("Service"u8);
+                RecordJson.WriteNodeService(json, service, tagsNullable: true);
+                break;
+            case { Check: { } check }:
+                json.Name("Check"u8);
+                RecordJson.WriteCheck(json, check, tagsNullable: true);
+                break;
+            default:
+                throw new System.Diagnostics.UnreachableException();
         }
 
-        json.EndArray();
+        json.EndObject();
     }
 
     private static void WriteErrors(GoJsonWriter json, IReadOnlyList<TxnError> errors)

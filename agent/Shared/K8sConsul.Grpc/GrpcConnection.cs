@@ -13,7 +13,7 @@ public sealed record GrpcConnection
     private const int TcpUserTimeout = 18;
 
     /// <summary>Bytes a peer may send on a stream before we read: room for snapshots over long links.</summary>
-    private const int StreamWindowBytes = 1024 * 1024;
+    public const int StreamWindowBytes = 1024 * 1024;
 
     /// <summary>Largest message received or sent. Default 4 MiB, as in gRPC elsewhere.</summary>
     public int MessageBytesMax { get; init; } = 4 * 1024 * 1024;

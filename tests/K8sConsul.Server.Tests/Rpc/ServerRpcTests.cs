@@ -124,7 +124,7 @@ public sealed class ServerRpcTests : IAsyncLifetime
         await ClusterAsync();
         TestServer leader = await TestServer.LeaderAsync(_servers);
         TestServer follower = _servers.First(s => s != leader);
-        RpcException refused = await Assert.ThrowsAsync<RpcException>(() => new ApiForwarder(leader.Pool)
+        RpcException refused = await Assert.ThrowsAsync<RpcException>(() => leader.Forwarder
             .SendAsync(follower.Address, TestServer.Request("PUT", "/v1/kv/a"), toLeader: true, streamed: false, default).InTimeAsync());
         Assert.Equal((StatusCode.FailedPrecondition, "node is not the leader"), (refused.StatusCode, refused.Status.Detail));
         Assert.Null(leader.Store.Current.KvGet("a").Entry);
@@ -187,7 +187,7 @@ public sealed class ServerRpcTests : IAsyncLifetime
         await ClusterAsync();
         TestServer leader = await TestServer.LeaderAsync(_servers);
         using var gone = new CancellationTokenSource();
-        Task<ApiResponse> reading = new ApiForwarder(leader.Pool).SendAsync(
+        Task<ApiResponse> reading = leader.Forwarder.SendAsync(
             leader.Address, TestServer.Request("GET", "/v1/kv/a", "index=1000000"), toLeader: false, streamed: false, gone.Token).AsTask();
         await gone.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(reading.InTimeAsync);

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using K8sConsul.Api;
+using K8sConsul.Api.Memory;
 using K8sConsul.Raft;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
@@ -29,6 +30,7 @@ internal sealed class TestServer : IAsyncDisposable
     {
         Id = new ServerId(id);
         _addresses = addresses;
+        Forwarder = new ApiForwarder(Pool, Memory, TimeProvider.System);
         _transport = new RaftTransport(Id, Pool, (peer, _) => addresses.GetValueOrDefault(peer.Value!), TimeProvider.System, NullLogger<RaftTransport>.Instance);
         var options = new RaftHostOptions
         {
@@ -48,10 +50,10 @@ internal sealed class TestServer : IAsyncDisposable
         Roles = new RoleHistory(static server => server.ToString(), options.Tick, TimeProvider.System);
         Raft.OnStateChange = Roles.Add;
         _datacenters = new DatacenterCalls(
-            name => OtherDatacenters.GetValueOrDefault(name), tls: null, seed: 1, TimeProvider.System, TestMetrics.New().Rpc, NullLogger<DatacenterCalls>.Instance);
+            name => OtherDatacenters.GetValueOrDefault(name), tls: null, seed: 1, Memory, TimeProvider.System, TestMetrics.New().Rpc, NullLogger<DatacenterCalls>.Instance);
         Api = new ServerApi(
             Raft,
-            new ApiForwarder(Pool),
+            Forwarder,
             _datacenters,
             new TokenAuthorizers(acl, Store, datacenter, TimeProvider.System),
             new ServerApiOptions(datacenter, hold, (peer, _) => AddressOf(peer)),
@@ -88,6 +90,11 @@ internal sealed class TestServer : IAsyncDisposable
 
     public RpcPool Pool { get; } = new();
 
+    /// <summary>The budget of a server with a heap of 192 MiB and no data.</summary>
+    public MemoryBudget Memory { get; } = new(new FakeHeap(192 * 1024 * 1024), TimeProvider.System);
+
+    public ApiForwarder Forwarder { get; }
+
     public string Address => _host!.EndPoint.ToString();
 
     /// <summary>Where this server believes another to be; the truth by default.</summary>
@@ -104,8 +111,8 @@ internal sealed class TestServer : IAsyncDisposable
     {
         var server = new TestServer(id, addresses ?? new(), hold ?? TimeSpan.FromSeconds(30), datacenter, acl ?? new AclOptions());
         server._host = await RpcHost.StartAsync(
-            new RpcHostOptions { EndPoint = new IPEndPoint(IPAddress.Loopback, 0) },
-            new RpcEndpoints(server.Raft, server.Roles, server.Api, NullLogger<RpcEndpoints>.Instance, TestMetrics.New().Rpc),
+            new RpcHostOptions { EndPoint = new IPEndPoint(IPAddress.Loopback, 0), Memory = server.Memory },
+            new RpcEndpoints(server.Raft, server.Roles, server.Api, server.Memory, NullLogger<RpcEndpoints>.Instance, TestMetrics.New().Rpc),
             NullLoggerFactory.Instance,
             TestContext.Current.CancellationToken);
         server._addresses[id] = server.Address;

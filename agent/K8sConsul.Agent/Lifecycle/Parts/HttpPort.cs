@@ -54,6 +54,7 @@ internal sealed partial class HttpPort : IAgentPart
             () => agent.Source,
             agent.Logs,
             new HttpMetrics(agent.Telemetry.Registry, router, node),
+            agent.Memory,
             agent.Time);
     }
 

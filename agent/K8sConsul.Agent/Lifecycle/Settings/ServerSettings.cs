@@ -37,6 +37,7 @@ internal static class ServerSettings
             RpcAdvertise = config.Addresses.RpcAdvertise.ToEndPoint(),
             DataDirectory = config.DevMode ? null : config.Identity.DataDirectory,
             Raft = Raft(config.Raft, agent.NodeId),
+            Memory = agent.Memory,
             Bootstrap = config.Server.Bootstrap || config.DevMode,
             BootstrapExpect = config.Server.ReadReplica ? 0 : config.Server.BootstrapExpect,
             RpcHoldTimeout = config.Server.RpcHoldTimeout,

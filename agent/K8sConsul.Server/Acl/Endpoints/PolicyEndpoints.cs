@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Reading;
 using K8sConsul.State.Acl;
@@ -17,11 +18,7 @@ public sealed class PolicyEndpoints(StateReader reader, ICommandLog log)
         (RadixRange<PolicyRecord> policies) => ApiResponse.Json(request, json =>
         {
             json.BeginArray();
-            foreach (PolicyRecord policy in policies)
-            {
-                AclJson.WritePolicy(json, policy, withRules: false);
-            }
-
+            json.Items(policies, static (json, policy) => AclJson.WritePolicy(json, policy, withRules: false));
             json.EndArray();
         }),
         tellConsistency: false,

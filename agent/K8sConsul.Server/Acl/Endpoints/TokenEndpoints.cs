@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Go;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
@@ -39,11 +40,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
             tokens => ApiResponse.Json(request, json =>
             {
                 json.BeginArray();
-                foreach (TokenRecord token in tokens)
-                {
-                    AclJson.WriteTokenListEntry(json, token, VisibleSecret(request, token));
-                }
-
+                json.Items(tokens, (json, token) => AclJson.WriteTokenListEntry(json, token, VisibleSecret(request, token)));
                 json.EndArray();
             }),
             tellConsistency: false,

@@ -21,6 +21,12 @@ public sealed class GoJsonWriter(IBufferWriter<byte> output, bool pretty, string
     private bool _needsComma;
     private bool _afterName;
 
+    /// <summary>Where the text goes.</summary>
+    public IBufferWriter<byte> Output => output;
+
+    /// <summary>A second writer to the same output, which continues at the present place in the document.</summary>
+    public GoJsonWriter Fork() => (GoJsonWriter)MemberwiseClone();
+
     public void BeginObject() => Begin((byte)'{');
 
     public void EndObject() => End((byte)'}');

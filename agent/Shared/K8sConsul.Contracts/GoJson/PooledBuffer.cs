@@ -5,7 +5,10 @@ namespace K8sConsul.Contracts.GoJson;
 /// <summary>A growing byte buffer on rented memory. Whoever made it disposes it, or hands it on with that duty.</summary>
 public sealed class PooledBuffer(int sizeHint = 1024) : IBufferWriter<byte>, IDisposable
 {
-    private byte[] _rented = ArrayPool<byte>.Shared.Rent(sizeHint);
+    /// <summary>Larger arrays are left to the garbage collector. The pool would keep them long after the one large message.</summary>
+    private const int PooledBytesMax = 1024 * 1024;
+
+    private byte[] _rented = Rent(sizeHint);
     private int _length;
 
     public int Length => _length;
@@ -39,9 +42,17 @@ public sealed class PooledBuffer(int sizeHint = 1024) : IBufferWriter<byte>, IDi
         byte[] rented = _rented;
         _rented = [];
         _length = 0;
-        if (rented.Length > 0)
+        Return(rented);
+    }
+
+    private static byte[] Rent(int bytes) =>
+        bytes <= PooledBytesMax ? ArrayPool<byte>.Shared.Rent(bytes) : GC.AllocateUninitializedArray<byte>(bytes);
+
+    private static void Return(byte[] array)
+    {
+        if (array.Length is > 0 and <= PooledBytesMax)
         {
-            ArrayPool<byte>.Shared.Return(rented);
+            ArrayPool<byte>.Shared.Return(array);
         }
     }
 
@@ -53,13 +64,9 @@ public sealed class PooledBuffer(int sizeHint = 1024) : IBufferWriter<byte>, IDi
             return;
         }
 
-        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(checked(_length + wanted), Math.Min(_rented.Length * 2, Array.MaxLength)));
+        byte[] larger = Rent(Math.Max(checked(_length + wanted), Math.Min(_rented.Length * 2, Array.MaxLength)));
         _rented.AsSpan(0, _length).CopyTo(larger);
-        if (_rented.Length > 0)
-        {
-            ArrayPool<byte>.Shared.Return(_rented);
-        }
-
+        Return(_rented);
         _rented = larger;
     }
 }

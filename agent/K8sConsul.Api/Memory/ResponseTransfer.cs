@@ -1,0 +1,154 @@
+using System.Buffers;
+using System.IO.Compression;
+using K8sConsul.Contracts.GoJson;
+
+namespace K8sConsul.Api.Memory;
+
+/// <summary>
+/// Admits a response that is not <see cref="ApiResponse.IsSmall"/>, and sends its body in pieces. Every large response leaves an agent
+/// through this class, over HTTP and over RPC.
+/// </summary>
+public sealed class ResponseTransfer : IDisposable
+{
+    /// <summary>A piece of this size is not a large object for the receiver's garbage collector.</summary>
+    public const int PieceBytes = 64 * 1024;
+
+    /// <summary>A body of at most this size that is complete is sent in one piece, which saves system calls and messages.</summary>
+    public const int OnePieceBytesMax = 256 * 1024;
+
+    /// <summary>What the transport holds of a body that is not read.</summary>
+    private const int TransportBytes = OnePieceBytesMax;
+
+    /// <summary>The state of zlib's compressor.</summary>
+    private const int GzipBytes = 320 * 1024;
+
+    /// <summary>A collected body is in a buffer that doubles, and its receiver makes a copy.</summary>
+    private const int BytesPerCollectedByte = 3;
+
+    private readonly ApiResponse _response;
+    private readonly RequestPool _pool;
+    private readonly MemoryLease _lease;
+    private readonly bool _compresses;
+
+    private ResponseTransfer(ApiResponse response, RequestPool pool, MemoryLease lease, bool compresses)
+    {
+        _response = response;
+        _pool = pool;
+        _lease = lease;
+        _compresses = compresses;
+    }
+
+    /// <summary>Takes the memory for sending a response. The response to a write is only counted, because the write has happened.</summary>
+    /// <param name="method">Of the request.</param>
+    /// <param name="compresses">Whether the body is sent in gzip's format.</param>
+    /// <exception cref="ApiRefusedException">429 or 503: there is no memory for it.</exception>
+    public static async ValueTask<ResponseTransfer> AdmitAsync(
+        MemoryBudget budget, ApiResponse response, string method, bool compresses, CancellationToken cancellationToken)
+    {
+        budget.Data.Refresh();
+        long bytes = BytesFor(response, compresses);
+        MemoryLease lease = IsRead(method)
+            ? await budget.Reads.AcquireAsync(bytes, response.HeldBytes, cancellationToken).ConfigureAwait(false)
+            : budget.Reads.Charge(bytes);
+        return new ResponseTransfer(response, budget.Reads, lease, compresses);
+    }
+
+    /// <summary>Reads the whole body into memory, for a receiver that cannot take pieces. The response is disposed.</summary>
+    /// <returns>The same response with a complete body, or the refusal if the body is too large or there is no memory for it.</returns>
+    public static async ValueTask<ApiResponse> CollectAsync(
+        MemoryBudget budget, ApiResponse response, string method, int bytesMax, CancellationToken cancellationToken)
+    {
+        budget.Data.Refresh();
+        var body = new PooledBuffer(OnePieceBytesMax);
+        MemoryLease? lease = null;
+        long leasedFor = 0;
+        try
+        {
+            await response.WriteBodyAsync(new PieceSink(AppendAsync), cancellationToken).ConfigureAwait(false);
+            ApiResponse whole = response.WithBody(body, lease);
+            body = null;
+            lease = null;
+            return whole;
+        }
+        catch (ApiRefusedException refused)
+        {
+            return refused.ToResponse();
+        }
+        finally
+        {
+            body?.Dispose();
+            lease?.Dispose();
+            response.Dispose();
+        }
+
+        async ValueTask AppendAsync(ReadOnlyMemory<byte> piece, CancellationToken stop)
+        {
+            long length = (long)body!.Length + piece.Length;
+            if (length > bytesMax)
+            {
+                throw new ApiRefusedException(
+                    503,
+                    $"The response exceeds the {MemoryText.Mebibytes(bytesMax)} that can be passed on in one piece. Ask for less, or ask a "
+                    + "server. Agents from version 2.1 on pass on responses of any size, unless they are cached");
+            }
+
+            if (length > leasedFor)
+            {
+                leasedFor = length + (length / 4);
+                long bytes = (leasedFor * BytesPerCollectedByte) + response.HeldBytes;
+                lease?.Dispose();
+                lease = IsRead(method)
+                    ? await budget.Reads.AcquireAsync(bytes, body.Length + response.HeldBytes, stop).ConfigureAwait(false)
+                    : budget.Reads.Charge(bytes);
+            }
+
+            body.Write(piece.Span);
+        }
+    }
+
+    /// <exception cref="ReaderStalledException">The reader stopped taking pieces. The caller must abort the response.</exception>
+    public async Task SendAsync(PieceWriter write, CancellationToken cancellationToken)
+    {
+        using var watch = new StallWatch(_pool, StallWatch.ReaderTimeout, cancellationToken);
+        var sink = new PieceSink((bytes, _) => SendPiecesAsync(bytes, write, watch));
+        try
+        {
+            if (_compresses)
+            {
+                await using var gzip = new GZipStream(sink, CompressionLevel.Fastest);
+                await _response.WriteBodyAsync(gzip, watch.Token).ConfigureAwait(false);
+            }
+            else
+            {
+                await _response.WriteBodyAsync(sink, watch.Token).ConfigureAwait(false);
+            }
+        }
+        catch (Exception failure) when (watch.HasStalled)
+        {
+            throw new ReaderStalledException(failure);
+        }
+    }
+
+    public void Dispose() => _lease.Dispose();
+
+    private static bool IsRead(string method) => method is "GET" or "HEAD";
+
+    private static long BytesFor(ApiResponse response, bool compresses) => response.HeldBytes + TransportBytes + (compresses ? GzipBytes : 0);
+
+    private async ValueTask SendPiecesAsync(ReadOnlyMemory<byte> bytes, PieceWriter write, StallWatch watch)
+    {
+        // A later record may be larger than the first ones.
+        _lease.RaiseTo(BytesFor(_response, _compresses));
+        int pieceBytes = bytes.Length <= OnePieceBytesMax ? OnePieceBytesMax : PieceBytes;
+        for (int start = 0; start < bytes.Length; start += pieceBytes)
+        {
+            watch.Token.ThrowIfCancellationRequested();
+            watch.BeginPiece();
+            await write(bytes.Slice(start, Math.Min(pieceBytes, bytes.Length - start)), watch.Token).ConfigureAwait(false);
+            watch.EndPiece();
+        }
+    }
+}
+
+/// <summary>The reader of a response has stopped taking it.</summary>
+public sealed class ReaderStalledException(Exception cause) : Exception("the reader has stopped reading the response", cause);

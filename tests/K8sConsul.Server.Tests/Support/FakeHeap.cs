@@ -1,0 +1,33 @@
+using K8sConsul.Api.Memory;
+
+namespace K8sConsul.Server.Tests.Support;
+
+/// <summary>A heap whose content the test sets.</summary>
+internal sealed class FakeHeap(long limitBytes) : IHeap
+{
+    public long LimitBytes => limitBytes;
+
+    public int Collections { get; private set; }
+
+    public long SurvivedBytes { get; private set; }
+
+    /// <summary>What a full collection leaves.</summary>
+    public long LiveBytes { get; private set; }
+
+    public int FullCollections { get; private set; }
+
+    /// <summary>Acts as a collection of the young objects, which leaves the old garbage.</summary>
+    public void Set(long liveBytes, long garbageBytes = 0)
+    {
+        LiveBytes = liveBytes;
+        SurvivedBytes = liveBytes + garbageBytes;
+        Collections++;
+    }
+
+    public Task CollectAsync()
+    {
+        Set(LiveBytes);
+        FullCollections++;
+        return Task.CompletedTask;
+    }
+}
