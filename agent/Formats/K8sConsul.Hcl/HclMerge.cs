@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace K8sConsul.Hcl;
 
 /// <summary>From syntax to values: a repeated block joins the list of its earlier ones, a repeated scalar replaces the earlier.</summary>
@@ -15,14 +13,15 @@ internal sealed class HclMerge
     public static ParseOutcome ToOutcome(IReadOnlyList<HclItem> items, SourcePosition position)
     {
         var merge = new HclMerge();
-        return ParseOutcome.Accepted(merge.ToObject("root", items, position), merge._replaced);
+        return ParseOutcome.Accepted(merge.ToObject(ValuePath.Root, items, position), merge._replaced);
     }
 
-    private ConfigObject ToObject(string name, IReadOnlyList<HclItem> items, SourcePosition position)
+    private ConfigObject ToObject(ValuePath name, IReadOnlyList<HclItem> items, SourcePosition position)
     {
         var members = new List<KeyValuePair<string, ConfigValue>>();
         var values = new Dictionary<string, ConfigValue>(StringComparer.Ordinal);
         var labelled = new HashSet<string>(StringComparer.Ordinal);
+        ILookup<string, HclItem>? itemsByKey = null;
         foreach (HclItem item in items)
         {
             if (item.Keys.Count == 0)
@@ -46,11 +45,12 @@ internal sealed class HclMerge
             if (item.Keys.Count > 1)
             {
                 // Blocks with labels are taken together, where the first of them stands.
-                node = AllOf(key, items);
+                itemsByKey ??= items.Where(other => other.Keys.Count > 0).ToLookup(other => other.KeyText(0), StringComparer.Ordinal);
+                node = ToLabelled(itemsByKey[key]);
                 labelled.Add(key);
             }
 
-            string path = $"{name}.{key}";
+            ValuePath path = name.Member(key);
             ConfigValue value = earlier is null or ConfigNull
                 ? ToValue(path, node, insideList: false)
                 : Join(path, earlier, node);
@@ -67,7 +67,7 @@ internal sealed class HclMerge
     }
 
     /// <summary>An object is a list of one block, except directly within a list.</summary>
-    private ConfigValue ToValue(string name, HclNode node, bool insideList)
+    private ConfigValue ToValue(ValuePath name, HclNode node, bool insideList)
     {
         return node switch
         {
@@ -79,7 +79,7 @@ internal sealed class HclMerge
     }
 
     /// <summary>The later value is read as what the earlier one was.</summary>
-    private ConfigValue Join(string name, ConfigValue earlier, HclNode node)
+    private ConfigValue Join(ValuePath name, ConfigValue earlier, HclNode node)
     {
         switch (earlier)
         {
@@ -105,25 +105,25 @@ internal sealed class HclMerge
         }
     }
 
-    private List<ConfigValue> ToItems(string name, HclNode node, bool asBlocks)
+    private List<ConfigValue> ToItems(ValuePath name, HclNode node, bool asBlocks)
     {
         var values = new List<ConfigValue>();
         switch (node)
         {
             case HclObjectNode block:
-                values.Add(ToObject(Indexed(name, 0), block.Items, block.Position));
+                values.Add(ToObject(name.Item(0), block.Items, block.Position));
                 return values;
             case HclItemsNode labelled:
                 foreach (HclItem item in labelled.Items)
                 {
-                    values.Add(ToObject(Indexed(name, values.Count), [item], item.Position));
+                    values.Add(ToObject(name.Item(values.Count), [item], item.Position));
                 }
 
                 return values;
             case HclListNode list:
                 foreach (HclNode item in list.Items)
                 {
-                    string path = Indexed(name, values.Count);
+                    ValuePath path = name.Item(values.Count);
                     if (asBlocks && item is not HclObjectNode)
                     {
                         throw new HclRefusedException(item.Position, $"{path}: not an object type for map ({item.GoTypeName})");
@@ -138,18 +138,10 @@ internal sealed class HclMerge
         }
     }
 
-    private static HclItemsNode AllOf(string key, IReadOnlyList<HclItem> items)
+    private static HclItemsNode ToLabelled(IEnumerable<HclItem> items)
     {
-        var matching = new List<HclItem>();
-        foreach (HclItem item in items)
-        {
-            if (item.Keys.Count > 0 && string.Equals(item.KeyText(0), key, StringComparison.Ordinal))
-            {
-                matching.Add(item with { Keys = [.. item.Keys.Skip(1)] });
-            }
-        }
-
-        return new HclItemsNode(matching, matching[0].Position);
+        HclItem[] rest = [.. items.Select(item => item.WithoutFirstKey())];
+        return new HclItemsNode(rest, rest[0].Position);
     }
 
     public static ConfigValue ToScalar(HclToken token)
@@ -194,10 +186,5 @@ internal sealed class HclMerge
         return HclLiteral.TryUnquote(token.Text, out string value)
             ? value
             : throw new HclRefusedException(token.Position, $"unquote {token.Text} err: invalid syntax");
-    }
-
-    private static string Indexed(string name, int index)
-    {
-        return string.Create(CultureInfo.InvariantCulture, $"{name}[{index}]");
     }
 }

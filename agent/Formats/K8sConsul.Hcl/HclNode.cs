@@ -33,6 +33,13 @@ internal readonly record struct HclItem(IReadOnlyList<HclToken> Keys, HclNode Va
 {
     public SourcePosition Position => Keys.Count == 0 ? default : Keys[0].Position;
 
+    /// <summary>The keys are copied once, not again for each label.</summary>
+    public HclItem WithoutFirstKey()
+    {
+        ArraySegment<HclToken> keys = Keys as ArraySegment<HclToken>? ?? new([.. Keys]);
+        return this with { Keys = keys[1..] };
+    }
+
     public string KeyText(int index)
     {
         HclToken key = Keys[index];

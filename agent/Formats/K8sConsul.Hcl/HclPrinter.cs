@@ -6,6 +6,9 @@ namespace K8sConsul.Hcl;
 /// <summary>Writes an HCL text anew as Go's printer does: two blanks of indent, an empty line between items. Comments are left out.</summary>
 public static class HclPrinter
 {
+    /// <summary>Unfolding repeats the key for each label, so a longer key stays one block. No real key is this long.</summary>
+    private const int UnfoldedKeyLengthMax = 64;
+
     /// <param name="source">HCL, or JSON in which the labels of a block are members: <c>{"key": {"a": {…}}}</c> for <c>key "a" {…}</c>.</param>
     /// <param name="rename">Gives the first keys at the top their new names.</param>
     /// <param name="error">Why the source was refused; empty when printed.</param>
@@ -25,7 +28,8 @@ public static class HclPrinter
     /// <summary>A member of JSON whose members are all objects is a block for each of them.</summary>
     private static IEnumerable<HclItem> Unfold(HclItem item)
     {
-        return item is { Keys: [{ Type: HclTokenType.JsonText }], Value: HclObjectNode { Items.Count: > 0 } labels }
+        return item is { Keys: [{ Type: HclTokenType.JsonText } key], Value: HclObjectNode { Items.Count: > 0 } labels }
+            && key.Text.Length <= UnfoldedKeyLengthMax
             && labels.Items.All(static label => label.Value is HclObjectNode)
             ? labels.Items.Select(label => new HclItem([.. item.Keys, .. label.Keys], label.Value))
             : [item];

@@ -4,6 +4,12 @@ namespace K8sConsul.Hcl;
 internal sealed class HclSyntaxReader
 {
     private readonly HclScanner _scanner;
+
+    /// <summary>
+    /// The opening tokens of the list items that are being read, which an error names. Catching the error and throwing it again at each
+    /// level would take kilobytes of stack per level.
+    /// </summary>
+    private readonly List<HclToken> _openListItems = [];
     private HclToken _token;
     private bool _again;
     private int _nesting;
@@ -25,7 +31,7 @@ internal sealed class HclSyntaxReader
         }
         catch (HclRefusedException refused)
         {
-            error = refused.Message;
+            error = string.Concat(_openListItems.Select(DescribeListItem)) + refused.Message;
         }
 
         error = _scanner.Error ?? error;
@@ -77,7 +83,7 @@ internal sealed class HclSyntaxReader
                 value = ReadValue();
                 break;
             case HclTokenType.LeftBrace:
-                value = ReadObject();
+                value = ReadObject(labels: keys.Count - 1);
                 break;
             default:
                 SourcePosition position = _token.Position;
@@ -142,7 +148,7 @@ internal sealed class HclSyntaxReader
             case HclTokenType.Number or HclTokenType.Float or HclTokenType.Bool or HclTokenType.String or HclTokenType.Heredoc:
                 return new HclLiteralNode(token);
             case HclTokenType.LeftBrace:
-                return ReadObject();
+                return ReadObject(labels: 0);
             case HclTokenType.LeftBracket:
                 return ReadList();
             case HclTokenType.Eof:
@@ -152,12 +158,14 @@ internal sealed class HclSyntaxReader
         }
     }
 
-    private HclObjectNode ReadObject()
+    /// <param name="labels">Each label of a block becomes an object around it, so it counts as a level of nesting.</param>
+    private HclObjectNode ReadObject(int labels)
     {
         SourcePosition start = _token.Position;
         var items = new List<HclItem>();
         int outside = _nesting;
-        Enter();
+        int listItemsOutside = _openListItems.Count;
+        Enter(levels: 1 + labels);
         try
         {
             ReadItems(items, insideBraces: true);
@@ -165,6 +173,7 @@ internal sealed class HclSyntaxReader
         catch (HclRefusedException) when (_token.Type == HclTokenType.RightBrace)
         {
             // Consul forgives a mistake that shows at a closing brace, if another one follows: `a { b = } }` is empty.
+            _openListItems.RemoveRange(listItemsOutside, _openListItems.Count - listItemsOutside);
         }
 
         HclToken token = Scan();
@@ -182,7 +191,7 @@ internal sealed class HclSyntaxReader
         SourcePosition start = _token.Position;
         var items = new List<HclNode>();
         bool needComma = false;
-        Enter();
+        Enter(levels: 1);
         while (true)
         {
             HclToken token = Scan();
@@ -204,12 +213,12 @@ internal sealed class HclSyntaxReader
                     needComma = false;
                     break;
                 case HclTokenType.LeftBrace:
-                    items.Add(ReadWithin("object", token, ReadObject));
+                    items.Add(ReadListItem(token));
                     needComma = true;
                     break;
                 case HclTokenType.LeftBracket:
                     // Lists within a list need no comma between them.
-                    items.Add(ReadWithin("list", token, ReadList));
+                    items.Add(ReadListItem(token));
                     break;
                 case HclTokenType.RightBracket:
                     _nesting--;
@@ -220,21 +229,24 @@ internal sealed class HclSyntaxReader
         }
     }
 
-    private static HclNode ReadWithin(string kind, HclToken start, Func<HclNode> read)
+    private HclNode ReadListItem(HclToken start)
     {
-        try
-        {
-            return read();
-        }
-        catch (HclRefusedException refused)
-        {
-            throw new HclRefusedException(start.Position, $"error while trying to parse {kind} within list: {refused.Message}");
-        }
+        _openListItems.Add(start);
+        HclNode item = start.Type == HclTokenType.LeftBrace ? ReadObject(labels: 0) : ReadList();
+        _openListItems.RemoveAt(_openListItems.Count - 1);
+        return item;
     }
 
-    private void Enter()
+    private static string DescribeListItem(HclToken start)
     {
-        if (++_nesting > SourceLimits.NestingMax)
+        string kind = start.Type == HclTokenType.LeftBrace ? "object" : "list";
+        return $"At {start.Position}: error while trying to parse {kind} within list: ";
+    }
+
+    private void Enter(int levels)
+    {
+        _nesting += levels;
+        if (_nesting > SourceLimits.NestingMax)
         {
             // The token type keeps an enclosing object from forgiving this one.
             _token = _token with { Type = HclTokenType.Eof };
