@@ -13,6 +13,25 @@ public sealed class MsgPackTests
         return Convert.ToHexStringLower(buffer.WrittenSpan);
     }
 
+    [Fact]
+    public void A_value_that_arrives_in_pieces_is_measured_without_starting_again()
+    {
+        byte[] value = Convert.FromHexString("9301dc0002a3616263cd010281a161a26869");
+        MsgPackProgress progress = default;
+        for (int received = 0; received < value.Length; received++)
+        {
+            MsgPackMeasure.Measure(value.AsSpan(0, received), out long expected);
+            Assert.Equal(MsgPackExtent.Incomplete, MsgPackMeasure.Measure(value.AsSpan(0, received), ref progress, out long needed));
+            Assert.Equal(expected, needed);
+        }
+
+        // No value begins with this byte, so a second look at the start would fail.
+        value[0] = 0xc1;
+        Assert.Equal(MsgPackExtent.Complete, MsgPackMeasure.Measure(value, ref progress, out long length));
+        Assert.Equal(value.Length, length);
+        Assert.Equal(MsgPackExtent.Invalid, MsgPackMeasure.Measure(value, ref progress, out _));
+    }
+
     [Theory]
     [InlineData(0UL, "00")]
     [InlineData(127UL, "7f")]

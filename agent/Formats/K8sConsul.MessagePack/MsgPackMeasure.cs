@@ -23,20 +23,25 @@ public static class MsgPackMeasure
     /// <param name="length">Complete: bytes of the value. Incomplete: bytes that are needed at least, more than there are.</param>
     public static MsgPackExtent Measure(ReadOnlySpan<byte> input, out long length)
     {
-        // A list of lists is walked without recursion: values still to come, whatever they are nested in.
-        long values = 1;
-        long position = 0;
-        while (values > 0)
-        {
-            if (position >= input.Length)
-            {
-                length = position + values;
-                return MsgPackExtent.Incomplete;
-            }
+        MsgPackProgress progress = default;
+        return Measure(input, ref progress, out length);
+    }
 
+    /// <summary>For a value that arrives in pieces: continues where the last call stopped, so that each byte is visited once.</summary>
+    /// <param name="input">Begins with the value. After an incomplete value, it must begin with the same bytes again.</param>
+    /// <param name="progress">Kept by the caller between calls. A complete value resets it for the next one.</param>
+    /// <param name="length">Complete: bytes of the value. Incomplete: bytes that are needed at least, more than there are.</param>
+    public static MsgPackExtent Measure(ReadOnlySpan<byte> input, ref MsgPackProgress progress, out long length)
+    {
+        // A list of lists is walked without recursion: values still to come, whatever they are nested in.
+        long position = progress.Position;
+        long values = position == 0 ? 1 : progress.ValuesLeft;
+        while (values > 0 && position < input.Length)
+        {
             MsgPackExtent extent = MeasureHead(input[(int)position..], out long head, out long children);
             if (extent != MsgPackExtent.Complete)
             {
+                progress = new MsgPackProgress(position, values);
                 length = position + head;
                 return extent;
             }
@@ -45,8 +50,16 @@ public static class MsgPackMeasure
             values += children - 1;
         }
 
-        length = position;
-        return position <= input.Length ? MsgPackExtent.Complete : MsgPackExtent.Incomplete;
+        // Each missing value has at least one byte.
+        length = position + values;
+        if (length > input.Length)
+        {
+            progress = new MsgPackProgress(position, values);
+            return MsgPackExtent.Incomplete;
+        }
+
+        progress = default;
+        return MsgPackExtent.Complete;
     }
 
     private static MsgPackExtent MeasureHead(ReadOnlySpan<byte> input, out long length, out long children)

@@ -16,6 +16,7 @@ public sealed class StreamFramer
     private long _position;
     private long _valuesLeft;
     private long _tailLength;
+    private MsgPackProgress _progress;
 
     private enum Stage
     {
@@ -177,7 +178,7 @@ public sealed class StreamFramer
 
     private bool TrySkipValue(ReadOnlySpan<byte> rest)
     {
-        switch (MsgPackMeasure.Measure(rest, out long length))
+        switch (MsgPackMeasure.Measure(rest, ref _progress, out long length))
         {
             case MsgPackExtent.Complete:
                 _position = Limit(_position + length);

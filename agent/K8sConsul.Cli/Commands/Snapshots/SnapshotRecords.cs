@@ -47,6 +47,7 @@ internal static class SnapshotRecords
     {
         /// <summary>The header has no type byte; all records after it have one.</summary>
         private int _typeBytes;
+        private MsgPackProgress _progress;
 
         public override void Write(ReadOnlySpan<byte> buffer)
         {
@@ -54,7 +55,7 @@ internal static class SnapshotRecords
             ReadOnlySpan<byte> rest = GetBuffer().AsSpan(0, (int)Length);
             while (rest.Length > _typeBytes)
             {
-                MsgPackExtent extent = MsgPackMeasure.Measure(rest[_typeBytes..], out long length);
+                MsgPackExtent extent = MsgPackMeasure.Measure(rest[_typeBytes..], ref _progress, out long length);
                 if (extent == MsgPackExtent.Invalid || length > RecordBytesMax)
                 {
                     throw new MsgPackFormatException("a record is malformed or too large");
