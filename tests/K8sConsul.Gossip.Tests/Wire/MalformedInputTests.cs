@@ -109,6 +109,52 @@ public sealed class MalformedInputTests
             node.TakeEffects().OfType<GossipLog>().Select(log => log.Text));
     }
 
+    [Theory]
+    [InlineData(30_000, 2)]
+    [InlineData(40_000, 1)]
+    [InlineData(70_000, 0)]
+    public void The_compressed_parts_of_a_packet_share_one_limit(int inflatedBytes, int answers)
+    {
+        byte[] ping = Compression.Wrap([(byte)MessageType.Ping, 0x80, .. new byte[inflatedBytes]]);
+        Assert.Equal(answers, CountAnswers(CompoundPacket.Encode([.. Enumerable.Repeat(ping, 100)])));
+    }
+
+    [Fact]
+    public void Nested_compounds_share_one_limit()
+    {
+        byte[] ping = [(byte)MessageType.Ping, 0x80];
+        byte[] pings = CompoundPacket.Encode([.. Enumerable.Repeat(ping, 250)]);
+        Assert.Equal(1_000, CountAnswers(CompoundPacket.Encode([.. Enumerable.Repeat(pings, 20)])));
+    }
+
+    [Fact]
+    public void A_name_is_refused_if_peers_would_refuse_it_from_us()
+    {
+        static byte[] DeadWithName(byte fill) => [0x81, 0xa4, .. "Node"u8, 0xda, 0x02, 0x00, .. Enumerable.Repeat(fill, 512)];
+
+        Assert.Equal(512, Dead.Decode(DeadWithName((byte)'a')).Node.Length);
+        Assert.Equal("a name of 1536 bytes", Assert.Throws<GossipFormatException>(() => Dead.Decode(DeadWithName(0xff))).Message);
+    }
+
+    [Fact]
+    public void The_events_of_a_push_pull_are_bounded_in_sum()
+    {
+        // Structs in list form. Each slot has 65,535 events that are nil, which compress to almost nothing.
+        byte[] slot = [0x92, 1, 0xdc, 0xff, 0xff, .. Enumerable.Repeat((byte)0xc0, ushort.MaxValue)];
+        byte[] state = [0x95, 0, 0x80, 0x90, 0, 0x99, .. Enumerable.Repeat(slot, 9).SelectMany(bytes => bytes)];
+        Assert.Equal("589815 events", Assert.Throws<GossipFormatException>(() => SerfPushPull.Decode(state)).Message);
+    }
+
+    private static int CountAnswers(byte[] packet)
+    {
+        var node = new GossipNode(
+            new GossipNodeOptions { Name = "node-a", Advertise = new MemberAddress(IPAddress.Loopback, 8301), BindPort = 8301, Seed = 1 },
+            _ => { });
+        node.Start(TimeSpan.Zero, SnapshotState.Empty);
+        node.HandlePacket(packet, _stranger, TimeSpan.Zero, TimeSpan.Zero);
+        return node.TakeEffects().OfType<SendPacket>().Count();
+    }
+
     [Fact]
     public void Stream_codec_refuses_damaged_frames_in_its_own_words()
     {

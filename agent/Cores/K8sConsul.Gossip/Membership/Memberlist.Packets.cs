@@ -18,7 +18,7 @@ internal sealed partial class Memberlist
         int effectsBefore = _context.Effects.Count;
         try
         {
-            HandleMessage(_codec.Open(datagram), new PacketOrigin(from, receivedAt), depth: 0);
+            HandleMessage(_codec.Open(datagram), new PacketOrigin(from, receivedAt), new PacketBudget(), depth: 0);
         }
         catch (Exception e) when (e is GossipFormatException or MsgPackFormatException)
         {
@@ -54,7 +54,7 @@ internal sealed partial class Memberlist
     public void SendUserMessage(MemberAddress to, byte[] message) =>
         SendPacket(to, [(byte)MessageType.User, .. message], addCrc: false);
 
-    private void HandleMessage(ReadOnlyMemory<byte> message, in PacketOrigin origin, int depth)
+    private void HandleMessage(ReadOnlyMemory<byte> message, in PacketOrigin origin, PacketBudget budget, int depth)
     {
         if (message.IsEmpty)
         {
@@ -72,20 +72,20 @@ internal sealed partial class Memberlist
             case MessageType.Alive: HandleAlive(Alive.Decode(body), origin); break;
             case MessageType.Dead: ApplyDead(Dead.Decode(body)); break;
             case MessageType.User: _delegate.HandleUserMessage(body); break;
-            case MessageType.Compound: HandleCompound(message[1..], origin, depth); break;
+            case MessageType.Compound: HandleCompound(message[1..], origin, budget, depth); break;
             case MessageType.Compress:
                 CheckDepth(depth);
-                HandleMessage(Compression.Unwrap(body, WireLimits.PacketInflatedBytesMax), origin, depth + 1);
+                HandleMessage(budget.Inflate(body), origin, budget, depth + 1);
                 break;
             default:
                 throw new GossipFormatException($"msg type ({message.Span[0]}) not supported");
         }
     }
 
-    private void HandleCompound(ReadOnlyMemory<byte> body, in PacketOrigin origin, int depth)
+    private void HandleCompound(ReadOnlyMemory<byte> body, in PacketOrigin origin, PacketBudget budget, int depth)
     {
         CheckDepth(depth);
-        List<Range> parts = CompoundPacket.Decode(body.Span, out int truncated);
+        List<Range> parts = budget.Split(body.Span, out int truncated);
         if (truncated > 0)
         {
             _context.Warn($"memberlist: Compound request had {truncated} truncated messages from={origin.From}");
@@ -96,7 +96,7 @@ internal sealed partial class Memberlist
             // One bad part does not spoil the others.
             try
             {
-                HandleMessage(body[part], origin, depth + 1);
+                HandleMessage(body[part], origin, budget, depth + 1);
             }
             catch (Exception e) when (e is GossipFormatException or MsgPackFormatException)
             {

@@ -65,6 +65,7 @@ internal sealed record SerfPushPull(
         var reader = new MsgPackReader(body);
         StructReader fields = StructReader.Begin(ref reader);
         var message = new SerfPushPull(0, [], [], 0, [], 0);
+        int eventCount = 0;
         while (fields.Next(ref reader, Fields, out int field))
         {
             message = field switch
@@ -73,7 +74,7 @@ internal sealed record SerfPushPull(
                 1 => message with { StatusLTimes = ReadStatus(ref reader) },
                 2 => message with { LeftMembers = ReadLeft(ref reader) },
                 3 => message with { EventLTime = reader.ReadUInt() },
-                4 => message with { Events = ReadEvents(ref reader) },
+                4 => message with { Events = ReadEvents(ref reader, ref eventCount) },
                 _ => message with { QueryLTime = reader.ReadUInt() },
             };
         }
@@ -136,7 +137,7 @@ internal sealed record SerfPushPull(
         return left;
     }
 
-    private static List<EventSlot?> ReadEvents(ref MsgPackReader reader)
+    private static List<EventSlot?> ReadEvents(ref MsgPackReader reader, ref int eventCount)
     {
         int count = reader.ReadListHeader();
         CheckCount(count, WireLimits.EventSlotCountMax, "event slots");
@@ -156,7 +157,7 @@ internal sealed record SerfPushPull(
                 switch (field)
                 {
                     case 0: lTime = reader.ReadUInt(); break;
-                    default: events = ReadSlot(ref reader); break;
+                    default: events = ReadSlot(ref reader, ref eventCount); break;
                 }
             }
 
@@ -166,10 +167,12 @@ internal sealed record SerfPushPull(
         return slots;
     }
 
-    private static List<RecordedEvent> ReadSlot(ref MsgPackReader reader)
+    private static List<RecordedEvent> ReadSlot(ref MsgPackReader reader, ref int eventCount)
     {
         int count = reader.ReadListHeader();
         CheckCount(count, WireLimits.EventSlotCountMax, "events of one time");
+        eventCount += count;
+        CheckCount(eventCount, WireLimits.PushPullEventCountMax, "events");
         var events = new List<RecordedEvent>(count);
         for (; count > 0; count--)
         {

@@ -28,9 +28,16 @@ internal static class WireFields
     public static string ReadName(this ref MsgPackReader reader)
     {
         ReadOnlySpan<byte> raw = reader.ReadTextBytes();
-        return raw.Length <= WireLimits.NameBytesMax
-            ? Encoding.UTF8.GetString(raw)
-            : throw new GossipFormatException($"a name of {raw.Length} bytes");
+        if (raw.Length > WireLimits.NameBytesMax)
+        {
+            throw new GossipFormatException($"a name of {raw.Length} bytes");
+        }
+
+        // An invalid byte becomes a replacement character of three bytes. If we passed on a name that has grown too long,
+        // peers would refuse our whole state.
+        string name = Encoding.UTF8.GetString(raw);
+        int length = Encoding.UTF8.GetByteCount(name);
+        return length <= WireLimits.NameBytesMax ? name : throw new GossipFormatException($"a name of {length} bytes");
     }
 
     public static byte[] ReadVersions(this ref MsgPackReader reader)

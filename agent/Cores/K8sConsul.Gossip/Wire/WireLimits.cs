@@ -6,8 +6,11 @@ internal static class WireLimits
     /// <summary>A UDP datagram cannot be longer.</summary>
     public const int PacketBytesMax = 65_536;
 
-    /// <summary>A packet inflates to no more than an uncompressed one could have carried.</summary>
+    /// <summary>All compressed parts of a packet together inflate to no more than an uncompressed one could have carried.</summary>
     public const int PacketInflatedBytesMax = 65_536;
+
+    /// <summary>Parts of all compounds in one packet. Real senders make one compound.</summary>
+    public const int PacketPartCountMax = 4 * CompoundPartCountMax;
 
     /// <summary>Compound and compress may contain each other. Real senders nest two deep.</summary>
     public const int PacketNestingMax = 4;
@@ -35,4 +38,7 @@ internal static class WireLimits
 
     /// <summary>Slots of the ring of events that a push/pull carries; ours has 512.</summary>
     public const int EventSlotCountMax = 65_536;
+
+    /// <summary>Events in all slots of a push/pull: our 512 slots with the 1,024 events that each one keeps at most.</summary>
+    public const int PushPullEventCountMax = 512 * 1_024;
 }
