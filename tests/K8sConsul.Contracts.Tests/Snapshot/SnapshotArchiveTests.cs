@@ -123,6 +123,8 @@ public sealed class SnapshotArchiveTests
         { "wrong size", "failed to read snapshot file: failed checking integrity of snapshot: \"state.bin\" has 5 bytes and not the 6 of \"meta.json\"" },
         { "huge meta", "failed to read snapshot file: failed to read snapshot metadata: 4294967296 bytes, more than the 1048576 allowed" },
         { "huge sums", "failed to read snapshot file: failed to read snapshot hashes: 4294967296 bytes, more than the 65536 allowed" },
+        { "two states", "failed to read snapshot file: duplicate file \"state.bin\" in snapshot" },
+        { "two metas", "failed to read snapshot file: duplicate file \"meta.json\" in snapshot" },
         { "huge state", "failed to read snapshot file: failed to read or write snapshot data: 4294967296 bytes, more than the 1000 allowed" },
         { "endless trailer", "failed to read snapshot file: failed reading snapshot: more than 65536 bytes behind the last member" },
     };
@@ -254,6 +256,12 @@ public sealed class SnapshotArchiveTests
             "wrong size" => Pack(WithSize(6)),
             "huge meta" => Pack(Header("meta.json", 1L << 32)),
             "huge sums" => Pack(Header("SHA256SUMS", 1L << 32)),
+            "two states" => Pack(Tar(
+                ("meta.json", meta),
+                ("state.bin", [1, 2, 3]),
+                ("state.bin", state),
+                ("SHA256SUMS", Sums($"{metaSum}  meta.json\n{stateSum}  state.bin\n")))),
+            "two metas" => Pack(Tar(("meta.json", meta), ("meta.json", meta))),
             "huge state" => Pack(Header("state.bin", 1L << 32)),
             "endless trailer" => Pack([.. Tar(("meta.json", meta), ("state.bin", state), ("SHA256SUMS", Sums($"{metaSum}  meta.json\n{stateSum}  state.bin\n"))), .. new byte[100_000]]),
             _ => throw new ArgumentOutOfRangeException(nameof(what)),

@@ -67,8 +67,15 @@ public static class SnapshotArchive
         long stateBytes = 0;
         byte[] sums = [];
         var digests = new Dictionary<string, byte[]>(StringComparer.Ordinal);
+        var names = new HashSet<string>(StringComparer.Ordinal);
         while (TryReadHeader(archive) is { } member)
         {
+            // The limits and the checksums cover one member of each name. A second state would be appended to the first.
+            if (!names.Add(member.Name))
+            {
+                throw new SnapshotRefusedException($"duplicate file \"{member.Name}\" in snapshot");
+            }
+
             switch (member.Name)
             {
                 case MetaName:
