@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using K8sConsul.Proxy.Admin;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Listeners;
 using K8sConsul.Proxy.Telemetry;
@@ -14,6 +15,7 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
     private Dictionary<ClusterConfig, Cluster> _clusters = [];
     private Dictionary<ApplicationConfig, Application> _applications = [];
     private ServiceContext? _service;
+    private ProxySnapshot? _snapshot;
 
     /// <summary>
     /// The upstreams of a configuration were all loaded once. One that is added later only delays its own calls: failing readiness
@@ -35,6 +37,18 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
         }
     }
 
+    /// <returns>Null before the first snapshot.</returns>
+    public ServiceStatus? Status()
+    {
+        ServiceReport? report;
+        lock (_lock)
+        {
+            report = _snapshot is null ? null : new ServiceReport(_snapshot, [.. _clusters.Values]);
+        }
+
+        return report?.Build();
+    }
+
     /// <summary>When this returns, what the new intentions deny has been aborted.</summary>
     public void Apply(ProxySnapshot snapshot)
     {
@@ -54,6 +68,7 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
                 RetirePools();
             }
 
+            _snapshot = snapshot;
             _service.Update(snapshot);
             if (!ReferenceEquals(previous, snapshot.Config))
             {

@@ -1,4 +1,6 @@
 using System.Net;
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Admin;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Control;
 using K8sConsul.Proxy.Listeners;
@@ -22,12 +24,14 @@ public sealed class ProxyHost : IAsyncDisposable
     private readonly List<Listener> _endpoints = [];
     private readonly List<Application> _probed = [];
     private readonly TaskCompletionSource _applicationEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly long _started;
     private volatile bool _isDraining;
 
     /// <param name="logger">Must not block: it is called on the threads that serve sockets.</param>
     public ProxyHost(ProxyOptions options, ILogger logger, TimeProvider time)
     {
         _options = options;
+        _started = time.GetTimestamp();
         _runtime = new ProxyRuntime(logger, time) { Output = options.Output, ErrorOutput = options.ErrorOutput };
         _session = new AgentSession(options.Agent, options.Login, _runtime);
         foreach (ProxySource source in options.Sources)
@@ -118,8 +122,11 @@ public sealed class ProxyHost : IAsyncDisposable
                 return Readiness();
             case "/ready":
                 return Readiness();
-            case "/drain" or "/graceful_shutdown" when connection.Remote is not { } remote || !IPAddress.IsLoopback(remote.Address):
-                return new StatusResponse(HttpStatusCode.Forbidden, "allowed only from loopback");
+            case ProxyStatus.Path or "/drain" or "/graceful_shutdown" when CheckAccess(path, connection) is { } refusal:
+                return new StatusResponse(HttpStatusCode.Forbidden, refusal);
+            case ProxyStatus.Path:
+                // A report on many instances would hold up the traffic of a socket thread.
+                return await Task.Run(() => StatusAsync(cancellationToken), cancellationToken);
             case "/drain":
                 await WaitAtMostAsync(DrainAsync(inboundOnly: true), _options.DrainTimeout);
                 return StatusResponse.Ok;
@@ -131,17 +138,41 @@ public sealed class ProxyHost : IAsyncDisposable
         }
     }
 
-    private StatusResponse Readiness()
+    private string? CheckAccess(string path, Connection connection)
+    {
+        IEnumerable<ListenerConfig> listeners = _services.SelectMany(static service => service.Plane.Config?.Listeners ?? []);
+        return AdminAccess.Check(path, connection.Remote, _options.AdminAddress!, listeners, _options.Probes);
+    }
+
+    private async Task<StatusResponse> StatusAsync(CancellationToken cancellationToken)
+    {
+        string? notReady = NotReady();
+        var status = new ProxyStatus
+        {
+            Ready = notReady is null,
+            NotReadyReason = notReady ?? string.Empty,
+            UptimeSeconds = _runtime.Time.GetElapsedTime(_started).TotalSeconds,
+            Traffic = await TrafficReport.BuildAsync(_runtime.Metrics, cancellationToken),
+            Services = [.. _services.Select(static service => service.Plane.Status()).OfType<ServiceStatus>()],
+            AgentErrors = [.. _services.Select(static service => service.Watcher.Error).OfType<string>()],
+        };
+        return new StatusResponse(HttpStatusCode.OK, MeshJson.Serialize(status)) { ContentType = "application/json" };
+    }
+
+    private StatusResponse Readiness() =>
+        NotReady() is { } reason ? new StatusResponse(HttpStatusCode.ServiceUnavailable, reason) : StatusResponse.Ok;
+
+    private string? NotReady()
     {
         foreach ((ServiceWatcher watcher, DataPlane plane) in _services)
         {
             if ((_isDraining ? "draining" : plane.NotReady() ?? watcher.NotReady) is { } reason)
             {
-                return new StatusResponse(HttpStatusCode.ServiceUnavailable, watcher.Error is null ? reason : $"{reason}; see the log");
+                return watcher.Error is null ? reason : $"{reason}; see the log";
             }
         }
 
-        return StatusResponse.Ok;
+        return null;
     }
 
     private async Task WaitUntilReadyAsync(CancellationToken cancellationToken)

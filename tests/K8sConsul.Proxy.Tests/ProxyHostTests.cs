@@ -3,6 +3,7 @@ using System.Net;
 using System.Text.Json;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
+using K8sConsul.Proxy.Admin;
 using K8sConsul.Proxy.Control;
 using K8sConsul.Proxy.Tests.Support;
 using Microsoft.AspNetCore.Http;
@@ -102,6 +103,30 @@ public sealed class ProxyHostTests : MeshTest
         });
 
         File.Delete(file);
+    }
+
+    [Fact]
+    public async Task The_status_has_the_traffic_and_no_caller_gets_it_through_the_proxy()
+    {
+        _entries = [Http];
+        await RunAsync(await OptionsAsync(), async () =>
+        {
+            await ReadyAsync();
+            Assert.Equal("200 db GET /", await CallAsync());
+            await UntilAsync("the request is counted", async () => (await StatusAsync()).Traffic.Count(pair => pair.Requests == 1) == 2);
+            Assert.Equal(["web", "db"], (await StatusAsync()).Services.Select(service => service.Name));
+
+            _registered["db"].Proxy = _registered["db"].Proxy with { LocalServicePort = _admin };
+            _entries = [];
+            await UntilAsync("the admin port is the application", async () => await CallAsync("GET /ready") == "200 ok\n");
+            foreach (string path in new[] { "/status", "/drain", "/graceful_shutdown" })
+            {
+                Assert.StartsWith("403 allowed only from loopback", await CallAsync("GET " + path));
+            }
+        });
+
+        async Task<ProxyStatus> StatusAsync() =>
+            MeshJson.Parse<ProxyStatus>(await Client.GetByteArrayAsync($"http://127.0.0.1:{_admin}/status"));
     }
 
     [Fact]

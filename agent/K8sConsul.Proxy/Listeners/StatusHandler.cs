@@ -13,6 +13,9 @@ internal sealed record StatusResponse(HttpStatusCode Status, ReadOnlyMemory<byte
         : this(status, Encoding.UTF8.GetBytes(line + "\n"))
     {
     }
+
+    /// <summary>The default is that of Prometheus' text format, which also suits plain text.</summary>
+    public string ContentType { get; init; } = "text/plain; version=0.0.4; charset=utf-8";
 }
 
 /// <summary>Answers one request per connection by its path, for probes and metrics.</summary>
@@ -38,7 +41,7 @@ internal sealed class StatusHandler(Func<string, Connection, CancellationToken, 
             ? await respond(target.Split('?')[0], connection, deadline.Token)
             : new StatusResponse(HttpStatusCode.BadRequest, "expected GET or POST");
         string head = $"HTTP/1.1 {(int)response.Status} {response.Status}\r\nContent-Length: {response.Body.Length}\r\n"
-            + "Content-Type: text/plain; version=0.0.4; charset=utf-8\r\nConnection: close\r\n\r\n";
+            + $"Content-Type: {response.ContentType}\r\nConnection: close\r\n\r\n";
         await connection.Link.Stream.WriteAsync(Encoding.ASCII.GetBytes(head), deadline.Token);
         await connection.Link.Stream.WriteAsync(response.Body, deadline.Token);
     }

@@ -32,6 +32,9 @@ public sealed class HttpMatcher
     /// <summary>False if an imported entry has a condition that cannot be evaluated. Then no request matches.</summary>
     public bool IsValid { get; }
 
+    /// <summary>The conditions that were compiled.</summary>
+    public HttpMatch Conditions => _match;
+
     public bool Matches<TRequest>(TRequest request)
         where TRequest : IHttpRequestView, allows ref struct
     {

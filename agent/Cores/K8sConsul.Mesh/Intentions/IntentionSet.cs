@@ -24,6 +24,12 @@ public sealed class IntentionSet
         }
     }
 
+    /// <summary>The verdict when no intention or no permission matches.</summary>
+    public bool AllowsByDefault => _default.Connection.Allowed;
+
+    /// <summary>The intentions that are not hidden by others.</summary>
+    public IEnumerable<Intention> Effective => _bySource.Values.Select(static rules => rules.Connection.Intention).OfType<Intention>();
+
     /// <param name="peer">The peering that the caller comes from; empty for any datacenter of this cluster.</param>
     public SourceRules For(string source, string peer = "") =>
         _bySource.TryGetValue((source, peer), out SourceRules? rules) || _bySource.TryGetValue((MeshNames.Wildcard, peer), out rules)

@@ -1,0 +1,128 @@
+using System.Net;
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Security;
+using K8sConsul.Proxy.Upstreams;
+
+namespace K8sConsul.Proxy.Admin;
+
+/// <summary>Describes the snapshot that a <see cref="DataPlane"/> serves, and the live state of its clusters.</summary>
+internal sealed class ServiceReport(ProxySnapshot snapshot, IReadOnlyList<Cluster> clusters)
+{
+    public ServiceStatus Build()
+    {
+        ProxyConfig config = snapshot.Config;
+        IEnumerable<RouteTable> upstreams =
+            config.Listeners.SelectMany(UpstreamsOf).Distinct<RouteTable>(ReferenceEqualityComparer.Instance);
+        return new ServiceStatus
+        {
+            Name = config.Service,
+            Certificate = Describe(snapshot.Credentials),
+            Listeners = [.. config.Listeners.Select(Describe)],
+            Intentions = [.. config.Listeners.OfType<PublicListenerConfig>().SelectMany(static listener => Describe(listener.Intentions))],
+            Routes = [.. upstreams.SelectMany(Describe)],
+            Targets = [.. clusters.Select(Describe).OrderBy(static target => target.Name, StringComparer.Ordinal)],
+            Warnings = config.Warnings,
+        };
+    }
+
+    private static IEnumerable<RouteTable> UpstreamsOf(ListenerConfig listener) => listener switch
+    {
+        UpstreamListenerConfig upstream => [upstream.Upstream],
+        TransparentListenerConfig transparent => transparent.Upstreams.Values,
+        IngressListenerConfig ingress => ingress.Hosts.Select(static host => host.Upstream),
+        _ => [],
+    };
+
+    private static CertificateStatus Describe(Credentials credentials) => new()
+    {
+        Uri = credentials.Uri,
+        Serial = BitConverter.ToString(credentials.Certificate.TargetCertificate.SerialNumberBytes.ToArray())
+            .Replace('-', ':').ToLowerInvariant(),
+        Expires = credentials.Expires,
+    };
+
+    private static ListenerStatus Describe(ListenerConfig listener)
+    {
+        (string Kind, Protocol? Protocol, string Destination) parts = listener switch
+        {
+            PublicListenerConfig inbound => ("public", inbound.Protocol, NameOf(inbound.Application.Address)),
+            ExposeListenerConfig expose => ("expose", expose.Protocol, NameOf(expose.Application.Address) + expose.Path),
+            UpstreamListenerConfig upstream => ("upstream", upstream.Upstream.Protocol, upstream.Upstream.Name),
+            TransparentListenerConfig transparent =>
+                ("transparent", null, string.Join(", ", transparent.Upstreams.Select(static pair => $"{pair.Key} => {pair.Value.Name}"))),
+            IngressListenerConfig ingress =>
+                ("ingress", ingress.Protocol, string.Join(", ", ingress.Hosts.Select(static h => $"{h.Pattern} => {h.Upstream.Name}"))),
+            MetricsListenerConfig => ("metrics", Protocol.Http, string.Empty),
+            _ => ("other", null, string.Empty),
+        };
+        return new ListenerStatus
+        {
+            Kind = parts.Kind,
+            Address = NameOf(listener.Address),
+            Protocol = NameOf(parts.Protocol),
+            Destination = parts.Destination,
+        };
+    }
+
+    private static IEnumerable<string> Describe(IntentionSet intentions) => intentions.Effective
+        .OrderByDescending(static intention => Intention.PrecedenceOf(intention.SourceName, intention.DestinationName))
+        .Select(static intention => intention.ToString())
+        .Append($"default ({(intentions.AllowsByDefault ? Intention.Allow : Intention.Deny)})");
+
+    private static string NameOf(Protocol? protocol) => protocol switch
+    {
+        Protocol.Tcp => ServiceProtocols.Tcp,
+        Protocol.Http => ServiceProtocols.Http,
+        Protocol.Http2 => ServiceProtocols.Http2,
+        _ => string.Empty,
+    };
+
+    private static string NameOf(EndPoint? address) =>
+        address is DnsEndPoint named ? $"{named.Host}:{named.Port}" : address?.ToString() ?? "no port";
+
+    private IEnumerable<RouteStatus> Describe(RouteTable upstream) =>
+        from route in upstream.Routes
+        from split in route.Splits
+        select new RouteStatus
+        {
+            Upstream = upstream.Name,
+            Protocol = NameOf(upstream.Protocol),
+            Match = route.Matcher.Conditions,
+            Weight = split.Weight,
+            Targets = [.. split.Clusters.Select(cluster => NameOf(cluster.Query))],
+            Problem = split.Clusters.Length == 0 ? split.NoClusters.Text : string.Empty,
+        };
+
+    private TargetStatus Describe(Cluster cluster)
+    {
+        InstanceQuery query = cluster.Config.Query;
+        var live = cluster.Balancer.Inspect().ToDictionary(static state => state.Backend.Address);
+        bool isUnused = !snapshot.Instances.ContainsKey(query) && snapshot.Config.OnDemand.Contains(query);
+        return new TargetStatus
+        {
+            Name = NameOf(query),
+            Problem = isUnused ? "not watched until its first call" : snapshot.WhyNoInstance(cluster.Config)?.Text ?? string.Empty,
+            Instances =
+            [
+                .. from listed in snapshot.Instances.GetValueOrDefault(query) ?? []
+                   let state = live.GetValueOrDefault(listed.Address)
+                   select new InstanceStatus
+                   {
+                       Address = NameOf(listed.Address.EndPoint),
+                       Health = listed switch { { IsPassing: true } => "passing", { Weight: > 0 } => "warning", _ => "critical" },
+                       Weight = listed.Weight,
+                       Active = state.Active,
+                       EjectedFor = TimeSpan.FromSeconds(Math.Ceiling(state.EjectedFor.TotalSeconds)),
+                   },
+            ],
+        };
+    }
+
+    private string NameOf(InstanceQuery query)
+    {
+        string name = query.IsPreparedQuery ? $"query {query.Name}" : query.Name;
+        string place = query.Datacenter == snapshot.Credentials.Datacenter ? string.Empty : $" in {query.Datacenter}";
+        return query.Filter.Length == 0 ? name + place : $"{name}{place} [{query.Filter}]";
+    }
+}
