@@ -8,7 +8,7 @@ internal static class Program
 {
     private static int Main(string[] arguments)
     {
-        if (arguments is ["connect", "proxy", ..])
+        if (arguments is ["connect", "proxy", ..] and not [_, _, "status", ..])
         {
             ProxyProcess.Prepare(arguments);
         }

@@ -11,7 +11,9 @@ internal sealed class PodFlags(FlagSet flags)
     private readonly Flag<string> _method = flags.String("login-method", "The auth method to get the ACL token from.");
     private readonly Flag<string> _bearer = flags.String("login-bearer-token-file", "The credentials, read at each login.");
     private readonly ListFlag<KeyValuePair<string, string>> _meta = flags.Pairs("login-meta", "A key=value for the token. Repeatable.");
-    private readonly Flag<string> _admin = flags.String("admin-addr", "Serves /ready, /graceful_startup, /drain and /graceful_shutdown.");
+    private readonly Flag<string> _admin = flags.String(
+        "admin-addr", "Serves /ready and /graceful_startup, and to loopback /status, /drain and /graceful_shutdown.");
+
     private readonly Flag<string> _metrics = flags.String("metrics-addr", "Serves Prometheus metrics, for example on :20200.");
     private readonly Flag<string> _metricsPath = flags.String("metrics-path", "The path of the metrics.", "/metrics");
     private readonly Flag<string> _merge = flags.String("merge-metrics-url", "The application's metrics, to append to the proxy's.");

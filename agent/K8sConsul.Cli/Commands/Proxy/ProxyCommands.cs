@@ -7,6 +7,7 @@ internal static class ProxyCommands
     [
         new("connect envoy", "Not supported: use connect proxy"),
         new("connect proxy", "Runs a sidecar proxy or an ingress gateway"),
+        new("connect proxy status", "Shows the routes, instances and traffic of a running proxy"),
         new("connect redirect-traffic", "Redirects traffic through a transparent proxy"),
     ];
 
@@ -14,6 +15,7 @@ internal static class ProxyCommands
     {
         "connect envoy" => new EnvoyCommand(terminal),
         "connect proxy" => new ProxyCommand(terminal),
+        "connect proxy status" => new ProxyStatusCommand(terminal),
         "connect redirect-traffic" => new RedirectTrafficCommand(terminal),
         _ => null,
     };

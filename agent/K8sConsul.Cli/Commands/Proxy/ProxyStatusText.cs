@@ -1,0 +1,131 @@
+using System.Globalization;
+using System.Text;
+using K8sConsul.Cli.Output;
+using K8sConsul.Go;
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Admin;
+
+namespace K8sConsul.Cli.Commands.Proxy;
+
+/// <summary>The output of <c>connect proxy status</c> for people.</summary>
+internal static class ProxyStatusText
+{
+    private const string None = "-";
+
+    /// <param name="first">An earlier status of the same proxy, for the rates; or <paramref name="last"/> itself.</param>
+    public static string Format(ProxyStatus first, ProxyStatus last)
+    {
+        List<string> lines = [last.Ready ? "Ready" : $"Not ready: {last.NotReadyReason}"];
+        lines.AddRange(last.AgentErrors.Select(static error => $"Agent: {error}"));
+        foreach (ServiceStatus service in last.Services)
+        {
+            AddService(lines, service);
+        }
+
+        AddTable(
+            lines,
+            ["Traffic", "Source", "Destination", "Requests/s", "Success", "p50", "p99", "Period", "TCP connections"],
+            last.Traffic.Select(traffic => TrafficRow(first, last, traffic)));
+        return string.Join('\n', lines);
+    }
+
+    private static void AddService(List<string> lines, ServiceStatus service)
+    {
+        CertificateStatus certificate = service.Certificate;
+        string expires = certificate.Expires.UtcDateTime.ToString("u", CultureInfo.InvariantCulture);
+        lines.Add($"\nService {service.Name}");
+        lines.Add($"Certificate: {certificate.Uri}, serial {certificate.Serial}, expires {expires}");
+        if (service.Intentions.Count > 0)
+        {
+            lines.Add($"Intentions: {string.Join(", ", service.Intentions)}");
+        }
+
+        lines.AddRange(service.Warnings.Select(static warning => $"Warning: {warning}"));
+        AddTable(
+            lines,
+            ["Listener", "Address", "Protocol", "Destination"],
+            service.Listeners.Select(static one => new[] { one.Kind, one.Address, one.Protocol, one.Destination }));
+        AddTable(lines, ["Upstream", "Protocol", "Match", "Weight", "Target"], service.Routes.Select(RouteRow));
+        AddTable(lines, ["Target", "Instance", "Weight", "Active", "State"], service.Targets.SelectMany(TargetRows));
+    }
+
+    private static void AddTable(List<string> lines, string[] head, IEnumerable<string[]> rows)
+    {
+        List<string[]> table = [head, .. rows.Select(static row => Array.ConvertAll(row, static cell => cell.Length > 0 ? cell : None))];
+        if (table.Count > 1)
+        {
+            lines.Add("\n" + Columns.Format(table));
+        }
+    }
+
+    private static string[] RouteRow(RouteStatus route)
+    {
+        string match = Encoding.UTF8.GetString(MeshJson.Serialize(route.Match));
+        string targets = route.Targets.Count > 0 ? string.Join(", then ", route.Targets) : route.Problem;
+        return [route.Upstream, route.Protocol, match == "{}" ? "all" : match, Number(route.Weight, "0.##") + "%", targets];
+    }
+
+    private static IEnumerable<string[]> TargetRows(TargetStatus target)
+    {
+        if (target.Problem.Length > 0)
+        {
+            yield return [target.Name, None, None, None, target.Problem];
+        }
+
+        foreach (InstanceStatus instance in target.Instances)
+        {
+            string ejection = instance.EjectedFor > TimeSpan.Zero ? $", ejected for {GoDuration.Format(instance.EjectedFor)}" : "";
+            yield return [target.Name, instance.Address, Number(instance.Weight), Number(instance.Active), instance.Health + ejection];
+        }
+    }
+
+    /// <summary>Covers the time between the two statuses. Without a request in that time, it covers the proxy's whole life.</summary>
+    private static string[] TrafficRow(ProxyStatus first, ProxyStatus last, TrafficStatus now)
+    {
+        TrafficStatus before = first.Traffic.FirstOrDefault(
+            other => (other.Direction, other.Source, other.Destination) == (now.Direction, now.Source, now.Destination)) ?? new();
+        double seconds = last.UptimeSeconds - first.UptimeSeconds;
+        string period = $"last {Number(seconds, "0.#")}s";
+        if (now.Requests <= before.Requests || seconds <= 0)
+        {
+            before = new();
+            seconds = last.UptimeSeconds;
+            period = "since start";
+        }
+
+        long requests = now.Requests - before.Requests;
+        long failed = now.FailedRequests - before.FailedRequests;
+        string[] figures = requests == 0
+            ? [None, None, None, None, None]
+            :
+            [
+                Number(requests / seconds, "0.0#"),
+
+                // Rounded down, so that only traffic without a failure shows 100%.
+                Number(Math.Floor(1000.0 * (requests - failed) / requests) / 10, "0.0") + "%",
+                Quantile(before, now, 0.5),
+                Quantile(before, now, 0.99),
+                period,
+            ];
+        return [now.Direction, now.Source, now.Destination, .. figures, Number(now.OpenConnections)];
+    }
+
+    /// <summary>The bound of the histogram's bucket that has the quantile.</summary>
+    private static string Quantile(TrafficStatus before, TrafficStatus now, double quantile)
+    {
+        double rank = quantile * (now.Requests - before.Requests);
+        for (int i = 0; i < now.Latency.Count; i++)
+        {
+            if (now.Latency[i].Count - (before.Latency.ElementAtOrDefault(i)?.Count ?? 0) >= rank)
+            {
+                return "<" + Duration(now.Latency[i]);
+            }
+        }
+
+        return now.Latency.Count > 0 ? ">" + Duration(now.Latency[^1]) : None;
+    }
+
+    private static string Duration(LatencyBucket bucket) => GoDuration.Format(TimeSpan.FromSeconds(bucket.Seconds));
+
+    private static string Number(double value, string format = "0") => value.ToString(format, CultureInfo.InvariantCulture);
+}
