@@ -32,8 +32,44 @@ internal sealed class ConfigWriteCommand : ConfigCommand
         Require(arguments.Count == 1, "Must provide exactly one positional argument to specify the config entry to write");
         (ConfigEntry entry, byte[] json) = LoadEntry(arguments[0]);
         string key = $"{entry.Kind}/{entry.Name}";
-        return Send(client, ConfigEntryApi.Set(json, CasIndex(_cas, _index)), "Error writing config entry " + key)
-            ? Print("Config entry written: " + key)
-            : Fail("Config entry not updated: " + key);
+        if (!Send(client, ConfigEntryApi.Set(json, CasIndex(_cas, _index)), "Error writing config entry " + key))
+        {
+            return Fail("Config entry not updated: " + key);
+        }
+
+        Print("Config entry written: " + key);
+        if (entry is ServiceIntentionsEntry intentions && OpenPermissions.Find(intentions, hasWildcardDeny: true).Any())
+        {
+            WarnOfOpenPaths(client, intentions);
+        }
+
+        return ExitCode.Success;
+    }
+
+    /// <summary>The entry is already written, so a failure is only a warning too.</summary>
+    private void WarnOfOpenPaths(ConsulClient client, ServiceIntentionsEntry entry)
+    {
+        try
+        {
+            if (client.Send(IntentionApi.DefaultAllow(entry.Name, entry.Name)).Value != true)
+            {
+                return;
+            }
+
+            bool hasWildcardDeny = client.Send(IntentionApi.Match("destination", entry.Name)).Value
+                .Select(static json => MeshTree.Decode<Intention>(MeshJson.ToTree(json)))
+                .Any(static intention => intention is { SourceName: MeshNames.Wildcard, Action: Intention.Deny });
+            foreach (Intention open in OpenPermissions.Find(entry, hasWildcardDeny))
+            {
+                Terminal.Error(
+                    $"Warning: {open.SourceName} => {open.DestinationName} leaves other paths open. A request that matches no permission "
+                    + $"gets the default, which is allow{(hasWildcardDeny ? ", and not the wildcard deny" : string.Empty)}.\n"
+                    + "To close them, end the permissions with { action = \"deny\" http { path_prefix = \"/\" } }.");
+            }
+        }
+        catch (Exception failure) when (failure is ConsulException or MeshFormatException)
+        {
+            Terminal.Error($"Warning: cannot check whether the permissions leave other paths open: {failure.Message}");
+        }
     }
 }
