@@ -25,6 +25,7 @@ using K8sConsul.Cli.Commands.Services;
 using K8sConsul.Cli.Commands.Snapshots;
 using K8sConsul.Cli.Commands.Template;
 using K8sConsul.Cli.Commands.Tls;
+using K8sConsul.Cli.Commands.Troubleshoot;
 using K8sConsul.Cli.Commands.Watches;
 
 namespace K8sConsul.Cli;
@@ -159,6 +160,7 @@ internal static class CommandTable
         new("tls cert create", "Write a certificate and its key"),
         new("troubleshoot", "Diagnose network problems"),
         new("troubleshoot ports", "Test which ports of an agent are reachable"),
+        new("troubleshoot upstream", "Find out why one service of the mesh cannot call another"),
         new("validate", "Check an agent's configuration without starting it"),
         new("version", "Show the API level and the release"),
         new("watch", "Run a program whenever a query's result changes"),
@@ -220,6 +222,7 @@ internal static class CommandTable
             "rtt" => new RttCommand(terminal),
             "troubleshoot" => new CommandGroup(terminal, GroupTexts.Troubleshoot),
             "troubleshoot ports" => new TroubleshootPortsCommand(terminal),
+            "troubleshoot upstream" => new TroubleshootUpstreamCommand(terminal),
             "version" => new VersionCommand(terminal),
             "watch" => new WatchCommand(terminal),
             _ => null,

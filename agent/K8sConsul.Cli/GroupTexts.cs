@@ -171,7 +171,8 @@ internal static class GroupTexts
     public const string Troubleshoot = """
         Usage: consul troubleshoot <subcommand> [options]
 
-          Diagnoses network problems between this machine and an agent.
+          Diagnoses network problems between this machine and an agent, or between two
+          services of the mesh.
         """;
 
     public const string Tls = """

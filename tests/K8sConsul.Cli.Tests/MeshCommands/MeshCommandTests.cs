@@ -1,8 +1,10 @@
 using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 
 namespace K8sConsul.Cli.Tests.MeshCommands;
 
-/// <summary><c>config</c>, <c>intention</c> and <c>connect expose</c>. Each test uses service names of its own.</summary>
+/// <summary>The commands of the service mesh. Each test uses service names of its own.</summary>
 [Tier(Tier.Ci)]
 public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClassFixture<CurrentCommandTests.Server>
 {
@@ -100,6 +102,74 @@ public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClass
     }
 
     [Theory]
+    [InlineData("allow /public", false, "other paths open. .* is allow.\n")]
+    [InlineData("allow /public", true, "other paths open. .* is allow, and not the wildcard deny")]
+    [InlineData("deny /admin", true, "other paths open")]
+    [InlineData("deny /admin", false, "written: [^ ]*$")]
+    [InlineData("allow /public,deny /", true, "written: [^ ]*$")]
+    public async Task Write_warns_of_permissions_that_leave_other_paths_open(string rules, bool wildcardDeny, string pattern)
+    {
+        IEnumerable<string> permissions = rules.Split(',').Select(rule => rule.Split(' '))
+            .Select(rule => $$"""permissions { action = "{{rule[0]}}" http { path_prefix = "{{rule[1]}}" } }""");
+        await WriteAsync("""kind = "service-defaults" name = "docs" protocol = "http" """);
+        await ExpectAsync("config write -", 0, pattern, $$"""
+            kind = "service-intentions"
+            name = "docs"
+            sources { name = "ui" {{string.Join(' ', permissions)}} }
+            sources { name = "{{(wildcardDeny ? "*" : "other")}}" action = "deny" }
+            """);
+    }
+
+    [Fact]
+    public async Task Troubleshoot_leads_from_one_fault_to_the_next()
+    {
+        const string Command = "troubleshoot upstream front back";
+        await ExpectAsync(Command, 1, "First thing to fix: front: no such service");
+        await RegisterAsync("front", proxy: null);
+        await ExpectAsync(Command, 1, "to fix: front: registered without a sidecar");
+        await RegisterAsync("front", """{"Upstreams":[{"DestinationName":"bakc","LocalBindPort":1}]}""");
+        await ExpectAsync(Command, 1, "to fix: 1 of 1 sidecars of front have no upstream back\n.*which has bakc");
+        await RegisterAsync("front", """{"Upstreams":[{"DestinationName":"back","LocalBindPort":1}]}""");
+        await ExpectAsync(Command, 1, "to fix: back in dc1: no such service");
+        await RegisterAsync("back", "{}", "critical");
+        await ExpectAsync(Command, 1, "to fix: back in dc1: 0 of 1 instances healthy\nThe check \"ttl\" of back on elsewhere is critical");
+        await RegisterAsync("back", """{"Config":{"protocol":"grpc"}}""");
+        await ExpectAsync("intention create -deny front back", 0, "Created");
+        await ExpectAsync(Command, 1, "to fix: front may not call back: .*\n.*intention create -replace front back");
+        await ExpectAsync("intention create -replace front back", 0, "Created");
+        await ExpectAsync(Command, 0, "First thing to check: front sends tcp, but a sidecar of back expects grpc");
+        await WriteAsync("""kind = "service-defaults" name = "back" protocol = "grpc" """);
+        await ExpectAsync(Command, 0, "(?s)^(ok [^\n]*\n){6}\nNothing to fix");
+
+        const string Resolver = """kind = "service-resolver" name = "back" default_subset = "v2" """
+            + """subsets { v1 {} v2 { filter = "Service.Port == 2" } } """;
+        await WriteAsync(Resolver);
+        await ExpectAsync(Command, 1, @"to fix: back \(subset v2\) in dc1: no instance matches the subset's filter");
+        await WriteAsync(Resolver + """failover { "*" { service_subset = "v1" } }""");
+        await ExpectAsync(Command, 0, @"Calls can work. First thing to check: back \(subset v2\)");
+    }
+
+    [Fact]
+    public async Task Troubleshoot_knows_transparent_proxies_and_gateways()
+    {
+        await RegisterAsync("clear", """{"Mode":"transparent"}""");
+        await RegisterAsync("store", "{}");
+        await WriteAsync("""kind = "service-resolver" name = "alias" redirect { service = "store" }""");
+        await ExpectAsync("troubleshoot upstream clear alias", 0, "(?s)transparent proxy.*alias leads to store in dc1.*Nothing to fix");
+        await ExpectAsync("intention create -deny clear alias", 0, "Created");
+        await ExpectAsync("troubleshoot upstream clear alias", 1, "to fix: clear may not call alias");
+
+        await RegisterAsync("door", proxy: null, kind: "ingress-gateway");
+        await ExpectAsync("troubleshoot upstream door store", 1, "to fix: no listener of door has store");
+        await ExpectAsync("connect expose -ingress-gateway door -service store -port 3", 0, "Successfully");
+        await ExpectAsync("troubleshoot upstream door store", 0, "(?s)serves store on port 3.*Nothing to fix");
+    }
+
+    [Theory]
+    [InlineData("troubleshoot upstream a", 2, "exactly two service names")]
+    [InlineData("troubleshoot upstream a *", 2, "exactly two service names")]
+    [InlineData("connect proxy status -admin-addr nowhere", 1, "missing port")]
+    [InlineData("connect proxy status -admin-addr nowhere -interval -1s", 1, "between 0s and 1h")]
     [InlineData("config write -", 1, "^Failed to decode config entry input: Payload does not contain a kind", "name = \"a\"")]
     [InlineData("config write -", 1, "invalid config key \"foo\"", "kind = \"mesh\" foo = 1")]
     [InlineData("config write -", 1, "^Failed to decode", "kind = {")]
@@ -115,6 +185,27 @@ public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClass
     [InlineData("connect expose -service a -ingress-gateway g -port 4294967297", 1, "between 1 and 65535")]
     public Task Mistakes_are_explained(string command, int code, string error, string input = "") =>
         ExpectAsync(command, code, error, input);
+
+    private Task<string> WriteAsync(string entry) => ExpectAsync("config write -", 0, "written", entry);
+
+    /// <summary>Registers an instance in the catalog, as a sidecar of the service if it has a <paramref name="proxy"/>.</summary>
+    private async Task RegisterAsync(string name, string? proxy, string status = "passing", string kind = "")
+    {
+        var service = new JsonObject { ["ID"] = name, ["Service"] = name, ["Port"] = 1, ["Kind"] = kind };
+        if (proxy is not null)
+        {
+            service["Kind"] = "connect-proxy";
+            service["Service"] = name + "-sidecar-proxy";
+            service["Proxy"] = JsonNode.Parse(proxy);
+            service["Proxy"]!["DestinationServiceName"] = name;
+        }
+
+        var check = new { CheckID = name, Name = "ttl", ServiceID = name, Status = status };
+        using var body = new StringContent(
+            JsonSerializer.Serialize(new { Node = "elsewhere", Address = "127.0.0.1", Service = service, Check = check }));
+        using HttpResponseMessage response = await server.Agent.Http.PutAsync("/v1/catalog/register", body);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+    }
 
     private async Task<string> ExpectAsync(string command, int code, string pattern, string input = "")
     {

@@ -1,10 +1,11 @@
 using System.Globalization;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
 
 namespace K8sConsul.Contracts.Api;
 
-/// <summary>What the mesh proxy reads from its agent, as JSON. HashiCorp's Consul has only <see cref="ExecuteQuery"/>.</summary>
+/// <summary>What the mesh proxy and its tools read. HashiCorp's Consul lacks <c>Config</c> and <see cref="Health"/>.</summary>
 public static class ProxyApi
 {
     /// <summary>A registered proxy's merged settings, intentions and discovery chains.</summary>
@@ -39,6 +40,17 @@ public static class ProxyApi
     /// <param name="known">For each target, the <c>Absence</c> of its last result, or <c>none</c>. Agents before 2.1 ignore it.</param>
     public static ConsulRequest<byte[]> WithAbsences(ConsulRequest<byte[]> health, IEnumerable<string> known) =>
         health.With("absences", string.Join('.', known));
+
+    /// <summary>The mesh instances of a service, with the central configuration merged into their registrations.</summary>
+    public static ConsulRequest<List<ServiceEntry>> MergedInstances(string service, QueryOptions options) =>
+        HealthApi.Connect(service, options: options).WithFlag("merge-central-config");
+
+    /// <summary>A service's discovery chain, as an upstream with these settings gets it.</summary>
+    /// <param name="datacenter">Of the targets that name none; empty for the agent's.</param>
+    /// <param name="overrides">JSON, such as <c>{"OverrideProtocol":"tcp"}</c>.</param>
+    public static ConsulRequest<byte[]> DiscoveryChain(string service, string datacenter, ReadOnlyMemory<byte> overrides) =>
+        new ConsulRequest<byte[]>("POST", "/v1/discovery-chain/" + service, static answer => answer.RequireOk().Body) { Body = overrides }
+            .With("compile-dc", datacenter);
 
     /// <summary>The mesh instances that a prepared query selects.</summary>
     public static ConsulRequest<byte[]> ExecuteQuery(string nameOrId, string datacenter) =>

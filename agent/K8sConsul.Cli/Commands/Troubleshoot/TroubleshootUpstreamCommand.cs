@@ -1,0 +1,69 @@
+using K8sConsul.Cli.Commands.Config;
+using K8sConsul.Cli.Output;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Mesh;
+
+namespace K8sConsul.Cli.Commands.Troubleshoot;
+
+internal sealed class TroubleshootUpstreamCommand(Terminal terminal) : MeshCommand(terminal, ClientFlagSets.Server)
+{
+    protected override int FailureCode => 2;
+
+    protected override string UsageText => """
+        Usage: consul troubleshoot upstream [options] SRC DST
+
+          Checks what a call from SRC to DST in the service mesh needs: registrations,
+          the upstream, the discovery chain, health, intentions and protocols. It ends
+          with the first thing to fix. It reads the catalog, and makes no call itself.
+
+              $ consul troubleshoot upstream web api
+
+          The exit code is 0 if calls can work, 1 if a check fails, and 2 for an error.
+
+        """;
+
+    protected override int Execute(ConsulClient client, IReadOnlyList<string> arguments)
+    {
+        Require(
+            arguments is [not ("" or MeshNames.Wildcard), not ("" or MeshNames.Wildcard)],
+            "Error: command requires exactly two service names: src and dst");
+        List<Finding> findings = [];
+        try
+        {
+            var reader = new MeshReader(client, Http.Query);
+            var caller = new CallerCheck(reader, arguments[0], arguments[1]);
+            findings.AddRange(caller.Run());
+            findings.AddRange(new ChainCheck(reader, arguments[0], reader.Chain(caller.Definition)).Run(caller.IsImplicit));
+        }
+        catch (Exception failure) when (failure is ConsulException or MeshFormatException)
+        {
+            PrintFindings(findings);
+            throw new CommandFailedException($"Error checking the upstream: {failure.Message}");
+        }
+
+        PrintFindings(findings);
+        Finding worst = findings.MaxBy(static finding => finding.Severity)!;
+        Print(string.Empty, worst.Severity switch
+        {
+            Severity.Ok => "Nothing to fix. If calls fail, run `consul connect proxy status` beside each proxy.",
+            Severity.Warning => $"Calls can work. First thing to check: {worst.Text}\n{worst.Fix}",
+            _ => $"First thing to fix: {worst.Text}\n{worst.Fix}",
+        });
+        return worst.Severity == Severity.Failure ? ExitCode.Failure : ExitCode.Success;
+    }
+
+    private static string LabelOf(Severity severity) => severity switch
+    {
+        Severity.Ok => "ok",
+        Severity.Warning => "WARN",
+        _ => "FAIL",
+    };
+
+    private void PrintFindings(List<Finding> findings)
+    {
+        if (findings.Count > 0)
+        {
+            Print(Columns.Format([.. findings.Select(static one => new[] { LabelOf(one.Severity), one.Subject, one.Text })]));
+        }
+    }
+}
