@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using K8sConsul.Cli.Commands.Migration;
 using K8sConsul.State.Commands;
@@ -16,20 +15,6 @@ internal static class Archives
     {
         string[] parts = text.Split(' ', 2);
         using var json = JsonDocument.Parse(parts[1].Replace('\'', '"'));
-        return StateRecord.Of(Enum.Parse<CommandType>(parts[0]), (Fields)ValueOf(json.RootElement)!);
+        return StateRecord.Of(Enum.Parse<CommandType>(parts[0]), JsonFields.Of(json.RootElement));
     }
-
-    private static object? ValueOf(JsonElement json) => json.ValueKind switch
-    {
-        JsonValueKind.Object => json.EnumerateObject().Aggregate(new Fields(), (map, property) =>
-        {
-            map[property.Name] = ValueOf(property.Value);
-            return map;
-        }),
-        JsonValueKind.Array => json.EnumerateArray().Select(ValueOf).ToList(),
-        JsonValueKind.String => Encoding.UTF8.GetBytes(json.GetString()!),
-        JsonValueKind.Number => json.GetInt64(),
-        JsonValueKind.Null => null,
-        _ => json.GetBoolean(),
-    };
 }

@@ -33,6 +33,54 @@ public sealed class ExportTests
     }
 
     [Theory]
+    [InlineData("allow", "allow", "allow", false)]
+    [InlineData("deny", "deny", "deny", false)]
+    [InlineData("allow", "deny", "deny", true)]
+    public void Intentions_to_two_spellings_become_one(string toUpper, string toLower, string expected, bool isLoss)
+    {
+        StateArchive export = Export(
+            "deny",
+            $"12 {{'SourceName':'web','DestinationName':'DB','Action':'{toUpper}'}}",
+            $"12 {{'SourceName':'web','DestinationName':'db','Action':'{toLower}'}}");
+
+        Assert.Equal((expected, isLoss), (export.All(CommandType.LegacyIntention).Single().Text("Action"), _findings.Has(Severity.Loss)));
+    }
+
+    [Theory]
+    [InlineData("22 {'Kind':'service-defaults','Name':'db','Protocol':'http','ModifyIndex':9}", null)]
+    [InlineData("22 {'Kind':'service-defaults','Name':'db','Protocol':'grpc'}", "service-defaults/db\": removed")]
+    [InlineData("0 {'Node':'n','Service':{'Service':'db'}}", "also applies to \"db\"")]
+    public void An_entry_that_reaches_another_spelling_is_a_loss_unless_that_has_the_same(string other, string? expected)
+    {
+        StateArchive export = Export("deny", "22 {'Kind':'service-defaults','Name':'DB','Protocol':'http'}", other);
+
+        Assert.Equal("DB", export.All(CommandType.ConfigEntry).Single().Text("Name"));
+        Assert.Equal(expected is null ? 0 : 1, _findings.All.Count());
+        Assert.All(_findings.Lines, line => Assert.Contains(expected!, line, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Settings_of_auth_methods_get_their_older_form_or_are_a_loss()
+    {
+        StateArchive export = Export("deny", "27 {'Name':'m','Type':'jwt','Config':{'ClockSkewLeeway':'5s','MaxJWTAge':'1h'}}");
+
+        Fields config = export.All(CommandType.AclAuthMethodSet).Single().Map("Config");
+        Assert.Equal("5000000000 1h", $"{config["ClockSkewLeeway"]} {config.Text("MaxJWTAge")}");
+        Assert.Contains("logins fail until you remove \"MaxJWTAge\"", Assert.Single(_findings.Lines), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_export_has_no_mark_of_K8sConsul()
+    {
+        StateArchive ours = Archives.Of("16 {'Key':'mesh-records'}", "16 {'Key':'version-2-fields'}", "16 {'Key':'format-version.8'}");
+        var settings = new DatacenterSettings("dc1", HasAcls: false, "allow", "allow");
+
+        StateArchive export = new LegacyExport(ours with { Header = ours.Header with { Version = 8 } }, settings, _findings).Convert();
+
+        Assert.Equal((0, 0L), (export.Records.Count, export.Header.Version));
+    }
+
+    [Theory]
     [InlineData("deny", "read", "deny", true)]
     [InlineData("read", "write", "deny", true)]
     [InlineData("read", "", "allow", true)]

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using K8sConsul.Acl;
+using K8sConsul.Go;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Migration;
 
@@ -47,6 +48,26 @@ internal sealed class LegacyAcls(StateArchive archive, DatacenterSettings settin
         }
 
         grant.Remove("TemplatedPolicies");
+    }
+
+    /// <summary>Consul 1.8.7 reads a leeway only as a number of nanoseconds, and refuses a text such as <c>5s</c>.</summary>
+    public static void ConvertLeeways(Fields method)
+    {
+        Fields config = method.Map("Config");
+        foreach (string key in config.Names.Where(static key => key.EndsWith("Leeway", StringComparison.OrdinalIgnoreCase)))
+        {
+            JsonFields.ParseDuration(config, key);
+        }
+    }
+
+    /// <summary>A later setting may restrict logins, so it stays in place, where it makes all logins fail.</summary>
+    public void ConvertAuthMethod(ItemId id, Fields method)
+    {
+        ConvertLeeways(method);
+        foreach (string key in method.Map("Config").Names.Where(static key => !LegacyFields.HasAuthMethodSetting(key)))
+        {
+            findings.Add(Severity.Loss, id, $"logins fail until you remove {GoText.Quote(key)}, which Consul 1.8.7 does not know");
+        }
     }
 
     /// <summary>A rule that cannot be kept may bind a deny, so the other rules of its method must not apply without it.</summary>

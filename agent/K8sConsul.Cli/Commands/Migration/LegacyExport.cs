@@ -1,5 +1,7 @@
+using K8sConsul.Go;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Migration;
+using K8sConsul.State.Snapshots;
 
 namespace K8sConsul.Cli.Commands.Migration;
 
@@ -7,10 +9,14 @@ namespace K8sConsul.Cli.Commands.Migration;
 internal sealed class LegacyExport(StateArchive source, DatacenterSettings settings, Findings findings)
 {
     private const string Absent = "Consul 1.8.7 cannot store it";
-    private const CommandType VirtualIp = (CommandType)32;
+    private const string VirtualIpRows = "virtual-ip.";
 
     private readonly LegacyAcls _acls = new(source, settings, findings);
-    private readonly HashSet<string> _entryNames = new(StringComparer.OrdinalIgnoreCase);
+    private readonly ServiceSpellings _spellings = SpellingsOf(source);
+
+    /// <summary>By kind and name, which Consul compares without regard to case.</summary>
+    private readonly ILookup<string, Fields> _entries =
+        source.All(CommandType.ConfigEntry).ToLookup(static entry => ItemId.OfEntry(entry).Name, StringComparer.OrdinalIgnoreCase);
 
     private readonly string? _globalProtocol = source.All(CommandType.ConfigEntry)
         .FirstOrDefault(static entry => entry.Text("Kind") == "proxy-defaults")?.Map("Config").Text("protocol");
@@ -18,16 +24,57 @@ internal sealed class LegacyExport(StateArchive source, DatacenterSettings setti
     public StateArchive Convert()
     {
         List<StateRecord> records = [.. source.Records.SelectMany(Convert)];
-        return source with { Records = [.. _acls.AddedPolicies, .. records, .. LegacyIntentions.Convert(source, settings, findings)] };
+        if (source.All(CommandType.AclAuthMethodSet).Skip(1).Any())
+        {
+            findings.Add(Severity.Note, "the snapshots of Consul 1.8.7 keep only one auth method, so its servers can lose the others");
+        }
+
+        return new StateArchive(
+            new SnapshotHeader(source.LastIndex),
+            [.. _acls.AddedPolicies, .. records, .. LegacyIntentions.Convert(source, settings, _spellings, findings)]);
+    }
+
+    /// <summary>Targets that only name datacenters have an older form.</summary>
+    public static void ConvertFailover(Fields failover)
+    {
+        if (failover.Has("Targets") && failover.Maps("Targets").All(target => target.Names.Where(target.Has).ToList() is ["Datacenter"]))
+        {
+            failover["Datacenters"] = failover.Maps("Targets").Select(static target => target["Datacenter"]).ToList();
+            failover.Remove("Targets");
+        }
+    }
+
+    private static ServiceSpellings SpellingsOf(StateArchive archive)
+    {
+        var spellings = new ServiceSpellings();
+        foreach (Fields registration in archive.All(CommandType.Register))
+        {
+            spellings.AddService(registration.Map("Service"));
+        }
+
+        foreach (Fields entry in archive.All(CommandType.ConfigEntry))
+        {
+            spellings.AddEntry(entry);
+        }
+
+        foreach (Fields intention in archive.All(CommandType.LegacyIntention))
+        {
+            spellings.AddDestination(intention.Text("DestinationName"));
+        }
+
+        return spellings;
     }
 
     private IEnumerable<StateRecord> Convert(StateRecord record)
     {
         switch (record.Type)
         {
-            case CommandType.Index when record.Decode().Text("Key") == "mesh-records":
-                // It marks a state as ours. Consul would keep it, and a later move to K8sConsul would then skip the conversion.
+            case CommandType.Index when SnapshotImport.IsMark(record):
+                // It marks a state as ours. Consul would keep it, and a later move to K8sConsul could then skip the conversion.
                 return [];
+            case CommandType.Index when record.Decode().Text("Key").StartsWith(VirtualIpRows, StringComparison.Ordinal):
+                findings.Add(Severity.Note, "Consul 1.8.7 has no virtual IPs and no .virtual DNS names");
+                return [record];
             case CommandType.Kv or CommandType.Tombstone or CommandType.CoordinateBatch or CommandType.Index:
                 return [record];
             case CommandType.Register:
@@ -36,9 +83,6 @@ internal sealed class LegacyExport(StateArchive source, DatacenterSettings setti
                 return ConvertEntry(record.Decode());
             case CommandType.Peering:
                 findings.Add(Severity.Loss, new ItemId(ItemId.Peering, record.Decode().Text("Name")), Absent);
-                return [];
-            case VirtualIp:
-                findings.Add(Severity.Note, "Consul 1.8.7 has no virtual IPs and no .virtual DNS names");
                 return [];
             case var type when ItemId.FormOf(type) is (string kind, string nameField):
                 Fields fields = record.Decode();
@@ -58,6 +102,9 @@ internal sealed class LegacyExport(StateArchive source, DatacenterSettings setti
         {
             case ItemId.Token or ItemId.Role:
                 _acls.ConvertGrants(id, item);
+                break;
+            case ItemId.AuthMethod:
+                _acls.ConvertAuthMethod(id, item);
                 break;
             case ItemId.BindingRule:
                 return _acls.KeepsBindingRule(id, item);
@@ -106,9 +153,8 @@ internal sealed class LegacyExport(StateArchive source, DatacenterSettings setti
             return [];
         }
 
-        if (!_entryNames.Add(id.Name))
+        if (!KeepsSpelling(id, entry))
         {
-            findings.Add(Severity.Loss, id, "removed, because Consul 1.8.7 ignores case and another entry has this name");
             return [];
         }
 
@@ -140,13 +186,28 @@ internal sealed class LegacyExport(StateArchive source, DatacenterSettings setti
         return [StateRecord.Of(CommandType.ConfigEntry, entry)];
     }
 
-    /// <summary>Targets that only name datacenters have an older form.</summary>
-    private static void ConvertFailover(Fields failover)
+    /// <summary>Consul has one entry for all spellings of a name. The first one is kept.</summary>
+    private bool KeepsSpelling(ItemId id, Fields entry)
     {
-        if (failover.Has("Targets") && failover.Maps("Targets").All(target => target.Names.Where(target.Has).ToList() is ["Datacenter"]))
+        Fields[] group = [.. _entries[id.Name]];
+        if (ItemId.OfEntry(group[0]) != id)
         {
-            failover["Datacenters"] = failover.Maps("Targets").Select(static target => target["Datacenter"]).ToList();
-            failover.Remove("Targets");
+            if (!ContentOf(entry).SequenceEqual(ContentOf(group[0])))
+            {
+                findings.Add(Severity.Loss, id, "removed, because Consul 1.8.7 ignores case and another entry has this name");
+            }
+
+            return false;
         }
+
+        IEnumerable<string> spellings = ServiceSpellings.IsNamedAfterService(entry) ? _spellings.Of(entry.Text("Name")) : [];
+        foreach (string other in spellings.Except(group.Select(static one => one.Text("Name")), StringComparer.Ordinal))
+        {
+            findings.Add(Severity.Loss, id, $"also applies to {GoText.Quote(other)}, because Consul 1.8.7 ignores case");
+        }
+
+        return true;
+
+        static byte[] ContentOf(Fields entry) => Fields.Decode(entry.Encode()).Remove("Name", "CreateIndex", "ModifyIndex").Encode();
     }
 }

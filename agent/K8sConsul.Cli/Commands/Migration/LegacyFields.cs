@@ -10,6 +10,10 @@ internal static class LegacyFields
     private const string Target = "Service ServiceSubset Namespace ";
     private const string Grants = "Description Policies ServiceIdentities NodeIdentities ";
 
+    private const string AuthMethodSettings = "JWTSupportedAlgs BoundAudiences BoundIssuer ClaimMappings ListClaimMappings "
+        + "OIDCDiscoveryURL OIDCDiscoveryCACert JWKSURL JWKSCACert JWTValidationPubKeys ExpirationLeeway NotBeforeLeeway ClockSkewLeeway "
+        + "Host CACert ServiceAccountJWT";
+
     /// <summary>By path, which begins with the kind of an item or config entry. A path without a row keeps all its fields.</summary>
     private static readonly Dictionary<string, string> _known = new(StringComparer.Ordinal)
     {
@@ -26,6 +30,10 @@ internal static class LegacyFields
         [ItemId.Query] = "ID Name Session Token Template Service DNS",
         ["prepared query.Service"] = "Service Failover OnlyPassing IgnoreCheckIDs Near Tags NodeMeta ServiceMeta Connect",
         ["prepared query.Service.Failover"] = "NearestN Datacenters",
+        [ItemId.Session] = "ID Name Node LockDelay Behavior TTL NodeChecks ServiceChecks",
+        [ItemId.Autopilot] = "CleanupDeadServers LastContactThreshold MaxTrailingLogs MinQuorum ServerStabilizationTime RedundancyZoneTag "
+            + "DisableUpgradeMigration UpgradeVersionTag",
+        [ItemId.Policy] = "ID Name Description Rules Syntax Datacenters",
         [ItemId.Token] = Grants + "AccessorID SecretID Roles Rules Type Local AuthMethod CreateTime ExpirationTime",
         [ItemId.Role] = Grants + "ID Name",
         [ItemId.AuthMethod] = "Name Type DisplayName Description MaxTokenTTL TokenLocality Config",
@@ -50,6 +58,8 @@ internal static class LegacyFields
         ["terminating-gateway"] = Entry + "Services",
         ["terminating-gateway.Services"] = "Name CAFile CertFile KeyFile SNI",
     };
+
+    public static bool HasAuthMethodSetting(string key) => AuthMethodSettings.Split(' ').Contains(key, StringComparer.OrdinalIgnoreCase);
 
     public static bool HasKind(string kind) => _known.ContainsKey(kind);
 

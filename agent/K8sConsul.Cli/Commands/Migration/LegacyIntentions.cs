@@ -11,7 +11,8 @@ internal static class LegacyIntentions
 
     private const string Wildcard = "*";
 
-    public static IEnumerable<StateRecord> Convert(StateArchive archive, DatacenterSettings settings, Findings findings)
+    public static IEnumerable<StateRecord> Convert(
+        StateArchive archive, DatacenterSettings settings, ServiceSpellings spellings, Findings findings)
     {
         List<Fields> intentions = [.. archive.All(CommandType.LegacyIntention), .. FromEntries(archive, findings)];
         if (settings.IntentionDefault != settings.AclDefault
@@ -23,23 +24,40 @@ internal static class LegacyIntentions
             intentions.Add(Intention(entry, source));
         }
 
-        ILookup<string, string> spellings = archive.All(CommandType.Register)
-            .Select(static registration => registration.Map("Service").Text("Service"))
-            .Concat(intentions.Select(static intention => intention.Text("DestinationName")))
-            .Distinct(StringComparer.Ordinal)
-            .ToLookup(static name => name, StringComparer.OrdinalIgnoreCase);
-        foreach (Fields intention in intentions)
+        foreach (Fields intention in MergeSpellings(intentions, spellings, findings))
         {
-            if (intention.Text("Action") == "allow" && spellings[intention.Text("DestinationName")].Skip(1).Any())
-            {
-                var id = new ItemId(ItemId.Intention, $"{intention.Text("SourceName")} => {intention.Text("DestinationName")}");
-                findings.Add(Severity.Loss, id, "becomes a deny, because Consul 1.8.7 ignores case and another service has this name");
-                intention["Action"] = "deny";
-            }
-
             // Secondary datacenters replicate an intention when its hash differs.
             intention["Hash"] = SHA256.HashData(intention.Encode());
             yield return StateRecord.Of(CommandType.LegacyIntention, intention);
+        }
+    }
+
+    /// <summary>
+    /// In Consul an intention applies to all spellings of its destination. A source therefore gets one intention for them all, and that
+    /// allows only what is allowed to each spelling in use.
+    /// </summary>
+    private static IEnumerable<Fields> MergeSpellings(List<Fields> intentions, ServiceSpellings spellings, Findings findings)
+    {
+        foreach (IGrouping<string, Fields> group in intentions
+            .GroupBy(static intention => intention.Text("DestinationName"), StringComparer.OrdinalIgnoreCase)
+            .SelectMany(static ofDestination => ofDestination.GroupBy(static one => one.Text("SourceName"), StringComparer.Ordinal)))
+        {
+            Fields first = group.First();
+            bool coversAll = group.Count() >= spellings.Of(first.Text("DestinationName")).Count;
+            if (!coversAll || group.Any(other => other.Text("Action") != first.Text("Action")))
+            {
+                foreach (Fields intention in group)
+                {
+                    findings.Add(
+                        Severity.Loss,
+                        ItemId.OfIntention(intention),
+                        "becomes a deny for all spellings of the destination, because Consul 1.8.7 ignores their case");
+                }
+
+                first["Action"] = "deny";
+            }
+
+            yield return first;
         }
     }
 
