@@ -15,7 +15,8 @@ public sealed class ConversionTests
 {
     private const string Db = "0 {'Node':'n','Service':{'ID':'db','Service':'db'}}";
     private const string LegacyDeny = "12 {'ID':'i','SourceName':'web','DestinationName':'DB','Action':'deny'}";
-    private const string EntryDeny = "22 {'Kind':'service-intentions','Name':'DB','Sources':[{'Name':'web','Action':'deny','LegacyID':'i'}]}";
+    private const string EntryDeny =
+        "22 {'Kind':'service-intentions','Name':'DB','Sources':[{'Name':'web','Action':'deny','LegacyID':'i'}]}";
     private const string OfPeer = "0 {'Node':'n','Address':'far','PeerName':'east','Service':{'ID':'x','Service':'db','PeerName':'east'}}";
     private const string Mark = "16 {'Key':'version-2-fields','Value':5}";
 
@@ -75,7 +76,7 @@ public sealed class ConversionTests
         Assert.Equal(isOurs ? 0 : 1, _findings.All.Count());
     }
 
-    /// <summary>The field numbers are those of <c>Peering</c>, <c>PeeringTrustBundle</c> and <c>PeeringSecrets</c> in peering.proto.</summary>
+    /// <summary>The fields are those of <c>Peering</c>, <c>PeeringTrustBundle</c> and <c>PeeringSecrets</c> in peering.proto.</summary>
     [Fact]
     public void A_peering_is_one_loss_with_its_name()
     {
@@ -98,6 +99,7 @@ public sealed class ConversionTests
     [Theory]
     [InlineData("25 {'ID':'r','AuthMethod':'jobs'}", "Loss: auth method \"jobs\"")]
     [InlineData("2 {'Key':'k','Later':1}", "Loss: key \"k\": not stored: \"Later\"")]
+    [InlineData("17 {'SecretID':'s'}", "Loss: legacy ACL tokens")]
     [InlineData("42 {}", "Loss: resources of the v2 API")]
     [InlineData("32 {'Service':{'Name':'db'}}", "Note: virtual IP \"db\"")]
     [InlineData("32 {'Service':{'ServiceName':{'Name':'db'}},'Later':['a']}", "Loss: virtual IP \"db\"")]

@@ -21,7 +21,7 @@ public sealed record Finding(Severity Severity, string Text, ItemId? Item)
 {
     private const int IdBytes = 5;
 
-    /// <summary>Users accept a loss by this ID. It depends only on the text, so it is the same in each run, and covers no other loss.</summary>
+    /// <summary>Users accept a loss by this ID. It depends only on the text, so it is the same in each run.</summary>
     public string Id => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Text)), 0, IdBytes);
 
     public override string ToString() => $"{Severity}: {Text}";

@@ -4,7 +4,7 @@ using K8sConsul.State.Snapshots;
 
 namespace K8sConsul.State.Migration;
 
-/// <summary>Rewrites the records of HashiCorp's Consul so that they mean here what they meant there, and names what it leaves out.</summary>
+/// <summary>Rewrites the records of HashiCorp's Consul so that they keep their meaning here, and names what it leaves out.</summary>
 /// <remarks>
 /// This happens before a restore enters the log, and never while it is applied: servers of two releases would apply different rules. Only
 /// config entries, intentions and names are held in memory. Converting the result again changes nothing.
@@ -145,6 +145,10 @@ public sealed class SnapshotImport
             case CommandType.AclAuthMethodSet:
                 _authMethods.Add(fields.Text("Name"));
                 return record;
+            case CommandType.AclTokenSet when !fields.Has("AccessorID"):
+                // Tokens are stored by their accessor, so such tokens replace each other.
+                _findings.Add(Severity.Loss, "legacy ACL tokens have no accessor yet; let the source finish its ACL upgrade");
+                return record;
             case CommandType.AclBindingRuleSet or CommandType.AclTokenSet when fields.Has("AuthMethod"):
                 _usedAuthMethods.Add(fields.Text("AuthMethod"));
                 return record;
@@ -175,8 +179,8 @@ public sealed class SnapshotImport
             _spellings.AddService(service);
             if (service.Map("TaggedAddresses").Has("consul-virtual"))
             {
-                Fields proxy = service.Map("Proxy");
-                _namesWithAddresses.Add(proxy.Has("DestinationServiceName") ? proxy.Text("DestinationServiceName") : service.Text("Service"));
+                string proxied = service.Map("Proxy").Text("DestinationServiceName");
+                _namesWithAddresses.Add(proxied.Length > 0 ? proxied : service.Text("Service"));
             }
         }
 

@@ -40,7 +40,8 @@ internal sealed class SpellingCopies(Findings findings)
     /// <exception cref="MsgPackFormatException">The copies exceed <see cref="CopiedBytesMax"/>.</exception>
     public IEnumerable<StateRecord> Create()
     {
-        foreach (StateRecord copy in Copy(_entries, "Name", ItemId.OfEntry).Concat(Copy(_intentions, "DestinationName", ItemId.OfIntention)))
+        IEnumerable<StateRecord> entries = Copy(_entries, "Name", ItemId.OfEntry);
+        foreach (StateRecord copy in entries.Concat(Copy(_intentions, "DestinationName", ItemId.OfIntention)))
         {
             _copiedBytes += copy.Body.Length;
             if (_copiedBytes > CopiedBytesMax)

@@ -67,7 +67,6 @@ internal static class ImportRules
         ItemId.AuthMethod when item.Text("Type") is not ("kubernetes" or "jwt") =>
             [$"logins of type {GoText.Quote(item.Text("Type"))} are not supported"],
         ItemId.Policy => RuleText.Read(item.Text("Rules")).Problems.Select(static problem => problem.Message),
-        ItemId.Token when !item.Has("AccessorID") => ["a legacy token has no accessor yet; let the source finish its ACL upgrade"],
         ItemId.Token or ItemId.Role => item.Maps("TemplatedPolicies").SelectMany(static link => UnknownTemplate(link.Text("TemplateName"))),
         ItemId.BindingRule when item.Text("BindType") == "templated-policy" => UnknownTemplate(item.Text("BindName")),
         ItemId.Autopilot when item.Has("RedundancyZoneTag") || item.Has("UpgradeVersionTag") =>
