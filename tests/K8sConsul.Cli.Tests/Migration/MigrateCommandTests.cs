@@ -20,8 +20,9 @@ public sealed class MigrateCommandTests
         await CopyAsync(source, target, 0, "Both sides match");
 
         Assert.All(source.Requests, request => Assert.Matches("^GET .* of-source$", request));
-        Assert.All(target.Requests.SkipLast(1), request => Assert.EndsWith("of-target", request, StringComparison.Ordinal));
-        Assert.Equal([Restore, "GET /v1/snapshot of-source"], target.Requests.TakeLast(2));
+        Assert.All(target.Requests.TakeWhile(request => request != Restore), request => Assert.Matches("of-target$", request));
+        Assert.All(target.Requests.SkipWhile(request => request != Restore).Skip(1), request => Assert.Matches("of-source$", request));
+        Assert.Contains(Restore, target.Requests);
     }
 
     [Theory]
@@ -64,6 +65,60 @@ public sealed class MigrateCommandTests
     }
 
     [Fact]
+    public async Task Each_loss_is_accepted_by_its_own_ID()
+    {
+        string[] state = ["77 {}", "78 {}"];
+        await using var source = new ScriptedServer(isOurs: false, state, state, state, state);
+        await using var target = new ScriptedServer(isOurs: true, [], []);
+
+        string listed = await RunAsync("check", 2, "Not everything", "-http-addr=" + source.Address);
+        string[] ids = [.. listed.Split('\n').Where(line => line.EndsWith(']')).Select(line => line[(line.LastIndexOf('[') + 1)..^1])];
+        await CopyAsync(source, target, 2, $"[{ids[0]}, accepted]", "-accept-loss=" + ids[0], "-accept-loss=outdated");
+        Assert.DoesNotContain(Restore, target.Requests);
+        await CopyAsync(source, target, 0, "Both sides match", "-accept-loss=" + string.Join(',', ids));
+    }
+
+    [Theory]
+    [InlineData("kv/", "[{'Key':'k','Value':'dg=='}]", "[{'Key':'k','Value':'dw=='}]", "API: key \"k\": \"Value\"")]
+    [InlineData("kv/", "[]", "[]", "not readable with this token: key \"k\"")]
+    [InlineData("session/list", "[{'ID':'s','NodeChecks':['a'],'Checks':['b']}]", "[{'ID':'s','NodeChecks':['a']}]", "\"Checks\"")]
+    [InlineData("catalog/nodes", "[{'Node':'external'}]", "[]", "API: node \"external\"")]
+    [InlineData("acl/roles", "[{'Name':'r','Policies':[{'ID':'p'}]}]", "[{'Name':'r'}]", "API: ACL role \"r\"")]
+    [InlineData("config/service-router", "[{'Kind':'service-router','Name':'a'}]", "null", "API: config entry \"service-router/a\"")]
+    [InlineData("connect/intentions/check", "{'Allowed':false}", "{'Allowed':true}", "Allowed only by the target")]
+    [InlineData("connect/intentions/check", "{'Allowed':true}", "{'Allowed':false}", "Denied only by the target")]
+    public async Task Equal_snapshots_do_not_hide_different_responses(string path, string atSource, string atTarget, string expected)
+    {
+        await using var source = new ScriptedServer(isOurs: false, [Key], [Key]) { Responses = { [path] = atSource } };
+        await using var target = new ScriptedServer(isOurs: true, [], [Key]) { Responses = { [path] = atTarget } };
+
+        await CopyAsync(source, target, 2, expected, "-accept-losses");
+    }
+
+    [Fact]
+    public async Task Decisions_are_compared_for_each_spelling_of_a_destination()
+    {
+        string[] state = ["0 {'Node':'n','Service':{'ID':'db','Service':'db','Weights':{'Passing':1,'Warning':1}}}"];
+        const string Intentions = "[{'SourceName':'web','DestinationName':'DB','Action':'deny'}]";
+        await using var source = new ScriptedServer(isOurs: false, state, state) { Responses = { ["connect/intentions"] = Intentions } };
+        await using var target = new ScriptedServer(isOurs: true, [], ["0 {'Node':'n'}", .. state]);
+        target.Responses["connect/intentions"] = Intentions;
+        target.Responses["connect/intentions/check?destination=db&source=web"] = "{'Allowed':true}";
+
+        await CopyAsync(source, target, 2, "Allowed only by the target: \"web\" => \"db\"");
+    }
+
+    [Fact]
+    public async Task Auth_methods_that_the_snapshot_omits_come_from_the_API()
+    {
+        await using var source = new ScriptedServer(isOurs: false, ["27 {'Name':'a','Type':'jwt'}"]);
+        source.Responses["acl/auth-methods"] = "[{'Name':'a'},{'Name':'b'}]";
+        source.Responses["acl/auth-method/b"] = "{'Name':'b','Type':'jwt','MaxTokenTTL':'1h30m0s','Config':{'BoundIssuer':'x'}}";
+
+        await RunAsync("check", 0, "2  auth method", "-http-addr=" + source.Address);
+    }
+
+    [Fact]
     public async Task Finish_removes_only_nodes_that_are_no_members_and_only_on_request()
     {
         string[] state =
@@ -88,14 +143,15 @@ public sealed class MigrateCommandTests
         ports { grpc = 8502 }
         """);
 
-    private static Task CopyAsync(ScriptedServer source, ScriptedServer target, int exitCode, string expected, params string[] flags) =>
+    private static Task<string> CopyAsync(
+        ScriptedServer source, ScriptedServer target, int exitCode, string expected, params string[] flags) =>
         RunAsync("run", exitCode, expected,
         [
             "-http-addr=" + source.Address, "-token=of-source",
             "-target-http-addr=" + target.Address, "-target-token=of-target", .. flags,
         ]);
 
-    private static async Task RunAsync(string name, int exitCode, string expected, params string[] arguments)
+    private static async Task<string> RunAsync(string name, int exitCode, string expected, params string[] arguments)
     {
         using var output = new MemoryStream();
         var terminal = new Terminal(output, output, () => Stream.Null, _ => null, TimeProvider.System);
@@ -108,6 +164,7 @@ public sealed class MigrateCommandTests
         string text = Encoding.UTF8.GetString(output.ToArray());
         Assert.True(code == exitCode && text.Contains(expected, StringComparison.Ordinal), $"exit code {code}: {text}");
         Assert.DoesNotMatch("of-source|of-target", text);
+        return text;
     }
 
     private sealed class ScriptedServer : IAsyncDisposable
@@ -127,6 +184,13 @@ public sealed class MigrateCommandTests
 
         public string DefaultPolicy { get; set; } = "deny";
 
+        /// <summary>JSON with single quotes, by what follows <c>/v1/</c>, with or without the query. Other lists are empty.</summary>
+        public Dictionary<string, string> Responses { get; } = new(StringComparer.Ordinal)
+        {
+            ["kv/"] = "[{'Key':'k'}]",
+            ["connect/intentions/check"] = "{'Allowed':false}",
+        };
+
         public ConcurrentQueue<string> Requests { get; } = new();
 
         public async ValueTask DisposeAsync()
@@ -144,7 +208,8 @@ public sealed class MigrateCommandTests
                 string route = $"{context.Request.HttpMethod} {context.Request.Url!.AbsolutePath}";
                 Requests.Enqueue($"{route} {context.Request.Headers["X-Consul-Token"]}");
                 await context.Request.InputStream.CopyToAsync(Stream.Null, _stop.Token);
-                context.Response.Close(route == "GET /v1/snapshot" ? Pack(snapshots.Dequeue()) : Json(route, isOurs), willBlock: true);
+                byte[] body = route == "GET /v1/snapshot" ? Pack(snapshots.Dequeue()) : Json(route, context.Request.Url, isOurs);
+                context.Response.Close(body, willBlock: true);
             }
         }
 
@@ -155,15 +220,19 @@ public sealed class MigrateCommandTests
             return archive.ToArray();
         }
 
-        private byte[] Json(string route, bool isOurs) => Encoding.UTF8.GetBytes(route switch
+        private byte[] Json(string route, Uri url, bool isOurs) => Encoding.UTF8.GetBytes(route switch
         {
             "GET /v1/agent/self" => $$"""
                 {"Config":{"Datacenter":"dc1","Server":true},
-                 "DebugConfig":{"ACLsEnabled":true,"ACLResolverSettings":{"ACLDefaultPolicy":"{{DefaultPolicy}}"} } }
+                 "DebugConfig":{"ConnectEnabled":true,"ACLsEnabled":true,"ACLResolverSettings":{"ACLDefaultPolicy":"{{DefaultPolicy}}"} } }
                 """,
             "GET /v1/agent/version" => isOurs ? """{"K8sConsulVersion":"2.1.0"}""" : "{}",
             "GET /v1/catalog/datacenters" => """["dc1"]""",
+            _ when route.StartsWith("GET", StringComparison.Ordinal) =>
+                (Scripted(url.PathAndQuery) ?? Scripted(url.AbsolutePath) ?? "[]").Replace('\'', '"'),
             _ => "true",
         });
+
+        private string? Scripted(string target) => Responses.GetValueOrDefault(target["/v1/".Length..]);
     }
 }

@@ -1,8 +1,10 @@
+using System.Text.Json;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
 using K8sConsul.MessagePack;
+using K8sConsul.State.Commands;
 using K8sConsul.State.Migration;
 
 namespace K8sConsul.Cli.Commands.Migration;
@@ -13,6 +15,8 @@ internal sealed class DatacenterClient(string side, ConsulClientOptions options)
     private readonly ConsulClient _client =
         ConsulClient.TryCreate(options with { ConnectTimeout = TimeSpan.FromSeconds(10) }, out string error)
         ?? throw new CommandFailedException($"Error connecting to the {side}: {error}");
+
+    private static ConsulJsonContext Json => ConsulJsonContext.Default;
 
     public T Send<T>(string step, ConsulRequest<T> request) => Run(step, () => _client.Send(request).Value);
 
@@ -46,6 +50,60 @@ internal sealed class DatacenterClient(string side, ConsulClientOptions options)
         return StateArchive.Read(response.Body);
     });
 
+    /// <summary>A snapshot with all auth methods. Consul 1.8.7 saves only the first one, but its API has them all.</summary>
+    public StateArchive SaveComplete(DatacenterSettings settings)
+    {
+        StateArchive saved = Save();
+        if (settings.IsK8sConsul || !settings.HasAcls)
+        {
+            return saved;
+        }
+
+        IEnumerable<StateRecord> omitted = List("acl/auth-methods")
+            .Select(static method => method.Text("Name"))
+            .Except(saved.All(CommandType.AclAuthMethodSet).Select(static method => method.Text("Name")), StringComparer.OrdinalIgnoreCase)
+            .Select(name => StateRecord.Of(CommandType.AclAuthMethodSet, ReadAuthMethod(name)));
+        return saved with { Records = [.. saved.Records, .. omitted] };
+    }
+
+    /// <summary>An auth method from the API, in the form of a snapshot's record.</summary>
+    public Fields ReadAuthMethod(string name)
+    {
+        Fields method = Get("acl/auth-method/" + name);
+        JsonFields.ParseDuration(method, "MaxTokenTTL");
+        return method;
+    }
+
+    /// <param name="path">What follows <c>/v1/</c>.</param>
+    public Fields Get(string path) => JsonFields.Of(ReadJson(path));
+
+    /// <inheritdoc cref="Get"/>
+    public IEnumerable<Fields> List(string path) => ReadJson(path) switch
+    {
+        { ValueKind: JsonValueKind.Array } list => list.EnumerateArray().Select(JsonFields.Of),
+        { ValueKind: JsonValueKind.Null } => [],
+        _ => throw new CommandFailedException($"Error reading /v1/{path} of the {side}: the response is not a list"),
+    };
+
+    /// <summary>Hands on one key at a time, because all values together may be larger than a JSON document can be.</summary>
+    public void ReadKeys(Action<Fields> handle) => Run("reading the keys of", () =>
+    {
+        try
+        {
+            using ConsulStream response = _client.Open(RawApi.Get("kv/", "recurse"));
+            foreach (JsonElement entry in JsonSerializer.DeserializeAsyncEnumerable(response.Body, Json.JsonElement).ToBlockingEnumerable())
+            {
+                handle(JsonFields.Of(entry));
+            }
+        }
+        catch (ConsulException absent) when (absent.StatusCode == 404)
+        {
+            // There are no keys.
+        }
+
+        return default(Nothing);
+    });
+
     public void Restore(StateArchive state, DateTimeOffset now)
     {
         using var archive = new MemoryStream();
@@ -55,6 +113,12 @@ internal sealed class DatacenterClient(string side, ConsulClientOptions options)
     }
 
     public void Dispose() => _client.Dispose();
+
+    private JsonElement ReadJson(string path) => Run($"reading /v1/{path} of", () =>
+    {
+        using ConsulStream response = _client.Open(RawApi.Get(path));
+        return JsonSerializer.Deserialize(response.Body, Json.JsonElement);
+    });
 
     private bool IsK8sConsul()
     {
@@ -74,7 +138,8 @@ internal sealed class DatacenterClient(string side, ConsulClientOptions options)
         {
             return request();
         }
-        catch (Exception failure) when (failure is ConsulException or IOException or InvalidDataException or MsgPackFormatException)
+        catch (Exception failure) when (
+            failure is ConsulException or IOException or InvalidDataException or MsgPackFormatException or JsonException)
         {
             string hint = failure is ConsulException { StatusCode: 403 } ? $" (a management token of the {side} is needed)" : string.Empty;
             throw new CommandFailedException($"Error {step} the {side}: {failure.Message}{hint}", failure);

@@ -38,6 +38,10 @@ internal sealed record DatacenterSettings(string Name, bool HasAcls, string AclD
         };
     }
 
+    /// <summary>Whether the server has the API of this release of Consul. A version that cannot be read counts as new.</summary>
+    public bool Has(Version release) =>
+        IsK8sConsul || !System.Version.TryParse(string.Join('.', Version.Split('.').Take(2)), out Version? own) || own >= release;
+
     public void CheckTarget(DatacenterSettings target, Findings findings)
     {
         (string Key, bool Differs)[] keys =
@@ -59,7 +63,9 @@ internal sealed record DatacenterSettings(string Name, bool HasAcls, string AclD
 
         if (HasMesh && !target.HasMesh)
         {
-            findings.Add(Severity.Note, "the service mesh is off on the target; set connect.enabled if you use it");
+            findings.Add(
+                Severity.Note,
+                "the service mesh is off on the target, so its intentions are not tested; set connect.enabled if you use the mesh");
         }
     }
 

@@ -7,6 +7,7 @@ namespace K8sConsul.Cli.Commands.Migration;
 
 internal sealed class MigrateCheckCommand : MigrateCommand
 {
+    private readonly AcceptedLosses _accepted;
     private readonly Flag<bool> _configOnly;
     private readonly Flag<string> _format;
     private readonly ListFlag<string> _hcl;
@@ -14,6 +15,7 @@ internal sealed class MigrateCheckCommand : MigrateCommand
     public MigrateCheckCommand(Terminal terminal)
         : base(terminal)
     {
+        _accepted = new AcceptedLosses(Flags);
         _configOnly = Flags.Bool("config-only", "Check the configuration files without contacting the datacenter.");
         _format = Flags.String("config-format", "Read all files as 'hcl' or 'json', whatever their extension.");
         _hcl = Flags.Strings("hcl", "A configuration fragment, for settings that the agent gets as flags. May be repeated.");
@@ -26,7 +28,8 @@ internal sealed class MigrateCheckCommand : MigrateCommand
           changes nothing. It needs the address of a server and a management token.
           The arguments are the complete configuration of one agent.
 
-          The exit code is 0 if everything carries over, 2 if not, and 1 on errors.
+          The exit code is 0 if everything carries over or is accepted as a loss, 2 if
+          not, and 1 on errors.
 
             $ consul migrate check -http-addr=10.0.0.1:8500 /etc/consul.d
 
@@ -53,15 +56,15 @@ internal sealed class MigrateCheckCommand : MigrateCommand
             DatacenterSettings settings = source.ReadSettings();
             Terminal.Print($"Checking {settings}");
             source.CheckTopology(settings, Findings);
-            PrintCounts(ImportRules.Check(Handover.Prepare(source.Save().Import(Findings), Findings), Findings).Ids);
+            PrintCounts(ImportRules.Check(Handover.Prepare(source.SaveComplete(settings).Import(Findings), Findings), Findings).Ids);
         }
 
-        if (!Report(acceptsLosses: false))
+        if (!Report(_accepted))
         {
             return Stop("Not everything carries over.");
         }
 
-        Terminal.Print("No blockers and no losses.");
+        Terminal.Print(Findings.Has(Severity.Loss) ? "No blockers, and all losses are accepted." : "No blockers and no losses.");
         return ExitCode.Success;
     }
 

@@ -1,3 +1,4 @@
+using K8sConsul.Go;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Migration;
 
@@ -8,8 +9,6 @@ internal abstract class MigrateCommand(Terminal terminal) : ClientCommand(termin
 {
     /// <summary>The exit code when the command worked, and found something that the user must resolve.</summary>
     protected const int Unresolved = 2;
-
-    protected const string AcceptLossesUsage = "Go ahead although the items listed as 'Loss' do not carry over.";
 
     protected Findings Findings { get; } = new();
 
@@ -33,14 +32,21 @@ internal abstract class MigrateCommand(Terminal terminal) : ClientCommand(termin
 
     /// <summary>Prints the findings.</summary>
     /// <returns>Whether they let the migration go ahead.</returns>
-    protected bool Report(bool acceptsLosses)
+    protected bool Report(AcceptedLosses accepted)
     {
-        foreach (string line in Findings.Lines)
+        List<Finding> losses = [.. Findings.All.Where(static finding => finding.Severity == Severity.Loss)];
+        foreach (string id in accepted.Ids.Except(losses.Select(static loss => loss.Id), StringComparer.Ordinal))
         {
-            Terminal.Print(line);
+            Findings.Add(Severity.Note, $"no loss has the ID {GoText.Quote(id)}");
         }
 
-        return !Findings.Has(Severity.Blocker) && (acceptsLosses || !Findings.Has(Severity.Loss));
+        foreach (Finding finding in Findings.All)
+        {
+            string state = accepted.Accepts(finding) ? ", accepted" : string.Empty;
+            Terminal.Print(finding.Severity == Severity.Loss ? $"{finding} [{finding.Id}{state}]" : finding.ToString());
+        }
+
+        return !Findings.Has(Severity.Blocker) && losses.TrueForAll(accepted.Accepts);
     }
 
     protected int Stop(string message)
@@ -51,7 +57,7 @@ internal abstract class MigrateCommand(Terminal terminal) : ClientCommand(termin
 
     protected int StopForFindings() => Stop(Findings.Has(Severity.Blocker)
         ? "Nothing was changed. Resolve the blockers first."
-        : "Nothing was changed. Resolve the losses, or accept them with -accept-losses.");
+        : "Nothing was changed. Resolve the losses, or accept each with -accept-loss=ID, or all with -accept-losses.");
 
     protected void PrintCounts(IEnumerable<ItemId> items)
     {

@@ -1,5 +1,4 @@
 using K8sConsul.Cli.Commands.Snapshots;
-using K8sConsul.Cli.GoFlags;
 using K8sConsul.Go;
 using K8sConsul.State.Migration;
 
@@ -7,12 +6,12 @@ namespace K8sConsul.Cli.Commands.Migration;
 
 internal sealed class MigrateExportCommand : MigrateCommand
 {
-    private readonly Flag<bool> _acceptLosses;
+    private readonly AcceptedLosses _accepted;
 
     public MigrateExportCommand(Terminal terminal)
         : base(terminal)
     {
-        _acceptLosses = Flags.Bool("accept-losses", AcceptLossesUsage);
+        _accepted = new AcceptedLosses(Flags);
     }
 
     protected override string UsageText => """
@@ -45,7 +44,7 @@ internal sealed class MigrateExportCommand : MigrateCommand
 
         source.CheckTopology(settings, Findings);
         StateArchive export = new LegacyExport(Handover.Prepare(source.Save(), Findings), settings, Findings).Convert();
-        if (!Report(_acceptLosses.Value))
+        if (!Report(_accepted))
         {
             return StopForFindings();
         }

@@ -10,7 +10,7 @@ internal sealed class MigrateRunCommand : MigrateCommand
     private const int ListedItemsMax = 50;
 
     private readonly TargetFlags _target;
-    private readonly Flag<bool> _acceptLosses;
+    private readonly AcceptedLosses _accepted;
     private readonly Flag<bool> _overwrite;
     private readonly long _started;
 
@@ -18,7 +18,7 @@ internal sealed class MigrateRunCommand : MigrateCommand
         : base(terminal)
     {
         _target = new TargetFlags(Flags);
-        _acceptLosses = Flags.Bool("accept-losses", AcceptLossesUsage);
+        _accepted = new AcceptedLosses(Flags);
         _overwrite = Flags.Bool("overwrite", "Replace the target's state even if it has data. That data is lost.");
         _started = terminal.Clock.GetTimestamp();
     }
@@ -26,9 +26,10 @@ internal sealed class MigrateRunCommand : MigrateCommand
     protected override string UsageText => """
         Usage: consul migrate run [options] -target-http-addr=ADDRESS
 
-          Copies a datacenter to new, empty servers and compares both sides. The source
-          is only read; pause its writers first. If the target runs HashiCorp's Consul,
-          the state is converted as by "consul migrate export".
+          Copies a datacenter to new, empty servers. It then compares the snapshots of
+          both sides, the responses of their APIs, and the decisions of intentions. The
+          source is only read; pause its writers first. If the target runs HashiCorp's
+          Consul, the state is converted as by "consul migrate export".
 
           The HTTP API options are for the source, the -target options for the target.
           The copy replaces the target's ACL tokens with those of the source.
@@ -54,11 +55,11 @@ internal sealed class MigrateRunCommand : MigrateCommand
         (DatacenterSettings from, DatacenterSettings to) = CheckSides(source, target);
 
         Progress($"Saving a snapshot of {from}");
-        StateArchive original = source.Save();
+        StateArchive original = source.SaveComplete(from);
         StateArchive copy = Handover.Prepare(from.IsK8sConsul ? original : original.Import(Findings), Findings);
         copy = to.IsK8sConsul ? copy : new LegacyExport(copy, from, Findings).Convert();
         Inventory expected = to.IsK8sConsul ? ImportRules.Check(copy, Findings) : copy.ToInventory();
-        if (!Report(_acceptLosses.Value))
+        if (!Report(_accepted))
         {
             return StopForFindings();
         }
@@ -77,17 +78,27 @@ internal sealed class MigrateRunCommand : MigrateCommand
         Progress("Comparing the target with the snapshot");
         using var restored = new DatacenterClient(
             "restored target", targetOptions with { Token = sourceOptions.Token, TokenFile = sourceOptions.TokenFile });
-        if (PrintItems(expected.NotIn(restored.Save().ToInventory())
+        if (PrintItems(expected.NotIn(restored.SaveComplete(to).ToInventory())
             .Where(difference => !present.HasAgent(difference.Id.Node))
             .Select(static difference => $"Differs on the target: {difference.Id}: {difference.What}")))
         {
             return Stop("The target differs from the snapshot. Keep using the source, which is unchanged.");
         }
 
+        Progress("Comparing the responses of both APIs");
+        Inventory before = original.ToInventory();
+        List<string> differences = new LiveComparison(source, restored, Findings).Differences(from, to, before, present);
+
+        // A write to the source also makes the responses differ, so it is reported first.
         Progress("Checking the source for writes since the snapshot");
-        if (PrintItems(Comparison.Writes(original.ToInventory(), source.Save().ToInventory()).Select(static id => $"Written: {id}")))
+        if (PrintItems(Comparison.Writes(before, source.SaveComplete(from).ToInventory()).Select(static id => $"Written: {id}")))
         {
             return Stop("The target lacks these writes. Stop the writers, then run again with -overwrite and the source's token for both.");
+        }
+
+        if (PrintItems(differences))
+        {
+            return Stop("The target responds differently. Keep using the source, which is unchanged.");
         }
 
         PrintCounts(expected.Ids);
