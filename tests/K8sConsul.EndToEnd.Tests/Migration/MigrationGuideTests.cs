@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using static K8sConsul.EndToEnd.Tests.Migration.MigrationSite;
 
@@ -27,6 +28,7 @@ public sealed class MigrationGuideTests(ITestOutputHelper output) : IAsyncDispos
         ("health/checks/web", "Node CheckID Status Output"),
         ("agent/service/web-sidecar-proxy", "ID Kind Port"),
         ("query", "ID Name"),
+        ("acl/auth-methods", "Name Type"),
         ("acl/tokens", "AccessorID Description"),
         ("connect/intentions", "SourceName DestinationName Action Precedence"),
         ("connect/ca/roots", "ActiveRootID TrustDomain"),
@@ -38,6 +40,9 @@ public sealed class MigrationGuideTests(ITestOutputHelper output) : IAsyncDispos
     private string Common => _site.PathOf("common.hcl");
 
     private string Join => _site.PathOf("join.hcl");
+
+    /// <summary>Where step 2 prepares the clients' configuration. No agent reads it there.</summary>
+    private string NextJoin => _site.PathOf("join.next");
 
     [Fact]
     public async Task A_datacenter_moves_and_returns_with_all_its_data_and_a_held_lock()
@@ -54,6 +59,7 @@ public sealed class MigrationGuideTests(ITestOutputHelper output) : IAsyncDispos
         List<AgentProcess> old = await StartServersAsync(HashiCorp, "OLD", Token);
 
         // Only the first start has the gossip key. Later ones must find it in the data directory.
+        File.Move(NextJoin, Join);
         await File.AppendAllTextAsync(Join, $"\nencrypt = \"{GossipKey}\"");
         AgentProcess[] clients = await Task.WhenAll(StartClientAsync("client1"), StartClientAsync("client2"));
         await FillAsync(clients[0]);
@@ -89,6 +95,7 @@ public sealed class MigrationGuideTests(ITestOutputHelper output) : IAsyncDispos
         long paused = Stopwatch.GetTimestamp();
         await RunAsync(commands[^1]);
         await Task.WhenAll(servers.Concat(clients).Select(agent => agent.KillAsync()));
+        File.Move(NextJoin, Join, overwrite: true);
         await Task.WhenAll(clients.Select(client =>
         {
             client.Executable = program;
@@ -137,7 +144,7 @@ public sealed class MigrationGuideTests(ITestOutputHelper output) : IAsyncDispos
         }
 
         _variables.Add((variable, $"https://127.0.0.1:{ports[0]}"));
-        await File.WriteAllTextAsync(Join, $"retry_join = [\"{servers[0].LanAddress}\"]");
+        await File.WriteAllTextAsync(NextJoin, $"retry_join = [\"{servers[0].LanAddress}\"]");
         await Task.WhenAll(servers.Select(WaitForAclsAsync));
         return servers;
     }
@@ -191,11 +198,20 @@ public sealed class MigrationGuideTests(ITestOutputHelper output) : IAsyncDispos
         await Put(
             "config", """{"Kind":"service-splitter","Name":"NAME","Splits":[{"Weight":33.3},{"Weight":66.7,"ServiceSubset":"v1"}]}""");
         await Put("config", """{"Kind":"service-router","Name":"NAME","Routes":[{"Destination":{"RequestTimeout":"2s"}}]}""");
+        await Put("acl/auth-method", $$$"""{"Name":"NAME","Type":"jwt","Config":{"JWTValidationPubKeys":[{{{PublicKey()}}}]}}""");
+        await Put("acl/auth-method", $$$"""{"Name":"NAME-2","Type":"jwt","Config":{"JWTValidationPubKeys":[{{{PublicKey()}}}]}}""");
         await Put("acl/policy", """{"Name":"NAME","Rules":"key \"data/NAME\" { policy = \"read\" }"}""");
         await Put("acl/role", """{"Name":"NAME","Policies":[{"Name":"NAME"}]}""");
         JsonNode token = JsonNode.Parse(await Put("acl/token", """{"Description":"NAME","Roles":[{"Name":"NAME"}]}"""))!;
         _observed.Add(($"kv/?recurse&token={token["SecretID"]}", "Key"));
         _observed.Add(($"connect/intentions/check?source=web&destination={name}", "Allowed"));
+    }
+
+    /// <summary>As a JSON string.</summary>
+    private static string PublicKey()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        return JsonValue.Create(key.ExportSubjectPublicKeyInfoPem()).ToJsonString();
     }
 
     private async Task WriteInLaterFormsAsync(AgentProcess client)
