@@ -46,7 +46,7 @@ public sealed partial class StateSnapshot
         using var key = new KeyBuffer(stackalloc byte[KeyBuffer.StackBytes]);
         key.AppendFolded(family);
         key.AppendFolded(name);
-        return _tables.Tree(Schema.Indexes).Get(key.Bytes, watches)?.Value ?? 0;
+        return _tables.GetEncoded(Schema.Indexes, key.Bytes, watches)?.Value ?? 0;
     }
 
     /// <summary>Shared by all versions between two restores.</summary>

@@ -7,6 +7,11 @@ public interface IConfigEntries
 
     /// <summary>In the same order on every server.</summary>
     IEnumerable<ConfigEntry> OfKind(string kind);
+
+    /// <summary>The entries whose <see cref="ConfigEntry.RelatedServices"/> include a service. Those of one kind are ordered by name.</summary>
+    IEnumerable<ConfigEntry> RelatedTo(string service) => ConfigEntryKinds.Names
+        .SelectMany(OfKind)
+        .Where(entry => entry.RelatedServices().Contains(service, StringComparer.Ordinal));
 }
 
 public static class ConfigEntriesExtensions

@@ -40,32 +40,32 @@ public static class ConfigEntryGraph
         }
 
         var after = new Changed(before, kind, name, replacement);
-        ConfigEntry[] links = [.. ChainKinds.SelectMany(after.OfKind)];
-        IEnumerable<string> chains = kind == ProxyDefaults
-            ? links.Select(static link => link.Name).Distinct(StringComparer.Ordinal)
-            : ServicesLeadingTo(name, links);
-        return Each(chains, service => Compile(after, service))
-            ?? (kind == ProxyDefaults || ProtocolChanges(name) ? ProtocolUsers() : null);
+        bool isGlobal = kind == ProxyDefaults;
+        IEnumerable<string> chains = isGlobal
+            ? ChainKinds.SelectMany(after.OfKind).Select(static link => link.Name).Distinct(StringComparer.Ordinal)
+            : ServicesLeadingTo(name, before);
+        return Each(chains, service => Compile(after, service)) ?? (isGlobal || ProtocolChanges(name) ? ProtocolUsers() : null);
 
-        bool ProtocolChanges(string service) => before.ProtocolOf(service) != after.ProtocolOf(service);
+        bool ProtocolChanges(string service) => (isGlobal || service == name) && before.ProtocolOf(service) != after.ProtocolOf(service);
 
-        string? ProtocolUsers() =>
-            Each(after.OfKind(ServiceIntentions), entry =>
-                ProtocolChanges(entry.Name) ? Intentions(after, (ServiceIntentionsEntry)entry) : null)
-            ?? Each(after.OfKind(IngressGateway), entry => Ingress(after, (IngressGatewayEntry)entry, ProtocolChanges));
+        string? ProtocolUsers()
+        {
+            ConfigEntry?[] own = [after.Find(ServiceIntentions, name)];
+            IEnumerable<ConfigEntry?> intentions = isGlobal ? after.OfKind(ServiceIntentions) : own.AsEnumerable();
+            return Each(intentions.OfType<ServiceIntentionsEntry>(), entry => ProtocolChanges(entry.Name) ? Intentions(after, entry) : null)
+                ?? Each(after.OfKind(IngressGateway), entry => Ingress(after, (IngressGatewayEntry)entry, ProtocolChanges));
+        }
     }
 
-    /// <summary>The service itself, then all whose chains may include it.</summary>
-    private static List<string> ServicesLeadingTo(string service, ConfigEntry[] links)
+    /// <summary>The service itself, then all whose chains may include it. The service's own entries have no effect on that.</summary>
+    private static List<string> ServicesLeadingTo(string service, IConfigEntries entries)
     {
-        ILookup<string, string> referrers = links
-            .SelectMany(static link => link.RelatedServices(), static (link, target) => (link.Name, Target: target))
-            .ToLookup(static edge => edge.Target, static edge => edge.Name, StringComparer.Ordinal);
         List<string> found = [service];
         var seen = new HashSet<string>(found, StringComparer.Ordinal);
         for (int i = 0; i < found.Count; i++)
         {
-            found.AddRange(referrers[found[i]].Where(seen.Add));
+            IEnumerable<ConfigEntry> referrers = entries.RelatedTo(found[i]).OrderBy(static link => Array.IndexOf(ChainKinds, link.Kind));
+            found.AddRange(referrers.Select(static link => link.Name).Where(seen.Add));
         }
 
         return found;

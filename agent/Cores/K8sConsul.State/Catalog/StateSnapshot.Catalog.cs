@@ -91,24 +91,22 @@ public sealed partial class StateSnapshot
     /// <returns>Its name; null when nobody has the address.</returns>
     public (string Name, bool IsService)? OwnerOfAddress(IPAddress address)
     {
-        string text = address.ToString();
-        foreach (NodeRecord node in _tables.All(Schema.Nodes))
+        string text = DerivedTables.Canonical(address.ToString());
+        if (NodesAt(text).FirstOrDefault() is { } node)
         {
-            if (IsAddress(node.Address, text, address))
-            {
-                return (node.Node, IsService: false);
-            }
+            return (node.Node, IsService: false);
         }
 
-        foreach (ServiceRecord service in _tables.All(Schema.ServicesByName))
-        {
-            if (IsAddress(service.Address, text, address))
-            {
-                return (service.Service, IsService: true);
-            }
-        }
+        ServiceRecord? service = _tables.Prefix(Schema.Derived.ServicesByAddress, TableKey.Under(text))
+            .FirstOrDefault(instance => DerivedTables.Canonical(instance.Address) == text);
+        return service is null ? null : (service.Service, IsService: true);
+    }
 
-        return null;
+    /// <summary>The nodes that have an address, in any of its spellings. They are in the order of their names.</summary>
+    public IEnumerable<NodeRecord> NodesAt(string address)
+    {
+        string text = DerivedTables.Canonical(address);
+        return _tables.Prefix(Schema.Derived.NodesByAddress, TableKey.Under(text)).Where(node => DerivedTables.Canonical(node.Address) == text);
     }
 
     /// <summary>Every instance, in the order of service names; the caller groups them.</summary>
@@ -158,12 +156,13 @@ public sealed partial class StateSnapshot
             : (index, [.. WithHealth(services), .. gateways]);
     }
 
+    /// <summary>Moves with every node, instance and check.</summary>
+    public ulong HealthIndex(WatchSet? watches = null) =>
+        Math.Max(IndexOf(Schema.Nodes, watches), Math.Max(IndexOf(Schema.Services, watches), IndexOf(Schema.Checks, watches)));
+
     /// <summary>Every instance with node and checks, in the order of service names.</summary>
-    public (ulong Index, IReadOnlyList<HealthRecord> Instances) AllHealth(WatchSet? watches = null)
-    {
-        ulong index = Math.Max(IndexOf(Schema.Nodes, watches), Math.Max(IndexOf(Schema.Services, watches), IndexOf(Schema.Checks, watches)));
-        return (index, WithHealth(_tables.All(Schema.ServicesByName)));
-    }
+    public (ulong Index, IReadOnlyList<HealthRecord> Instances) AllHealth(WatchSet? watches = null) =>
+        (HealthIndex(watches), WithHealth(_tables.All(Schema.ServicesByName)));
 
     public (ulong Index, RadixRange<CheckRecord> Checks) ChecksOfNode(string node, WatchSet? watches = null) =>
         (IndexOf(Schema.Checks), _tables.Prefix(Schema.Checks, TableKey.Under(node), watches));
@@ -219,13 +218,6 @@ public sealed partial class StateSnapshot
         return digits > 0 && digits % 2 == 0 ? prefix.ToString() : null;
     }
 
-    /// <summary>An IPv6 address can be written in many ways, and be an IPv4 address itself; an IPv4 address is written in one.</summary>
-    private static bool IsAddress(string candidate, string text, IPAddress address) =>
-        string.Equals(candidate, text, StringComparison.Ordinal)
-        || (candidate.Contains(':', StringComparison.Ordinal)
-            && IPAddress.TryParse(candidate, out IPAddress? parsed)
-            && address.Equals(parsed.IsIPv4MappedToIPv6 ? parsed.MapToIPv4() : parsed));
-
     /// <remarks>
     /// The read that everybody waits for, so it allocates its result and little else: 100 instances with two checks each
     /// took 39 µs and 26 kB when keys, lists and enumerators were made for each instance, and take 15 µs and 10 kB this way.
@@ -275,12 +267,12 @@ public sealed partial class StateSnapshot
 
     /// <summary>
     /// The index of one service's part of the catalog. A service that has instances has its own; one that has none shares
-    /// the index of the last extinction, so that unrelated registrations do not wake who waits for it to appear.
+    /// the index of the last extinction. Who waits for it to appear is woken only by that.
     /// </summary>
     private ulong ServiceIndex(string name, bool exists, bool withChecks, WatchSet? watches)
     {
         ulong own = IndexOf(IndexNames.ServiceFamily, name, watches);
-        if (!exists && IndexOf(IndexNames.ServiceLastExtinction, watches) is > 0 and ulong extinction)
+        if (!exists && IndexOf(IndexNames.ServiceLastExtinction) is > 0 and ulong extinction)
         {
             return extinction;
         }
@@ -290,7 +282,8 @@ public sealed partial class StateSnapshot
             return own;
         }
 
-        ulong index = Math.Max(IndexOf(Schema.Nodes, watches), IndexOf(Schema.Services, watches));
-        return withChecks ? Math.Max(index, IndexOf(Schema.Checks, watches)) : index;
+        // A restored service can have instances and no index of its own.
+        WatchSet? tableWatches = exists ? watches : null;
+        return withChecks ? HealthIndex(tableWatches) : ServiceListByNodeMeta(tableWatches).Index;
     }
 }

@@ -21,22 +21,45 @@ public sealed partial class StateSnapshot
     public IEnumerable<string> MeshServices() => _tables.Prefix(Schema.Indexes, new(VirtualIpRecord.RowFamily))
         .Select(row => MeshSpelling(VirtualIpRecord.Of(row).Service));
 
+    /// <summary>Whether <see cref="MeshServices"/> has this name.</summary>
+    public bool IsMeshService(string name, WatchSet? watches = null)
+    {
+        _ = MeshAddresses(name, watches);
+        return VirtualIp(name, watches).Address is { } address && MeshSpelling(address.Service) == name;
+    }
+
+    /// <summary>Wakes <paramref name="watches"/> when <see cref="MeshServices"/> or the addresses of any service change.</summary>
+    public void WatchMeshServices(WatchSet? watches)
+    {
+        if (watches is not null)
+        {
+            // The index ignores the case of names, so it does not move when only a spelling changes.
+            _ = IndexOf(StateTransaction.MeshServicesIndex, watches);
+            _tables.WatchValues(Schema.Derived.MeshAddresses, watches);
+        }
+    }
+
     /// <summary>A service's virtual IP, then the tagged addresses <c>virtual</c> of its instances.</summary>
     /// <remarks>Those come from registrations, which must not be able to claim another service's virtual IP.</remarks>
-    public IEnumerable<string> VirtualAddresses(string service) => MeshInstances(service)
-        .Where(instance => instance.MeshName == service)
-        .Select(static instance => instance.ClusterAddress)
-        .Distinct(StringComparer.Ordinal)
+    public IEnumerable<string> VirtualAddresses(string service, WatchSet? watches = null) => MeshAddresses(service, watches)
+        .Where(row => row.Value.Service == service)
+        .Select(static row => row.Value.Address)
         .Where(static address => VirtualIpRecord.OffsetOf(address) is null)
         .Order(StringComparer.Ordinal)
-        .Prepend(VirtualIp(service).Address?.Address.ToString())
+        .Prepend(VirtualIp(service, watches).Address?.Address.ToString())
         .OfType<string>();
 
     /// <summary>The entries behind <see cref="IntentionsTo"/>.</summary>
-    public IReadOnlyList<ServiceIntentionsEntry> IntentionEntriesTo(string service) =>
-        UnenforcedSettings.DenialFor(service, ConfigEntryView()) is { } denial
-            ? [denial]
-            : [.. new[] { ServiceIntentions(service), ServiceIntentions(MeshNames.Wildcard) }.OfType<ServiceIntentionsEntry>()];
+    public IReadOnlyList<ServiceIntentionsEntry> IntentionEntriesTo(string service, WatchSet? watches = null)
+    {
+        if (UnenforcedSettings.DenialFor(service, ConfigEntryView(watches)) is { } denial)
+        {
+            return [denial];
+        }
+
+        ServiceIntentionsEntry?[] entries = [ServiceIntentions(service, watches), ServiceIntentions(MeshNames.Wildcard, watches)];
+        return [.. entries.OfType<ServiceIntentionsEntry>()];
+    }
 
     /// <summary>Ordered by service and port, with wildcards expanded.</summary>
     public (ulong Index, IReadOnlyList<GatewayService> Services) GatewayServices(string gateway, WatchSet? watches = null)
@@ -51,7 +74,7 @@ public sealed partial class StateSnapshot
         if (ConfigEntry(ConfigEntryKinds.TerminatingGateway, gateway).Entry is TerminatingGatewayEntry terminating)
         {
             IEnumerable<string> named = terminating.Services.Select(static link => link.Name);
-            IEnumerable<string> all = _tables.All(Schema.ServicesByName).Select(static instance => instance.Service);
+            IEnumerable<string> all = _tables.All(Schema.Derived.OrdinaryServices).Select(static row => row.Value);
             return (index, [.. Expand(named, all).Select(service => Link(terminating, service)).OfType<GatewayService>()]);
         }
 
@@ -62,6 +85,9 @@ public sealed partial class StateSnapshot
             .Distinct(StringComparer.OrdinalIgnoreCase)
             .Order(StringComparer.OrdinalIgnoreCase);
     }
+
+    /// <summary>The proxies and native instances that serve a name, which compares without case.</summary>
+    public RadixRange<ServiceRecord> MeshInstances(string name) => _tables.Prefix(Schema.ServicesByConnect, TableKey.Under(name));
 
     /// <summary>The instances of the ingress gateways that expose a service.</summary>
     public (ulong Index, IReadOnlyList<HealthRecord> Instances) IngressHealth(string service, WatchSet? watches = null) => GatewayHealth(
@@ -120,12 +146,13 @@ public sealed partial class StateSnapshot
         }
 
         return gateway.Services.FirstOrDefault(static link => link.Name == MeshNames.Wildcard) is { } wildcard
-            && ServiceInstances(service).Services.Any(static s => s is { Kind: "", ConnectNative: false, Service: not "consul" })
+            && !_tables.Prefix(Schema.Derived.OrdinaryServices, TableKey.Under(service)).IsEmpty
                 ? new GatewayService(gateway, service, FromWildcard: true) { Link = wildcard }
                 : null;
     }
 
-    private RadixRange<ServiceRecord> MeshInstances(string name) => _tables.Prefix(Schema.ServicesByConnect, TableKey.Under(name));
+    private RadixRange<Counted<(string Service, string? Address)>> MeshAddresses(string name, WatchSet? watches) =>
+        _tables.Prefix(Schema.Derived.MeshAddresses, TableKey.Under(name), watches);
 
     /// <summary>The catalog and DNS ignore case; config entries and certificates do not.</summary>
     private string MeshSpelling(string name) =>

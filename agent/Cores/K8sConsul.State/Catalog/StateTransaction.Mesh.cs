@@ -70,8 +70,8 @@ internal sealed partial class StateTransaction
             return;
         }
 
-        // Every transparent proxy watches this index, so one more pod of a known service must not move it.
-        if (IsUnique(before) || IsUnique(after))
+        // Transparent proxies that may call every service watch this index, so one more pod of a known service must not move it.
+        if (CountAlike(before) == 0 || CountAlike(after) == 1)
         {
             Touch(MeshServicesIndex);
         }
@@ -80,11 +80,13 @@ internal sealed partial class StateTransaction
         {
             ReleaseVirtualIp(former);
         }
-
-        bool IsUnique(ServiceRecord? instance) => instance?.MeshName is { } name
-            && !List(Schema.ServicesByConnect, TableKey.Under(name))
-                .Exists(other => !ReferenceEquals(other, instance) && other.ClusterAddress == instance.ClusterAddress);
     }
+
+    /// <summary>The number of stored instances that serve this one's name at its cluster address; null outside the mesh.</summary>
+    private int? CountAlike(ServiceRecord? instance) => instance?.MeshName is { } name
+        ? Prefix(Schema.Derived.MeshAddresses, DerivedTables.MeshAddressKey(name, instance.ClusterAddress, spelling: string.Empty))
+            .Sum(static row => row.Count)
+        : null;
 
     /// <summary>An address is reused only when the range is exhausted, so an outdated DNS answer reaches no other service.</summary>
     private IndexRecord EnsureVirtualIp(string name)
@@ -116,7 +118,8 @@ internal sealed partial class StateTransaction
     private void ReleaseVirtualIp(string name)
     {
         if (!Has(Schema.ServicesByConnect, TableKey.Under(name))
-            && !List(Schema.ConfigEntries).Exists(e => HoldsVirtualIp(e) && e.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
+            && !Prefix(Schema.Derived.EntriesByName, DerivedTables.EntriesNamed(name))
+                .Any(e => HoldsVirtualIp(e) && e.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
             && Remove(Schema.Indexes, new(VirtualIpRecord.RowFamily + name)) is not null)
         {
             Touch(MeshServicesIndex);

@@ -28,5 +28,9 @@ public sealed partial class StateSnapshot
         public ConfigEntry? Find(string kind, string name) => state.ConfigEntry(kind, name, watches).Entry;
 
         public IEnumerable<ConfigEntry> OfKind(string kind) => state.ConfigEntries(kind, watches).Entries;
+
+        public IEnumerable<ConfigEntry> RelatedTo(string service) => state._tables
+            .Prefix(Schema.Derived.EntriesByRelatedService, TableKey.Under(service), watches)
+            .Where(entry => entry.RelatedServices().Contains(service, StringComparer.Ordinal));
     }
 }

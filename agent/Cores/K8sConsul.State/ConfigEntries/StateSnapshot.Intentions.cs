@@ -19,6 +19,9 @@ public sealed partial class StateSnapshot
             ? Sorted([denial])
             : Sorted([ServiceIntentions(service, watches), service == "*" ? null : ServiceIntentions("*", watches)]));
 
+    /// <summary>Whether a setting replaces the service's intentions with a denial. See <see cref="UnenforcedSettings"/>.</summary>
+    public bool DeniesAllCallers(string service) => UnenforcedSettings.DenialFor(service, ConfigEntryView()) is not null;
+
     /// <summary>The intentions that apply to a caller of this cluster, by precedence.</summary>
     public (ulong Index, IReadOnlyList<Intention> Intentions) IntentionsFrom(string service, WatchSet? watches = null)
     {
@@ -26,6 +29,14 @@ public sealed partial class StateSnapshot
             .UnionBy(_tables.Prefix(Schema.IntentionsBySource, TableKey.Under("*"), watches), static e => e.Name, StringComparer.Ordinal);
         return (ConfigEntriesIndex, [.. Sorted(entries).Where(intention => intention.MatchesSource(service, string.Empty))]);
     }
+
+    /// <summary>The destinations whose entries have a source with this name, which compares without case.</summary>
+    public IEnumerable<string> DestinationsWithSource(string source, WatchSet? watches = null) =>
+        _tables.Prefix(Schema.IntentionsBySource, TableKey.Under(source), watches).Select(static entry => entry.Name);
+
+    /// <summary>The destinations whose entries have a wildcard source that allows, or that has permissions.</summary>
+    public IEnumerable<string> DestinationsOpenToAll(WatchSet? watches = null) =>
+        _tables.All(Schema.Derived.IntentionsOpenToAll, watches).Select(static entry => entry.Name);
 
     public (ulong Index, Intention? Intention) IntentionById(string id, WatchSet? watches = null) => (
         ConfigEntriesIndex,

@@ -117,6 +117,9 @@ public sealed class SnapshotReader
         else if (_forms.TryGetValue(type, out SnapshotForm? form))
         {
             form.Read(ref reader, _tables, _lastIndex);
+
+            // Nobody watches these tables yet. This frees the rows that the record has replaced, which would wait to be notified.
+            _tables.Notify();
         }
         else
         {

@@ -112,8 +112,6 @@ internal static class Schema
 
     public static readonly CaTables Ca = new();
 
-    public static readonly MeshCatalogTables MeshCatalog = new();
-
     /// <summary>Snapshots name it by a type of our own, which Consul does not know.</summary>
     public static readonly Table<PeeringRecord> Peerings = Declare<PeeringRecord>(
         "peering", static peering => new(peering.Name), CommandType.Peering, PeeringCodec.Write, PeeringCodec.ReadPeering);
@@ -139,6 +137,8 @@ internal static class Schema
     /// <summary>By the name of a table, or of a part of one.</summary>
     public static readonly Table<IndexRecord> Indexes = Declare<IndexRecord>(
         "index", static index => new(index.Name), CommandType.Index, IndexRecord.Write, IndexRecord.Read);
+
+    public static readonly DerivedTables Derived = new();
 
     /// <summary>How many trees a version of the state has.</summary>
     public static int TreeCount => _trees.Count;
@@ -175,6 +175,39 @@ internal static class Schema
     internal static Lookup<T> DeclareMany<T>(Table<T> table, Func<T, IEnumerable<TableKey>> keysOf)
         where T : class => Add(table, new Lookup<T>(AddTree<T>(), static _ => default) { KeysOf = keysOf });
 
+    /// <summary>A tally that its caller keeps in step.</summary>
+    internal static Tally<TValue> DeclareTally<TValue>(Func<TValue, TableKey> keyOf) => new(AddTree<Counted<TValue>>(), keyOf);
+
+    /// <summary>A tally of the values that each record of a table has.</summary>
+    internal static Tally<TValue> DeclareTally<T, TValue>(Table<T> table, Func<T, TValue[]> valuesOf, Func<TValue, TableKey> keyOf)
+        where T : class
+    {
+        Tally<TValue> tally = DeclareTally(keyOf);
+        table.Derivations = [.. table.Derivations, Update];
+        return tally;
+
+        void Update(TableEdits edits, T? before, T? after)
+        {
+            TValue[] removed = before is null ? [] : valuesOf(before);
+            TValue[] added = after is null ? [] : valuesOf(after);
+            if (removed.AsSpan().SequenceEqual(added, EqualityComparer<TValue>.Default))
+            {
+                return;
+            }
+
+            // Additions come first, so that a value which stays never seems to be gone.
+            foreach (TValue value in added)
+            {
+                edits.Count(tally, value, +1);
+            }
+
+            foreach (TValue value in removed)
+            {
+                edits.Count(tally, value, -1);
+            }
+        }
+    }
+
     private static Lookup<T> Add<T>(Table<T> table, Lookup<T> lookup)
         where T : class
     {
@@ -182,7 +215,7 @@ internal static class Schema
         return lookup;
     }
 
-    private static IReadOnlyList<IntentionSource> SourcesOf(ConfigEntry entry) => (entry as ServiceIntentionsEntry)?.Sources ?? [];
+    internal static IReadOnlyList<IntentionSource> SourcesOf(ConfigEntry entry) => (entry as ServiceIntentionsEntry)?.Sources ?? [];
 
     private static int AddTree<T>()
         where T : class

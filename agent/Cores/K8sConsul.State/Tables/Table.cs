@@ -11,6 +11,12 @@ internal class Lookup<T>(int slot, Func<T, TableKey> keyOf)
     /// <summary>In place of the one key, for a lookup that has a record at several.</summary>
     public Func<T, IEnumerable<TableKey>>? KeysOf { get; init; }
 
+    /// <summary>
+    /// Whether readers of a missing key, and of all keys under a first name, wake only for exactly those keys. It costs each write a hash.
+    /// </summary>
+    /// <seealso cref="Watching.KeyWatches"/>
+    public bool HasExactWatches { get; set; }
+
     public TableKey KeyOf(T record) => keyOf(record);
 }
 
@@ -23,4 +29,24 @@ internal sealed class Table<T>(string name, int slot, Func<T, TableKey> keyOf) :
 
     /// <summary>The other ways to find its records. Complete once <see cref="Schema"/> is.</summary>
     public Lookup<T>[] Lookups { get; set; } = [];
+
+    /// <summary>What keeps the tallies in step with this table. Complete once <see cref="Schema"/> is.</summary>
+    public Derivation<T>[] Derivations { get; set; } = [];
 }
+
+/// <summary>Runs after a record was added (no <paramref name="before"/>), removed (no <paramref name="after"/>) or replaced.</summary>
+internal delegate void Derivation<in T>(TableEdits edits, T? before, T? after)
+    where T : class;
+
+/// <summary>
+/// The distinct values that the records of tables have, each with the number of its occurrences. Its size follows the values, not the
+/// records. Snapshots do not hold it, because storing their records builds it again.
+/// </summary>
+/// <param name="keyOf">Must give different values different keys.</param>
+internal sealed class Tally<T>(int slot, Func<T, TableKey> keyOf) : Lookup<Counted<T>>(slot, counted => keyOf(counted.Value))
+{
+    public TableKey KeyOfValue(T value) => keyOf(value);
+}
+
+/// <summary>A value, and how often it occurs: at least once.</summary>
+public sealed record Counted<T>(T Value, int Count);

@@ -1,15 +1,19 @@
 using System.Runtime.CompilerServices;
 using K8sConsul.State.Radix;
+using K8sConsul.State.Watching;
 
 namespace K8sConsul.State;
 
 /// <summary>
-/// Changes to the tables that become visible together. What is done to a record is done in every lookup of its table.
-/// A tree is edited from its first change on; the others are shared with the version before.
+/// Changes to the tables that become visible together. What is done to a record is done in every lookup and tally of its
+/// table. A tree is edited from its first change on; the others are shared with the version before.
 /// </summary>
 internal class TableEdits(Tables tables)
 {
     private readonly IRadixEdit?[] _edits = new IRadixEdit?[Schema.TreeCount];
+
+    // The keys of KeyWatches that have changed; null while there was none.
+    private HashSet<int>? _changedKeys;
 
     public T? Get<T>(Lookup<T> lookup, in TableKey key)
         where T : class
@@ -32,6 +36,15 @@ internal class TableEdits(Tables tables)
         return list;
     }
 
+    /// <summary>The records under a prefix. The range is invalid after the next change of this lookup.</summary>
+    public RadixRange<T> Prefix<T>(Lookup<T> lookup, in TableKey prefix)
+        where T : class
+    {
+        using var bytes = new KeyBuffer(stackalloc byte[KeyBuffer.StackBytes]);
+        bytes.Append(prefix);
+        return (Begun(lookup)?.Peek ?? tables.Tree(lookup)).Prefix(bytes.Bytes);
+    }
+
     public bool Has<T>(Lookup<T> lookup, in TableKey prefix)
         where T : class => !Prefix(lookup, prefix).IsEmpty;
 
@@ -42,12 +55,40 @@ internal class TableEdits(Tables tables)
         T? former = Put(table, table.KeyOf(record), record);
         foreach (Lookup<T> lookup in table.Lookups)
         {
-            if (former is not null)
+            // A record that keeps its key is replaced in place, which leaves its neighbours and their watchers alone.
+            if (former is not null && (lookup.KeysOf is not null || !lookup.KeyOf(former).IsSpelledAs(lookup.KeyOf(record))))
             {
                 Change(lookup, former, isThere: false);
             }
 
             Change(lookup, record, isThere: true);
+        }
+
+        Derive(table, former, record);
+    }
+
+    /// <summary>Changes how often a value occurs. Exact watches wake only when the value comes or goes.</summary>
+    public void Count<T>(Tally<T> tally, T value, int change)
+    {
+        TableKey key = tally.KeyOfValue(value);
+        using var bytes = new KeyBuffer(stackalloc byte[KeyBuffer.StackBytes]);
+        bytes.Append(key);
+        RadixTransaction<Counted<T>> edit = Begin(tally);
+        Counted<T>? former = edit.Get(bytes.Bytes);
+        int count = (former?.Count ?? 0) + change;
+        if (count == 0)
+        {
+            edit.Remove(bytes.Bytes);
+        }
+        else
+        {
+            edit.Set(bytes.Bytes, former is null ? new Counted<T>(value, count) : former with { Count = count });
+        }
+
+        if (tally.HasExactWatches && (former is null || count == 0))
+        {
+            NoteGroup(tally, key);
+            NoteKey(tally.Slot, key: []);
         }
     }
 
@@ -77,13 +118,14 @@ internal class TableEdits(Tables tables)
         bytes.Append(prefix);
         foreach (T record in Begin(table).RemovePrefix(bytes.Bytes))
         {
+            NoteGroup(table, table.KeyOf(record));
             Forget(table, record);
         }
 
         return true;
     }
 
-    public Tables Commit() => tables.With(_edits);
+    public Tables Commit() => tables.With(_edits, tables.KeyVersion + (_changedKeys is null ? 0 : 1));
 
     /// <summary>Wakes the watchers of what changed. Only after the committed tables are published.</summary>
     public void Notify()
@@ -91,6 +133,12 @@ internal class TableEdits(Tables tables)
         foreach (IRadixEdit? edit in _edits)
         {
             edit?.Notify();
+        }
+
+        if (_changedKeys is { Count: > 0 } keys)
+        {
+            tables.KeyWatches.Fire(keys, tables.KeyVersion + 1);
+            keys.Clear();
         }
     }
 
@@ -109,20 +157,19 @@ internal class TableEdits(Tables tables)
         return edit;
     }
 
-    private RadixRange<T> Prefix<T>(Lookup<T> lookup, in TableKey prefix)
-        where T : class
-    {
-        using var bytes = new KeyBuffer(stackalloc byte[KeyBuffer.StackBytes]);
-        bytes.Append(prefix);
-        return (Begun(lookup)?.Peek ?? tables.Tree(lookup)).Prefix(bytes.Bytes);
-    }
-
     private T? Put<T>(Lookup<T> lookup, in TableKey key, T record)
         where T : class
     {
         using var bytes = new KeyBuffer(stackalloc byte[KeyBuffer.StackBytes]);
         bytes.Append(key);
-        return Begin(lookup).Set(bytes.Bytes, record);
+        T? former = Begin(lookup).Set(bytes.Bytes, record);
+        if (former is null && lookup.HasExactWatches)
+        {
+            NoteKey(lookup.Slot, bytes.Bytes);
+        }
+
+        NoteGroup(lookup, key);
+        return former;
     }
 
     /// <summary>Where the key is missing no edit begins.</summary>
@@ -131,10 +178,39 @@ internal class TableEdits(Tables tables)
     {
         using var bytes = new KeyBuffer(stackalloc byte[KeyBuffer.StackBytes]);
         bytes.Append(key);
-        return Begun(lookup) is null && tables.Tree(lookup).Get(bytes.Bytes) is null ? null : Begin(lookup).Remove(bytes.Bytes);
+        T? removed = Begun(lookup) is null && tables.Tree(lookup).Get(bytes.Bytes) is null ? null : Begin(lookup).Remove(bytes.Bytes);
+        if (removed is not null)
+        {
+            NoteGroup(lookup, key);
+        }
+
+        return removed;
     }
 
-    /// <summary>Takes a record that its table has lost out of the lookups.</summary>
+    /// <summary>Notes a change among the keys that have the same first name as this one.</summary>
+    private void NoteGroup<T>(Lookup<T> lookup, in TableKey key)
+        where T : class
+    {
+        if (lookup.HasExactWatches && key.First is { } first && (key.Second ?? key.Text) is not null)
+        {
+            using var bytes = new KeyBuffer(stackalloc byte[KeyBuffer.StackBytes]);
+            bytes.Append(TableKey.Under(first));
+            NoteKey(lookup.Slot, bytes.Bytes);
+        }
+    }
+
+    private void NoteKey(int slot, ReadOnlySpan<byte> key) => (_changedKeys ??= []).Add(KeyWatches.HashOf(slot, key));
+
+    private void Derive<T>(Table<T> table, T? before, T? after)
+        where T : class
+    {
+        foreach (Derivation<T> derive in table.Derivations)
+        {
+            derive(this, before, after);
+        }
+    }
+
+    /// <summary>Takes a record that its table has lost out of the lookups and tallies.</summary>
     private void Forget<T>(Table<T> table, T record)
         where T : class
     {
@@ -142,6 +218,8 @@ internal class TableEdits(Tables tables)
         {
             Change(lookup, record, isThere: false);
         }
+
+        Derive(table, record, after: null);
     }
 
     private void Change<T>(Lookup<T> lookup, T record, bool isThere)

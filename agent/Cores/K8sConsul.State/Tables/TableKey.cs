@@ -20,6 +20,9 @@ internal readonly struct TableKey(string? first, string? second = null, string? 
 
     public bool IsNone => first is null && Text is null;
 
+    /// <summary>Whether it is <see cref="Under"/> a single name.</summary>
+    public bool IsGroup => IsPrefix && second is null && Text is null;
+
     /// <summary>Of the one record that a table has.</summary>
     public static TableKey Single => new(string.Empty);
 
@@ -28,6 +31,12 @@ internal readonly struct TableKey(string? first, string? second = null, string? 
 
     /// <summary>Of all records whose keys have these names first and go on with another.</summary>
     public static TableKey Under(string first, string? second = null) => new(first, second) { IsPrefix = true };
+
+    /// <summary>One text for two. Different pairs give different texts, in the order of the pairs, whatever characters they have.</summary>
+    public static string Pair(string first, string second) => $"{first.Replace("\0", "\0\u0001", StringComparison.Ordinal)}\0\0{second}";
+
+    public bool IsSpelledAs(in TableKey other) =>
+        first == other.First && second == other.Second && third == other.Third && Text == other.Text && IsPrefix == other.IsPrefix;
 
     /// <summary>None when there is no name.</summary>
     public static TableKey OfAny(string? first, string? second = null, string? third = null) =>

@@ -5,9 +5,14 @@ using K8sConsul.State.Watching;
 namespace K8sConsul.State;
 
 /// <summary>All tables of one version of the state: a tree for each lookup that <see cref="Schema"/> declares. Never changed.</summary>
-internal sealed class Tables(object[] trees)
+internal sealed class Tables(object[] trees, KeyWatches keyWatches, long keyVersion)
 {
-    public static Tables CreateEmpty() => new(Schema.CreateEmptyTrees());
+    public static Tables CreateEmpty() => new(Schema.CreateEmptyTrees(), new KeyWatches(), keyVersion: 0);
+
+    public KeyWatches KeyWatches => keyWatches;
+
+    /// <summary>Counts the versions up to this one that changed a key of <see cref="KeyWatches"/>.</summary>
+    public long KeyVersion => keyVersion;
 
     /// <remarks>A slot has trees of one type. A cast that looks whether it does takes a twentieth of the time of a read.</remarks>
     public RadixTree<T> Tree<T>(Lookup<T> lookup)
@@ -18,7 +23,19 @@ internal sealed class Tables(object[] trees)
     {
         using var bytes = new KeyBuffer(stackalloc byte[KeyBuffer.StackBytes]);
         bytes.Append(key);
-        return Tree(lookup).Get(bytes.Bytes, watches);
+        return GetEncoded(lookup, bytes.Bytes, watches);
+    }
+
+    public T? GetEncoded<T>(Lookup<T> lookup, ReadOnlySpan<byte> key, WatchSet? watches)
+        where T : class
+    {
+        if (watches is not null && lookup.HasExactWatches && Tree(lookup).Get(key) is null)
+        {
+            keyWatches.Add(watches, KeyWatches.HashOf(lookup.Slot, key), keyVersion);
+            return null;
+        }
+
+        return Tree(lookup).Get(key, watches);
     }
 
     /// <summary>The record with the longest key that this one begins with.</summary>
@@ -35,15 +52,24 @@ internal sealed class Tables(object[] trees)
     {
         using var bytes = new KeyBuffer(stackalloc byte[KeyBuffer.StackBytes]);
         bytes.Append(key);
+        if (watches is not null && lookup.HasExactWatches && key.IsGroup)
+        {
+            keyWatches.Add(watches, KeyWatches.HashOf(lookup.Slot, bytes.Bytes), keyVersion);
+            return Tree(lookup).Prefix(bytes.Bytes);
+        }
+
         return Tree(lookup).Prefix(bytes.Bytes, watches);
     }
 
     public RadixRange<T> All<T>(Lookup<T> lookup, WatchSet? watches = null)
         where T : class => Tree(lookup).All(watches);
 
+    /// <summary>Wakes <paramref name="watches"/> when any value comes or goes, in a tally that has exact watches.</summary>
+    public void WatchValues<T>(Tally<T> tally, WatchSet watches) => keyWatches.Add(watches, KeyWatches.HashOf(tally.Slot, []), keyVersion);
+
     /// <summary>The next version.</summary>
     /// <param name="edits">What changed, by slot.</param>
-    public Tables With(IRadixEdit?[] edits)
+    public Tables With(IRadixEdit?[] edits, long nextKeyVersion)
     {
         object[] next = (object[])trees.Clone();
         for (int i = 0; i < next.Length; i++)
@@ -51,6 +77,6 @@ internal sealed class Tables(object[] trees)
             next[i] = edits[i]?.Tree() ?? next[i];
         }
 
-        return new Tables(next);
+        return new Tables(next, keyWatches, nextKeyVersion);
     }
 }

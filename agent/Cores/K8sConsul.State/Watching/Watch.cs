@@ -13,6 +13,8 @@ public sealed class Watch
     private WatchLink? _first;
     private bool _fired;
 
+    internal bool HasWaiters => Volatile.Read(ref _first) is not null;
+
     /// <summary>How many wait. It walks the list: for diagnostics and tests.</summary>
     internal int WaiterCount
     {

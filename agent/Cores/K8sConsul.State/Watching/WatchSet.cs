@@ -5,10 +5,12 @@ namespace K8sConsul.State.Watching;
 /// completes when any of them is replaced. Over-notification is legal, a missed one is not.
 /// </summary>
 /// <remarks>Dispose it when the wait ends, or a watch on a part that never changes would keep every past waiter.</remarks>
-public sealed class WatchSet : IDisposable
+/// <param name="onSignal">Runs once, on the thread that signals, which is usually the writer. It must be short and take no lock.</param>
+public sealed class WatchSet(Action? onSignal = null) : IDisposable
 {
     private readonly TaskCompletionSource _signal = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<WatchLink> _links = [];
+    private HashSet<int>? _keys;
 
     public Task Signalled => _signal.Task;
 
@@ -20,6 +22,7 @@ public sealed class WatchSet : IDisposable
         }
 
         _links.Clear();
+        _keys = null;
     }
 
     internal void Add(Watch watch)
@@ -35,5 +38,14 @@ public sealed class WatchSet : IDisposable
         }
     }
 
-    internal void Signal() => _signal.TrySetResult();
+    /// <returns>False if the set has this key of <see cref="KeyWatches"/> already.</returns>
+    internal bool AddKey(int key) => (_keys ??= []).Add(key);
+
+    internal void Signal()
+    {
+        if (_signal.TrySetResult())
+        {
+            onSignal?.Invoke();
+        }
+    }
 }
