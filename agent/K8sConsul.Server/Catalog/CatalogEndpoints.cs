@@ -96,7 +96,7 @@ public sealed class CatalogEndpoints(
         Predicate<NodeRecord>? keep = FilterSchemas.Bind(FilterSchemas.Node, request);
         IReadOnlyList<(string, string)> meta = NodeMetaFilter.Parse(request);
         string? near = NearSorting.Source(request);
-        return reader.ReadAsync(
+        return reader.ReadSharedAsync(
             request,
             (state, watches) =>
             {
@@ -112,6 +112,7 @@ public sealed class CatalogEndpoints(
 
                 return (index, NearSorting.Sort(state.Whole, near, found, n => n.Node));
             },
+            isAbsent: null,
             nodes => ApiResponse.Json(request, json => RecordJson.WriteList(json, WanAddresses.For(request, nodes, WanAddresses.Of), RecordJson.WriteNode)),
             tellConsistency: true,
             cancellationToken);
@@ -121,50 +122,59 @@ public sealed class CatalogEndpoints(
     {
         Predicate<CatalogRow>? keep = FilterSchemas.Bind(FilterSchemas.Catalog, request);
         IReadOnlyList<(string, string)> meta = NodeMetaFilter.Parse(request);
-        return reader.ReadAsync(
+        bool isPlain = meta.Count == 0 && keep is null;
+
+        // Only the index is needed to decide whether to wait, so the list is built with the response.
+        return reader.ReadSharedAsync(
             request,
-            (state, watches) =>
-            {
-                (ulong index, RadixRange<ServiceRecord> services) = meta.Count == 0 && keep is null
-                    ? state.ServiceList(watches)
-                    : state.ServiceListByNodeMeta(watches);
-                var tags = new SortedDictionary<string, SortedSet<string>>(StringComparer.Ordinal);
-                foreach (ServiceRecord service in services)
-                {
-                    if (meta.Count > 0 && (state.Whole.Node(service.Node) is not { } node || !NodeMetaFilter.Matches(node, meta)))
-                    {
-                        continue;
-                    }
-
-                    // A filter must not reveal anything about a node that the token may not read.
-                    if (keep is not null && !keep(new(state.SeesNode(service.Node) ? state.Whole.Node(service.Node)! : NodeRecord.Empty, service)))
-                    {
-                        continue;
-                    }
-
-                    if (!tags.TryGetValue(service.Service, out SortedSet<string>? union))
-                    {
-                        tags.Add(service.Service, union = new SortedSet<string>(StringComparer.Ordinal));
-                    }
-
-                    union.UnionWith(service.Tags);
-                }
-
-                return (index, tags);
-            },
-            services => ApiResponse.Json(request, json =>
-            {
-                json.BeginObject();
-                foreach ((string name, SortedSet<string> tags) in services)
-                {
-                    json.Name(name);
-                    RecordJson.WriteTexts(json, [.. tags]);
-                }
-
-                json.EndObject();
-            }),
+            (state, watches) => ((isPlain ? state.Whole.ServiceList(watches) : state.Whole.ServiceListByNodeMeta(watches)).Index, state),
+            isAbsent: null,
+            state => ServicesResponse(request, isPlain ? state.ServicesWithTags() : MatchingServices(state, meta, keep)),
             tellConsistency: true,
             cancellationToken);
+    }
+
+    private static ApiResponse ServicesResponse(ApiRequest request, IReadOnlyList<(string Name, IReadOnlyList<string> Tags)> services) =>
+        ApiResponse.Json(request, json =>
+        {
+            json.BeginObject();
+            foreach ((string name, IReadOnlyList<string> tags) in services)
+            {
+                json.Name(name);
+                RecordJson.WriteTexts(json, tags);
+            }
+
+            json.EndObject();
+        });
+
+    /// <summary>A filter can test any field, so this visits every instance.</summary>
+    private static List<(string Name, IReadOnlyList<string> Tags)> MatchingServices(
+        StateView state, IReadOnlyList<(string, string)> meta, Predicate<CatalogRow>? keep)
+    {
+        var tags = new Dictionary<string, HashSet<string>>(StringComparer.Ordinal);
+        foreach (ServiceRecord service in state.ServiceList(watches: null).Services)
+        {
+            // A filter must not reveal anything about a node that the token may not read.
+            NodeRecord node = state.Whole.Node(service.Node)!;
+            if (!NodeMetaFilter.Matches(node, meta) || keep?.Invoke(new(state.SeesNode(service.Node) ? node : NodeRecord.Empty, service)) == false)
+            {
+                continue;
+            }
+
+            if (!tags.TryGetValue(service.Service, out HashSet<string>? union))
+            {
+                union = new HashSet<string>(StringComparer.Ordinal);
+                tags.Add(service.Service, union);
+            }
+
+            union.UnionWith(service.Tags);
+        }
+
+        return
+        [
+            .. tags.OrderBy(static service => service.Key, StringComparer.Ordinal)
+                .Select(static service => (service.Key, (IReadOnlyList<string>)[.. service.Value.Order(StringComparer.Ordinal)])),
+        ];
     }
 
     internal async ValueTask<ApiResponse> ServiceAsync(ApiRequest request, CancellationToken cancellationToken)
@@ -196,8 +206,7 @@ public sealed class CatalogEndpoints(
         Predicate<CatalogRow>? keep = FilterSchemas.Bind(FilterSchemas.Catalog, request);
         IReadOnlyList<(string, string)> meta = NodeMetaFilter.Parse(request);
         string? near = NearSorting.Source(request);
-        return reader.ReadAsync(
-            request,
+        var read = new StateRead<IReadOnlyList<CatalogRow>>(
             (state, watches) =>
             {
                 (ulong index, IEnumerable<ServiceRecord> services) = query(state, watches);
@@ -215,16 +224,19 @@ public sealed class CatalogEndpoints(
 
                 return (index, NearSorting.Sort(state.Whole, near, rows, r => r.Node.Node));
             },
-            rows => rows.Count == 0,
             rows =>
             {
-                counters.Answered(request.Argument, tags, isFound: rows.Count > 0);
                 IReadOnlyList<CatalogRow> shown = WanAddresses.For(
                     request, rows, static row => new CatalogRow(WanAddresses.Of(row.Node), WanAddresses.Of(row.Service)));
                 return ApiResponse.Json(request, json => RecordJson.WriteList(json, shown, static (j, r) => RecordJson.WriteCatalogService(j, r.Node, r.Service)));
-            },
-            tellConsistency: true,
-            cancellationToken);
+            })
+        {
+            IsAbsent = static rows => rows.Count == 0,
+            TellsConsistency = true,
+            IsShared = true,
+            OnResponse = rows => counters.Answered(request.Argument, tags, isFound: rows.Count > 0),
+        };
+        return reader.ReadAsync(request, read, cancellationToken);
     }
 
     internal ValueTask<ApiResponse> NodeAsync(ApiRequest request, CancellationToken cancellationToken) =>

@@ -87,8 +87,8 @@ public sealed class CentralConfig(IConfigEntries entries)
             return null;
         }
 
-        index = Math.Max(index, state.MeshIndex(watches));
-        return new CentralConfig(state.ConfigEntryView());
+        index = Math.Max(index, state.MeshIndex());
+        return new CentralConfig(state.ConfigEntryView(watches));
     }
 
     internal string ModeOf(string service, string registered) => Last(_global.Mode, DefaultsOf(service).Mode, registered);

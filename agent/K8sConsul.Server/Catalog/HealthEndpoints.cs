@@ -60,7 +60,7 @@ public sealed class HealthEndpoints(StateReader reader, ResponseCache cache, Ser
         Predicate<CheckRecord>? keep = FilterSchemas.Bind(FilterSchemas.Check, request);
         IReadOnlyList<(string, string)> meta = NodeMetaFilter.Parse(request);
         string? near = NearSorting.Source(request);
-        return reader.ReadAsync(
+        return reader.ReadSharedAsync(
             request,
             (state, watches) =>
             {
@@ -122,8 +122,7 @@ public sealed class HealthEndpoints(StateReader reader, ResponseCache cache, Ser
     {
         var filter = new InstanceFilter(request, tags);
         string? near = NearSorting.Source(request);
-        return reader.ReadAsync(
-            request,
+        var read = new StateRead<IReadOnlyList<HealthRecord>>(
             (state, watches) =>
             {
                 (ulong index, IReadOnlyList<HealthRecord> instances) = query(state, watches);
@@ -134,13 +133,13 @@ public sealed class HealthEndpoints(StateReader reader, ResponseCache cache, Ser
 
                 return (index, NearSorting.Sort(state.Whole, near, filter.Apply(instances), h => h.Node.Node));
             },
-            instances => instances.Count == 0,
-            instances =>
-            {
-                counters?.Answered(request.Argument, tags, isFound: instances.Count > 0);
-                return InstanceFilter.Render(request, WanAddresses.For(request, instances, WanAddresses.Of));
-            },
-            tellConsistency: true,
-            cancellationToken);
+            instances => InstanceFilter.Render(request, WanAddresses.For(request, instances, WanAddresses.Of)))
+        {
+            IsAbsent = static instances => instances.Count == 0,
+            TellsConsistency = true,
+            IsShared = true,
+            OnResponse = instances => counters?.Answered(request.Argument, tags, isFound: instances.Count > 0),
+        };
+        return reader.ReadAsync(request, read, cancellationToken);
     }
 }

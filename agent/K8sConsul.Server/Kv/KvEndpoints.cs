@@ -30,7 +30,7 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
 
         if (request.Query.Has("recurse"))
         {
-            return reader.ReadAsync(
+            return reader.ReadSharedAsync(
                 request,
                 (state, watches) => state.KvList(key, watches),
                 entries => entries.IsEmpty,
@@ -46,7 +46,7 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
 
         request.Authorizer.Demand(AclAccess.Read, AclResource.Key, key);
         bool raw = request.Query.Has("raw");
-        return reader.ReadAsync(
+        return reader.ReadSharedAsync(
             request,
             (state, watches) => state.KvGet(key, watches),
             entry => entry is null,
@@ -59,7 +59,7 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
     {
         // The misspelled parameter that early clients used is accepted too.
         string separator = request.Query["separator"] is { Length: > 0 } right ? right : request.Query["seperator"];
-        return reader.ReadAsync(
+        return reader.ReadSharedAsync(
             request,
             (state, watches) => state.KvList(prefix, watches),
             entries => entries.IsEmpty,

@@ -14,7 +14,7 @@ public delegate ApiResponse Rendering<T>(T found);
 
 /// <summary>
 /// Runs reads on the state, including blocking queries. A blocking query runs on an immutable snapshot and compares the index. If the index
-/// is not newer, it waits for a change to the data that it read, and runs again.
+/// is not newer, it waits for a change to the data that it read, and runs again. Equal blocking queries can share those runs.
 /// </summary>
 public sealed class StateReader(
     StateStore store, ReadLimits limits, TimeProvider time, Func<TimeSpan, TimeSpan> jitter, Func<ReadFreshness> freshness, RpcMetrics metrics)
@@ -25,85 +25,135 @@ public sealed class StateReader(
     /// <summary>Up to this age, which spans several heartbeats, a blocking query that is not stale reports an age of zero.</summary>
     private static readonly TimeSpan BlockingAgeMax = TimeSpan.FromSeconds(1);
 
+    private readonly SharedQueries _shared = new();
+
     public StateSnapshot Current => store.Current;
 
-    /// <inheritdoc cref="ReadAsync{T}(ApiRequest, StateQuery{T}, Predicate{T}, Rendering{T}, bool, CancellationToken)"/>
+    /// <summary>The number of distinct shared queries that requests are waiting for.</summary>
+    internal int SharedQueryCount => _shared.Count;
+
+    /// <param name="tellConsistency">See <see cref="StateRead{T}.TellsConsistency"/>.</param>
     public ValueTask<ApiResponse> ReadAsync<T>(
         ApiRequest request, StateQuery<T> query, Rendering<T> render, bool tellConsistency, CancellationToken cancellationToken) =>
-        ReadAsync(request, query, static _ => false, render, tellConsistency, cancellationToken);
+        ReadAsync(request, new StateRead<T>(query, render) { TellsConsistency = tellConsistency }, cancellationToken);
 
-    /// <param name="isAbsent">
-    /// Whether the query found nothing. A missing record has the index of its whole table, which unrelated writes raise. So a caller that
-    /// is already waiting for a missing record gets a response only when the record exists or the wait times out.
-    /// </param>
-    /// <param name="tellConsistency">Whether this endpoint sends <c>X-Consul-Effective-Consistency</c>.</param>
-    public async ValueTask<ApiResponse> ReadAsync<T>(
-        ApiRequest request, StateQuery<T> query, Predicate<T> isAbsent, Rendering<T> render, bool tellConsistency, CancellationToken cancellationToken)
+    /// <param name="isAbsent">See <see cref="StateRead{T}.IsAbsent"/>.</param>
+    /// <param name="tellConsistency">See <see cref="StateRead{T}.TellsConsistency"/>.</param>
+    public ValueTask<ApiResponse> ReadAsync<T>(
+        ApiRequest request,
+        StateQuery<T> query,
+        Predicate<T> isAbsent,
+        Rendering<T> render,
+        bool tellConsistency,
+        CancellationToken cancellationToken) =>
+        ReadAsync(request, new StateRead<T>(query, render) { IsAbsent = isAbsent, TellsConsistency = tellConsistency }, cancellationToken);
+
+    /// <summary>Reads for an endpoint that keeps the rules of <see cref="StateRead{T}.IsShared"/>.</summary>
+    /// <param name="isAbsent">See <see cref="StateRead{T}.IsAbsent"/>.</param>
+    /// <param name="tellConsistency">See <see cref="StateRead{T}.TellsConsistency"/>.</param>
+    public ValueTask<ApiResponse> ReadSharedAsync<T>(
+        ApiRequest request,
+        StateQuery<T> query,
+        Predicate<T>? isAbsent,
+        Rendering<T> render,
+        bool tellConsistency,
+        CancellationToken cancellationToken) =>
+        ReadAsync(
+            request,
+            new StateRead<T>(query, render) { IsAbsent = isAbsent, TellsConsistency = tellConsistency, IsShared = true },
+            cancellationToken);
+
+    public async ValueTask<ApiResponse> ReadAsync<T>(ApiRequest request, StateRead<T> read, CancellationToken cancellationToken)
     {
         ReadOptions options = ReadOptions.Parse(request);
         metrics.Query.Increment();
-        if (options.MinIndex == 0)
-        {
-            return ReadOnce(request, options, query, render, tellConsistency);
-        }
-
-        metrics.BeginBlocking();
-        try
-        {
-            return await BlockAsync(request, options, query, isAbsent, render, tellConsistency, cancellationToken).ConfigureAwait(false);
-        }
-        finally
-        {
-            metrics.EndBlocking();
-        }
+        return options.MinIndex == 0
+            ? ReadOnce(request, options, read)
+            : await BlockAsync(request, options, read, cancellationToken).ConfigureAwait(false);
     }
 
-    private ApiResponse ReadOnce<T>(ApiRequest request, in ReadOptions options, StateQuery<T> query, Rendering<T> render, bool tellConsistency)
+    private ApiResponse ReadOnce<T>(ApiRequest request, in ReadOptions options, in StateRead<T> read)
     {
         StateSnapshot state = store.Current;
-        ReadMeta meta = Meta(state, index: 0, options, tellConsistency);
-        (ulong index, T found, StateView view) = RunQuery(state, request, query, watches: null);
-        return render(found).WithMeta(meta with { Index = index, IsFilteredByAcls = view.IsFilteredByAcls });
+        ReadMeta meta = Meta(state, index: 0, options, read.TellsConsistency);
+        (ulong index, T found, StateView view) = RunQuery(state, request, read.Query, watches: null);
+        read.OnResponse?.Invoke(found);
+        ApiResponse response = read.Render(found);
+        return response.WithMeta(meta with { Index = index, IsFilteredByAcls = view.IsFilteredByAcls });
     }
 
     private async ValueTask<ApiResponse> BlockAsync<T>(
-        ApiRequest request, ReadOptions options, StateQuery<T> query, Predicate<T> isAbsent, Rendering<T> render, bool tellConsistency, CancellationToken cancellationToken)
+        ApiRequest request, ReadOptions options, StateRead<T> read, CancellationToken cancellationToken)
     {
         TimeSpan wait = limits.WaitOf(options);
         TimeSpan deadlineIn = wait + jitter(wait / JitterFraction);
         long started = time.GetTimestamp();
-        bool knownAbsent = false;
-        while (true)
+
+        // A peer's rights come from the state, so they are not known before the query runs.
+        SharedQueries.Group? group = read.IsShared && request.Grants is null ? _shared.Join(request, NewQuery<T>) : null;
+        using BlockingQuery<T>? own = group is null ? NewQuery<T>() : null;
+        BlockingQuery<T> query = own ?? (BlockingQuery<T>)group!.Query;
+        metrics.BeginBlocking();
+        try
         {
-            using var watches = new WatchSet();
-            StateSnapshot state = store.Current;
-            ReadMeta meta = Meta(state, index: 0, options, tellConsistency);
-            state.WatchRestore(watches);
-            (ulong index, T found, StateView view) = RunQuery(state, request, query, watches);
-            TimeSpan left = deadlineIn - time.GetElapsedTime(started);
-
-            bool absent = isAbsent(found);
-            if ((Math.Max(index, 1) > options.MinIndex && !(absent && knownAbsent)) || left <= TimeSpan.Zero)
+            bool knownAbsent = false;
+            Evaluation<T> result = query.Current(request, read.Query);
+            while (true)
             {
-                return render(found).WithMeta(meta with { Index = index, IsFilteredByAcls = view.IsFilteredByAcls });
-            }
+                TimeSpan left = deadlineIn - time.GetElapsedTime(started);
+                bool absent = read.IsAbsent?.Invoke(result.Found) ?? false;
+                if ((Math.Max(result.Index, 1) > options.MinIndex && !(absent && knownAbsent)) || left <= TimeSpan.Zero)
+                {
+                    return Respond(result, options, read, isShared: group is { WasShared: true });
+                }
 
-            knownAbsent = absent;
-            await WaitAsync(watches.Signalled, left, cancellationToken).ConfigureAwait(false);
+                knownAbsent = absent;
+                Task changed = result.Watches.Signalled;
+                await changed.WaitAsync(left, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                cancellationToken.ThrowIfCancellationRequested();
 
-            // A restore may have lowered the index. The client must learn that, so a restore ends the wait.
-            if (store.IsAbandoned(state))
-            {
-                return ReadOnce(request, options, query, render, tellConsistency);
+                // A restore may have lowered the index. The client must learn that, so a restore ends the wait.
+                if (store.IsAbandoned(result.State))
+                {
+                    return ReadOnce(request, options, read);
+                }
+
+                result = changed.IsCompleted ? query.After(result, request, read.Query) : query.Current(request, read.Query);
             }
         }
+        finally
+        {
+            metrics.EndBlocking();
+            if (group is not null)
+            {
+                _shared.Leave(group);
+            }
+        }
+    }
+
+    private BlockingQuery<T> NewQuery<T>() => new(store, freshness, time);
+
+    private ApiResponse Respond<T>(Evaluation<T> result, in ReadOptions options, in StateRead<T> read, bool isShared)
+    {
+        ReadFreshness now = freshness();
+        if (result.Watches.Signalled.IsCompleted)
+        {
+            // The server has newer data than this result, so the server's age is not the result's.
+            now = now with { LastContact = result.Age + time.GetElapsedTime(result.StartedAt) };
+        }
+
+        ReadMeta meta = Meta(result.State, result.Index, options, read.TellsConsistency, now);
+        read.OnResponse?.Invoke(result.Found);
+        ApiResponse response = isShared ? result.RenderOnce(read.Render) : read.Render(result.Found);
+        return response.WithMeta(meta with { IsFilteredByAcls = result.IsFilteredByAcls });
     }
 
     /// <summary>
     /// Runs a query on the data that the caller may see. If the caller's grants are stored in the state, as for a peered cluster, a change
     /// to them also raises the index.
     /// </summary>
-    private static (ulong Index, T Found, StateView View) RunQuery<T>(StateSnapshot state, ApiRequest request, StateQuery<T> query, WatchSet? watches)
+    internal static (ulong Index, T Found, StateView View) RunQuery<T>(
+        StateSnapshot state, ApiRequest request, StateQuery<T> query, WatchSet? watches)
     {
         ulong granted = 0;
         if (request.Grants is { } grants)
@@ -116,22 +166,12 @@ public sealed class StateReader(
         return (Math.Max(index, granted), found, view);
     }
 
-    private async ValueTask WaitAsync(Task signalled, TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await signalled.WaitAsync(timeout, time, cancellationToken).ConfigureAwait(false);
-        }
-        catch (TimeoutException)
-        {
-            // The caller runs the query one last time and responds with the result.
-        }
-    }
-
     /// <summary>Call this when taking the state, not after the query: the server may catch up while the query runs.</summary>
-    internal ReadMeta Meta(StateSnapshot state, ulong index, in ReadOptions options, bool tellConsistency)
+    internal ReadMeta Meta(StateSnapshot state, ulong index, in ReadOptions options, bool tellConsistency) =>
+        Meta(state, index, options, tellConsistency, freshness());
+
+    private static ReadMeta Meta(StateSnapshot state, ulong index, in ReadOptions options, bool tellConsistency, ReadFreshness now)
     {
-        ReadFreshness now = freshness();
         string? consistency = !tellConsistency ? null : options.Consistency switch
         {
             Consistency.Consistent => "consistent",

@@ -19,6 +19,9 @@ public sealed class StateView(StateSnapshot state, Authorizer authorizer)
     /// <summary>Whether ACLs have removed anything from the results so far.</summary>
     public bool IsFilteredByAcls { get; private set; }
 
+    /// <summary>Whether the token may read every node and service, so that the state's totals need no filtering.</summary>
+    public bool SeesWholeCatalog => _seesNodes && _seesServices;
+
     /// <summary>The unfiltered state, for data that a handler needs but does not return, such as the distances between nodes.</summary>
     public StateSnapshot Whole => state;
 
@@ -60,6 +63,14 @@ public sealed class StateView(StateSnapshot state, Authorizer authorizer)
     /// not their locations.
     /// </summary>
     public (ulong Index, RadixRange<ServiceRecord> Services) ServiceList(WatchSet? watches) => Names(state.ServiceList(watches));
+
+    /// <summary>The names of the services that the token may read, with their tags.</summary>
+    public IReadOnlyList<(string Name, IReadOnlyList<string> Tags)> ServicesWithTags()
+    {
+        List<(string Name, IReadOnlyList<string> Tags)> seen = [.. state.ServicesWithTags().Where(service => SeesService(service.Name))];
+        IsFilteredByAcls |= seen.Count < state.ServiceCount;
+        return seen;
+    }
 
     /// <inheritdoc cref="ServiceList"/>
     public (ulong Index, RadixRange<ServiceRecord> Services) ServiceListByNodeMeta(WatchSet? watches) => Names(state.ServiceListByNodeMeta(watches));

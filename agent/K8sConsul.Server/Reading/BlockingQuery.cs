@@ -1,0 +1,151 @@
+using K8sConsul.Api;
+using K8sConsul.Server.Consensus;
+using K8sConsul.State;
+using K8sConsul.State.Watching;
+
+namespace K8sConsul.Server.Reading;
+
+/// <summary>The latest evaluation of a blocking query, for all requests that wait for it. Thread-safe.</summary>
+internal sealed class BlockingQuery<T>(StateStore store, Func<ReadFreshness> freshness, TimeProvider time) : IDisposable
+{
+    // Held while the query runs, so that the other requests get its result instead of computing their own.
+    private readonly Lock _gate = new();
+    private Evaluation<T>? _last;
+
+    /// <summary>Returns a result that is at least as new as the state at the time of the call.</summary>
+    public Evaluation<T> Current(ApiRequest request, StateQuery<T> query)
+    {
+        StateSnapshot wanted = store.Current;
+        lock (_gate)
+        {
+            bool isNewEnough = _last?.State is { } state && state.AppliedIndex >= wanted.AppliedIndex && !store.IsAbandoned(state);
+            return isNewEnough ? _last! : Evaluate(request, query);
+        }
+    }
+
+    /// <summary>Returns a result that has the change which woke <paramref name="outdated"/>.</summary>
+    public Evaluation<T> After(Evaluation<T> outdated, ApiRequest request, StateQuery<T> query)
+    {
+        lock (_gate)
+        {
+            return ReferenceEquals(_last!.Watches, outdated.Watches) ? Evaluate(request, query) : _last;
+        }
+    }
+
+    public void Dispose() => _last?.Watches.Dispose();
+
+    private Evaluation<T> Evaluate(ApiRequest request, StateQuery<T> query)
+    {
+        // Watches that have not fired still cover the result, and earlier requests are waiting on them.
+        WatchSet? kept = _last?.Watches is { Signalled.IsCompleted: false } pending ? pending : null;
+        WatchSet? added = kept is null ? new WatchSet() : null;
+        try
+        {
+            (long startedAt, TimeSpan age) = (time.GetTimestamp(), freshness().LastContact);
+            StateSnapshot state = store.Current;
+            if (added is not null)
+            {
+                state.WatchRestore(added);
+            }
+
+            (ulong index, T found, StateView view) = StateReader.RunQuery(state, request, query, added);
+            if (added is not null)
+            {
+                _last?.Watches.Dispose();
+            }
+
+            _last = new Evaluation<T>(view, index, found, kept ?? added!) { StartedAt = startedAt, Age = age };
+            return _last;
+        }
+        catch
+        {
+            added?.Dispose();
+            throw;
+        }
+    }
+}
+
+/// <summary>The result of a query on one version of the state. Thread-safe.</summary>
+internal sealed class Evaluation<T>(StateView view, ulong index, T found, WatchSet watches)
+{
+    /// <summary>Each caller streams a larger body by itself, within the memory budget.</summary>
+    private const int SharedBytesMax = 1024 * 1024;
+
+    private readonly Lock _gate = new();
+    private bool _isTooLarge;
+
+    // The responses that are being sent keep it alive. Requests that only wait must not, because a body can be large.
+    private WeakReference<SharedResponse>? _response;
+
+    public StateSnapshot State => view.Whole;
+
+    public ulong Index => index;
+
+    public T Found => found;
+
+    public WatchSet Watches => watches;
+
+    /// <summary>Complete once the result has been rendered.</summary>
+    public bool IsFilteredByAcls => view.IsFilteredByAcls;
+
+    /// <summary>The timestamp just before the state was taken.</summary>
+    public required long StartedAt { get; init; }
+
+    /// <summary>The age of the server's data at <see cref="StartedAt"/>.</summary>
+    public required TimeSpan Age { get; init; }
+
+    /// <summary>Returns a response of the caller's own. Unless the body is large, it is encoded once for all callers.</summary>
+    public ApiResponse RenderOnce(Rendering<T> render)
+    {
+        lock (_gate)
+        {
+            if (_response is not null && _response.TryGetTarget(out SharedResponse? known))
+            {
+                return known.NewResponse();
+            }
+
+            if (!_isTooLarge)
+            {
+                // A response that was encoded up to the limit would hold that much, so it is dropped if it does not fit.
+                using ApiResponse response = render(found);
+                if (response.TryGetBody(SharedBytesMax, out ReadOnlyMemory<byte> body))
+                {
+                    var shared = new SharedResponse(response.Status, response.ContentType, [.. response.Headers], body.ToArray());
+                    _response = new WeakReference<SharedResponse>(shared);
+                    return shared.NewResponse();
+                }
+
+                _isTooLarge = true;
+            }
+
+            return render(found);
+        }
+    }
+
+    private sealed class SharedResponse(int status, string? contentType, KeyValuePair<string, string>[] headers, byte[] body) : IDisposable
+    {
+        public ApiResponse NewResponse()
+        {
+            // The budget counts the body for each response, because any of them can be the last that keeps it alive.
+            var response = new ApiResponse
+            {
+                Status = status,
+                ContentType = contentType,
+                FixedBody = body,
+                SourceBytes = body.Length,
+                Resource = this,
+            };
+            foreach ((string name, string value) in headers)
+            {
+                response.WithHeader(name, value);
+            }
+
+            return response;
+        }
+
+        public void Dispose()
+        {
+            // It is a response's resource only so that the response refers to it.
+        }
+    }
+}
