@@ -3,7 +3,6 @@ using K8sConsul.Mesh;
 using K8sConsul.Metrics;
 using K8sConsul.Server;
 using K8sConsul.Server.Usage;
-using K8sConsul.State;
 
 namespace K8sConsul.Agent.Telemetry;
 
@@ -13,12 +12,11 @@ internal static class ServerGauges
     public static void Register(MetricsRegistry registry, ConsulServer server, string datacenter)
     {
         var label = new MetricLabel("datacenter", datacenter);
-        (ulong Index, ServiceUsage Usage) counted = (ulong.MaxValue, UsageEndpoints.Count(server.Store.Current));
         registry.Gauge("server.isLeader", () => server.Raft.View.IsLeader ? 1 : 0);
         registry.Gauge("state.nodes", () => server.Store.Current.NodeCount, label);
         registry.Gauge("state.service_instances", () => server.Store.Current.ServiceInstanceCount, label);
         registry.Gauge("state.services", () => Usage().Services, label);
-        foreach (string kind in counted.Usage.ConnectServiceInstances.Keys)
+        foreach (string kind in Usage().ConnectServiceInstances.Keys)
         {
             registry.Gauge("state.connect_instances", () => Usage().ConnectServiceInstances[kind], label, new("kind", kind));
         }
@@ -29,17 +27,6 @@ internal static class ServerGauges
                 "state.config_entries", () => server.Store.Current.ConfigEntries(kind).Entries.Count(), label, new("kind", kind));
         }
 
-        // Counting visits every instance, so the result is kept for its index. The registry polls gauges under its lock.
-        ServiceUsage Usage()
-        {
-            StateSnapshot state = server.Store.Current;
-            ulong index = state.ServiceList().Index;
-            if (index != counted.Index)
-            {
-                counted = (index, UsageEndpoints.Count(state));
-            }
-
-            return counted.Usage;
-        }
+        ServiceUsage Usage() => UsageEndpoints.Count(server.Store.Current);
     }
 }

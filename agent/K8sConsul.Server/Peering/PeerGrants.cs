@@ -31,9 +31,8 @@ internal sealed class PeerGrants
         Authorizer authorizer = Of(peer, state, watches: null).Authorizer;
         return
         [
-            .. state.ServiceList().Services
-                .Select(static service => service.Service)
-                .Distinct(StringComparer.Ordinal)
+            .. state.ServiceNames
+                .Select(static service => service.Value)
                 .Where(name => authorizer.May(AclAccess.Read, AclResource.Service, name))
                 .Order(StringComparer.Ordinal),
         ];

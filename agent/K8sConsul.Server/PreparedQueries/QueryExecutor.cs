@@ -199,7 +199,7 @@ public sealed partial class QueryExecutor(
         };
 
     private static string? NodeAt(StateSnapshot state, string address) =>
-        state.NodeList().Nodes.FirstOrDefault(node => string.Equals(node.Address, address, StringComparison.Ordinal))?.Node;
+        state.NodesAt(address).FirstOrDefault(node => string.Equals(node.Address, address, StringComparison.Ordinal))?.Node;
 
     /// <summary>Behind a proxy, whom that speaks for.</summary>
     private static string ClientAddressOf(ApiRequest request) =>

@@ -1,4 +1,3 @@
-using K8sConsul.Server.Catalog;
 using K8sConsul.State;
 using K8sConsul.State.Records;
 
@@ -9,43 +8,54 @@ namespace K8sConsul.Server.Summaries;
 internal sealed record HealthTotals(string? Name, int Total, int Passing, int Warning, int Critical)
 {
     /// <summary>The totals of all nodes. A node's status is the worst status of its node-level checks.</summary>
-    public static HealthTotals OfNodes(StateSnapshot state) => Sum(null, state.NodeList().Nodes.Select(node => Worst(state.NodeLevelChecks(node.Node))));
+    public static HealthTotals OfNodes(StateSnapshot state) => FromFailures(
+        null, state.NodeCount, WorstStatuses<NodeRecord>(state, check => check.ServiceId.Length == 0 ? [state.Node(check.Node)!] : []).Values);
 
     /// <summary>The totals of each service. An instance's status is the worst status of its own checks and its node's checks.</summary>
-    public static IReadOnlyList<HealthTotals> OfServices(IEnumerable<HealthRecord> instances) =>
-        ByName(instances.Select(static instance => (instance.Service.Service, Worst(instance.Checks))));
+    public static IReadOnlyList<HealthTotals> OfServices(StateSnapshot state)
+    {
+        ILookup<string, string> failures = WorstStatuses(state, InstancesOf)
+            .ToLookup(static failed => failed.Key.Service, static failed => failed.Value, StringComparer.Ordinal);
+        return [.. state.ServiceNames.Select(service => FromFailures(service.Value, service.Count, failures[service.Value]))];
+
+        IEnumerable<ServiceRecord> InstancesOf(CheckRecord check) =>
+            check.ServiceId.Length == 0 ? state.ServicesOfNode(check.Node)
+            : state.Service(check.Node, check.ServiceId) is { } instance ? [instance]
+            : [];
+    }
 
     /// <summary>The totals for each check name.</summary>
     public static IReadOnlyList<HealthTotals> OfChecks(StateSnapshot state) =>
-        ByName(state.ChecksInState(HealthEndpoints.AnyState).Checks.Select(static check => (check.Name, check.Status)));
-
-    private static HealthTotals[] ByName(IEnumerable<(string Name, string Status)> items) =>
     [
-        .. items.GroupBy(static item => item.Name, static item => item.Status, StringComparer.Ordinal)
-            .OrderBy(static group => group.Key, StringComparer.Ordinal)
-            .Select(static group => Sum(group.Key, group)),
+        .. state.CheckNames.GroupBy(static checks => checks.Value.Name, StringComparer.Ordinal).Select(static named =>
+        {
+            return new HealthTotals(
+                named.Key, named.Sum(static checks => checks.Count), In(CheckStatus.Passing), In(CheckStatus.Warning), In(CheckStatus.Critical));
+
+            int In(string status) => named.FirstOrDefault(checks => checks.Value.Status == status)?.Count ?? 0;
+        }),
     ];
 
-    private static HealthTotals Sum(string? name, IEnumerable<string> statuses)
+    /// <summary>The status of each record that has a failing check. Passing checks are not visited.</summary>
+    private static Dictionary<T, string> WorstStatuses<T>(StateSnapshot state, Func<CheckRecord, IEnumerable<T>> subjectsOf)
+        where T : class
     {
-        ILookup<string, string> found = statuses.ToLookup(static status => status, StringComparer.Ordinal);
-        return new HealthTotals(
-            name, found.Sum(static group => group.Count()), found[CheckStatus.Passing].Count(), found[CheckStatus.Warning].Count(), found[CheckStatus.Critical].Count());
-    }
-
-    private static string Worst(IEnumerable<CheckRecord> checks)
-    {
-        string worst = CheckStatus.Passing;
-        foreach (CheckRecord check in checks)
+        var worst = new Dictionary<T, string>(ReferenceEqualityComparer.Instance);
+        foreach (string status in (string[])[CheckStatus.Warning, CheckStatus.Critical])
         {
-            if (check.Status == CheckStatus.Critical)
+            foreach (T subject in state.ChecksInState(status).Checks.Where(check => check.Status == status).SelectMany(subjectsOf))
             {
-                return CheckStatus.Critical;
+                worst[subject] = status;
             }
-
-            worst = check.Status == CheckStatus.Warning ? CheckStatus.Warning : worst;
         }
 
         return worst;
+    }
+
+    private static HealthTotals FromFailures(string? name, int total, IEnumerable<string> failures)
+    {
+        int warning = failures.Count(static status => status == CheckStatus.Warning);
+        int critical = failures.Count(static status => status == CheckStatus.Critical);
+        return new HealthTotals(name, total, total - warning - critical, warning, critical);
     }
 }

@@ -2,7 +2,6 @@ using K8sConsul.Api;
 using K8sConsul.Api.Filtering;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
-using K8sConsul.Server.Catalog;
 using K8sConsul.Server.Reading;
 using K8sConsul.State.Radix;
 using K8sConsul.State.Records;
@@ -16,15 +15,18 @@ public sealed class NodeDumpEndpoints(StateReader reader)
     internal ValueTask<ApiResponse> ListAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         Predicate<NodeRecord>? keep = FilterSchemas.Bind(FilterSchemas.Node, request);
-        return reader.ReadAsync(
+
+        // Only the index is needed to decide whether to wait, so the list is built with the response.
+        return reader.ReadSharedAsync(
             request,
-            (state, watches) =>
+            static (state, watches) => (state.Whole.HealthIndex(watches), state),
+            isAbsent: null,
+            state =>
             {
-                (ulong index, RadixRange<NodeRecord> nodes) = state.NodeList(watches);
-                index = Math.Max(index, Math.Max(state.ServiceList(watches).Index, state.ChecksInState(HealthEndpoints.AnyState, watches).Index));
-                return (index, nodes.Where(node => keep is null || keep(node)).Select(node => Dump.Of(state, node, watches: null)).ToList());
+                RadixRange<NodeRecord> nodes = state.NodeList(watches: null).Nodes;
+                List<Dump> dumps = [.. nodes.Where(node => keep is null || keep(node)).Select(node => Dump.Of(state, node, watches: null))];
+                return ApiResponse.Json(request, json => RecordJson.WriteList(json, dumps, Write));
             },
-            dumps => ApiResponse.Json(request, json => RecordJson.WriteList(json, dumps, Write)),
             tellConsistency: false,
             cancellationToken);
     }

@@ -70,7 +70,8 @@ internal sealed class ServiceSummary(string name)
                 services.Add(name, service = new ServiceSummary(name));
             }
 
-            service.Add(instance);
+            service.Add(instance.Service, instance.Node);
+            service.Count(instance.Checks);
             if (instance.Service is { Kind: ProxyKind, Proxy: not null })
             {
                 sidecars.Add(instance);
@@ -80,13 +81,53 @@ internal sealed class ServiceSummary(string name)
         IConfigEntries entries = state.ConfigEntryView();
         foreach (HealthRecord sidecar in sidecars)
         {
-            services.GetValueOrDefault(sidecar.Service.Proxy!.DestinationServiceName)?.AddSidecar(sidecar, entries);
+            ServiceSummary? service = services.GetValueOrDefault(sidecar.Service.Proxy!.DestinationServiceName);
+            service?.AddSidecar(sidecar.Service.Proxy, entries);
+            service?.Count(sidecar.Checks.Where(static check => check.ServiceId.Length > 0));
         }
 
         AddGateways(services, state);
         ServiceSummary[] sorted = [.. services.Values];
         Array.Sort(sorted, static (left, right) => string.CompareOrdinal(left.Name, right.Name));
         return sorted;
+    }
+
+    /// <summary>Returns the summaries of these services, in the same order. The numbers of checks are the state's totals.</summary>
+    public static IReadOnlyList<ServiceSummary> OfAllInstances(IEnumerable<string> names, StateSnapshot state)
+    {
+        ServiceSummary[] services = [.. names.Select(name => OfAllInstances(name, state))];
+        AddGateways(services.ToDictionary(static service => service.Name, StringComparer.Ordinal), state);
+        return services;
+    }
+
+    private static ServiceSummary OfAllInstances(string name, StateSnapshot state)
+    {
+        var service = new ServiceSummary(name)
+        {
+            Passing = state.CheckCount(name, CheckStatus.Passing),
+            Warning = state.CheckCount(name, CheckStatus.Warning),
+            Critical = state.CheckCount(name, CheckStatus.Critical),
+        };
+
+        // The catalog's lookups ignore case, and summaries do not.
+        foreach (ServiceRecord instance in state.ServiceInstances(name).Services)
+        {
+            if (instance.Service == name)
+            {
+                service.Add(instance, state.Node(instance.Node)!);
+            }
+        }
+
+        IConfigEntries entries = state.ConfigEntryView();
+        foreach (ServiceRecord instance in state.MeshInstances(name))
+        {
+            if (instance is { Kind: ProxyKind, Proxy: { } proxy } && proxy.DestinationServiceName == name)
+            {
+                service.AddSidecar(proxy, entries);
+            }
+        }
+
+        return service;
     }
 
     private static void AddGateways(Dictionary<string, ServiceSummary> services, StateSnapshot state)
@@ -104,18 +145,16 @@ internal sealed class ServiceSummary(string name)
         }
     }
 
-    private void AddSidecar(HealthRecord sidecar, IConfigEntries entries)
+    private void AddSidecar(ProxyRecord proxy, IConfigEntries entries)
     {
-        HasTransparentProxy = (HasTransparentProxy || !HasProxy) && ServiceTopology.IsTransparent(sidecar.Service.Proxy!, entries);
+        HasTransparentProxy = (HasTransparentProxy || !HasProxy) && ServiceTopology.IsTransparent(name, proxy.Mode, entries);
         HasProxy = true;
-        Count(sidecar.Checks.Where(static check => check.ServiceId.Length > 0));
     }
 
-    private void Add(HealthRecord instance)
+    private void Add(ServiceRecord service, NodeRecord node)
     {
-        ServiceRecord service = instance.Service;
         Kind = service.Kind;
-        Nodes.Add(instance.Node.Node);
+        Nodes.Add(node.Node);
         foreach (string tag in service.Tags)
         {
             int at = Tags.BinarySearch(tag, StringComparer.Ordinal);
@@ -136,7 +175,6 @@ internal sealed class ServiceSummary(string name)
         }
 
         IsConnectNative |= service.ConnectNative;
-        Count(instance.Checks);
     }
 
     private void Count(IEnumerable<CheckRecord> checks)

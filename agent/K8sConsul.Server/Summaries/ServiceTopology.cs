@@ -27,24 +27,17 @@ internal sealed class ServiceTopology
     public ServiceTopology(StateSnapshot state, string datacenter, bool allowsByDefault)
     {
         (_state, _datacenter, _allowsByDefault) = (state, datacenter, allowsByDefault);
-        var declared = new HashSet<(string Caller, string Upstream)>();
-        foreach (ServiceRecord instance in state.ServiceList().Services)
+        foreach ((string service, string? mode) in state.MeshMembers)
         {
-            if (instance is { Kind: "connect-proxy", Proxy: { DestinationServiceName: var service } proxy })
+            _inMesh.Add(service);
+            if (mode is not null && IsTransparent(service, mode, state.ConfigEntryView()))
             {
-                _inMesh.Add(service);
-                declared.UnionWith(proxy.Upstreams.Where(IsLocalService).Select(upstream => (service, upstream.DestinationName)));
-                if (IsTransparent(proxy, state.ConfigEntryView()))
-                {
-                    _transparent.Add(service);
-                }
-            }
-            else if (instance.ConnectNative)
-            {
-                _inMesh.Add(instance.Service);
+                _transparent.Add(service);
             }
         }
 
+        HashSet<(string Caller, string Upstream)> declared =
+            [.. state.DeclaredUpstreams.Where(IsLocal).Select(static link => (link.Caller, link.Upstream))];
         foreach (ConfigEntry gateway in state.ConfigEntries(ConfigEntryKinds.IngressGateway).Entries)
         {
             declared.UnionWith(state.GatewayServices(gateway.Name).Services.Select(linked => (gateway.Name, linked.Service)));
@@ -57,9 +50,9 @@ internal sealed class ServiceTopology
     }
 
     /// <summary>The mode in the registration overrides that in service-defaults, which overrides that in proxy-defaults.</summary>
-    public static bool IsTransparent(ProxyRecord proxy, IConfigEntries entries) =>
-        (proxy.Mode.Length > 0 ? proxy.Mode
-        : entries.ServiceDefaults(proxy.DestinationServiceName) is { Mode.Length: > 0 } defaults ? defaults.Mode
+    public static bool IsTransparent(string service, string registeredMode, IConfigEntries entries) =>
+        (registeredMode.Length > 0 ? registeredMode
+        : entries.ServiceDefaults(service) is { Mode.Length: > 0 } defaults ? defaults.Mode
         : entries.ProxyDefaults()?.Mode) == "transparent";
 
     public IEnumerable<TopologyEdge> UpstreamsOf(string service) => Candidates(
@@ -99,8 +92,7 @@ internal sealed class ServiceTopology
         return source is null ? null : new TopologyEdge(caller, destination, source, decisive, rules);
     }
 
-    private bool IsLocalService(UpstreamRecord upstream) =>
-        upstream.DestinationType != "prepared_query" && (upstream.Datacenter.Length == 0 || upstream.Datacenter == _datacenter);
+    private bool IsLocal(DeclaredUpstream upstream) => upstream.Datacenter.Length == 0 || upstream.Datacenter == _datacenter;
 
     /// <summary>
     /// Returns the services at the end of the upstream's discovery chain, because intentions apply to those. If the chain does not compile,

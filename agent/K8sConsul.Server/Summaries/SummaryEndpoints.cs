@@ -4,6 +4,7 @@ using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Reading;
 using K8sConsul.State;
+using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Summaries;
 
@@ -23,28 +24,49 @@ public sealed class SummaryEndpoints(StateReader reader)
     {
         Predicate<HealthRecord>? keep = FilterSchemas.Bind(FilterSchemas.Health, request);
         int? first = request.Query[First] is { Length: > 0 } text ? CountOf(text) : null;
-        return reader.ReadAsync(
+
+        // Only the index is needed to decide whether to wait, so the summaries are built with the response.
+        return reader.ReadSharedAsync(
             request,
-            (state, watches) =>
+            static (state, watches) => (Math.Max(state.Whole.HealthIndex(watches), state.Whole.ConfigEntries(string.Empty, watches).Index), state),
+            isAbsent: null,
+            state =>
             {
-                (ulong index, IReadOnlyList<HealthRecord> instances) = state.AllHealth(watches);
-                index = Math.Max(index, state.Whole.ConfigEntries(string.Empty, watches).Index);
-                IReadOnlyList<ServiceSummary> services =
-                    ServiceSummary.Of(keep is null ? instances : instances.Where(instance => keep(instance)), state.Whole);
-                return (index, first is { } count ? [.. services.OrderBy(static service => service.HealthRank).Take(count)] : services);
+                IReadOnlyList<ServiceSummary> services = Summarize(state, keep, first);
+                return ApiResponse.Json(request, json => RecordJson.WriteList(json, services, Write));
             },
-            services => ApiResponse.Json(request, json => RecordJson.WriteList(json, services, Write)),
             tellConsistency: false,
             cancellationToken);
     }
 
-    internal ValueTask<ApiResponse> OverviewAsync(ApiRequest request, CancellationToken cancellationToken) => reader.ReadAsync(
-        request,
-        static (state, watches) =>
+    /// <summary>The state's totals count every instance. A filter, or a token that may not read all, needs a visit to each.</summary>
+    internal static IReadOnlyList<ServiceSummary> Summarize(StateView state, Predicate<HealthRecord>? keep, int? first)
+    {
+        StateSnapshot whole = state.Whole;
+        if (keep is null && state.SeesWholeCatalog)
         {
-            (ulong index, IReadOnlyList<HealthRecord> instances) = state.Whole.AllHealth(watches);
-            return (index, (Nodes: HealthTotals.OfNodes(state.Whole), Services: HealthTotals.OfServices(instances), Checks: HealthTotals.OfChecks(state.Whole)));
+            IEnumerable<string> names = whole.ServiceNames.Select(static service => service.Value);
+            IEnumerable<string> unhealthyFirst = whole.ServicesWithChecks(CheckStatus.Critical)
+                .Concat(whole.ServicesWithChecks(CheckStatus.Warning))
+                .Concat(names)
+                .Distinct(StringComparer.Ordinal);
+            return ServiceSummary.OfAllInstances(first is { } limit ? unhealthyFirst.Take(limit) : names, whole);
+        }
+
+        IReadOnlyList<HealthRecord> instances = state.AllHealth(watches: null).Instances;
+        IReadOnlyList<ServiceSummary> services = ServiceSummary.Of(keep is null ? instances : instances.Where(one => keep(one)), whole);
+        return first is { } count ? [.. services.OrderBy(static service => service.HealthRank).Take(count)] : services;
+    }
+
+    internal ValueTask<ApiResponse> OverviewAsync(ApiRequest request, CancellationToken cancellationToken) => reader.ReadSharedAsync(
+        request,
+        static (view, watches) =>
+        {
+            StateSnapshot state = view.Whole;
+            var totals = (Nodes: HealthTotals.OfNodes(state), Services: HealthTotals.OfServices(state), Checks: HealthTotals.OfChecks(state));
+            return (state.HealthIndex(watches), totals);
         },
+        isAbsent: null,
         found => ApiResponse.Json(request, json =>
         {
             json.BeginObject();

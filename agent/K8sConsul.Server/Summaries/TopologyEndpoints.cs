@@ -64,8 +64,7 @@ internal sealed class TopologyEndpoints(StateReader reader, string datacenter, M
     private static (ulong Index, StateView View) WatchCatalogAndEntries(StateView view, WatchSet? watches)
     {
         StateSnapshot state = view.Whole;
-        ulong catalog = Math.Max(state.ServiceListByNodeMeta(watches).Index, state.ChecksInState("any", watches).Index);
-        return (Math.Max(catalog, state.ConfigEntries(string.Empty, watches).Index), view);
+        return (Math.Max(state.HealthIndex(watches), state.ConfigEntries(string.Empty, watches).Index), view);
     }
 
     private static Dictionary<string, ServiceSummary> Summaries(StateView view, IEnumerable<string> services)

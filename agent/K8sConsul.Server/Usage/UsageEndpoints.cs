@@ -3,7 +3,6 @@ using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Server.Datacenters;
-using K8sConsul.Server.Leader;
 using K8sConsul.Server.Reading;
 using K8sConsul.State;
 using K8sConsul.State.Records;
@@ -59,18 +58,17 @@ public sealed class UsageEndpoints(StateReader reader, IClusterApi cluster, IDat
     {
         Dictionary<string, int> mesh = _meshKinds.Append(Native).Order(StringComparer.Ordinal).ToDictionary(static kind => kind, static _ => 0, StringComparer.Ordinal);
         var usage = new ServiceUsage { Nodes = state.NodeCount, ServiceInstances = state.ServiceInstanceCount, ConnectServiceInstances = mesh };
-        var names = new HashSet<string>(StringComparer.Ordinal);
-        foreach (ServiceRecord instance in state.ServiceList().Services)
+        usage.Services = state.ServiceCount;
+        foreach ((InstanceKind instance, int count) in state.InstanceKinds)
         {
-            usage.Services += names.Add(instance.Service) ? 1 : 0;
-            string kind = instance.ConnectNative ? Native : instance.Kind;
-            if (mesh.TryGetValue(kind, out int count))
+            string kind = instance.IsNative ? Native : instance.Kind;
+            if (mesh.TryGetValue(kind, out int counted))
             {
-                mesh[kind] = count + 1;
+                mesh[kind] = counted + count;
             }
-            else if (instance.Service != MemberReconciler.ConsulServiceId)
+            else if (!instance.IsServer)
             {
-                usage.BillableServiceInstances++;
+                usage.BillableServiceInstances += count;
             }
         }
 

@@ -52,7 +52,7 @@ public sealed class CatalogCountsTests
         _world.Check("dc1", "n3", CheckStatus.Critical);
         State.StateSnapshot state = _world.Logs["dc1"].Store.Current;
         Assert.Equal(new HealthTotals(null, Total: 3, Passing: 2, Warning: 0, Critical: 1), HealthTotals.OfNodes(state));
-        Assert.Equal([new HealthTotals("web", Total: 3, Passing: 1, Warning: 1, Critical: 1)], HealthTotals.OfServices(state.AllHealth().Instances));
+        Assert.Equal([new HealthTotals("web", Total: 3, Passing: 1, Warning: 1, Critical: 1)], HealthTotals.OfServices(state));
         Assert.Equal(
             [new HealthTotals("alive", Total: 1, Passing: 0, Warning: 0, Critical: 1), new HealthTotals("port", Total: 2, Passing: 1, Warning: 1, Critical: 0)],
             HealthTotals.OfChecks(state));
