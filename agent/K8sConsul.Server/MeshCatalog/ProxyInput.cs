@@ -32,6 +32,9 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
     /// <summary>An <see cref="Upstream"/> that a transparent proxy may call, or that an ingress gateway exposes.</summary>
     public bool IsImplicit { get; init; }
 
+    /// <summary>Identifies the input in a feed. It is ASCII, so that the ordinal order is that of the bytes.</summary>
+    internal string Key => $"{Kind}/{Uri.EscapeDataString(Service)}";
+
     public static ProxyInput Read(GoJsonValue json) =>
         new(json["Kind"].Text, json["Service"].Text, [.. json["Entries"].Items.Select(ReadEntry)])
         {
@@ -62,7 +65,7 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
         authorizer.May(AclAccess.Read, Kind == Intentions ? AclResource.Intention : AclResource.Service, Service);
 
     internal bool IsSame(ProxyInput other) =>
-        this with { Entries = other.Entries, VirtualIps = other.VirtualIps } == other
+        (Kind, Service, AllowsByDefault, IsImplicit) == (other.Kind, other.Service, other.AllowsByDefault, other.IsImplicit)
         && Entries.SequenceEqual<ConfigEntry>(other.Entries, ReferenceEqualityComparer.Instance)
         && VirtualIps.SequenceEqual(other.VirtualIps, StringComparer.Ordinal);
 
