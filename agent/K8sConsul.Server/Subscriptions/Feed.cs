@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using K8sConsul.State;
 using K8sConsul.State.Watching;
-using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Subscriptions;
 
@@ -16,7 +15,8 @@ internal sealed class Feed(StateStore store, Topic topic, string subject) : IDis
 
     public (Topic Topic, string Subject) Key => (topic, subject);
 
-    public ConcurrentDictionary<FeedCursor, ChangeSignal> Subscribers { get; } = new(concurrencyLevel: 1, capacity: 1);
+    /// <summary>Each with the action that tells its session to read the feed.</summary>
+    public ConcurrentDictionary<FeedCursor, Action> Subscribers { get; } = new(concurrencyLevel: 1, capacity: 1);
 
     /// <param name="minAppliedIndex">The store has reached it. Watches fire just after that, so they alone do not tell.</param>
     /// <returns>Null while another thread refreshes the feed and nothing usable is there; that thread wakes all subscribers.</returns>
@@ -51,22 +51,21 @@ internal sealed class Feed(StateStore store, Topic topic, string subject) : IDis
     private FeedVersion Refresh()
     {
         FeedVersion previous = _last?.Version ?? FeedVersion.Empty;
-        var watches = new WatchSet();
+        var watches = new WatchSet(WakeSubscribers);
         StateSnapshot state = store.Current;
         state.WatchRestore(watches);
         (ulong index, List<FeedEntry> entries, List<FeedChange> changes) = topic.Diff(state, subject, previous.Entries, watches);
         FeedVersion version = previous.Next(Math.Max(index, 1), entries, changes);
         _last?.Watches.Dispose();
         _last = new Result(version, state.AppliedIndex, state.Restores, watches);
-        watches.Signalled.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(WakeSubscribers);
         return version;
     }
 
     private void WakeSubscribers()
     {
-        foreach ((_, ChangeSignal signal) in Subscribers)
+        foreach ((_, Action wake) in Subscribers)
         {
-            signal.Set();
+            wake();
         }
     }
 

@@ -1,7 +1,6 @@
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
 using K8sConsul.State;
-using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Subscriptions;
 
@@ -36,7 +35,7 @@ public sealed class SubscriptionHub(
 
     internal Topic? FindTopic(string name) => topics.FirstOrDefault(topic => topic.Name == name);
 
-    internal FeedCursor Subscribe(Topic topic, string subject, ChangeSignal signal)
+    internal FeedCursor Subscribe(Topic topic, string subject, Action wake)
     {
         lock (_gate)
         {
@@ -47,7 +46,7 @@ public sealed class SubscriptionHub(
             }
 
             var cursor = new FeedCursor(feed);
-            feed.Subscribers[cursor] = signal;
+            feed.Subscribers[cursor] = wake;
             return cursor;
         }
     }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using K8sConsul.Acl;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
@@ -9,6 +10,7 @@ using K8sConsul.Timing;
 namespace K8sConsul.Server.Subscriptions;
 
 /// <summary>The subscriptions of one agent: requests in, responses out, without I/O. Used by one task at a time.</summary>
+/// <remarks>A poll visits only the subscriptions whose feed or token has changed.</remarks>
 public sealed class SubscriptionSession : IDisposable
 {
     private readonly SubscriptionHub _hub;
@@ -19,12 +21,14 @@ public sealed class SubscriptionSession : IDisposable
     private readonly ulong _minAppliedIndex;
     private readonly ITimer _heartbeat;
     private readonly ChangeSignal _changed = new();
-    private readonly Dictionary<ulong, (FeedCursor Cursor, SessionToken Token)> _subscriptions = [];
+    private readonly Dictionary<ulong, SessionSubscription> _subscriptions = [];
+    private readonly ConcurrentQueue<SessionSubscription> _due = new();
     private readonly Dictionary<string, SessionToken> _tokens = new(StringComparer.Ordinal);
     private SubscribeResponse _response = new();
     private int _responseBytes;
     private WatchSet? _aclWatches;
     private volatile bool _isHeartbeatDue = true;
+    private bool _areTokensDue;
 
     internal SubscriptionSession(
         SubscriptionHub hub, StateStore store, TokenAuthorizers authorizers, Func<ReadFreshness> freshness, TimeProvider time)
@@ -36,6 +40,9 @@ public sealed class SubscriptionSession : IDisposable
 
     /// <summary>Taken before <see cref="Poll"/>: completes when there may be more to send.</summary>
     public Task Changed => _changed.Next;
+
+    /// <summary>The number of subscriptions that the next poll visits.</summary>
+    internal int DueCount => _due.Count;
 
     public void Handle(SubscribeRequest request)
     {
@@ -57,14 +64,17 @@ public sealed class SubscriptionSession : IDisposable
     /// <summary>The responses that bring the agent up to date. Each is built when the caller has sent the one before.</summary>
     public IEnumerable<SubscribeResponse> Poll()
     {
-        WatchAcls();
-        foreach (SessionToken token in _tokens.Values)
-        {
-            Resolve(token);
-        }
+        ReviewTokens();
 
-        foreach ((ulong id, (FeedCursor cursor, SessionToken token)) in _subscriptions)
+        // What becomes due from here on has set the signal for the next poll.
+        for (int turns = _due.Count; turns > 0 && _due.TryDequeue(out SessionSubscription? subscription); turns--)
         {
+            if (!subscription.TakeTurn())
+            {
+                continue;
+            }
+
+            (ulong id, FeedCursor cursor, SessionToken token) = (subscription.Id, subscription.Cursor, subscription.Token);
             FeedVersion? version = cursor.Feed.TryRead(_minAppliedIndex);
 
             // The token is resolved again after the read: data written after a revocation never meets the rights from before it.
@@ -135,43 +145,72 @@ public sealed class SubscriptionSession : IDisposable
             _tokens.Add(token.Secret, token);
         }
 
-        token.Subscriptions++;
-        _subscriptions.Add(subscription.Id, (_hub.Subscribe(topic, subscription.Subject, _changed), token));
+        var added = new SessionSubscription(this, subscription.Id, token, topic, subscription.Subject);
+        token.Subscriptions.Add(added);
+        _subscriptions.Add(added.Id, added);
+        added.Wake();
         return true;
     }
 
     private void Remove(ulong id)
     {
-        if (!_subscriptions.Remove(id, out (FeedCursor Cursor, SessionToken Token) removed))
+        if (!_subscriptions.Remove(id, out SessionSubscription? removed))
         {
             return;
         }
 
         _hub.Unsubscribe(removed.Cursor);
-        if (--removed.Token.Subscriptions == 0)
+        removed.IsRemoved = true;
+        removed.Token.Subscriptions.Remove(removed);
+        if (removed.Token.Subscriptions.Count == 0)
         {
             _tokens.Remove(removed.Token.Secret);
         }
     }
 
+    /// <summary>Resolves all tokens after a change of the ACLs or a remote lookup, and at each heartbeat, because tokens expire.</summary>
+    private void ReviewTokens()
+    {
+        bool isDue = Interlocked.Exchange(ref _areTokensDue, value: false);
+        if (RenewAclWatches() || (isDue && _authorizers.IsEnabled))
+        {
+            foreach (SessionToken token in _tokens.Values)
+            {
+                Resolve(token);
+            }
+        }
+    }
+
+    /// <summary>Makes the token's subscriptions due if its rights have changed, or if they had to wait for them.</summary>
     /// <returns>False while the primary datacenter is being asked; the session is woken afterwards.</returns>
     private bool Resolve(SessionToken token)
     {
-        if (token.Rights.TryGet(out Authorizer? authorizer))
+        if (!token.Rights.TryGet(out Authorizer? authorizer))
         {
-            token.Authorizer = authorizer;
-            return true;
+            token.WasPending = true;
+            WakeAfter(token.Rights.Settled);
+            return false;
         }
 
-        WakeAfter(token.Rights.Settled);
-        return false;
+        if (token.WasPending || !ReferenceEquals(authorizer, token.Authorizer))
+        {
+            token.WasPending = false;
+            token.Authorizer = authorizer;
+            foreach (SessionSubscription subscription in token.Subscriptions)
+            {
+                subscription.Wake();
+            }
+        }
+
+        return true;
     }
 
-    private void WatchAcls()
+    /// <returns>Whether the ACLs may have changed since the last call.</returns>
+    private bool RenewAclWatches()
     {
         if (!_authorizers.IsEnabled || _aclWatches is { Signalled.IsCompleted: false })
         {
-            return;
+            return false;
         }
 
         _aclWatches?.Dispose();
@@ -182,14 +221,21 @@ public sealed class SubscriptionSession : IDisposable
         _ = state.AclPolicies(_aclWatches);
         _ = state.AclRoles(_aclWatches);
         WakeAfter(_aclWatches.Signalled);
+        return true;
     }
 
-    private void WakeAfter(Task task) => task.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(_changed.Set);
+    private void WakeAfter(Task task) => task.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(WakeForTokens);
+
+    private void WakeForTokens()
+    {
+        Volatile.Write(ref _areTokensDue, value: true);
+        _changed.Set();
+    }
 
     private void OnHeartbeat()
     {
         _isHeartbeatDue = true;
-        _changed.Set();
+        WakeForTokens();
     }
 
     private SubscribeResponse TakeResponse()
@@ -212,6 +258,48 @@ public sealed class SubscriptionSession : IDisposable
 
         public Authorizer? Authorizer { get; set; }
 
-        public int Subscriptions { get; set; }
+        /// <summary>Whether the last attempt to resolve it had to wait for the primary datacenter.</summary>
+        public bool WasPending { get; set; }
+
+        public HashSet<SessionSubscription> Subscriptions { get; } = [];
+    }
+
+    private sealed class SessionSubscription
+    {
+        private readonly SubscriptionSession _session;
+        private bool _isQueued;
+
+        public SessionSubscription(SubscriptionSession session, ulong id, SessionToken token, Topic topic, string subject)
+        {
+            (_session, Id, Token) = (session, id, token);
+            Cursor = session._hub.Subscribe(topic, subject, Wake);
+        }
+
+        public ulong Id { get; }
+
+        public SessionToken Token { get; }
+
+        public FeedCursor Cursor { get; }
+
+        public bool IsRemoved { get; set; }
+
+        /// <summary>Queues it for the next poll, at most once. Thread-safe.</summary>
+        public void Wake()
+        {
+            if (!Interlocked.Exchange(ref _isQueued, value: true))
+            {
+                _session._due.Enqueue(this);
+            }
+
+            _session._changed.Set();
+        }
+
+        /// <summary>Call it before reading the feed, so that a change during the read queues it again.</summary>
+        /// <returns>False if it was removed while it was queued.</returns>
+        public bool TakeTurn()
+        {
+            Interlocked.Exchange(ref _isQueued, value: false);
+            return !IsRemoved;
+        }
     }
 }
