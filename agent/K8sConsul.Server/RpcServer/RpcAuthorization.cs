@@ -27,6 +27,7 @@ internal sealed partial class RpcAuthorization(RpcHostOptions options, ILogger<R
         ["/k8sconsul.subscriptions.v1.Subscriber/Subscribe"] = RpcCaller.AnyAgent,
         [Internal + "Call"] = RpcCaller.AnyAgent,
         [Internal + "StreamedCall"] = RpcCaller.AnyAgent,
+        [Internal + "BatchedReads"] = RpcCaller.AnyAgent,
         [Internal + "Transfer"] = RpcCaller.AnyAgent,
         [Internal + "Raft"] = RpcCaller.LocalServer,
         [Internal + "RaftBatches"] = RpcCaller.LocalServer,

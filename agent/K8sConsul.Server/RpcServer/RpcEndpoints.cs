@@ -105,6 +105,17 @@ public sealed partial class RpcEndpoints(
             context.CancellationToken).ConfigureAwait(false);
     }
 
+    public override Task<ApiReplies> BatchedReads(ApiCalls request, ServerCallContext context) =>
+        ReadBatches.AnswerAsync(request, InvokeBatchedAsync, TimeProvider.System, context.CancellationToken);
+
+    private async ValueTask<ApiResponse> InvokeBatchedAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        metrics.Request.Increment();
+        ApiResponse response = await api.InvokeAsync(request, cancellationToken).ConfigureAwait(false);
+        CountIfFailed(response);
+        return response;
+    }
+
     public override async Task Transfer(IAsyncStreamReader<Piece> requestStream, IServerStreamWriter<Piece> responseStream, ServerCallContext context)
     {
         if (!await requestStream.MoveNext(context.CancellationToken).ConfigureAwait(false) || requestStream.Current.Call is not { } call)
