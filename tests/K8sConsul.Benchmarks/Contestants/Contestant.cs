@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace K8sConsul.Benchmarks.Contestants;
 
 /// <summary>One of the two programs.</summary>
@@ -5,6 +7,9 @@ internal sealed record Contestant(string Name, string Program)
 {
     public const string OursName = "ours";
     public const string RealName = "real";
+
+    /// <summary>False for HashiCorp's Consul, which does not speak our RPC. The other program may also be an earlier release of ours.</summary>
+    public bool IsK8sConsul { get; } = VersionOf(Program).Contains("K8sConsul", StringComparison.Ordinal);
 
     /// <exception cref="BenchmarkException">One of them is not there.</exception>
     public static List<Contestant> Find(BenchmarkOptions options)
@@ -17,6 +22,14 @@ internal sealed record Contestant(string Name, string Program)
             new Contestant(OursName, Require(ours, "publish it first (dotnet publish agent/K8sConsul.Cli -c Release), or say where it is with --ours")),
             new Contestant(RealName, Require(real, "say where HashiCorp's Consul 1.8.7 is with --real, or with K8SCONSUL_TESTBED")),
         ];
+    }
+
+    private static string VersionOf(string program)
+    {
+        using Process process = Process.Start(new ProcessStartInfo(program, "version") { RedirectStandardOutput = true })!;
+        string output = process.StandardOutput.ReadToEnd();
+        process.WaitForExit();
+        return output;
     }
 
     private static string Require(string? path, string advice)

@@ -7,6 +7,7 @@ namespace K8sConsul.Benchmarks.Load;
 internal static class DnsQuery
 {
     public const ushort TypeA = 1;
+    public const ushort TypePtr = 12;
     public const ushort TypeSrv = 33;
 
     public static byte[] Encode(string name, ushort type, bool hasEdns = true)

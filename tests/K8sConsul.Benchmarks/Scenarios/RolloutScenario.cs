@@ -37,7 +37,7 @@ internal sealed class RolloutScenario(BenchmarkOptions options, int subscribers)
 
     public override void Measure(Contestant contestant, string directory, Sink sink)
     {
-        if (contestant.Name != Contestant.OursName)
+        if (!contestant.IsK8sConsul)
         {
             return;
         }

@@ -1,3 +1,5 @@
+using K8sConsul.Benchmarks.Scenarios.Cost;
+
 namespace K8sConsul.Benchmarks.Scenarios;
 
 /// <summary>All there is to measure, in the order of the table.</summary>
@@ -9,6 +11,12 @@ internal static class ScenarioTable
         new ClientDnsScenario(options, useCache: false),
         new ClientDnsScenario(options, useCache: true),
         new ClientWatchScenario(options),
+        new ClientReadScenario(options),
+        new LargeCatalogScenario(options),
+        new MeshWritesScenario(options, proxies: 100),
+        new MeshWritesScenario(options, proxies: 300),
+        new MeshWritesScenario(options, proxies: 1000),
+        new ManyViewsScenario(),
         new RolloutScenario(options, subscribers: 100),
         new RolloutScenario(options, subscribers: 1000),
         new SecurityScenario(options),
