@@ -9,7 +9,9 @@ using var log = new LogHub(LogLevel.Information, json: false, TimeProvider.Syste
 var sink = new StreamSink(Console.OpenStandardError());
 sink.Open();
 log.Add(sink);
-using var stop = new CancellationTokenSource();
+
+// Never disposed: it has no timer, and a signal handler may still run after its registration was disposed.
+var stop = new CancellationTokenSource();
 
 void End(PosixSignalContext signal)
 {

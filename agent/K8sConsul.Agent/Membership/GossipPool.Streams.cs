@@ -24,6 +24,7 @@ public sealed partial class GossipPool
     // The answer for a peer that waits for it, or null to hang up.
     private readonly ConcurrentDictionary<StreamId, TaskCompletionSource<byte[]?>> _incoming = new();
 
+    // The sources are never disposed: they have no timer and no link, and the loop may cancel one just as its stream ends.
     private readonly ConcurrentDictionary<StreamId, CancellationTokenSource> _outgoing = new();
     private long _incomingSequence;
 
@@ -157,13 +158,14 @@ public sealed partial class GossipPool
 
     private void BeginStream(OpenStream open)
     {
-        var abandon = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+        var abandon = new CancellationTokenSource();
         _outgoing[open.Stream] = abandon;
-        _streamTasks.Add(Task.Run(() => RunStreamAsync(open, abandon)));
+        _streamTasks.Add(Task.Run(() => RunStreamAsync(open, abandon.Token)));
     }
 
-    private async Task RunStreamAsync(OpenStream open, CancellationTokenSource abandon)
+    private async Task RunStreamAsync(OpenStream open, CancellationToken abandoned)
     {
+        using var abandon = CancellationTokenSource.CreateLinkedTokenSource(abandoned, _stop.Token);
         try
         {
             PoolInput result;
@@ -193,7 +195,6 @@ public sealed partial class GossipPool
         finally
         {
             _outgoing.TryRemove(open.Stream, out _);
-            abandon.Dispose();
         }
     }
 

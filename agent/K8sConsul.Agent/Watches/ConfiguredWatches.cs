@@ -21,6 +21,8 @@ internal sealed partial class ConfiguredWatches(AgentContext agent) : IAgentPart
     private readonly List<Task> _running = [];
 
     /// <summary>Ends the watches of the configuration in force.</summary>
+
+    // Never disposed: it has no timer, and a reload may cancel it while the agent stops.
     private CancellationTokenSource _replaced = new();
 
     public string Name => "watches";
@@ -37,7 +39,6 @@ internal sealed partial class ConfiguredWatches(AgentContext agent) : IAgentPart
         lock (_gate)
         {
             _replaced.Cancel();
-            _replaced.Dispose();
             _replaced = new CancellationTokenSource();
             _running.RemoveAll(static watch => watch.IsCompleted);
             if (!_stopping.IsCancellationRequested)
@@ -59,7 +60,6 @@ internal sealed partial class ConfiguredWatches(AgentContext agent) : IAgentPart
         }
 
         await Task.WhenAll(running).ConfigureAwait(false);
-        _replaced.Dispose();
         _stopping.Dispose();
     }
 

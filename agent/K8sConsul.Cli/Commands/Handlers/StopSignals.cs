@@ -5,6 +5,7 @@ namespace K8sConsul.Cli.Commands.Handlers;
 /// <summary>SIGINT and SIGTERM as a token, for a command that has something to finish first. While it lives they have no other effect.</summary>
 internal sealed class StopSignals : IDisposable
 {
+    // Never disposed: it has no timer, and a handler may still run after its registration was disposed.
     private readonly CancellationTokenSource _stop = new();
     private readonly PosixSignalRegistration[] _registrations;
 
@@ -19,13 +20,10 @@ internal sealed class StopSignals : IDisposable
 
     public void Dispose()
     {
-        // Waits for a handler that runs.
         foreach (PosixSignalRegistration registration in _registrations)
         {
             registration.Dispose();
         }
-
-        _stop.Dispose();
     }
 
     private void Stop(PosixSignalContext signal)

@@ -46,6 +46,8 @@ internal sealed partial class TemplateRun : IAsyncDisposable, ISharingEvents
     private readonly Dictionary<string, IReadOnlyDictionary<Dependency, DependencyData>> _shared = new(StringComparer.Ordinal);
 
     /// <summary>Ends commands and pauses when a stop is asked for, before the loop gets to see it.</summary>
+
+    // Never disposed: it has no timer, and a signal may cancel it while a failed run is being disposed.
     private readonly CancellationTokenSource _interrupt = new();
 
     /// <summary>Answered by Consul with a list that is empty or too short, and waited for since.</summary>
@@ -184,8 +186,6 @@ internal sealed partial class TemplateRun : IAsyncDisposable, ISharingEvents
         {
             await _deduplicator.DisposeAsync().ConfigureAwait(false);
         }
-
-        _interrupt.Dispose();
     }
 
     /// <summary>One run over all templates, with all that follows from it.</summary>

@@ -130,7 +130,6 @@ internal sealed partial class WatcherSet : IAsyncDisposable
         foreach (Watch watch in watches)
         {
             await watch.Running.ConfigureAwait(false);
-            watch.Dispose();
         }
     }
 
@@ -273,8 +272,9 @@ internal sealed partial class WatcherSet : IAsyncDisposable
     [LoggerMessage(8803, LogLevel.Error, "(view) {Dependency}: the watcher is broken")]
     private static partial void LogBroken(ILogger logger, Dependency dependency, Exception error);
 
-    private sealed class Watch : IDisposable
+    private sealed class Watch
     {
+        // Never disposed: it has no timer, and it is cancelled outside the lock, possibly while the set is being disposed.
         private readonly CancellationTokenSource _stop = new();
 
         public Watch()
@@ -292,11 +292,6 @@ internal sealed partial class WatcherSet : IAsyncDisposable
         public void Cancel()
         {
             _stop.Cancel();
-        }
-
-        public void Dispose()
-        {
-            _stop.Dispose();
         }
     }
 }
