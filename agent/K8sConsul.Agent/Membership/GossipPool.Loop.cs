@@ -207,7 +207,7 @@ public sealed partial class GossipPool
         _metrics.Told(happened);
         if (!_events.Writer.TryWrite(happened))
         {
-            Interlocked.Increment(ref _eventsDropped);
+            _metrics.EventsDropped.Increment();
         }
     }
 

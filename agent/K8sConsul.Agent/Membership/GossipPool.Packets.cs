@@ -23,7 +23,7 @@ public sealed partial class GossipPool
                     buffer.AsSpan(0, received.ReceivedBytes).ToArray(), GossipSockets.Normalise(received.RemoteEndPoint), receivedAt);
                 if (!_inputs.Writer.TryWrite(packet))
                 {
-                    Interlocked.Increment(ref _packetsDropped);
+                    _metrics.PacketsDropped.Increment();
                 }
             }
             catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException && _stop.IsCancellationRequested)

@@ -57,8 +57,6 @@ public sealed partial class GossipPool : IAsyncDisposable
 
     private Task[] _loops = [];
     private int _phase;
-    private long _eventsDropped;
-    private long _packetsDropped;
 
     public GossipPool(GossipPoolOptions options, TimeProvider time, GossipLoggers loggers, GossipMetrics metrics)
     {
@@ -90,14 +88,9 @@ public sealed partial class GossipPool : IAsyncDisposable
 
     /// <summary>
     /// Member changes and user events, in order. Bounded: a consumer that stops reading loses the newest events (counted in
-    /// <see cref="EventsDropped"/>) and must compare with <see cref="Members"/> when it resumes. Completes at shutdown.
+    /// <see cref="GossipMetrics.EventsDropped"/>) and must compare with <see cref="Members"/> when it resumes. Completes at shutdown.
     /// </summary>
     public ChannelReader<GossipEvent> Events => _events.Reader;
-
-    public long EventsDropped => Interlocked.Read(ref _eventsDropped);
-
-    /// <summary>Packets thrown away because the pool was busy.</summary>
-    public long PacketsDropped => Interlocked.Read(ref _packetsDropped);
 
     /// <summary>Consul's <c>serf_lan</c> or <c>serf_wan</c> figures.</summary>
     public GossipStats Stats => _view.Stats;

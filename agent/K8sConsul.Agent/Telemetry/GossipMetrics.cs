@@ -38,6 +38,12 @@ public sealed class GossipMetrics(MetricsRegistry registry)
 
     public Counter UdpReceived { get; } = registry.Counter("memberlist.udp.received");
 
+    /// <summary>Packets that were discarded because the pool's loop was busy.</summary>
+    public Counter PacketsDropped { get; } = registry.Counter("gossip.packets_dropped");
+
+    /// <summary>Member and user events that were discarded because their reader was busy.</summary>
+    public Counter EventsDropped { get; } = registry.Counter("gossip.events_dropped");
+
     public Counter TcpSent { get; } = registry.Counter("memberlist.tcp.sent");
 
     public Counter TcpAccepted { get; } = registry.Counter("memberlist.tcp.accept");
