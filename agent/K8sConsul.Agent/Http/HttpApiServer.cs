@@ -204,7 +204,9 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             LogFailed(context.GetRequiredFeature<IHttpRequestFeature>().Method, SafePath(context), failure);
             if (!response.HasStarted)
             {
-                using ApiResponse apiResponse = ApiResponse.Text(500, "internal error: " + failure.GetType().Name);
+                // The text of an I/O error, such as a full disk, helps the caller. Other texts might quote data.
+                string reason = failure is IOException ? failure.Message : "internal error: " + failure.GetType().Name;
+                using ApiResponse apiResponse = ApiResponse.Text(500, reason);
                 await _responses.WriteAsync(context, apiResponse, Options, wrapped: true).ConfigureAwait(false);
             }
             else
