@@ -104,6 +104,9 @@ internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
 
     public async Task ProcessRequestAsync(HttpContext context)
     {
+        // With this header, gRPC ends the response from a timer's thread, possibly while the handler is writing it. Callers enforce their
+        // own deadlines and then reset the stream, which cancels the handler.
+        context.Request.Headers.Remove("grpc-timeout");
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, _stopping.Token);
         context.RequestAborted = ended.Token;
         await _pipeline(context).ConfigureAwait(false);
