@@ -181,6 +181,73 @@ public sealed class RaftSnapshotPaperTests
     }
 
     [Fact]
+    public void The_log_is_kept_until_a_follower_has_caught_up_from_its_snapshot()
+    {
+        Lone node = LeaderWithLaggard();
+        SnapshotMeta sent = Refuse(node).Snapshot;
+        WriteAndTakeSnapshot(node);
+        Assert.Equal(sent.Last, node.Peer.Disk.Start);
+        Assert.True(node.Node.IsSending(sent));
+
+        node.Step(new InstallSnapshotReply(B, Self, node.Node.Term, sent.Last, 0, IsInstalled: true));
+        Assert.False(node.Node.IsSending(sent));
+        WriteAndTakeSnapshot(node);
+        Assert.Equal(sent.Last, node.Peer.Disk.Start);
+
+        node.Acknowledge(B, sent.Last.Index.Value + 5);
+        WriteAndTakeSnapshot(node);
+        Assert.Equal(sent.Last.Index + 5, node.Peer.Disk.Start.Index);
+    }
+
+    [Theory]
+    [InlineData("the follower does not advance")]
+    [InlineData("the log is too long")]
+    [InlineData("the disk is full")]
+    public void The_log_is_not_kept_for_a_follower_at_any_price(string reason)
+    {
+        Lone node = LeaderWithLaggard();
+        SnapshotMeta sent = Refuse(node).Snapshot;
+        for (int i = 0; i < 250 && reason == "the follower does not advance"; i++)
+        {
+            node.Tick();
+            node.AnswerHeartbeats(A, B);
+        }
+
+        WriteAndTakeSnapshot(node);
+        if (reason == "the log is too long")
+        {
+            node.Node.Propose(new byte[] { 1 });
+            node.Settle();
+            node.Acknowledge(A);
+            node.Node.SnapshotTaken(sent with { Last = node.Node.LastEntry }, firstRetainable: sent.Last.Index + 2);
+        }
+        else if (reason == "the disk is full")
+        {
+            node.Node.ReleaseLog();
+        }
+
+        node.Settle();
+        Assert.True(node.Peer.Disk.Start.Index > sent.Last.Index);
+        Assert.False(node.Node.IsSending(sent));
+    }
+
+    [Fact]
+    public void A_late_piece_is_repeated_ever_more_rarely()
+    {
+        Lone node = LeaderWithLaggard();
+        Refuse(node);
+        List<int> repeatedAt = [];
+        for (int tick = 1; tick <= 230; tick++)
+        {
+            node.Tick();
+            node.AnswerHeartbeats(A, B);
+            repeatedAt.AddRange(node.Take<InstallSnapshot>().Select(_ => tick));
+        }
+
+        Assert.Equal([10, 30, 70, 150, 230], repeatedAt);
+    }
+
+    [Fact]
     public void A_snapshot_ahead_of_what_was_applied_stops_the_peer()
     {
         Lone node = Leader(entries: 1);
@@ -219,6 +286,19 @@ public sealed class RaftSnapshotPaperTests
         node.Settle();
         node.Acknowledge(A);
         return node;
+    }
+
+    private static void WriteAndTakeSnapshot(Lone node)
+    {
+        for (int i = 0; i < 10; i++)
+        {
+            node.Node.Propose(new byte[] { (byte)i });
+        }
+
+        node.Settle();
+        node.Acknowledge(A);
+        node.Peer.TakeSnapshot();
+        node.Settle();
     }
 
     /// <summary>B is behind and what it needs is compacted.</summary>

@@ -77,6 +77,7 @@ public sealed partial class RaftHost
                     CarryOut(ready);
                 }
 
+                CloseSentSnapshots();
                 PublishLease();
                 PublishFreshness();
                 ScheduleWakeUp(timer);
@@ -98,6 +99,7 @@ public sealed partial class RaftHost
             Volatile.Write(ref _leaseEnd, 0);
             _inputs.Writer.TryComplete();
             _applyWork.Writer.TryComplete();
+            CloseSentSnapshots();
             FailAll();
         }
     }

@@ -7,7 +7,13 @@ namespace K8sConsul.Server.Consensus;
 /// <summary>Snapshots: taken from an immutable version of the state while writes go on, and carried to peers that are far behind.</summary>
 public sealed partial class RaftHost
 {
+    /// <summary>For a follower that is catching up from a snapshot, up to this many times the usual amount of log is kept.</summary>
+    private const int CatchUpLogFactor = 8;
+
     private readonly SemaphoreSlim _snapshotting = new(1, 1);
+
+    /// <summary>Owned by the loop.</summary>
+    private readonly Dictionary<SnapshotMeta, OutgoingSnapshot> _outgoing = [];
     private IIncomingSnapshot? _incoming;
     private SnapshotMeta? _incomingMeta;
     private ulong _lastSnapshotIndex;
@@ -35,8 +41,15 @@ public sealed partial class RaftHost
             _lastSnapshot = new SnapshotPoint(applied.LogBytes, applied.State.Restores, meta.SizeBytes);
 
             // A follower that lacks more than the snapshot has is better served with that.
-            LogIndex trailing = _storage.Log.FirstWithin(Math.Max(_options.SnapshotLogBytes, meta.SizeBytes));
-            await ReportAsync(node => node.SnapshotTaken(meta, trailing)).ConfigureAwait(false);
+            long trailingBytes = Math.Min(Math.Max(_options.SnapshotLogBytes, meta.SizeBytes), long.MaxValue / CatchUpLogFactor);
+            LogIndex trailing = _storage.Log.FirstWithin(trailingBytes);
+            LogIndex retainable = _storage.Log.FirstWithin(trailingBytes * CatchUpLogFactor);
+            await ReportAsync(node =>
+            {
+                // The loop may have read the applied index just before the applier reached the snapshot's.
+                node.Applied(meta.Last.Index);
+                node.SnapshotTaken(meta, trailing, retainable);
+            }).ConfigureAwait(false);
             _metrics.TakeSnapshot.Since(started);
             LogSnapshotTaken(applied.Last.Index.Value, applied.Last.Term.Value);
         }
@@ -78,7 +91,13 @@ public sealed partial class RaftHost
     {
         foreach (SnapshotReadRequest request in ready.SnapshotReads)
         {
-            _background.Add(WatchStorageAsync(Task.Run(() => ReadChunk(request))));
+            if (!_outgoing.TryGetValue(request.Snapshot, out OutgoingSnapshot? file))
+            {
+                file = new OutgoingSnapshot(_storage.Snapshots, request.Snapshot);
+                _outgoing.Add(request.Snapshot, file);
+            }
+
+            _background.Add(WatchStorageAsync(Task.Run(() => ReadChunk(file, request))));
         }
 
         if (ready.SnapshotWrite is { } write)
@@ -87,11 +106,22 @@ public sealed partial class RaftHost
         }
     }
 
-    private void ReadChunk(SnapshotReadRequest request)
+    private void CloseSentSnapshots()
+    {
+        foreach ((SnapshotMeta meta, OutgoingSnapshot file) in _outgoing)
+        {
+            if (_hasEnded || !_node.IsSending(meta))
+            {
+                _outgoing.Remove(meta);
+                _background.Add(Task.Run(file.Dispose));
+            }
+        }
+    }
+
+    private void ReadChunk(OutgoingSnapshot file, SnapshotReadRequest request)
     {
         try
         {
-            using ISnapshotReader file = _storage.Snapshots.Open(request.Snapshot);
             byte[] data = new byte[request.Length];
             int read = file.Read(request.Offset, data);
             Report(node => node.SnapshotChunkRead(request, data.AsMemory(0, read)));

@@ -166,6 +166,44 @@ public sealed class RaftClusterTests
     }
 
     [Fact]
+    public async Task A_transfer_goes_on_although_newer_snapshots_replace_the_one_that_is_sent()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(
+            configure: o => o with { Raft = o.Raft with { TrailingEntries = 0, CacheEntries = 0, SnapshotChunkBytes = 50 } });
+        TestPeer leader = await cluster.LeaderAsync();
+        TestPeer late = cluster.Follower(leader);
+        var sent = new ConcurrentDictionary<EntryId, bool>();
+        cluster.Network.Cut(late.Id);
+        await WriteAndTakeSnapshotAsync("first");
+        cluster.Network.Rewrite = message =>
+        {
+            if (message is InstallSnapshot piece)
+            {
+                sent.TryAdd(piece.Snapshot.Last, value: true);
+            }
+
+            return message is InstallSnapshot { Offset: > 0 } ? null : message;
+        };
+        cluster.Network.Heal();
+        await cluster.Network.RunUntilAsync(() => !sent.IsEmpty, "the transfer begins");
+        for (int i = 0; i < 3; i++)
+        {
+            await WriteAndTakeSnapshotAsync($"k{i}");
+        }
+
+        cluster.Network.Rewrite = static message => message;
+        await cluster.Network.RunUntilAsync(() => late.Value("k2") is not null, "the late server has caught up");
+
+        Assert.Equal(Assert.Single(sent.Keys), Assert.Single(late.Storage.Snapshots.List()).Last);
+
+        async Task WriteAndTakeSnapshotAsync(string key)
+        {
+            await cluster.PutAsync(key, new string('x', 200));
+            await leader.Host.TakeSnapshotAsync(default).InTimeAsync();
+        }
+    }
+
+    [Fact]
     public async Task Servers_come_and_go_one_at_a_time_also_when_asked_for_at_once()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();

@@ -20,6 +20,9 @@ internal sealed class TestNetwork
     /// <summary>Sees every message that is sent, also those that are lost.</summary>
     public Action<RaftMessage> Tap { get; set; } = static _ => { };
 
+    /// <summary>Changes a message on its way, or loses it by returning null.</summary>
+    public Func<RaftMessage, RaftMessage?> Rewrite { get; set; } = static message => message;
+
     public IRaftTransport Transport => new Port(this);
 
     public void Attach(ServerId id, RaftHost host) => _hosts[id] = host;
@@ -75,9 +78,17 @@ internal sealed class TestNetwork
                 network.Tap(message);
                 if (!network._cut.ContainsKey(message.From) && !network._cut.ContainsKey(message.To) && network._hosts.TryGetValue(message.To, out RaftHost? host))
                 {
-                    host.Deliver(message);
-                    Interlocked.Increment(ref network._delivered);
+                    Deliver(host, network.Rewrite(message));
                 }
+            }
+        }
+
+        private void Deliver(RaftHost host, RaftMessage? message)
+        {
+            if (message is not null)
+            {
+                host.Deliver(message);
+                Interlocked.Increment(ref network._delivered);
             }
         }
     }

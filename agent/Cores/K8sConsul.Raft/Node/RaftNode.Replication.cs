@@ -94,6 +94,7 @@ public sealed partial class RaftNode
         if (isNews)
         {
             peer.ProgressTick = _now;
+            peer.CatchUpTick = peer.CatchUpTick is null ? null : _now;
         }
 
         switch (peer.State)

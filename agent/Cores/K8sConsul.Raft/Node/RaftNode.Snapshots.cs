@@ -2,6 +2,11 @@ namespace K8sConsul.Raft;
 
 public sealed partial class RaftNode
 {
+    /// <summary>The log is no longer kept for a follower that has not advanced for so many election time-outs.</summary>
+    private const int CatchUpTimeoutsMax = 24;
+
+    private const int ChunkBackoffMax = 3;
+
     private readonly List<SnapshotReadRequest> _snapshotReads = [];
     private EntryId? _compactTo;
 
@@ -10,7 +15,10 @@ public sealed partial class RaftNode
     /// <param name="firstTrailing">
     /// The first entry worth keeping for followers that are a little behind; <see cref="RaftOptions.TrailingEntries"/> bounds them too. Default: only that does.
     /// </param>
-    public void SnapshotTaken(SnapshotMeta meta, LogIndex firstTrailing = default)
+    /// <param name="firstRetainable">
+    /// More entries are kept for a follower that is catching up from a snapshot, but not if it needs one before this. Default: no limit.
+    /// </param>
+    public void SnapshotTaken(SnapshotMeta meta, LogIndex firstTrailing = default, LogIndex firstRetainable = default)
     {
         ArgumentNullException.ThrowIfNull(meta);
         if (_snapshot is { } newest && meta.Last.Index <= newest.Last.Index)
@@ -24,12 +32,21 @@ public sealed partial class RaftNode
         _configurations.ForgetBefore(meta.Last.Index);
         LogIndex trailing = new(_log.Last.Index.Value - Math.Min(_log.Last.Index.Value, (ulong)_options.TrailingEntries));
         trailing = firstTrailing > trailing ? firstTrailing.Previous : trailing;
-        LogIndex compactTo = LogIndex.Min(meta.Last.Index, trailing);
-        if (compactTo > _log.Start.Index)
+        Compact(KeepForCatchingUp(LogIndex.Min(meta.Last.Index, trailing), firstRetainable));
+    }
+
+    /// <summary>Releases all entries that the newest snapshot covers, including those kept for followers. For a host with a full disk.</summary>
+    public void ReleaseLog()
+    {
+        // A received snapshot may not be loaded yet, but then the log starts after it already.
+        if (_snapshot is { } newest)
         {
-            _compactTo = _log.CompactTo(compactTo);
+            Compact(newest.Last.Index);
         }
     }
+
+    /// <summary>Whether a follower is receiving this snapshot. The host keeps it readable that long, even if newer ones replace it.</summary>
+    public bool IsSending(SnapshotMeta snapshot) => Array.Exists(_peers, peer => peer.Transfer?.Snapshot.Equals(snapshot) == true);
 
     /// <summary>The answer to a <see cref="SnapshotReadRequest"/>.</summary>
     public void SnapshotChunkRead(SnapshotReadRequest request, ReadOnlyMemory<byte> data)
@@ -64,6 +81,46 @@ public sealed partial class RaftNode
         peer.BecomeSnapshot(new SnapshotTransfer(_snapshot!) { WaitingSince = _now });
     }
 
+    /// <summary>Without the entries after its snapshot, a follower would need the next snapshot, and on a slow link so on for ever.</summary>
+    /// <returns>How far the log may be compacted, at most <paramref name="wanted"/>.</returns>
+    private LogIndex KeepForCatchingUp(LogIndex wanted, LogIndex firstRetainable)
+    {
+        LogIndex allowed = wanted;
+        foreach (PeerProgress peer in _peers)
+        {
+            if (peer.Transfer is null && peer.Match >= wanted)
+            {
+                peer.CatchUpTick = null;
+            }
+
+            bool isAdvancing = _now - peer.CatchUpTick < (long)CatchUpTimeoutsMax * _options.ElectionTimeoutTicks;
+            if (isAdvancing && peer.NeedsAfter >= _log.Start.Index && peer.NeedsAfter.Next >= firstRetainable)
+            {
+                allowed = LogIndex.Min(allowed, peer.NeedsAfter);
+            }
+        }
+
+        return allowed;
+    }
+
+    private void Compact(LogIndex index)
+    {
+        if (index <= _log.Start.Index)
+        {
+            return;
+        }
+
+        _compactTo = _log.CompactTo(index);
+        foreach (PeerProgress peer in _peers)
+        {
+            if (peer.Transfer is { } transfer && transfer.Snapshot.Last.Index < index)
+            {
+                Trace(TraceLevel.Warning, $"the log after {transfer.Snapshot} cannot be kept for {peer.Id}: it gets {_snapshot} instead");
+                peer.BecomeSnapshot(new SnapshotTransfer(_snapshot!) { WaitingSince = _now });
+            }
+        }
+    }
+
     private PeerProgress? FindRead(SnapshotReadRequest request) =>
         FindPeer(request.Peer) is { Transfer: { IsReading: true } transfer } peer
             && transfer.Snapshot.Equals(request.Snapshot) && transfer.Offset == request.Offset
@@ -75,6 +132,7 @@ public sealed partial class RaftNode
         Invariant.Require(snapshot is not null, $"entries up to {_log.Start} are compacted without a snapshot");
         Trace(TraceLevel.Information, $"{peer.Id} needs entry {peer.Next}, the log starts after {_log.Start}: sending {snapshot}");
         peer.BecomeSnapshot(new SnapshotTransfer(snapshot));
+        peer.CatchUpTick = _now;
         AskForChunk(peer);
     }
 
@@ -90,9 +148,10 @@ public sealed partial class RaftNode
     private void RetryChunk(PeerProgress peer)
     {
         if (peer.Transfer is { IsReading: false } transfer
-            && _now - transfer.WaitingSince >= _options.ElectionTimeoutTicks
+            && _now - transfer.WaitingSince >= (long)_options.ElectionTimeoutTicks << transfer.Backoff
             && _now - peer.ContactTick < _options.ElectionTimeoutTicks)
         {
+            transfer.Backoff = Math.Min(transfer.Backoff + 1, ChunkBackoffMax);
             AskForChunk(peer);
         }
     }
@@ -113,6 +172,12 @@ public sealed partial class RaftNode
         if (peer.Transfer is { } transfer && transfer.Snapshot.Last == reply.Snapshot
             && reply.NextOffset != transfer.Offset && reply.NextOffset < transfer.Snapshot.SizeBytes)
         {
+            if (reply.NextOffset > transfer.Offset)
+            {
+                peer.CatchUpTick = _now;
+                transfer.Backoff = Math.Max(transfer.Backoff - 1, 0);
+            }
+
             transfer.Offset = reply.NextOffset;
             AskForChunk(peer);
         }

@@ -38,6 +38,15 @@ internal sealed class PeerProgress(RaftServer server, LogIndex next, long now, R
     /// <summary>Set in state Snapshot only.</summary>
     public SnapshotTransfer? Transfer { get; private set; }
 
+    /// <summary>
+    /// When it last made progress in receiving a snapshot, or the log after it. Null unless it has needed a snapshot, and has not caught
+    /// up with a later compaction since.
+    /// </summary>
+    public long? CatchUpTick { get; set; }
+
+    /// <summary>It needs the entries after this one.</summary>
+    public LogIndex NeedsAfter => Transfer?.Snapshot.Last.Index ?? Match;
+
     /// <summary>The peer holds our log up to <paramref name="index"/>.</summary>
     /// <returns>Whether it is news.</returns>
     public bool MatchTo(LogIndex index)
@@ -110,4 +119,9 @@ internal sealed class SnapshotTransfer(SnapshotMeta snapshot)
 
     /// <summary>When the piece was sent, or reading it failed; after an election time-out it is tried again.</summary>
     public long WaitingSince { get; set; }
+
+    /// <summary>
+    /// How often that time-out is doubled. On a slow link a piece is late and not lost, and copies of it would make the link slower still.
+    /// </summary>
+    public int Backoff { get; set; }
 }

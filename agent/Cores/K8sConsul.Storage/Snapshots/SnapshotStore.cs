@@ -7,7 +7,7 @@ namespace K8sConsul.Storage;
 /// </summary>
 public sealed class SnapshotStore : ISnapshotStore
 {
-    /// <summary>Published snapshots kept (Consul: 2). The older one stays readable for a transfer that began before the newer.</summary>
+    /// <summary>Published snapshots kept (Consul: 2). The older one replaces a damaged newer one, if the log reaches back to it.</summary>
     public const int RetainedCount = 2;
 
     private const string LocalName = "local.tmp";
