@@ -134,6 +134,49 @@ public sealed class WalFlushTests
         Assert.Equal(written + 1, reopened.Last.Index.Value);
     }
 
+    /// <summary>Power goes off at each change of the disk in turn, and the last run has no crash.</summary>
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(3, 0)]
+    [InlineData(3, 20)]
+    public async Task A_compaction_overtakes_the_write_that_waits_for_room(int segments, ulong kept)
+    {
+        var options = new WriteAheadLogOptions { SegmentBytes = 16_384, FlushesItself = false, PreparesAhead = false };
+        for (int crashAfter = 0; ; crashAfter++)
+        {
+            var files = new SimulatedFileSystem { Capacity = (segments * 16_384) + 5000 };
+            files.CreateDirectory(Directory);
+            WriteAheadLog log = WriteAheadLog.Open(files, Directory, options);
+            Task waiting;
+            do
+            {
+                waiting = log.AppendAsync(Write(log.Last.Index.Value + 1));
+            }
+            while (log.FlushOnce());
+
+            ulong durable = log.Last.Index.Value;
+            var last = new EntryId(new Term(1), new LogIndex(durable - kept));
+            Task compaction = log.CompactAsync(last);
+            files.CrashAtChange = files.ChangeCount + crashAfter;
+            bool hasGoneOn = log.FlushOnce() && log.FlushOnce();
+            Assert.Equal(hasGoneOn, waiting.IsCompletedSuccessfully && compaction.IsCompletedSuccessfully);
+
+            files.PowerOn(new RaftRandom((ulong)crashAfter + 1));
+            files.Capacity = long.MaxValue;
+            await using WriteAheadLog reopened = WriteAheadLog.Open(files, Directory, options);
+            Assert.InRange(reopened.Last.Index.Value, durable, durable + 1);
+            Assert.Contains(reopened.Start, new[] { default, last });
+            if (hasGoneOn)
+            {
+                Assert.False(log.IsOutOfSpace);
+                Assert.Equal((last, durable + 1), (reopened.Start, reopened.Last.Index.Value));
+                return;
+            }
+
+            Assert.True(crashAfter < 100, "the write still waits");
+        }
+    }
+
     /// <summary>The thread of the log tries again by itself; and a log that is closed on a full disk tells whoever waits.</summary>
     [Theory]
     [InlineData(true)]

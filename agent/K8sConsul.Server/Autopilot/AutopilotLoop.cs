@@ -134,7 +134,7 @@ public sealed partial class AutopilotLoop(
         {
             await raft.ChangeAsync(new ConfigurationChange(kind, server), cancellationToken).ConfigureAwait(false);
         }
-        catch (ConsensusException failure) when (failure.Failure is ConsensusFailure.Overloaded or ConsensusFailure.OutOfSpace)
+        catch (ConsensusException failure) when (failure.IsLackOfResources)
         {
             LogChangeRefused(server.ToString(), failure.Message);
         }

@@ -21,8 +21,11 @@ public enum ConsensusFailure
     /// <summary>The command is beyond what the log takes; nothing was done.</summary>
     TooLarge,
 
-    /// <summary>This server's disk is full. Nothing new is taken; what came just before may yet take effect, when there is room.</summary>
+    /// <summary>This server's disk is full. Nothing was done.</summary>
     OutOfSpace,
+
+    /// <summary>This server's disk became full after the log had accepted the request: it may yet take effect.</summary>
+    OutOfSpaceAfterProposal,
 
     /// <summary>This follower cannot keep up with its leader, so the leader must serve the read.</summary>
     Behind,
@@ -39,6 +42,10 @@ public sealed class ConsensusException(ConsensusFailure failure, string text) : 
     /// <summary>The code of the response that reports this failure.</summary>
     public RefusalCode Code => Failure == ConsensusFailure.NoLeader ? RefusalCode.NoLeader : RefusalCode.None;
 
+    /// <summary>Whether the log could not take the request for now, although this server still leads.</summary>
+    public bool IsLackOfResources =>
+        Failure is ConsensusFailure.Overloaded or ConsensusFailure.OutOfSpace or ConsensusFailure.OutOfSpaceAfterProposal;
+
     internal static ConsensusException Of(ConsensusFailure failure) => new(failure, failure switch
     {
         ConsensusFailure.NoLeader => "No cluster leader",
@@ -47,6 +54,8 @@ public sealed class ConsensusException(ConsensusFailure failure, string text) : 
         ConsensusFailure.Overloaded => "timed out enqueuing operation",
         ConsensusFailure.TooLarge => $"command is too large for the log, max size: {RaftLimits.EntryBytesMax} bytes",
         ConsensusFailure.OutOfSpace => "no space left on device: the server's data directory is full",
+        ConsensusFailure.OutOfSpaceAfterProposal =>
+            "no space left on device: the server's data directory is full; the outcome of this write is unknown, and it may still be stored",
         ConsensusFailure.Behind => "this server is behind its leader",
         _ => "raft is already shutdown",
     });

@@ -32,6 +32,9 @@ public sealed partial class RaftHost
     [LoggerMessage(1021, LogLevel.Warning, "this server cannot keep up with the leader, and forwards reads to it: applied_index={Index}")]
     private partial void LogBehind(ulong index);
 
+    [LoggerMessage(1022, LogLevel.Error, "the disk has not finished a write to the raft log: seconds={Seconds}")]
+    private partial void LogDiskStalled(double seconds);
+
     /// <summary>The core's own lines, at the logger's levels.</summary>
     private sealed class LoggerTrace(ILogger logger) : IRaftTrace
     {

@@ -66,7 +66,7 @@ public sealed partial class RaftHost
                 // a lease only if that still ran when the read was asked for.
                 DeliverTicks(upTo: long.MaxValue);
                 AnnounceToSelf();
-                WatchSpace();
+                WatchDisk();
                 if (_bootstrap is not null)
                 {
                     await BootstrapAsync().ConfigureAwait(false);
@@ -112,8 +112,12 @@ public sealed partial class RaftHost
                 break;
             case RaftMessage message:
                 long arrived = _time.GetTimestamp();
-                _node.Step(message);
-                _metrics.Receive(message)?.Since(arrived);
+                if (!MustDrop(message))
+                {
+                    _node.Step(message);
+                    _metrics.Receive(message)?.Since(arrived);
+                }
+
                 NoteAnnouncement(message, arrived);
                 break;
             case ServerId peer:
@@ -313,6 +317,7 @@ public sealed partial class RaftHost
         }
         else
         {
+            _awaitedSave = ready.Number;
             _background.Add(AfterSaveAsync(durable, ready, started, isDispatch, trace));
         }
 

@@ -81,7 +81,7 @@ public sealed partial class MemberReconciler(
         {
             await ReconcileAsync(member, isGone, cancellationToken).ConfigureAwait(false);
         }
-        catch (ConsensusException failure) when (failure.Failure is ConsensusFailure.Overloaded or ConsensusFailure.OutOfSpace)
+        catch (ConsensusException failure) when (failure.IsLackOfResources)
         {
             LogRefused(member.Name, failure.Message);
         }

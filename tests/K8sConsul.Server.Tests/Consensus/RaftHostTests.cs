@@ -256,11 +256,13 @@ public sealed class RaftHostTests
                 }
             }
 
-            Assert.Equal(ConsensusFailure.OutOfSpace, refused.Failure);
+            Assert.Equal(ConsensusFailure.OutOfSpaceAfterProposal, refused.Failure);
+            Assert.Contains("may still be stored", refused.Message, StringComparison.Ordinal);
             Assert.True(peer.Host.IsOutOfSpace);
             Assert.Equal("v", peer.Value(acknowledged[^1]));
             await peer.Host.ReadBarrierAsync(ReadMode.Quorum, default).InTimeAsync();
-            await Assert.ThrowsAsync<ConsensusException>(() => peer.Host.ApplyAsync(TestPeer.Put("refused")).InTimeAsync());
+            refused = await Assert.ThrowsAsync<ConsensusException>(() => peer.Host.ApplyAsync(TestPeer.Put("refused")).InTimeAsync());
+            Assert.Equal(ConsensusFailure.OutOfSpace, refused.Failure);
 
             files.IsFull = false;
             await peer.Network.RunUntilAsync(() => !peer.Host.IsOutOfSpace, "the log has found room");
@@ -274,6 +276,30 @@ public sealed class RaftHostTests
         await Eventually.TrueAsync(() => again.Host.HoldsLease(out _) && again.Value("after") is not null, "the restarted server leads");
         Assert.All(acknowledged, key => Assert.Equal("v", again.Value(key)));
         Assert.Null(again.Value("refused"));
+    }
+
+    [Fact]
+    public async Task A_server_whose_own_log_fills_the_disk_compacts_it_and_goes_on()
+    {
+        using var directory = new TemporaryDirectory();
+        var files = new FailingFileSystem { Quota = (directory.Path, 45_000) };
+        var options = new WriteAheadLogOptions { SegmentBytes = 16_384 };
+        string value = new('x', 1000);
+        await using (TestPeer peer = await TestPeer.AloneAsync(await RaftStorage.OpenAsync(files, directory.Path, options)))
+        {
+            // These writes take several times the size of the disk, and no snapshot is due by the usual rules.
+            for (int i = 0; i < 150; i++)
+            {
+                Task write = peer.Host.ApplyAsync(TestPeer.Put("key", value + i)).AsTask();
+                await peer.Network.RunUntilAsync(() => write.IsCompleted, "the write ends");
+                Assert.True(write.Exception?.InnerException is null or ConsensusException { IsLackOfResources: true });
+                await peer.Network.RunUntilAsync(() => !peer.Host.IsOutOfSpace && peer.Value("key") == value + i, "the write is stored");
+            }
+        }
+
+        await using var again = new TestPeer("s1", new TestNetwork(), await RaftStorage.OpenAsync(files, directory.Path, options));
+        again.Host.Start();
+        await again.Network.RunUntilAsync(() => again.Value("key") == value + 149, "the restarted server has the last write");
     }
 
     [Fact]

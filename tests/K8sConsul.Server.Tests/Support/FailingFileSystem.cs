@@ -2,14 +2,29 @@ using K8sConsul.Storage;
 
 namespace K8sConsul.Server.Tests.Support;
 
-/// <summary>The real file system, whose disk fails from a moment on, or has no room for new files for a while.</summary>
+/// <summary>The real file system, whose disk can fail, stall or be full. Flushes of a working disk do nothing, to save time.</summary>
 internal sealed class FailingFileSystem : IFileSystem
 {
+    private volatile TaskCompletionSource? _stall;
     private readonly PhysicalFileSystem _files = PhysicalFileSystem.Instance;
 
     public volatile bool HasFailed;
 
+    /// <summary>There is no room for new files.</summary>
     public volatile bool IsFull;
+
+    /// <summary>The files below a directory may not grow beyond a total size.</summary>
+    public (string Directory, long Bytes)? Quota { get; init; }
+
+    /// <summary>Makes flushes wait until <see cref="Repair"/>.</summary>
+    public void Stall() => _stall ??= new TaskCompletionSource();
+
+    public void Repair()
+    {
+        IsFull = false;
+        _stall?.SetResult();
+        _stall = null;
+    }
 
     public void CreateDirectory(string path) => _files.CreateDirectory(path);
 
@@ -24,9 +39,13 @@ internal sealed class FailingFileSystem : IFileSystem
 
     public void Delete(string path) => _files.Delete(path);
 
-    public void FlushDirectory(string path) => _files.FlushDirectory(path);
+    public void FlushDirectory(string path) => _stall?.Task.Wait(Eventually.Timeout);
 
     public IDisposable Lock(string path) => _files.Lock(path);
+
+    /// <summary>A file that another thread has just renamed or deleted counts as empty.</summary>
+    private static long SizeOf(string directory) =>
+        new DirectoryInfo(directory).EnumerateFiles("*", SearchOption.AllDirectories).Sum(static file => file.Exists ? file.Length : 0);
 
     private sealed class FailingFile(FailingFileSystem owner, IStorageFile file) : IStorageFile
     {
@@ -36,7 +55,16 @@ internal sealed class FailingFileSystem : IFileSystem
 
         public int Read(long offset, Span<byte> into) => file.Read(offset, into);
 
-        public void Write(long offset, ReadOnlySpan<byte> data) => file.Write(offset, data);
+        public void Write(long offset, ReadOnlySpan<byte> data)
+        {
+            long growth = offset + data.Length - file.Length;
+            if (growth > 0 && owner.Quota is (string directory, long bytes) && SizeOf(directory) + growth > bytes)
+            {
+                throw new StorageFullException("write", Path);
+            }
+
+            file.Write(offset, data);
+        }
 
         public void Flush()
         {
@@ -45,7 +73,7 @@ internal sealed class FailingFileSystem : IFileSystem
                 throw new StorageException("flush", Path, "no space left on device");
             }
 
-            file.Flush();
+            owner._stall?.Task.Wait(Eventually.Timeout);
         }
 
         public void SetLength(long length) => file.SetLength(length);

@@ -42,6 +42,7 @@ public interface IRaftLogStore : IRaftLogReader, IAsyncDisposable
 
     /// <summary>
     /// Entries up to <paramref name="last"/> may go. Takes effect after all earlier writes; space is given back in whole segments.
+    /// On a full disk it takes effect before the writes that wait, but its task still completes after them.
     /// </summary>
     Task CompactAsync(EntryId last);
 }

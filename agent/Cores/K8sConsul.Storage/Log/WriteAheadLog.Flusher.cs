@@ -59,7 +59,13 @@ public sealed partial class WriteAheadLog
             }
 
             _queue.Enqueue(operation);
-            _wake.Set();
+
+            // Each attempt on a full disk takes all free space for a moment, so only an operation that may free some causes one.
+            if (_full is null || operation.MayFreeSegments)
+            {
+                _wake.Set();
+            }
+
             return operation.Done.Task;
         }
     }
@@ -84,6 +90,11 @@ public sealed partial class WriteAheadLog
 
         try
         {
+            if (_full is not null)
+            {
+                CompactAhead();
+            }
+
             WriteGroup(_group);
             _full = null;
             PrepareSpare(_group);
@@ -222,7 +233,10 @@ public sealed partial class WriteAheadLog
                 }
             }
 
-            DropSegments(group);
+            if (group.Exists(operation => operation.MayFreeSegments))
+            {
+                DropSegments();
+            }
         }
 
         lock (_gate)
@@ -243,7 +257,7 @@ public sealed partial class WriteAheadLog
         if (_frame.Bytes > Active.Size - Active.End)
         {
             // The frame is kept: a new segment begins with a frame of its own, built elsewhere.
-            AddSegment(_frame.Bytes);
+            AddSegment(_options.SegmentBytes, _frame.Bytes);
         }
 
         WalSegment segment = Active;
@@ -255,29 +269,6 @@ public sealed partial class WriteAheadLog
         _nextFrame++;
         _isClosedOnDisk = false;
         return offset;
-    }
-
-    private void DropSegments(List<WalOperation> group)
-    {
-        if (!group.Exists(operation => operation.MayFreeSegments))
-        {
-            return;
-        }
-
-        WalSegment oldest = _index.OldestSegment ?? Active;
-        while (_segments[0] != oldest)
-        {
-            WalSegment segment = _segments[0];
-            lock (_gate)
-            {
-                _segments.RemoveAt(0);
-            }
-
-            segment.Dispose();
-            _files.Delete(segment.File.Path);
-            // One by one: a crash must leave the newest ones, without a gap.
-            _files.FlushDirectory(_directory);
-        }
     }
 
     /// <summary>Nothing that was written since the last good flush is known to be there or not. Nobody may go on (fsyncgate).</summary>

@@ -8,11 +8,11 @@ public sealed partial class WriteAheadLog
     /// durable, or it is not there.
     /// </summary>
     /// <exception cref="StorageFullException">Nothing has changed; it can be tried again.</exception>
-    private void AddSegment(long minimumBytes)
+    private void AddSegment(int segmentBytes, long minimumBytes)
     {
         try
         {
-            AddSegmentOnce(minimumBytes);
+            AddSegmentOnce(segmentBytes, minimumBytes);
         }
         catch (StorageFullException)
         {
@@ -23,12 +23,12 @@ public sealed partial class WriteAheadLog
         }
     }
 
-    private void AddSegmentOnce(long minimumBytes)
+    private void AddSegmentOnce(int segmentBytes, long minimumBytes)
     {
         WalFrame first = new();
         first.AddPosition(_index.Start, _index.Last);
         first.Add(_hardState);
-        long size = Math.Max(_options.SegmentBytes, WalFormat.HeaderBytes + first.Bytes + minimumBytes);
+        long size = Math.Max(segmentBytes, WalFormat.HeaderBytes + first.Bytes + minimumBytes);
         if (_spare is not null && _spare.Size < size)
         {
             _spare.Dispose();

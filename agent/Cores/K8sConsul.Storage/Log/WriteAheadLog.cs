@@ -32,7 +32,7 @@ public sealed partial class WriteAheadLog : IRaftLogStore
         TornTail = recovery.TornTail;
         if (segments.Count == 0)
         {
-            AddSegment(minimumBytes: 0);
+            AddSegment(options.SegmentBytes, minimumBytes: 0);
         }
 
         if (options.FlushesItself)

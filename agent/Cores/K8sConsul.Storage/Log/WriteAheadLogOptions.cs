@@ -5,7 +5,7 @@ namespace K8sConsul.Storage;
 public sealed record WriteAheadLogOptions
 {
     /// <summary>Smallest segment: its header and first frame, and room for something.</summary>
-    private const int SegmentBytesMin = 4096;
+    internal const int SegmentBytesMin = 4096;
 
     /// <summary>
     /// Size of a segment file, made in full when it is created; one frame larger than this makes a larger one. Default 32 MiB, 4 KiB..1 GiB.

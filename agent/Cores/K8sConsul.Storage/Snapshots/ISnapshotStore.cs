@@ -23,6 +23,9 @@ public interface ISnapshotStore
     /// <summary>Opens for reading; an open snapshot stays readable although a newer one displaces it.</summary>
     /// <exception cref="StorageException">It is not there (any more) or cannot be read.</exception>
     ISnapshotReader Open(SnapshotMeta meta);
+
+    /// <summary>Makes room on a full disk: deletes all published snapshots that end before <paramref name="needed"/>.</summary>
+    void DropBefore(LogIndex needed);
 }
 
 public interface ISnapshotWriter : IDisposable

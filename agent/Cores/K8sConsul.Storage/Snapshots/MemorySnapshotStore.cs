@@ -53,6 +53,14 @@ public sealed class MemorySnapshotStore : ISnapshotStore
         throw new StorageException("open", meta.ToString(), "it is not there");
     }
 
+    public void DropBefore(LogIndex needed)
+    {
+        lock (_gate)
+        {
+            _published.RemoveAll(snapshot => snapshot.Meta.Last.Index < needed);
+        }
+    }
+
     private void Publish(SnapshotMeta meta, ReadOnlyMemory<byte> data)
     {
         lock (_gate)

@@ -26,10 +26,7 @@ public sealed class SnapshotStore : ISnapshotStore
         _files = files;
         _directory = directory;
         files.CreateDirectory(directory);
-        if (Exists(LocalName))
-        {
-            files.Delete(PathOf(LocalName));
-        }
+        DropLocal();
 
         // A process that was killed behind a rename left a name that only the page cache knows.
         files.FlushDirectory(directory);
@@ -104,6 +101,27 @@ public sealed class SnapshotStore : ISnapshotStore
         {
             file.Dispose();
             throw;
+        }
+    }
+
+    /// <inheritdoc/>
+    public void DropBefore(LogIndex needed)
+    {
+        lock (_gate)
+        {
+            foreach (SnapshotMeta meta in List().Where(meta => meta.Last.Index < needed))
+            {
+                _files.Delete(PathOf(SnapshotFormat.NameOf(meta.Last)));
+            }
+        }
+    }
+
+    /// <summary>Deletes the local snapshot that was not finished, if there is one.</summary>
+    internal void DropLocal()
+    {
+        if (Exists(LocalName))
+        {
+            _files.Delete(PathOf(LocalName));
         }
     }
 

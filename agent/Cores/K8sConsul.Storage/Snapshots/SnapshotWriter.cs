@@ -31,7 +31,7 @@ internal sealed class SnapshotWriter(
     {
         Drain();
         SnapshotMeta meta = new(last, configuration, configurationIndex, _written, _crc);
-        file.Write(_written, SnapshotFormat.EncodeFooter(meta));
+        Append(SnapshotFormat.EncodeFooter(meta));
         file.Flush();
         file.Dispose();
         store.Publish(file.Path, meta);
@@ -44,9 +44,24 @@ internal sealed class SnapshotWriter(
     private void Drain()
     {
         ReadOnlySpan<byte> data = _buffer.AsSpan(0, _buffered);
-        file.Write(_written, data);
+        Append(data);
         _crc = Crc32C.Append(_crc, data);
         _written += _buffered;
         _buffered = 0;
+    }
+
+    private void Append(ReadOnlySpan<byte> data)
+    {
+        try
+        {
+            file.Write(_written, data);
+        }
+        catch (StorageFullException)
+        {
+            // The unfinished file must not keep the last free space from the log.
+            file.Dispose();
+            store.DropLocal();
+            throw;
+        }
     }
 }
