@@ -107,6 +107,27 @@ public sealed class RollingUpgradeTests
         }
     }
 
+    [Theory]
+    [InlineData("1.0")]
+    [InlineData("2.0")]
+    [InlineData("2.1")]
+    public async Task Only_a_peer_that_reads_the_leaders_commit_index_gets_it(string release)
+    {
+        var heard = Channel.CreateUnbounded<RaftMessage>();
+        await using RpcHost peer = await FakePeers.StartAsync(
+            release == "1.0" ? new FakePeers.OldListener(heard.Writer) : new FakePeers.Listener(heard.Writer, release == "2.1"));
+        using var pool = new RpcPool();
+        await using var transport = new RaftTransport(
+            new ServerId("s1"), pool, (_, _) => peer.EndPoint.ToString(), TimeProvider.System, new CollectingLogger<RaftTransport>());
+        var capped = new Heartbeat(new ServerId("s1"), new ServerId("s2"), new Term(1), new LogIndex(3), Round: 1, SentTick: 1);
+        Heartbeat whole = capped with { LeaderCommit = new LogIndex(9) };
+
+        transport.Send([whole]);
+
+        RaftMessage received = await heard.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask().InTimeAsync();
+        Assert.Equal(release == "2.1" ? whole : capped, received);
+    }
+
     /// <summary>One call with the headers and frames of the first release. Returns the messages of the answer, whose status is OK.</summary>
     private static async Task<byte[][]> SendAsync(TestServer server, string method, params string[] messages)
     {

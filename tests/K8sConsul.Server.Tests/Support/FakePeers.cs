@@ -43,11 +43,11 @@ internal static class FakePeers
     }
 
     /// <summary>Writes down the Raft messages that it gets.</summary>
-    public sealed class Listener(ChannelWriter<RaftMessage> heard) : Internal.InternalBase
+    public sealed class Listener(ChannelWriter<RaftMessage> heard, bool readsLeaderCommit = true) : Internal.InternalBase
     {
         public override async Task RaftBatches(IAsyncStreamReader<RaftBatch> requestStream, IServerStreamWriter<RaftAccepted> responseStream, ServerCallContext context)
         {
-            await responseStream.WriteAsync(new RaftAccepted());
+            await responseStream.WriteAsync(new RaftAccepted { ReadsLeaderCommit = readsLeaderCommit });
             await foreach (RaftBatch batch in requestStream.ReadAllAsync(context.CancellationToken))
             {
                 foreach (ByteString message in batch.Messages)

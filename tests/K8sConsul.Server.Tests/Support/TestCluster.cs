@@ -1,5 +1,6 @@
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
+using K8sConsul.Storage;
 
 namespace K8sConsul.Server.Tests.Support;
 
@@ -10,12 +11,14 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public List<TestPeer> Peers { get; } = [];
 
-    public static async Task<TestCluster> StartAsync(int servers = 3, Func<RaftHostOptions, RaftHostOptions>? configure = null)
+    public static async Task<TestCluster> StartAsync(
+        int servers = 3, Func<RaftHostOptions, RaftHostOptions>? configure = null, TestDisks? disks = null)
     {
         var cluster = new TestCluster();
         for (int i = 1; i <= servers; i++)
         {
-            cluster.Peers.Add(new TestPeer($"s{i}", cluster.Network, storage: null, configure));
+            RaftStorage? storage = disks is null ? null : await disks.OpenAsync($"s{i}");
+            cluster.Peers.Add(new TestPeer($"s{i}", cluster.Network, storage, configure));
         }
 
         var configuration = new RaftConfiguration(cluster.Peers.Select(p => p.Server));

@@ -26,7 +26,8 @@ internal sealed class TestServer : IAsyncDisposable
     private readonly ConcurrentDictionary<string, string> _addresses;
     private RpcHost? _host;
 
-    private TestServer(string id, ConcurrentDictionary<string, string> addresses, TimeSpan hold, string datacenter, AclOptions acl)
+    private TestServer(
+        string id, ConcurrentDictionary<string, string> addresses, TimeSpan hold, string datacenter, AclOptions acl, RaftStorage storage)
     {
         Id = new ServerId(id);
         _addresses = addresses;
@@ -46,7 +47,7 @@ internal sealed class TestServer : IAsyncDisposable
                 Seed = (ulong)Random.Shared.NextInt64() | 1,
             },
         };
-        Raft = new RaftHost(options, RaftStorage.InMemory(), Store, _transport, TimeProvider.System, NullLogger<RaftHost>.Instance, TestMetrics.New());
+        Raft = new RaftHost(options, storage, Store, _transport, TimeProvider.System, NullLogger<RaftHost>.Instance, TestMetrics.New());
         Roles = new RoleHistory(static server => server.ToString(), options.Tick, TimeProvider.System);
         Raft.OnStateChange = Roles.Add;
         _datacenters = new DatacenterCalls(
@@ -107,9 +108,11 @@ internal sealed class TestServer : IAsyncDisposable
     public Func<ApiRequest, ApiResponse> OnEcho { get; set; } = static _ => ApiResponse.Text(500, "not set");
 
     public static async Task<TestServer> StartAsync(
-        string id, ConcurrentDictionary<string, string>? addresses = null, TimeSpan? hold = null, string datacenter = "dc1", AclOptions? acl = null)
+        string id, ConcurrentDictionary<string, string>? addresses = null, TimeSpan? hold = null, string datacenter = "dc1", AclOptions? acl = null,
+        TestDisks? disks = null)
     {
-        var server = new TestServer(id, addresses ?? new(), hold ?? TimeSpan.FromSeconds(30), datacenter, acl ?? new AclOptions());
+        RaftStorage storage = disks is null ? RaftStorage.InMemory() : await disks.OpenAsync(id);
+        var server = new TestServer(id, addresses ?? new(), hold ?? TimeSpan.FromSeconds(30), datacenter, acl ?? new AclOptions(), storage);
         server._host = await RpcHost.StartAsync(
             new RpcHostOptions { EndPoint = new IPEndPoint(IPAddress.Loopback, 0), Memory = server.Memory },
             new RpcEndpoints(server.Raft, server.Roles, server.Api, server.Memory, NullLogger<RpcEndpoints>.Instance, TestMetrics.New().Rpc),
@@ -129,13 +132,13 @@ internal sealed class TestServer : IAsyncDisposable
         return server;
     }
 
-    public static async Task<List<TestServer>> ClusterAsync(int servers = 3)
+    public static async Task<List<TestServer>> ClusterAsync(int servers = 3, TestDisks? disks = null)
     {
         var addresses = new ConcurrentDictionary<string, string>();
         var cluster = new List<TestServer>();
         for (int i = 1; i <= servers; i++)
         {
-            cluster.Add(await StartAsync($"s{i}", addresses));
+            cluster.Add(await StartAsync($"s{i}", addresses, disks: disks));
         }
 
         var configuration = new RaftConfiguration(cluster.Select(s => new RaftServer(s.Id, s.Address)));

@@ -1,0 +1,247 @@
+using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Raft;
+using K8sConsul.Server.Autopilot;
+using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Reading;
+using K8sConsul.Server.Tests.Support;
+using K8sConsul.State.Records;
+
+namespace K8sConsul.Server.Tests.Consensus;
+
+/// <summary>No response claims to be fresher than it is, whatever happens to the disks.</summary>
+public sealed class FreshnessTests
+{
+    /// <summary>Every write needs a new segment, so the first one meets a full disk.</summary>
+    private static readonly string LargeValue = new('x', TestDisks.SegmentBytes);
+
+    /// <summary>
+    /// The seed chooses the writes and the faults. The hosts' threads are not under its control, and the property must hold for any of
+    /// their schedules: a response of age A has everything that any server showed before the time A ago.
+    /// </summary>
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(2, false)]
+    [InlineData(3, false)]
+    [InlineData(4, false)]
+    [InlineData(5, true)]
+    [InlineData(6, true)]
+    public async Task A_response_has_all_that_was_visible_at_the_time_that_it_claims(ulong seed, bool isLeaderOfRelease20)
+    {
+        var random = new RaftRandom(seed);
+        using var disks = new TestDisks();
+        await using TestCluster cluster = await TestCluster.StartAsync(disks: disks);
+        if (isLeaderOfRelease20)
+        {
+            cluster.Network.Rewrite = static message => message is Heartbeat heartbeat ? heartbeat with { LeaderCommit = null } : message;
+        }
+
+        StateReader[] readers = [.. cluster.Peers.Select(ReaderOf)];
+        List<ulong> visibleAtTick = [];
+        List<Task> writes = [];
+        int outdatedResponses = 0;
+        try
+        {
+            for (int round = 0; round < 8; round++)
+            {
+                // Under a leader of 2.0, a follower that has missed appends cannot know it, so that run has no lost messages.
+                ServerId victim = cluster.Peers[random.Next(cluster.Peers.Count)].Id;
+                Break(cluster, disks, victim, fault: round < 2 ? round : random.Next(isLeaderOfRelease20 ? 2 : 4));
+                await RunAsync(ticks: 20 + random.Next(120));
+                disks.RepairAll();
+                cluster.Network.Heal();
+                if (!isLeaderOfRelease20)
+                {
+                    cluster.Network.Rewrite = static message => message;
+                }
+
+                await RunAsync(ticks: random.Next(40));
+            }
+        }
+        finally
+        {
+            disks.RepairAll();
+        }
+
+        Assert.True(outdatedResponses > 0, "no server was ever behind");
+        await cluster.Network.RunUntilAsync(
+            () => writes.TrueForAll(write => write.IsCompleted)
+                && cluster.Peers.TrueForAll(peer => peer.Host.Freshness.LastContact <= 2 * TestNetwork.Tick),
+            "all servers are current again");
+
+        async Task RunAsync(int ticks)
+        {
+            for (int i = 0; i < ticks; i++)
+            {
+                if (random.Next(8) == 0 && cluster.Peers.Find(peer => peer.Host.View.IsLeader) is { } leader)
+                {
+                    writes.Add(leader.Host.ApplyAsync(TestPeer.Put("key", LargeValue)).AsTask());
+                }
+
+                visibleAtTick.Add(cluster.Peers.Max(peer => peer.Store.Current.AppliedIndex));
+                await cluster.Network.TickAsync();
+                foreach (StateReader reader in readers)
+                {
+                    ReadMeta meta = await ReadStaleAsync(reader);
+                    long claimedTick = visibleAtTick.Count - (long)(meta.LastContact / TestNetwork.Tick);
+                    ulong due = claimedTick > 0 ? visibleAtTick[(int)claimedTick - 1] : 0;
+                    Assert.True(meta.Index >= due, $"seed {seed}: index {meta.Index} claims the age {meta.LastContact}, but lacks {due}");
+                    outdatedResponses += meta.Index < visibleAtTick[^1] ? 1 : 0;
+                }
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_follower_that_cannot_write_is_behind_and_unhealthy_until_it_has_caught_up(bool isFull)
+    {
+        using var disks = new TestDisks();
+        await using TestCluster cluster = await TestCluster.StartAsync(disks: disks);
+        TestPeer leader = await cluster.LeaderAsync();
+        TestPeer follower = cluster.Follower(leader);
+        await cluster.Network.RunUntilAsync(() => follower.Host.Freshness.IsReady, "the follower is ready");
+        CancellationToken outdated = follower.Host.Outdated;
+        try
+        {
+            Break(cluster, disks, follower.Id, fault: isFull ? 0 : 1);
+            await cluster.PutAsync("key", LargeValue);
+            await cluster.Network.RunUntilAsync(
+                () => follower.Host.Freshness is { IsBehind: true, LastContact.TotalSeconds: > 1 }, "the follower is behind");
+            ServerStats stats = await follower.Host.StatsAsync();
+            Assert.False(AutopilotRules.IsCurrent(stats, (await leader.Host.StatsAsync()).LastEntry, new AutopilotRecord()));
+            Assert.True(outdated.IsCancellationRequested);
+        }
+        finally
+        {
+            disks.RepairAll();
+        }
+
+        await cluster.Network.RunUntilAsync(() => !follower.Host.IsBehind && follower.Value("key") is not null, "it has caught up");
+    }
+
+    [Fact]
+    public async Task A_leader_with_a_stalled_disk_hands_over()
+    {
+        using var disks = new TestDisks();
+        await using TestCluster cluster = await TestCluster.StartAsync(disks: disks);
+        TestPeer leader = await cluster.LeaderAsync();
+        disks[leader.Id].Stall();
+        try
+        {
+            await Assert.ThrowsAsync<ConsensusException>(() => cluster.Network.RunAsync(leader.Host.ApplyAsync(TestPeer.Put("a")).AsTask()));
+            Assert.NotSame(leader, await cluster.LeaderAsync());
+        }
+        finally
+        {
+            disks.RepairAll();
+        }
+    }
+
+    /// <summary>During an election the followers' own state is the best that there is, so they must not forward stale reads.</summary>
+    [Fact]
+    public async Task Followers_without_a_leader_age_but_are_not_behind()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync();
+        await cluster.Network.RunUntilAsync(() => cluster.Peers.TrueForAll(peer => peer.Host.Freshness.IsReady), "all are ready");
+        cluster.Peers.ForEach(peer => cluster.Network.Cut(peer.Id));
+        await cluster.Network.RunUntilAsync(
+            () => cluster.Peers.TrueForAll(peer => peer.Host.Freshness.LastContact > TimeSpan.FromSeconds(7)), "all have aged");
+        cluster.Network.Heal();
+        await cluster.Network.RunUntilAsync(
+            () =>
+            {
+                Assert.DoesNotContain(cluster.Peers, peer => peer.Host.IsBehind);
+                return cluster.Peers.TrueForAll(peer => peer.Host.Freshness.LastContact < TimeSpan.FromSeconds(1));
+            },
+            "all are current again");
+    }
+
+    [Fact]
+    public async Task A_server_that_hears_a_leader_is_not_ready_before_it_has_the_leaders_data()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync();
+        TestPeer leader = await cluster.LeaderAsync();
+        await using var added = new TestPeer("s4", cluster.Network);
+        added.Host.Start();
+        cluster.Network.Rewrite = message => message is AppendEntries && message.To == added.Id ? null : message;
+        await leader.Host.ChangeAsync(new ConfigurationChange(ConfigurationChangeKind.AddNonvoter, added.Id, "s4:1"), default).InTimeAsync();
+        await cluster.Network.RunUntilAsync(() => added.Host.Freshness.KnownLeader, "it hears the leader");
+        Assert.False(added.Host.Freshness.IsReady);
+
+        cluster.Network.Rewrite = static message => message;
+        await cluster.Network.RunUntilAsync(() => added.Host.Freshness.IsReady, "it is ready");
+        Assert.Equal(leader.Host.AppliedIndex, added.Host.AppliedIndex);
+    }
+
+    [Fact]
+    public async Task A_follower_with_a_full_disk_ends_blocking_queries_and_lets_the_leader_serve_fresh_reads()
+    {
+        using var disks = new TestDisks();
+        List<TestServer> cluster = await TestServer.ClusterAsync(disks: disks);
+        try
+        {
+            TestServer leader = await TestServer.LeaderAsync(cluster);
+            TestServer full = cluster.First(server => server != leader);
+            await leader.CallAsync("PUT", "/v1/kv/key", body: "old");
+            Assert.Equal((200, "old"), await full.CallAsync("GET", "/v1/kv/key", "raw"));
+            Task<(int Status, string)> waiting = full.CallAsync("GET", "/v1/kv/key", "stale&index=1000");
+
+            disks[full.Id].IsFull = true;
+            await leader.CallAsync("PUT", "/v1/kv/large", body: LargeValue);
+            Assert.Equal(200, (await waiting).Status);
+            await leader.CallAsync("PUT", "/v1/kv/key", body: "new");
+
+            Assert.Equal((200, "old"), await full.CallAsync("GET", "/v1/kv/key", "raw&stale"));
+            foreach (string mode in new[] { "", "&consistent", "&max_stale=1us", "&stale&index=1" })
+            {
+                Assert.Equal((200, "new"), await full.CallAsync("GET", "/v1/kv/key", "raw" + mode));
+            }
+        }
+        finally
+        {
+            foreach (TestServer server in cluster)
+            {
+                await server.DisposeAsync();
+            }
+        }
+    }
+
+    private static void Break(TestCluster cluster, TestDisks disks, ServerId victim, int fault)
+    {
+        switch (fault)
+        {
+            case 0:
+                disks[victim].IsFull = true;
+                break;
+            case 1:
+                disks[victim].Stall();
+                break;
+            case 2:
+                cluster.Network.Cut(victim);
+                break;
+            default:
+                // Heartbeats arrive, but the stream with the entries does not.
+                cluster.Network.Rewrite = message => message is AppendEntries or InstallSnapshot && message.To == victim ? null : message;
+                break;
+        }
+    }
+
+    private static StateReader ReaderOf(TestPeer peer) => new(
+        peer.Store,
+        new ReadLimits(TimeSpan.FromMinutes(5), TimeSpan.FromMinutes(10)),
+        peer.Network.Time,
+        static longest => longest,
+        () => peer.Host.Freshness,
+        TestMetrics.New().Rpc);
+
+    private static async Task<ReadMeta> ReadStaleAsync(StateReader reader)
+    {
+        ApiRequest request = TestServer.Request("GET", "/v1/kv/key", "stale");
+        request.Authorizer = Authorizer.Unlimited;
+        using ApiResponse response = await reader.ReadAsync(
+            request, static (view, _) => (view.Whole.AppliedIndex, true), static _ => ApiResponse.Empty(), tellConsistency: false, default);
+        return response.Meta!.Value;
+    }
+}
