@@ -54,9 +54,11 @@ public sealed class ServerOrder(ulong seed)
         ulong hash = seed;
         foreach (char c in address)
         {
-            // The shift spreads a difference in the last characters, such as in the port, over all bits.
-            hash = (hash ^ c) * 0x9e3779b97f4a7c15;
-            hash ^= hash >> 32;
+            // The mixing function of SplitMix64, so that addresses that differ in one digit get unrelated places.
+            hash ^= c;
+            hash = (hash ^ (hash >> 30)) * 0xbf58476d1ce4e5b9;
+            hash = (hash ^ (hash >> 27)) * 0x94d049bb133111eb;
+            hash ^= hash >> 31;
         }
 
         return hash;
