@@ -27,6 +27,9 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
     /// <summary>Of the blocking query that keeps an entry fresh.</summary>
     private static readonly TimeSpan _fetchWait = TimeSpan.FromMinutes(10);
 
+    /// <summary>An entry from a server without a leader ages, so it is fetched again soon, perhaps from another server.</summary>
+    private static readonly TimeSpan _fetchWaitWithoutLeader = TimeSpan.FromSeconds(10);
+
     /// <summary>A fetch that took this long has blocked at the server.</summary>
     private static readonly TimeSpan _blockedMin = TimeSpan.FromSeconds(1);
 
@@ -290,7 +293,8 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
                 TimeSpan throttle = rateLimiter.Reserve(options.FetchRate, options.FetchBurst);
                 await PauseAsync(throttle + CacheBackoff.After(failures, _jitter), entry.Ended).ConfigureAwait(false);
                 long started = _time.GetTimestamp();
-                CachedAnswer answer = await FetchAsync(CacheKey.ToFetch(entry.Question, index, _fetchWait), entry.Ended).ConfigureAwait(false);
+                TimeSpan wait = last is { IsFromServerWithoutLeader: true } ? _fetchWaitWithoutLeader : _fetchWait;
+                CachedAnswer answer = await FetchAsync(CacheKey.ToFetch(entry.Question, index, wait), entry.Ended).ConfigureAwait(false);
                 if (answer.IsGood)
                 {
                     entry.Set(answer);

@@ -52,7 +52,10 @@ internal sealed class CacheEntry
         TaskCompletionSource<CachedAnswer?> next;
         lock (_gate)
         {
-            (_value, _fetched, _contactLost, _isFetching) = (answer, _time.GetTimestamp(), null, false);
+            _value = answer;
+            _fetched = _time.GetTimestamp();
+            _contactLost = answer.IsFromServerWithoutLeader ? _fetched : null;
+            _isFetching = false;
             next = TakeNext();
         }
 

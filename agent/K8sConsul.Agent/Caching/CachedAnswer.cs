@@ -9,6 +9,7 @@ internal sealed class CachedAnswer
 {
     private const string ConsistencyHeader = "X-Consul-Effective-Consistency";
     private const string IndexHeader = "X-Consul-Index";
+    private const string KnownLeaderHeader = "X-Consul-Knownleader";
 
     private readonly RefusalCode _code;
     private readonly string? _contentType;
@@ -31,6 +32,9 @@ internal sealed class CachedAnswer
 
     /// <summary>0 where the answer has none.</summary>
     public ulong Index { get; }
+
+    /// <summary>The server had no leader, so the cluster may change without that server noticing.</summary>
+    public bool IsFromServerWithoutLeader => Array.Exists(_headers, static header => header is { Key: KnownLeaderHeader, Value: "false" });
 
     public bool IsGood => Status == 200;
 

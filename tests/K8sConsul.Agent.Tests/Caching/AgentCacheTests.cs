@@ -47,6 +47,24 @@ public sealed class AgentCacheTests : IAsyncDisposable
         Assert.Equal(2, _cluster.Asked);
     }
 
+    [Fact]
+    public async Task An_answer_from_a_server_without_a_leader_ages_until_a_better_one_comes()
+    {
+        const string Path = "/v1/catalog/services?cached";
+        Task<string> first = Ask(Path);
+        var meta = new ReadMeta(7, KnownLeader: false, TimeSpan.FromSeconds(15), "stale");
+        (await _cluster.NextAsync()).Answer.SetResult(ApiResponse.Text(200, "a").WithMeta(meta));
+        await first;
+        ScriptedCluster.Call fetch = await _cluster.NextAsync();
+        Assert.EndsWith("wait=10000ms", fetch.Text, StringComparison.Ordinal);
+        _time.Advance(TimeSpan.FromSeconds(8));
+        Assert.Equal("200 a HIT age=8 index=7 leader", await Ask(Path));
+
+        fetch.Reply(7, "a");
+        Assert.EndsWith("wait=600000ms", (await _cluster.NextAsync()).Text, StringComparison.Ordinal);
+        Assert.Equal("200 a HIT age=0 index=7 leader", await Ask(Path));
+    }
+
     /// <summary>The cluster may be quicker than the first who asks gets to look.</summary>
     [Fact]
     public async Task The_first_who_asks_misses_even_when_the_answer_is_there_already()
