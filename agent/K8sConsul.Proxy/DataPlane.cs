@@ -127,7 +127,7 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
         IEnumerable<ApplicationConfig> ports = config.Listeners
             .OfType<PublicListenerConfig>().Select(static listener => listener.Application)
             .Concat(config.Listeners.OfType<ExposeListenerConfig>().Select(static listener => listener.Application));
-        _applications = Reconcile(_applications, ports, port => new Application(port, runtime.Time), static old => old.Retire());
+        _applications = Reconcile(_applications, ports, port => new Application(port, runtime), static old => old.Retire());
         _clusters = Reconcile(_clusters, config.Clusters, cluster => new Cluster(cluster, service), static old => old.RetirePools());
         var router = new Router(service, _clusters);
         _listeners.Update([.. config.Listeners.Select(listener => (listener, HandlerOf(listener, router, service)))]);
@@ -136,7 +136,7 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
     private ListenerHandler HandlerOf(ListenerConfig listener, Router router, ServiceContext service) => listener switch
     {
         PublicListenerConfig config => new PublicHandler(config, _applications[config.Application], service),
-        ExposeListenerConfig config => new ExposeHandler(config, _applications[config.Application], runtime),
+        ExposeListenerConfig config => new ExposeHandler(config, _applications[config.Application], service.Config.Service, runtime),
         UpstreamListenerConfig config => new UpstreamHandler(config.Upstream, router),
         TransparentListenerConfig config => new TransparentHandler(config, router, service),
         IngressListenerConfig config => new IngressHandler(config, router, service),

@@ -95,22 +95,22 @@ public sealed class ProxyHost : IAsyncDisposable
 
         foreach (Probe probe in _options.Probes)
         {
-            _endpoints.Add(new Listener(probe.Address, ProbeHandler(probe), _runtime));
+            _endpoints.Add(new Listener(probe.Address, HandlerOf(probe), _runtime));
         }
     }
 
-    private ListenerHandler ProbeHandler(Probe probe)
+    private ListenerHandler HandlerOf(Probe probe)
     {
         var address = new IPEndPoint(IPAddress.Loopback, probe.ApplicationPort);
         var config = new ApplicationConfig(address, RouteCompiler.DefaultConnectTimeout, UsesTls: probe.Kind == "https");
-        var application = new Application(config, _runtime.Time);
+        var application = new Application(config, _runtime);
         _probed.Add(application);
         Protocol protocol = probe.Kind == "grpc" ? Protocol.Http2 : Protocol.Http;
         var closed = new StatusResponse(HttpStatusCode.ServiceUnavailable, $"{address} does not accept connections");
         return probe.Kind == "tcp"
             ? new StatusHandler(
                 async (_, _, cancel) => await application.IsListeningAsync(cancel) ? StatusResponse.Ok : closed, _runtime.Time)
-            : new ExposeHandler(new ExposeListenerConfig(probe.Address, probe.Path, protocol, config), application, _runtime);
+            : new ProbeHandler(new ExposeListenerConfig(probe.Address, probe.Path, protocol, config), application, _runtime);
     }
 
     private async Task<StatusResponse> AdminAsync(string path, Connection connection, CancellationToken cancellationToken)
@@ -221,7 +221,7 @@ public sealed class ProxyHost : IAsyncDisposable
             .. from service in _services
                from listener in service.Plane.Config?.Listeners.OfType<PublicListenerConfig>() ?? []
                where listener.Application.Address is not null
-               select new Application(listener.Application, _runtime.Time),
+               select new Application(listener.Application, _runtime),
         ];
         using var grace = new Deadline(_options.ShutdownGracePeriod, _runtime.Time, CancellationToken.None);
         while (!grace.Token.IsCancellationRequested && !_applicationEnded.Task.IsCompleted

@@ -38,14 +38,12 @@ internal static partial class ProxyLog
     [LoggerMessage(9810, LogLevel.Warning, "Denied: source={Source} destination={Destination} request={Request} rule={Rule}")]
     public static partial void Denied(this ILogger logger, string source, string destination, string request, string rule);
 
-    [LoggerMessage(9811, LogLevel.Warning, "Connection refused: remote={Remote} reason={Reason}")]
-    public static partial void Refused(this ILogger logger, EndPoint? remote, string reason);
+    [LoggerMessage(9811, LogLevel.Warning, "Connection refused: proxy={Proxy} remote={Remote} reason={Reason}")]
+    public static partial void Refused(this ILogger logger, string proxy, EndPoint? remote, string reason);
 
-    [LoggerMessage(9812, LogLevel.Warning, "Cannot forward a connection: listener={Listener} error={Error}")]
-    public static partial void ConnectFailed(this ILogger logger, EndPoint listener, string error);
-
-    [LoggerMessage(9813, LogLevel.Warning, "Cannot forward a request: peer={Peer} error={Error}")]
-    public static partial void RequestFailed(this ILogger logger, EndPoint? peer, string? error);
+    [LoggerMessage(
+        9813, LogLevel.Warning, "Call failed: proxy={Proxy} direction={Direction} service={Service} cause={Cause} error={Error}")]
+    public static partial void CallFailed(this ILogger logger, string proxy, string direction, string service, string cause, string error);
 
     [LoggerMessage(9814, LogLevel.Debug, "Connection lost: error={Error}")]
     public static partial void ConnectionLost(this ILogger logger, string error);

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Proxy.Http;
 using K8sConsul.Proxy.Telemetry;
+using K8sConsul.Proxy.Transport;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Proxy;
@@ -9,14 +10,15 @@ namespace K8sConsul.Proxy;
 /// <summary>What all services of a process share. Parts that cost memory start at their first use.</summary>
 internal sealed class ProxyRuntime : IAsyncDisposable
 {
-    private readonly Lazy<HttpServer> _http;
     private readonly Lazy<AccessLog> _accessLog;
 
     public ProxyRuntime(ILogger logger, TimeProvider time)
     {
         Logger = logger;
         Time = time;
-        _http = new(() => new HttpServer(this));
+        Http = new HttpServer(this);
+        Links = new LinkMonitor(time);
+        Failures = new FailureLog(logger, time);
         _accessLog = new(() => new AccessLog(this));
     }
 
@@ -34,7 +36,11 @@ internal sealed class ProxyRuntime : IAsyncDisposable
 
     public ProxyMetrics Metrics { get; } = new();
 
-    public HttpServer Http => _http.Value;
+    public HttpServer Http { get; }
+
+    public LinkMonitor Links { get; }
+
+    public FailureLog Failures { get; }
 
     public AccessLog AccessLog => _accessLog.Value;
 
@@ -46,11 +52,7 @@ internal sealed class ProxyRuntime : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (_http.IsValueCreated)
-        {
-            await Http.DisposeAsync();
-        }
-
+        Links.Dispose();
         if (_accessLog.IsValueCreated)
         {
             await AccessLog.DisposeAsync();

@@ -39,9 +39,14 @@ internal sealed class ServiceContext(ProxyRuntime runtime, ProxySnapshot first)
     }
 
     /// <summary>Reports a connection that is closed before it has a destination.</summary>
-    public void LogRefusal(Connection connection, string reason)
+    /// <param name="error">One of <see cref="ProxyErrors"/>.</param>
+    public void LogRefusal(Connection connection, string reason, string error = ProxyErrors.DestinationNotFound)
     {
-        runtime.Logger.Refused(connection.Remote, reason);
+        if (runtime.Failures.Count(((HttpListenerHandler)connection.Listener.Handler).TrafficOf(connection), error))
+        {
+            runtime.Logger.Refused(Config.Service, connection.Remote, reason);
+        }
+
         if (Config.AccessLog is { Settings.DisableListenerLogs: false } log)
         {
             var record = new AccessRecord(runtime.Time.GetUtcNow(), TimeSpan.Zero, connection.Remote, Traffic: null);

@@ -33,7 +33,7 @@ public sealed class DrainTests : MeshTest
         {
         }
 
-        Time.Advance(HttpTransport.DrainNotice);
+        Time.Advance(Http2ServerConnection.DrainNotice);
         while ((await client.ReceiveAsync(Http2Type.GoAway)).LastStreamId != 3)
         {
         }

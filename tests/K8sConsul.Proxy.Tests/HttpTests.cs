@@ -105,7 +105,8 @@ public sealed class HttpTests : MeshTest
 
         Activity inbound = Assert.Single(spans, span => span.Id == parent);
         Assert.Equal("0123456789abcdef", Assert.Single(spans, span => span.SpanId == inbound.ParentSpanId).ParentSpanId.ToString());
-        Assert.Contains("requests_total{direction='inbound',source='web',destination='db',code='200'} 1", await MetricsAsync());
+        Assert.Contains(
+            "requests_total{direction='inbound',source='web',destination='db',code='200',grpc_status=''} 1", await MetricsAsync());
         var line = JsonElement.Parse(Output.ToArray());
         Assert.Equal(200, line.GetProperty("response_code").GetInt32());
         Assert.Equal(["web", "/a", "\",\"x"], new[] { "source", "path", "user_agent" }.Select(name => line.GetProperty(name).ToString()));

@@ -19,7 +19,6 @@ public sealed class ErrorTextTests
         ("TlsDialer.cs", "EOF"),
         ("SigningProtocol.cs", "no application protocol"), // OpenSSL
         ("GrpcFailure.cs", "reset the stream"), // .NET's HTTP/2
-        ("Exchange.Forwarding.cs", "Stream was already consumed."), // YARP
         ("KvApi.cs", "true"), // the body of a successful write
     ];
 

@@ -6,6 +6,9 @@ namespace K8sConsul.Proxy.Configuration;
 /// <summary>Turns upstreams into route tables, and collects the clusters that they use.</summary>
 internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings)
 {
+    /// <summary>As in Envoy, requests wait for one of <c>max_connections</c>. Over its other limits they are refused at once.</summary>
+    private const int DefaultPendingMax = 1024;
+
     public static readonly TimeSpan DefaultConnectTimeout = TimeSpan.FromSeconds(5);
 
     public HashSet<ClusterConfig> Clusters { get; } = [];
@@ -79,7 +82,8 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
                 Protocol.Http => new[] { connections, requests }.Min(),
                 _ => requests,
             },
-            PendingMax = Positive(ingress?.MaxPendingRequests) ?? settings.Limits.MaxPendingRequests ?? 0,
+            PendingMax = Positive(ingress?.MaxPendingRequests) ?? settings.Limits.MaxPendingRequests
+                ?? (protocol == Protocol.Http && connections <= (requests ?? int.MaxValue) ? DefaultPendingMax : 0),
             Outliers = OutliersOf(ingress?.PassiveHealthCheck ?? settings.PassiveHealthCheck),
         };
         if ((protocol, connections, requests) is (Protocol.Http2, not null, _) or (Protocol.Tcp, _, not null))

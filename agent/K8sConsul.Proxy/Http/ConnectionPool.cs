@@ -1,73 +1,182 @@
-using System.Text;
+using K8sConsul.Proxy.Transport;
 
 namespace K8sConsul.Proxy.Http;
 
+/// <summary>Which version a request needs toward its callee.</summary>
+internal enum VersionChoice
+{
+    Http1,
+    Http2,
+
+    /// <summary>HTTP/2 if the peer is one of our proxies, which takes it for any application; else HTTP/1.1.</summary>
+    ByPeer,
+}
+
+/// <summary>A new connection, and what its handshake has shown of the peer.</summary>
+/// <param name="IsOwnProxy">It is a proxy of ours, of any release, that reads the requests itself.</param>
+/// <param name="TakesExtensions">It has agreed on our extensions of HTTP/2.</param>
+internal sealed record PeerLink(Link Link, bool IsOwnProxy = false, bool TakesExtensions = false);
+
 /// <summary>The HTTP connections to one peer. A pool is never shared by identities, even at the same address.</summary>
-/// <param name="connect">Opens a connection, TLS included; its first argument says whether it will carry HTTP/2.</param>
-internal sealed class ConnectionPool(Func<bool, CancellationToken, Task<Stream>> connect, TimeSpan idleTimeout)
+/// <param name="connect">Opens a connection, TLS included.</param>
+/// <param name="idleTimeout">For HTTP/1.1 connections.</param>
+internal sealed class ConnectionPool(
+    Func<VersionChoice, CancellationToken, Task<PeerLink>> connect, TimeSpan idleTimeout, ProxyRuntime runtime)
 {
     /// <summary>Bounds how long a certificate is relied on after its handshake.</summary>
-    private static readonly TimeSpan _lifetime = TimeSpan.FromHours(1);
+    public static readonly TimeSpan Lifetime = TimeSpan.FromHours(1);
 
+    private readonly Http1Pool _http1 = new(idleTimeout, runtime.Time);
     private readonly Lock _lock = new();
-    private HttpMessageInvoker? _client;
-    private int _users;
-    private bool _retired;
 
-    /// <summary>After this much silence an HTTP/2 connection with requests is pinged, and closed if no answer comes.</summary>
-    public TimeSpan PingDelay { get; init; } = Timeout.InfiniteTimeSpan;
+    /// <summary>Replaced whole, so that it can be read without the lock.</summary>
+    private volatile Http2ClientConnection[] _http2 = [];
+    private Task<Http2ClientConnection?>? _connecting;
+    private int _peerStreamsMax = Http2ClientConnection.AssumedStreamsMax;
 
-    /// <summary>Each call needs one of <see cref="Release"/>.</summary>
-    public HttpMessageInvoker Acquire()
+    /// <summary>Assumed until a connection shows otherwise.</summary>
+    private volatile bool _isOwnProxy = true;
+    private volatile bool _isRetired;
+
+    /// <returns>Null if no open connection has room.</returns>
+    public HttpStream? TryOpen(VersionChoice choice, Signal exchange)
     {
-        lock (_lock)
+        if (choice != VersionChoice.Http1)
         {
-            _users++;
-            return _client ??= new HttpMessageInvoker(new SocketsHttpHandler
+            foreach (Http2ClientConnection connection in _http2)
             {
-                UseProxy = false,
-                UseCookies = false,
-                AllowAutoRedirect = false,
-                ActivityHeadersPropagator = null,
-                EnableMultipleHttp2Connections = true,
-                KeepAlivePingDelay = PingDelay,
-                KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
-                MaxResponseDrainSize = 0,
-                MaxResponseHeadersLength = HttpServer.HeaderKilobytesMax,
-                PooledConnectionIdleTimeout = idleTimeout,
-                PooledConnectionLifetime = _lifetime,
-                RequestHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
-                ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
-                ConnectCallback = (context, cancel) => new(connect(context.InitialRequestMessage.Version.Major == 2, cancel)),
-            });
+                if ((choice == VersionChoice.Http2 || connection.IsOwnProxy) && connection.TryOpen(exchange) is { } stream)
+                {
+                    return stream;
+                }
+            }
         }
+
+        return UsesHttp2(choice) ? null : _http1.TryTake(exchange);
     }
 
-    public void Release()
+    /// <exception cref="ConnectException">A new connection was needed, and failed.</exception>
+    public async Task<HttpStream> OpenAsync(VersionChoice choice, Signal exchange, CancellationToken cancellationToken)
     {
-        lock (_lock)
+        HttpStream? stream = null;
+        while (stream is null)
         {
-            _users--;
-            CloseIfUnused();
+            Http2ClientConnection? shared;
+            if (UsesHttp2(choice))
+            {
+                shared = await ConnectOnceAsync(choice).WaitAsync(cancellationToken);
+            }
+            else
+            {
+                PeerLink peer = await ConnectAsync(choice, cancellationToken);
+                if (choice == VersionChoice.Http1 || !peer.IsOwnProxy)
+                {
+                    return StartHttp1(peer, exchange);
+                }
+
+                shared = StartHttp2(peer);
+            }
+
+            // If others have filled the new connection, the next round opens another.
+            stream = TryOpen(choice, exchange);
+            if (stream is null && shared is { WasUsed: false })
+            {
+                shared.Retire();
+                throw new ConnectException("the new connection takes no requests");
+            }
         }
+
+        if (_isRetired)
+        {
+            Retire();
+        }
+
+        return stream;
     }
 
     /// <summary>Closes the connections once the requests in progress have ended.</summary>
     public void Retire()
     {
+        _isRetired = true;
+        _http1.Retire();
+        Array.ForEach(_http2, static connection => connection.Retire());
+    }
+
+    private bool UsesHttp2(VersionChoice choice) => choice == VersionChoice.Http2 || (choice == VersionChoice.ByPeer && _isOwnProxy);
+
+    private async Task<PeerLink> ConnectAsync(VersionChoice choice, CancellationToken cancellationToken)
+    {
+        PeerLink peer = await connect(choice, cancellationToken);
+        _isOwnProxy = peer.IsOwnProxy;
+        return peer;
+    }
+
+    /// <summary>All requests that arrive meanwhile wait for the same connection, so only its own timeout cancels it.</summary>
+    /// <returns>Null if the peer needs HTTP/1.1.</returns>
+    private Task<Http2ClientConnection?> ConnectOnceAsync(VersionChoice choice)
+    {
         lock (_lock)
         {
-            _retired = true;
-            CloseIfUnused();
+            if (_connecting is not { IsCompleted: false })
+            {
+                _connecting = Task.Run(() => ConnectSharedAsync(choice), CancellationToken.None);
+            }
+
+            return _connecting;
         }
     }
 
-    private void CloseIfUnused()
+    private async Task<Http2ClientConnection?> ConnectSharedAsync(VersionChoice choice)
     {
-        if (_retired && _users == 0)
+        PeerLink peer = await ConnectAsync(choice, CancellationToken.None);
+        if (choice == VersionChoice.Http2 || peer.IsOwnProxy)
         {
-            _client?.Dispose();
-            _client = null;
+            return StartHttp2(peer);
+        }
+
+        _http1.Return(Http1ClientConnection.Create(peer, _http1, runtime.Time.GetTimestamp()));
+        return null;
+    }
+
+    /// <summary>A peer that has already closed the connection, or sent something, is noticed by the attempt.</summary>
+    private Http1ClientConnection StartHttp1(PeerLink peer, Signal exchange)
+    {
+        var connection = Http1ClientConnection.Create(peer, _http1, runtime.Time.GetTimestamp());
+        connection.TryAssign(exchange);
+        return connection;
+    }
+
+    private Http2ClientConnection StartHttp2(PeerLink peer)
+    {
+        Http2ClientConnection connection;
+        lock (_lock)
+        {
+            int streamsMax = _http2 is [var oldest, ..] ? oldest.PeerStreamsMax : _peerStreamsMax;
+            connection = new Http2ClientConnection(peer, Math.Max(streamsMax, 1), runtime.Time);
+            _http2 = [.. _http2, connection];
+        }
+
+        _ = RunAsync(connection);
+        return connection;
+    }
+
+    private async Task RunAsync(Http2ClientConnection connection)
+    {
+        try
+        {
+            await connection.RunAsync();
+        }
+        catch (Exception failure)
+        {
+            runtime.ReportBug(failure);
+        }
+        finally
+        {
+            lock (_lock)
+            {
+                _peerStreamsMax = connection.PeerStreamsMax;
+                _http2 = Array.FindAll(_http2, other => other != connection);
+            }
         }
     }
 }

@@ -1,60 +1,102 @@
 using System.Diagnostics;
+using System.Net;
 using K8sConsul.Proxy.Telemetry;
-using Microsoft.AspNetCore.Http;
-using Microsoft.Net.Http.Headers;
 
 namespace K8sConsul.Proxy.Http;
 
 internal sealed partial class Exchange
 {
+    private const int GrpcUnknown = 2;
+    private const int GrpcStatusMax = 16;
+
     private static readonly ActivitySource _traces = new(ProxyHost.TraceSource);
 
-    private readonly long _started = runtime.Time.GetTimestamp();
+    private bool _isObserved;
     private AccessLogConfig? _accessLog;
     private Activity? _span;
+    private LocalReply? _reply;
 
     public TrafficMetrics? Metrics { get; set; }
+
+    /// <summary>The callee of the last attempt.</summary>
+    public EndPoint? Peer { get; set; }
+
+    /// <summary>What the caller was sent; null if nothing.</summary>
+    public int? GrpcStatus { get; private set; }
+
+    /// <summary>Of the response's body.</summary>
+    public long BytesSent { get; set; }
+
+    /// <summary>An invalid value counts as UNKNOWN, as gRPC's clients take it. That also bounds the values of the metric's label.</summary>
+    public static int? GrpcStatusOf(HeaderList? fields)
+    {
+        if (fields?.IndexOf("grpc-status") is not (>= 0 and int index))
+        {
+            return null;
+        }
+
+        return HttpSyntax.TryParseNumber(fields.ValueAt(index), out long status) && status <= GrpcStatusMax ? (int)status : GrpcUnknown;
+    }
 
     /// <summary>Has the request counted, logged and traced when it ends.</summary>
     public void Observe(ServiceContext service, TrafficMetrics metrics)
     {
         Metrics = metrics;
+        _isObserved = true;
         _accessLog = service.Config.AccessLog;
         if (_traces.HasListeners())
         {
-            IHeaderDictionary headers = context.Request.Headers;
-            _ = ActivityContext.TryParse(headers.TraceParent, headers.TraceState, isRemote: true, out ActivityContext parent);
+            HeaderList headers = request.Headers;
+            _ = ActivityContext.TryParse(
+                headers.Text("traceparent"), headers.Text("tracestate"), isRemote: true, out ActivityContext parent);
             ActivityKind kind = connection.Caller is null ? ActivityKind.Client : ActivityKind.Server;
+
+            // Exchanges resume each other on one thread, so the ambient span may be that of another request.
+            Activity.Current = null;
             _span = _traces.StartActivity($"{metrics.Direction} {metrics.Destination}", kind, parent);
+            Activity.Current = null;
         }
     }
 
-    private void PropagateTrace(HttpRequestMessage request)
+    /// <summary>Makes this proxy's span the parent of the callee's.</summary>
+    public void PropagateTrace()
     {
-        if (_span is not null)
+        if (_span?.Id is { } id)
         {
-            request.Headers.Remove(HeaderNames.TraceParent);
-            request.Headers.TryAddWithoutValidation(HeaderNames.TraceParent, _span.Id);
+            request.Headers.Set("traceparent", id);
+        }
+    }
+
+    /// <summary>A caller that leaves and a redirect are no errors, and a denial has its own log line and metric.</summary>
+    private void Report(LocalReply reply)
+    {
+        if (reply.Status != LocalReply.CallerGone.Status && reply.Status != LocalReply.Denied.Status && reply.Location is null)
+        {
+            string cause = reply.Cause ?? reply.Text;
+            runtime.Failures.Report(Metrics!, reply.CauseCode ?? reply.Error, Peer is null ? cause : $"{cause} (last tried: {Peer})");
         }
     }
 
     private void Record()
     {
-        if (Metrics is null)
+        if (!_isObserved)
         {
             return;
         }
 
-        // Neither a reply nor a response: the request's body could not be read.
-        int status = _reply?.Status ?? (UpstreamStatus > 0 ? UpstreamStatus : StatusCodes.Status400BadRequest);
+        // A response that the proxy had to break off does not count with the status that began it.
+        int sent = Response?.Status ?? _reply?.Status ?? 500;
+        int status = _reply is not null && (!HasResponseEnded || request.IsGrpc) && !IsAbandoned ? _reply.Status : sent;
+        int? grpcStatus = request.IsGrpc ? GrpcStatus ?? _reply?.GrpcStatus : null;
         TimeSpan duration = runtime.Time.GetElapsedTime(_started);
-        Metrics.CountRequest(status, duration);
-        _span?.SetTag("http.request.method", _method)
+        Metrics!.CountRequest(status, grpcStatus, duration);
+        _span?.SetTag("http.request.method", request.Method)
             .SetTag("url.path", View.Path.ToString())
             .SetTag("http.response.status_code", status)
+            .SetTag("rpc.grpc.status_code", grpcStatus)
             .SetTag("consul.source", Metrics.Source)
             .SetTag("consul.destination", Metrics.Destination)
-            .SetStatus(status >= 500 ? ActivityStatusCode.Error : ActivityStatusCode.Unset)
+            .SetStatus(Outcomes.IsFailure(status, grpcStatus) ? ActivityStatusCode.Error : ActivityStatusCode.Unset)
             .Dispose();
         if (_accessLog is not null)
         {
@@ -62,12 +104,16 @@ internal sealed partial class Exchange
             {
                 Request = this,
                 Status = status,
-                Upstream = _peer,
+                GrpcStatus = grpcStatus,
+                Upstream = Peer,
                 Flag = _reply?.Flag,
                 Details = _reply?.Text,
-                Received = context.Request.ContentLength,
-                Sent = context.Response.ContentLength,
+                Received = Body.BytesReceived,
+                Sent = BytesSent,
             });
         }
     }
+
+    /// <summary>The caller has left during its response, as the clients of streams and WebSockets do.</summary>
+    private bool IsAbandoned => Response is not null && _reply?.Status == LocalReply.CallerGone.Status;
 }

@@ -2,156 +2,274 @@ using System.Text;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Listeners;
-using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
-using Microsoft.Extensions.Primitives;
-using Yarp.ReverseProxy.Forwarder;
+using K8sConsul.Proxy.Transport;
 
 namespace K8sConsul.Proxy.Http;
 
-/// <summary>One request and its response.</summary>
-/// <remarks>Rules are matched against <see cref="_method"/> and <see cref="_target"/>, and exactly these are forwarded.</remarks>
-internal sealed partial class Exchange(HttpContext context, Connection connection, IHttpForwarder forwarder, ProxyRuntime runtime)
-    : HttpTransformer, IDisposable
+/// <summary>One request of a caller, from its head to the end of its response. An <see cref="Attempt"/> forwards it once.</summary>
+/// <remarks>
+/// One loop at a time works on it, and waits only for <see cref="Signal"/>. Other threads may call <see cref="Interrupt"/>.
+/// </remarks>
+internal sealed partial class Exchange(Connection connection, HttpStream caller, MessageHead request, Signal signal, ProxyRuntime runtime)
+    : IDisposable
 {
-    public const string ClientCertHeader = "x-forwarded-client-cert";
+    /// <summary>
+    /// How long a request may make no progress after a half-close that could not be passed on. Its caller is probably gone.
+    /// </summary>
+    public static readonly TimeSpan HalfCloseGrace = TimeSpan.FromSeconds(5);
 
-    private static readonly RequestNormalization _syntaxOnly = new() { InsecureDisablePathNormalization = true };
-
-    private string _method = context.Request.Method;
-    private string _target = string.Empty;
-    private LocalReply? _reply;
-
-    public HttpContext Context => context;
+    private readonly long _started = runtime.Time.GetTimestamp();
+    private Alarm? _alarm;
+    private RequestTimeouts _timeouts;
+    private long _progressAt;
+    private long? _halfClosedAt;
+    private volatile LocalReply? _interruption;
+    private Http2Error _resetCode = Http2Error.InternalError;
 
     public Connection Connection => connection;
 
-    public RequestView View => new(_method, _target, context.Request.Headers);
+    public HttpStream Caller => caller;
 
-    public bool IsUpgrade { get; private set; }
+    public MessageHead Request => request;
+
+    public RequestView View => new(request);
+
+    public ReplayableBody Body { get; } = new(caller);
+
+    /// <summary>Is woken by both streams and by the timeouts.</summary>
+    public Signal Signal => signal;
+
+    public Alarm Alarm => _alarm ??= new Alarm(runtime.Time, signal);
+
+    public TimeProvider Time => runtime.Time;
 
     public HeaderModifiers[] ResponseHeaders { get; set; } = [];
 
-    /// <summary>The first step on every listener.</summary>
-    /// <returns>Null if the request may proceed.</returns>
+    /// <summary>The final head that went to the caller; null until then.</summary>
+    public MessageHead? Response { get; private set; }
+
+    public bool HasResponseEnded { get; private set; }
+
+    /// <summary>Whether the current attempt has told its callee of the caller's half-close.</summary>
+    public bool HasPassedHalfClose { get; set; }
+
+    /// <summary>How often the request was sent again to a peer that had refused it unseen.</summary>
+    public int Repeats { get; set; }
+
+    /// <summary>Whether trailers with an underscore in their name are dropped. It is too late to refuse the request for them.</summary>
+    public bool DropsUnderscores { get; private set; }
+
+    /// <inheritdoc cref="RequestRules.Normalize"/>
     public LocalReply? Normalize(RequestNormalization? options)
     {
-        // The HTTP client sends "get" as GET, and a WebSocket request of HTTP/2 as a GET of HTTP/1.1.
-        if (_method.AsSpan().ContainsAnyInRange('a', 'z'))
-        {
-            _method = context.Request.Method = _method.ToUpperInvariant();
-        }
-
-        IsUpgrade = context.Request.Headers.Upgrade is [{ } upgrade]
-            && (IsWebSocket(upgrade) || upgrade.StartsWith("SPDY/", StringComparison.OrdinalIgnoreCase));
-        if (HttpMethods.IsConnect(_method) && IsWebSocket(context.Features.Get<IHttpExtendedConnectFeature>()?.Protocol))
-        {
-            (_method, IsUpgrade) = (HttpMethods.Get, true);
-        }
-
-        // Kestrel's own path is decoded, and the same for different targets.
-        var target = RequestTarget.Normalize(((IHttpRequestFeature)context.Features).RawTarget, options);
-        if (target.Action == TargetAction.Reject || HttpMethods.IsConnect(_method))
-        {
-            return LocalReply.BadTarget;
-        }
-
-        _target = target.Value;
-        if (target.Action == TargetAction.Redirect)
-        {
-            context.Response.Headers.Location = _target;
-            return LocalReply.Redirect;
-        }
-
-        return SanitizeHeaders(options?.HeadersWithUnderscoresAction);
+        DropsUnderscores = options?.HeadersWithUnderscoresAction is "DROP_HEADER" or "REJECT_REQUEST";
+        return RequestRules.Normalize(request, options);
     }
 
-    /// <returns>Null if the request may proceed.</returns>
-    public LocalReply? Rewrite(Route route, Split split)
+    /// <summary>The total timeout covers all attempts.</summary>
+    public void StartTimeouts(RequestTimeouts timeouts)
     {
-        Modify(context.Request.Headers, split.RequestHeaders);
-        ResponseHeaders = split.ResponseHeaders;
-        if (route.PrefixRewrite.Length == 0)
-        {
-            return null;
-        }
-
-        _target = string.Concat(route.PrefixRewrite, _target.AsSpan(route.MatchedLength));
-
-        // With /api rewritten to /v1/, the request /api../admin would leave /v1/.
-        bool escapes = $"{View.Path}/".Contains("/../", StringComparison.Ordinal);
-        return escapes || RequestTarget.Normalize(_target, _syntaxOnly).Action != TargetAction.Forward ? LocalReply.BadTarget : null;
+        _timeouts = timeouts;
+        _progressAt = _started;
     }
 
-    /// <param name="reply">Null if the response was forwarded.</param>
-    public Task ReplyAsync(LocalReply? reply)
+    public void StopTotalTimeout() => _timeouts = _timeouts with { Total = null };
+
+    public void NoteProgress()
     {
+        if (_timeouts.Idle is not null || _halfClosedAt is not null)
+        {
+            _progressAt = runtime.Time.GetTimestamp();
+        }
+    }
+
+    /// <summary>Ends the exchange from outside.</summary>
+    public void Interrupt(LocalReply reason)
+    {
+        _interruption = reason;
+        signal.Wake();
+    }
+
+    /// <summary>Why the exchange must end now; null if it goes on. Every loop asks this before it waits.</summary>
+    public LocalReply? Interruption()
+    {
+        if (caller.IsSendClosed || (caller.IsHalfClosed && !HasPassedHalfClose && IsHalfCloseGraceOver()))
+        {
+            return LocalReply.CallerGone;
+        }
+
+        if (_timeouts.Total is { } total && Alarm.HasPassed(_started, total))
+        {
+            return LocalReply.Timeout.Because($"the request timeout of {total.TotalMilliseconds} ms has passed");
+        }
+
+        if (_timeouts.Idle is { } idle && Alarm.HasPassed(_progressAt, idle))
+        {
+            return LocalReply.Timeout with { Cause = $"the idle timeout of {idle.TotalMilliseconds} ms has passed", Flag = "SI" };
+        }
+
+        return _interruption;
+    }
+
+    /// <summary>Waits for a place, a connection or a pause, and meanwhile watches the caller and the timeouts.</summary>
+    /// <exception cref="InterruptedException">There was an <see cref="Interruption"/> first.</exception>
+    public async Task<T> WaitAsync<T>(Func<CancellationToken, Task<T>> start)
+    {
+        using var cancellation = new CancellationTokenSource();
+        LocalReply? interruption = Interruption();
+        Task<T> task = interruption is null ? start(cancellation.Token) : throw new InterruptedException(interruption);
+        task.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(signal.Wake);
+        while (!task.IsCompleted && (interruption = Interruption()) is null)
+        {
+            await signal.WaitAsync();
+        }
+
+        try
+        {
+            if (interruption is not null)
+            {
+                await cancellation.CancelAsync();
+            }
+
+            return await task;
+        }
+        catch (OperationCanceledException) when (interruption is not null)
+        {
+            throw new InterruptedException(interruption);
+        }
+    }
+
+    /// <summary>Forwards the final head of the callee's response.</summary>
+    public void Respond(MessageHead response)
+    {
+        RequestRules.Modify(response.Headers, ResponseHeaders);
+        if (connection.Listener.Handler is HttpListenerHandler { ServesOutsiders: true })
+        {
+            response.Headers.Remove(LocalReply.ProxyStatusHeader);
+        }
+
+        Body.StopKeeping();
+        SendHead(response);
+    }
+
+    public void EndResponse(HeaderList? trailers)
+    {
+        GrpcStatus = GrpcStatusOf(trailers) ?? GrpcStatus;
+        HasResponseEnded = true;
+        caller.SendEnd(trailers);
+    }
+
+    /// <summary>Sends the proxy's own response, or breaks off the one that has begun.</summary>
+    public async ValueTask ReplyAsync(LocalReply reply, HttpListenerHandler handler)
+    {
+        Metrics ??= handler.TrafficOf(connection);
         _reply = reply;
-        return reply is null ? Task.CompletedTask : reply.WriteAsync(context);
+        Report(reply);
+        if (caller.IsSendClosed || HasResponseEnded)
+        {
+            return;
+        }
+
+        if (reply.ResetCode is { } code && caller is Http2Stream)
+        {
+            _resetCode = code;
+        }
+        else if (Response is null)
+        {
+            await SendAsync(reply, handler.ServesOutsiders);
+        }
+        else if (Response is { IsGrpc: true, ContentLength: null } && request.Version == MessageVersion.Http2)
+        {
+            // A reset would reach the application as CANCELLED or INTERNAL, which clients do not retry.
+            var trailers = new HeaderList();
+            reply.AddGrpcStatus(trailers);
+            EndResponse(trailers);
+        }
     }
 
+    /// <summary>The last bytes are flushed only here, so whoever has the whole response also finds the request counted.</summary>
     public void Dispose()
     {
-        _deadline?.Dispose();
-        Record();
+        try
+        {
+            Record();
+        }
+        finally
+        {
+            _alarm?.Dispose();
+            Body.Release();
+            caller.Close(_resetCode);
+        }
     }
 
-    private static bool IsWebSocket(string? protocol) => string.Equals(protocol, "websocket", StringComparison.OrdinalIgnoreCase);
-
-    private static void Modify(IHeaderDictionary headers, HeaderModifiers[] all)
+    private bool IsHalfCloseGraceOver()
     {
-        static string AsBytes(string text) => Ascii.IsValid(text) ? text : Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(text));
-
-        foreach (HeaderModifiers modifiers in all)
-        {
-            foreach (string name in modifiers.Remove)
-            {
-                headers.Remove(name);
-            }
-
-            foreach ((string name, string value) in modifiers.Add)
-            {
-                headers.Append(name, AsBytes(value));
-            }
-
-            foreach ((string name, string value) in modifiers.Set)
-            {
-                headers[name] = AsBytes(value);
-            }
-        }
+        _halfClosedAt ??= runtime.Time.GetTimestamp();
+        return Alarm.HasPassed(Math.Max(_halfClosedAt.Value, _progressAt), HalfCloseGrace);
     }
 
-    private LocalReply? SanitizeHeaders(string? underscoreAction)
+    private void SendHead(MessageHead response)
     {
-        IHeaderDictionary headers = context.Request.Headers;
-        List<(string Name, StringValues Values)>? changes = null;
-        foreach ((string name, StringValues values) in headers)
-        {
-            bool hasUnderscore = name.Contains('_', StringComparison.Ordinal);
-            if (hasUnderscore && underscoreAction == "REJECT_REQUEST")
-            {
-                return LocalReply.BadHeader;
-            }
-
-            // CGI and its successors do not tell an underscore from a hyphen.
-            if ((hasUnderscore && underscoreAction == "DROP_HEADER")
-                || name.Replace('_', '-').Equals(ClientCertHeader, StringComparison.OrdinalIgnoreCase))
-            {
-                (changes ??= []).Add((name, StringValues.Empty));
-            }
-            else if (values.Count > 1)
-            {
-                // The HTTP client would join them anyway, but not as they were matched.
-                string separator = name.Equals("Cookie", StringComparison.OrdinalIgnoreCase) ? "; " : ",";
-                (changes ??= []).Add((name, string.Join(separator, values.ToArray())));
-            }
-        }
-
-        for (int i = 0; i < changes?.Count; i++)
-        {
-            headers[changes[i].Name] = changes[i].Values;
-        }
-
-        return null;
+        Response = response;
+        GrpcStatus = GrpcStatusOf(response.Headers);
+        HasResponseEnded = !response.HasBody;
+        caller.SendHead(response);
     }
+
+    private async ValueTask SendAsync(LocalReply reply, bool toOutsider)
+    {
+        var head = new MessageHead(new HeaderList()) { Status = request.IsGrpc ? 200 : reply.Status };
+        byte[] body = request.IsGrpc || request.Method == "HEAD" ? [] : Encoding.ASCII.GetBytes(reply.Text);
+        head.Headers.Add("Content-Type", request.IsGrpc ? "application/grpc" : "text/plain");
+        head.ContentLength = request.IsGrpc ? null : reply.Text.Length;
+        head.HasBody = body.Length > 0;
+        AddDetails(head.Headers, reply, toOutsider);
+        SendHead(head);
+        for (int sent = 0; head.HasBody && !caller.IsSendClosed; await signal.WaitAsync())
+        {
+            sent += caller.SendBody(body.AsSpan(sent));
+            BytesSent = sent;
+            if (sent == body.Length)
+            {
+                EndResponse(trailers: null);
+                return;
+            }
+
+            caller.Flush();
+        }
+    }
+
+    private void AddDetails(HeaderList headers, LocalReply reply, bool toOutsider)
+    {
+        if (request.IsGrpc)
+        {
+            reply.AddGrpcStatus(headers);
+        }
+
+        if (reply.Location is { } location)
+        {
+            headers.Add("Location", location);
+        }
+
+        if (reply.Status == LocalReply.NoProbe.Status)
+        {
+            headers.Add("Allow", "GET");
+        }
+
+        if (!toOutsider)
+        {
+            headers.Add(LocalReply.ProxyStatusHeader, reply.ProxyStatus(Metrics!));
+        }
+
+        if (reply.IsUnprocessed && connection.Caller is { IsOwnProxy: true })
+        {
+            headers.Add(LocalReply.UnprocessedHeader, "1");
+        }
+    }
+}
+
+/// <summary>An exchange had to end while it waited for something else than its streams.</summary>
+internal sealed class InterruptedException(LocalReply reply) : Exception(reply.Text)
+{
+    public LocalReply Reply => reply;
 }

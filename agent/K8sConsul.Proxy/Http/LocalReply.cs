@@ -1,45 +1,82 @@
-using System.Globalization;
-using Microsoft.AspNetCore.Http;
+using System.Text;
+using K8sConsul.Proxy.Telemetry;
 
 namespace K8sConsul.Proxy.Http;
 
-/// <summary>A response from the proxy itself.</summary>
+/// <summary>A response from the proxy itself, or the reason why it broke off a response that had begun.</summary>
+/// <param name="Text">The body. It says nothing about the mesh, because outsiders read it too.</param>
+/// <param name="Error">One of <see cref="ProxyErrors"/>.</param>
 /// <param name="Flag">Envoy's response flag, for access logs.</param>
-internal sealed record LocalReply(int Status, int GrpcStatus, string Text, string? Flag = null)
+internal sealed record LocalReply(int Status, int GrpcStatus, string Text, string Error, string? Flag = null)
 {
     /// <summary>Tells a calling proxy that the application has not received the request. Never taken from an application.</summary>
     public const string UnprocessedHeader = "x-consul-unprocessed";
 
-    public static readonly LocalReply Redirect = new(307, 13, "the path has escaped slashes");
-    public static readonly LocalReply BadTarget = new(400, 13, "invalid request target", "DPE");
-    public static readonly LocalReply BadHeader = new(400, 13, "a header name contains an underscore", "DPE");
-    public static readonly LocalReply BadRequest = new(400, 13, "the request cannot be forwarded", "DPE");
-    public static readonly LocalReply Denied = new(403, 7, "RBAC: access denied");
-    public static readonly LocalReply NoRoute = new(404, 12, "no route", "NR");
-    public static readonly LocalReply HeadersTooLarge = new(431, 8, "request headers too large", "DPE");
-    public static readonly LocalReply CallerGone = new(499, 1, "the caller closed the request", "DC");
-    public static readonly LocalReply NoInstance = new(503, 14, "no healthy upstream", "UH");
-    public static readonly LocalReply Unreachable = new(503, 14, "upstream connect error", "UF");
-    public static readonly LocalReply Reset = new(503, 14, "upstream reset before headers", "UC");
-    public static readonly LocalReply Overflow = new(503, 14, "upstream overflow", "UO");
-    public static readonly LocalReply Timeout = new(504, 4, "upstream request timeout", "UT");
+    public const string ProxyStatusHeader = "Proxy-Status";
 
-    public Task WriteAsync(HttpContext context)
+    private const int DetailsCharactersMax = 400;
+
+    public static readonly LocalReply Redirect = new(307, 13, "the path has escaped slashes", ProxyErrors.InternalResponse);
+    public static readonly LocalReply BadTarget = new(400, 13, "invalid request target", ProxyErrors.RequestError, "DPE");
+    public static readonly LocalReply BadHeader = new(400, 13, "a header name contains an underscore", ProxyErrors.RequestError, "DPE");
+    public static readonly LocalReply BadRequest = new(400, 13, "the request cannot be forwarded", ProxyErrors.RequestError, "DPE");
+    public static readonly LocalReply Denied = new(403, 7, "RBAC: access denied", ProxyErrors.RequestDenied);
+    public static readonly LocalReply NoRoute = new(404, 12, "no route", ProxyErrors.DestinationNotFound, "NR");
+    public static readonly LocalReply NoProbe = new(405, 12, "this port takes only probes", ProxyErrors.RequestDenied, "NR");
+    public static readonly LocalReply CallerStalled = new(408, 4, "request timeout", ProxyErrors.RequestError, "SI");
+    public static readonly LocalReply HeadersTooLarge = new(431, 8, "request headers too large", ProxyErrors.RequestError, "DPE");
+    public static readonly LocalReply CallerGone = new(499, 1, "the caller closed the request", ProxyErrors.RequestError, "DC");
+    public static readonly LocalReply BadResponse = new(502, 13, "invalid upstream response", ProxyErrors.ProtocolError, "UPE");
+    public static readonly LocalReply Truncated = new(502, 14, "upstream reset after headers", ProxyErrors.ResponseIncomplete, "UC");
+    public static readonly LocalReply ResponseTooLarge =
+        new(502, 8, "upstream headers too large", ProxyErrors.ResponseHeadersTooLarge, "UPE");
+
+    public static readonly LocalReply NoInstance = new(503, 14, "no healthy upstream", ProxyErrors.DestinationUnavailable, "UH");
+    public static readonly LocalReply Unreachable = new(503, 14, "upstream connect error", ProxyErrors.DestinationUnavailable, "UF");
+    public static readonly LocalReply Reset = new(503, 14, "upstream reset before headers", ProxyErrors.ConnectionTerminated, "UC");
+    public static readonly LocalReply Overflow = new(503, 14, "upstream overflow", ProxyErrors.ConnectionLimitReached, "UO");
+    public static readonly LocalReply Timeout = new(504, 4, "upstream request timeout", ProxyErrors.ResponseTimeout, "UT");
+
+    /// <summary>What happened, for the log and for <c>Proxy-Status</c>.</summary>
+    public string? Cause { get; init; }
+
+    /// <summary>The metric's label for the cause, if there is a more exact one than <see cref="Error"/>.</summary>
+    public string? CauseCode { get; init; }
+
+    public string? Location { get; init; }
+
+    /// <summary>No application has received the request.</summary>
+    public bool IsUnprocessed { get; init; }
+
+    /// <summary>The callee has reset its HTTP/2 stream with this code. An HTTP/2 caller gets the same in place of a response.</summary>
+    public Http2Error? ResetCode { get; init; }
+
+    /// <summary>The reply to a request that could not be parsed.</summary>
+    public static LocalReply Invalid(int status, string cause) =>
+        (status == HeadersTooLarge.Status ? HeadersTooLarge : BadRequest) with { Status = status, Cause = cause };
+
+    public LocalReply Because(string cause) => this with { Cause = cause };
+
+    /// <summary>A member of <c>Proxy-Status</c> (RFC 9209).</summary>
+    public string ProxyStatus(TrafficMetrics traffic) =>
+        $"{Quote(traffic.Proxy)}; error={Error}; next-hop={Quote(traffic.Destination)}; details={Quote(Cause ?? Text)}";
+
+    /// <summary>Adds the fields that end a gRPC call, in the head or in the trailers.</summary>
+    public void AddGrpcStatus(HeaderList fields)
     {
-        HttpResponse response = context.Response;
-        if (context.Request.ContentType is { } type
-            && (type == "application/grpc" || type.StartsWith("application/grpc+", StringComparison.Ordinal)))
+        fields.Add("grpc-status", GrpcStatus);
+        fields.Add("grpc-message", Text);
+    }
+
+    /// <summary>A string of a structured field (RFC 8941 §3.3.3), which has only printable ASCII.</summary>
+    private static string Quote(string text)
+    {
+        var quoted = new StringBuilder("\"");
+        foreach (char next in text.AsSpan(0, Math.Min(text.Length, DetailsCharactersMax)))
         {
-            response.StatusCode = StatusCodes.Status200OK;
-            response.ContentType = "application/grpc";
-            response.Headers.GrpcStatus = GrpcStatus.ToString(CultureInfo.InvariantCulture);
-            response.Headers.GrpcMessage = Text;
-            return Task.CompletedTask;
+            quoted.Append(next is '"' or '\\' ? "\\" : string.Empty).Append(next is >= ' ' and <= '~' ? next : '?');
         }
 
-        response.StatusCode = Status;
-        response.ContentType = "text/plain";
-        response.ContentLength = Text.Length;
-        return response.WriteAsync(Text, CancellationToken.None);
+        return quoted.Append('"').ToString();
     }
 }

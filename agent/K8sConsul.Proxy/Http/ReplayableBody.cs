@@ -1,67 +1,75 @@
-using System.Buffers;
 using K8sConsul.Proxy.Transport;
-using Microsoft.AspNetCore.Http;
 
 namespace K8sConsul.Proxy.Http;
 
-/// <summary>Streams a request body and keeps a copy while it is small, so that a retry can send it again.</summary>
-internal sealed class ReplayableBody : AsyncStream
+/// <summary>
+/// The caller's body as each attempt reads it. What was forwarded is kept while it is small, so that it can be sent again.
+/// </summary>
+internal sealed class ReplayableBody(HttpStream caller)
 {
     public const int BytesMax = 64 * 1024;
 
-    private readonly Stream _source;
-    private readonly bool _isHttp2;
+    /// <summary>
+    /// All that was taken from the caller, as long as <see cref="CanReplay"/> holds or the current attempt still reads it.
+    /// </summary>
+    private ByteBuffer? _copy;
 
-    /// <summary>All that was read from the source; null once a replay is impossible.</summary>
-    private ArrayBufferWriter<byte>? _copy = new();
+    /// <summary>How much of the copy the current attempt has sent.</summary>
     private int _position;
-    private bool _isCopyComplete;
 
-    private ReplayableBody(HttpRequest request)
+    public bool CanReplay { get; private set; } = true;
+
+    /// <summary>The bytes taken from the caller, each counted once.</summary>
+    public long BytesReceived { get; private set; }
+
+    private bool IsReplaying => _position < _copy?.Length;
+
+    public BodyState Peek(out ReadOnlySpan<byte> data)
     {
-        _source = request.Body;
-        _isHttp2 = HttpProtocol.IsHttp2(request.Protocol);
-    }
-
-    public override bool CanWrite => false;
-
-    public bool CanReplay => _copy is not null;
-
-    public static async ValueTask<ReplayableBody> InstallAsync(HttpRequest request, CancellationToken cancellationToken)
-    {
-        var body = new ReplayableBody(request);
-        request.Body = body;
-
-        // A failed attempt cancels its pending read, which an HTTP/1 body does not survive. So a small one is read first.
-        if (!body._isHttp2 && request.ContentLength is > 0 and <= BytesMax and long length && request.Headers.Expect.Count == 0)
+        if (IsReplaying)
         {
-            await body._source.ReadExactlyAsync(body._copy!.GetMemory((int)length)[..(int)length], cancellationToken);
-            body._copy.Advance((int)length);
-            body._isCopyComplete = true;
+            data = _copy!.Span[_position..];
+            return BodyState.Data;
         }
 
-        return body;
+        return caller.Peek(out data);
     }
 
+    /// <param name="sent">The start of what <see cref="Peek"/> has returned.</param>
+    public void Consume(ReadOnlySpan<byte> sent)
+    {
+        if (IsReplaying)
+        {
+            _position += sent.Length;
+            return;
+        }
+
+        BytesReceived += sent.Length;
+        if (CanReplay && BytesReceived <= BytesMax)
+        {
+            (_copy ??= new ByteBuffer()).Append(sent);
+            _position = _copy.Length;
+        }
+        else
+        {
+            StopKeeping();
+        }
+
+        caller.Consume(sent.Length);
+    }
+
+    /// <summary>Begins another attempt. Call it only if <see cref="CanReplay"/> holds.</summary>
     public void Rewind() => _position = 0;
 
-    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    /// <summary>No other attempt will follow.</summary>
+    public void StopKeeping()
     {
-        int count;
-        if (_copy is not null && (_isCopyComplete || _position < _copy.WrittenCount))
+        CanReplay = false;
+        if (!IsReplaying)
         {
-            count = Math.Min(buffer.Length, _copy.WrittenCount - _position);
-            _copy.WrittenMemory.Slice(_position, count).CopyTo(buffer);
-            _position += count;
-            return count;
+            Release();
         }
-
-        ArrayBufferWriter<byte>? copy = _copy;
-        _copy = _isHttp2 ? copy : null;
-        count = await _source.ReadAsync(buffer, cancellationToken);
-        _copy = copy?.WrittenCount + count <= BytesMax ? copy : null;
-        _copy?.Write(buffer.Span[..count]);
-        _position = _copy?.WrittenCount ?? 0;
-        return count;
     }
+
+    public void Release() => _copy?.Clear();
 }

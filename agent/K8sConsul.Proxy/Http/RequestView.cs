@@ -1,32 +1,41 @@
-using System.Text;
 using K8sConsul.Mesh;
-using Microsoft.AspNetCore.Http;
 
 namespace K8sConsul.Proxy.Http;
 
 /// <summary>A request as intentions and routes see it.</summary>
-internal readonly struct RequestView(string method, string target, IHeaderDictionary headers) : IHttpRequestView
+/// <param name="joinsHeaders">
+/// A repeated header that a rule reads is changed to the one value that the rule saw. Otherwise a second line could satisfy a rule
+/// about a prefix or suffix, and the application could take the other line.
+/// </param>
+internal readonly struct RequestView(MessageHead request, bool joinsHeaders = false) : IHttpRequestView
 {
-    private readonly int _queryAt = target.IndexOf('?', StringComparison.Ordinal);
+    private readonly int _queryAt = request.Target.IndexOf('?', StringComparison.Ordinal);
 
-    public ReadOnlySpan<char> Method => method;
+    public ReadOnlySpan<char> Method => request.Method;
 
-    public ReadOnlySpan<char> Path => _queryAt < 0 ? target : target.AsSpan(0, _queryAt);
+    public ReadOnlySpan<char> Path => _queryAt < 0 ? request.Target : request.Target.AsSpan(0, _queryAt);
 
-    public ReadOnlySpan<char> Query => _queryAt < 0 ? [] : target.AsSpan(_queryAt + 1);
+    public ReadOnlySpan<char> Query => _queryAt < 0 ? [] : request.Target.AsSpan(_queryAt + 1);
 
-    public string? Header(string name)
+    public string? Header(string name) => (name.StartsWith(':') ? name.ToLowerInvariant() : name) switch
     {
-        string? value = (name.StartsWith(':') ? name.ToLowerInvariant() : name) switch
-        {
-            ":method" => method,
-            ":path" => target,
-            ":scheme" => "http",
-            ":authority" => (string?)headers.Host,
-            _ => (string?)headers[name],
-        };
+        ":method" => request.Method,
+        ":path" => request.Target,
+        ":scheme" => "http",
+        ":authority" => request.Headers.Text("host"),
+        _ when name.Equals("upgrade", StringComparison.OrdinalIgnoreCase) => request.Upgrade,
+        _ when name.Equals("connection", StringComparison.OrdinalIgnoreCase) => request.Upgrade is null ? null : "Upgrade",
+        _ when name.Equals("te", StringComparison.OrdinalIgnoreCase) => request.AcceptsTrailers ? "trailers" : null,
+        _ => Field(name),
+    };
 
-        // Values are held as bytes, and rules are written as text.
-        return value is null || Ascii.IsValid(value) ? value : Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(value));
+    private string? Field(string name)
+    {
+        if (joinsHeaders)
+        {
+            request.Headers.Join(name);
+        }
+
+        return request.Headers.Text(name);
     }
 }

@@ -1,7 +1,9 @@
+using System.Net;
 using System.Net.Security;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Http;
 using K8sConsul.Proxy.Transport;
+using K8sConsul.Proxy.Upstreams;
 
 namespace K8sConsul.Proxy.Listeners;
 
@@ -9,22 +11,33 @@ namespace K8sConsul.Proxy.Listeners;
 internal sealed class Application
 {
     /// <summary>Below the keep-alive timeout of common servers, whose closing would race with the next request.</summary>
-    private static readonly TimeSpan _idleTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan _idleTimeout = TimeSpan.FromMilliseconds(800);
 
     private readonly ApplicationConfig _config;
-    private readonly TimeProvider _time;
+    private readonly ProxyRuntime _runtime;
     private readonly ConnectionPool _pool;
 
-    public Application(ApplicationConfig config, TimeProvider time)
+    public Application(ApplicationConfig config, ProxyRuntime runtime)
     {
         _config = config;
-        _time = time;
-        _pool = new ConnectionPool(ConnectHttpAsync, _idleTimeout);
+        _runtime = runtime;
+        _pool = new ConnectionPool(ConnectHttpAsync, _idleTimeout, runtime);
     }
 
     /// <exception cref="ConnectException">The application does not accept the connection.</exception>
-    public Task<Link> ConnectAsync(CancellationToken cancellationToken) => Link.ConnectAsync(
-        _config.Address ?? throw new ConnectException("the service has no port"), _config.ConnectTimeout, _time, cancellationToken);
+    public async Task<Link> ConnectAsync(CancellationToken cancellationToken)
+    {
+        EndPoint address = _config.Address ?? throw new ConnectException("the service has no port");
+        Link link = await Link.ConnectAsync(address, _config.ConnectTimeout, _runtime.Time, cancellationToken);
+
+        // On this host, the kernel reports the end of the application at once.
+        if (address is DnsEndPoint || (address is IPEndPoint remote && !IPAddress.IsLoopback(remote.Address)))
+        {
+            _runtime.Links.Watch(link);
+        }
+
+        return link;
+    }
 
     public async Task<bool> IsListeningAsync(CancellationToken cancellationToken)
     {
@@ -39,12 +52,12 @@ internal sealed class Application
         }
     }
 
-    public ValueTask<Outcome> SendAsync(Exchange exchange, Protocol protocol) =>
-        exchange.SendAsync(_pool, _config.Address, protocol == Protocol.Http2, retry: null);
+    public ValueTask<Outcome> SendAsync(Exchange exchange, Protocol protocol) => Attempt.SendAsync(
+        exchange, _pool, _config.Address, protocol == Protocol.Http2 ? VersionChoice.Http2 : VersionChoice.Http1, RetryPolicy.None);
 
     public void Retire() => _pool.Retire();
 
-    private async Task<Stream> ConnectHttpAsync(bool http2, CancellationToken cancellationToken)
+    private async Task<PeerLink> ConnectHttpAsync(VersionChoice choice, CancellationToken cancellationToken)
     {
         Link link = await ConnectAsync(cancellationToken);
         try
@@ -60,12 +73,13 @@ internal sealed class Application
                 await link.StartTls().AuthenticateAsClientAsync(options, cancellationToken);
             }
 
-            return link.Stream;
+            return new PeerLink(link);
         }
-        catch
+        catch (Exception failure) when (Link.IsFailure(failure))
         {
             link.Dispose();
-            throw;
+            cancellationToken.ThrowIfCancellationRequested();
+            throw new ConnectException(_config.Address!, failure);
         }
     }
 }

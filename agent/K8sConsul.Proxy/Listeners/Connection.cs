@@ -28,15 +28,11 @@ internal sealed class Connection(Listener listener, Link link)
     /// <summary>Set if the connection is served by the address that the caller dialed.</summary>
     public IPEndPoint? OriginalDestination { get; set; }
 
-    /// <summary>Whether an HTTP request has arrived on it.</summary>
-    public bool HasRequested { get; set; }
-
     /// <summary>Passed through to an address that is no upstream.</summary>
     public bool LeavesMesh { get; set; }
 
     /// <summary>
     /// Orders admission and review: either the review sees a connection or request, or its admission sees the new configuration.
-    /// It also keeps Kestrel from reusing a request that is under review.
     /// </summary>
     public Lock ReviewLock { get; } = new();
 

@@ -1,18 +1,27 @@
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Http;
+using K8sConsul.Proxy.Telemetry;
 
 namespace K8sConsul.Proxy.Listeners;
 
 /// <summary>Serves one exact path of the application without TLS and intentions, for health checks and scrapers.</summary>
-internal sealed class ExposeHandler(ExposeListenerConfig config, Application application, ProxyRuntime runtime) : HttpListenerHandler
+/// <param name="service">The name in logs and metrics.</param>
+internal class ExposeHandler(ExposeListenerConfig config, Application application, string service, ProxyRuntime runtime)
+    : HttpListenerHandler
 {
+    public override bool ServesOutsiders => true;
+
     public override Task ServeAsync(Connection connection) => runtime.Http.ServeAsync(connection);
 
-    public override async ValueTask HandleAsync(Exchange exchange)
-    {
-        // An upgraded connection would no longer be limited to the path.
-        LocalReply? refusal = exchange.Normalize(options: null)
-            ?? (exchange.View.Path.SequenceEqual(config.Path) && !exchange.IsUpgrade ? null : LocalReply.NoRoute);
-        await exchange.ReplyAsync(refusal ?? exchange.ReplyTo(await application.SendAsync(exchange, config.Protocol)));
-    }
+    public override async ValueTask<LocalReply?> HandleAsync(Exchange exchange) =>
+        RequestRules.Normalize(exchange.Request, options: null)
+        ?? Check(exchange)
+        ?? (await application.SendAsync(exchange, config.Protocol)).Reply;
+
+    public override TrafficMetrics TrafficOf(Connection connection) => runtime.Metrics.Inbound(string.Empty, service);
+
+    /// <summary>An upgraded connection would no longer be limited to the path.</summary>
+    /// <returns>Null if the request may proceed.</returns>
+    protected virtual LocalReply? Check(Exchange exchange) =>
+        exchange.View.Path.SequenceEqual(config.Path) && exchange.Request.Upgrade is null ? null : LocalReply.NoRoute;
 }

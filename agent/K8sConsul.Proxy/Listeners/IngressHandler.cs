@@ -2,6 +2,7 @@ using System.Net.Security;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Http;
 using K8sConsul.Proxy.Security;
+using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Upstreams;
 using Microsoft.AspNetCore.Http;
 
@@ -10,6 +11,8 @@ namespace K8sConsul.Proxy.Listeners;
 /// <summary>A listener of an ingress gateway: outside traffic enters the mesh under the gateway's identity.</summary>
 internal sealed class IngressHandler(IngressListenerConfig config, Router router, ServiceContext service) : HttpListenerHandler
 {
+    public override bool ServesOutsiders => true;
+
     public override async Task ServeAsync(Connection connection)
     {
         if (config.Tls is { } policy
@@ -33,21 +36,25 @@ internal sealed class IngressHandler(IngressListenerConfig config, Router router
         }
     }
 
-    public override ValueTask HandleAsync(Exchange exchange)
+    public override ValueTask<LocalReply?> HandleAsync(Exchange exchange)
     {
-        IHeaderDictionary headers = exchange.Context.Request.Headers;
-        var host = new HostString(headers.Host.ToString());
-        string name = host.Host;
-        if (Array.Find(config.Hosts, candidate => candidate.Matches(name) || candidate.Matches(host.Value)) is not { } match)
+        HeaderList headers = exchange.Request.Headers;
+        string host = headers.Text("host") ?? string.Empty;
+        string name = new HostString(host).Host;
+        if (Array.Find(config.Hosts, candidate => candidate.Matches(name) || candidate.Matches(host)) is not { } match)
         {
-            exchange.Observe(service, service.Runtime.Metrics.Outbound(service.Config.Service, string.Empty));
-            return new ValueTask(exchange.ReplyAsync(exchange.Normalize(service.Config.Normalization) ?? LocalReply.NoRoute));
+            exchange.Observe(service, TrafficOf(exchange.Connection));
+            return new(exchange.Normalize(service.Config.Normalization) ?? LocalReply.NoRoute.Because("no service has this host"));
         }
 
-        headers.Append("X-Forwarded-For", exchange.Connection.Remote?.Address.ToString());
-        headers["X-Forwarded-Proto"] = exchange.Connection.Link.Stream is SslStream ? "https" : "http";
+        // One line, because applications that read only the first one would get the value that the client has chosen.
+        headers.Add("X-Forwarded-For", exchange.Connection.Remote?.Address.ToString() ?? "unknown");
+        headers.Join("X-Forwarded-For");
+        headers.Set("X-Forwarded-Proto", exchange.Connection.Link.Stream is SslStream ? "https" : "http");
         return router.ForwardAsync(exchange, match.Upstream);
     }
+
+    public override TrafficMetrics TrafficOf(Connection connection) => router.TrafficTo(string.Empty);
 
     public override void Review(Connection connection)
     {

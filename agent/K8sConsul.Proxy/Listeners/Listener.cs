@@ -139,12 +139,13 @@ internal sealed class Listener : IAsyncDisposable
             connection = new Connection(this, link);
             if (TryAdd(connection))
             {
+                _runtime.Links.Watch(link, connection.Abort);
                 await serve(connection);
             }
         }
-        catch (ConnectException failure)
+        catch (ConnectException failure) when (_handler is HttpListenerHandler handler)
         {
-            _runtime.Logger.ConnectFailed(_address, failure.Message);
+            _runtime.Failures.Report(handler.TrafficOf(connection!), failure.Error, failure.Message);
         }
         catch (Exception failure) when (Link.IsFailure(failure))
         {

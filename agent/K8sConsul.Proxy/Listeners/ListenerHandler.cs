@@ -1,4 +1,5 @@
 using K8sConsul.Proxy.Http;
+using K8sConsul.Proxy.Telemetry;
 
 namespace K8sConsul.Proxy.Listeners;
 
@@ -16,5 +17,15 @@ internal abstract class ListenerHandler
 /// <summary>A handler that may pass connections to <see cref="HttpServer"/>.</summary>
 internal abstract class HttpListenerHandler : ListenerHandler
 {
-    public abstract ValueTask HandleAsync(Exchange exchange);
+    /// <summary>Its clients are outside the mesh, and are not told why a request failed.</summary>
+    public virtual bool ServesOutsiders => false;
+
+    /// <summary>Its client is the proxy's own application, which is not suspected of flooding.</summary>
+    public virtual bool ServesLocalApplication => false;
+
+    /// <returns>What the proxy itself must respond; null if a response was forwarded.</returns>
+    public abstract ValueTask<LocalReply?> HandleAsync(Exchange exchange);
+
+    /// <summary>Where an error on this connection is counted if it has no route.</summary>
+    public abstract TrafficMetrics TrafficOf(Connection connection);
 }

@@ -1,17 +1,18 @@
-using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using System.Security.Cryptography;
+using System.Text;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Http;
 using K8sConsul.Proxy.Security;
+using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Transport;
-using Microsoft.AspNetCore.Http;
 
 namespace K8sConsul.Proxy.Listeners;
 
 /// <summary>The public listener: mutual TLS, then intentions, then the application.</summary>
-internal sealed class PublicHandler(PublicListenerConfig config, Application application, ServiceContext service) : HttpListenerHandler
+internal sealed partial class PublicHandler(PublicListenerConfig config, Application application, ServiceContext service)
+    : HttpListenerHandler
 {
     private readonly ProxyRuntime _runtime = service.Runtime;
     private readonly string _name = service.Config.Service;
@@ -36,40 +37,6 @@ internal sealed class PublicHandler(PublicListenerConfig config, Application app
         {
             await (caller.UsesTunnel ? ServeTunnelAsync(connection, caller, credentials) : AdmitAndServeAsync(connection, caller));
         }
-    }
-
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    public override async ValueTask HandleAsync(Exchange exchange)
-    {
-        Connection connection = exchange.Connection;
-        Caller caller = connection.Caller!;
-        exchange.Observe(service, caller.Metrics);
-        LocalReply? reply = CheckSize(exchange.Context.Request.Headers)
-            ?? exchange.Normalize(service.Config.Normalization)
-            ?? Authorize(exchange, caller);
-        if (reply is null)
-        {
-            try
-            {
-                exchange.StartTimeouts(config.Timeouts);
-                Outcome outcome =
-                    await application.SendAsync(exchange, config.Protocol == Protocol.Tcp ? connection.Protocol : config.Protocol);
-                reply = exchange.ReplyTo(outcome);
-                if (outcome == Outcome.Unprocessed && caller.IsOwnProxy)
-                {
-                    exchange.Context.Response.Headers[LocalReply.UnprocessedHeader] = "1";
-                }
-            }
-            finally
-            {
-                lock (connection.ReviewLock)
-                {
-                    connection.Requests.Remove(exchange);
-                }
-            }
-        }
-
-        await exchange.ReplyAsync(reply);
     }
 
     public override void Review(Connection connection)
@@ -113,7 +80,7 @@ internal sealed class PublicHandler(PublicListenerConfig config, Application app
         if (isOver)
         {
             _runtime.Metrics.Inbound(string.Empty, _name).Overflows.Inc();
-            service.LogRefusal(connection, "max_inbound_connections is reached");
+            service.LogRefusal(connection, "max_inbound_connections is reached", ProxyErrors.ConnectionLimitReached);
         }
 
         return isOver;
@@ -145,14 +112,14 @@ internal sealed class PublicHandler(PublicListenerConfig config, Application app
             string hash = Convert.ToHexStringLower(tls.RemoteCertificate!.GetCertHash(HashAlgorithmName.SHA256));
             return new Caller(
                 peer.Name,
-                $"By={Quote(credentials.Uri)};Hash={hash};URI={Quote(peer.ToString())}",
+                Encoding.UTF8.GetBytes($"By={Quote(credentials.Uri)};Hash={hash};URI={Quote(peer.ToString())}"),
                 tls.NegotiatedApplicationProtocol,
                 _runtime.Metrics.Inbound(peer.Name, _name));
         }
         catch (AuthenticationException failure)
         {
             _runtime.Metrics.HandshakeFailures.WithLabels(_name).Inc();
-            service.LogRefusal(connection, $"TLS handshake failed: {failure.GetBaseException().Message}");
+            service.LogRefusal(connection, $"TLS handshake failed: {failure.GetBaseException().Message}", ProxyErrors.TlsProtocolError);
             return null;
         }
 
@@ -182,69 +149,26 @@ internal sealed class PublicHandler(PublicListenerConfig config, Application app
             await GreetAsync(connection, caller, Greeting.Opaque);
             await service.RelayAsync(connection, local, caller.Metrics);
         }
-        catch (ConnectException)
+        catch (ConnectException failure)
         {
             caller.Metrics.ConnectFailures.Inc();
+            _runtime.Failures.Report(caller.Metrics, failure.Error, failure.Message);
             await GreetAsync(connection, caller, Greeting.Unavailable);
-            throw;
-        }
-    }
-
-    private LocalReply? CheckSize(IHeaderDictionary headers) =>
-        config.HeaderKilobytesMax is { } limit
-            && headers.Sum(static header => header.Key.Length + header.Value.ToString().Length) > limit * 1024L
-            ? LocalReply.HeadersTooLarge
-            : null;
-
-    private LocalReply? Authorize(Exchange exchange, Caller caller)
-    {
-        if (config.ForwardsClientCert)
-        {
-            exchange.Context.Request.Headers[Exchange.ClientCertHeader] = caller.ClientCertHeader;
-        }
-
-        lock (exchange.Connection.ReviewLock)
-        {
-            if (!Current(exchange.Connection).Allows(caller, exchange))
-            {
-                return LocalReply.Denied;
-            }
-
-            exchange.Connection.Requests.Add(exchange);
-            return null;
-        }
-    }
-
-    private void ReviewRequests(Connection connection, Caller caller)
-    {
-        // A copy, because an abort can complete requests on this thread.
-        foreach (Exchange request in connection.Requests.ToArray())
-        {
-            if (connection.Requests.Contains(request) && !Allows(caller, request))
-            {
-                request.Context.Abort();
-            }
-        }
-
-        if (config.Protocol == Protocol.Tcp
-            || config.Intentions.For(caller.Service) is { HasPermissions: false, Connection.Allowed: false })
-        {
-            connection.Drain();
         }
     }
 
     /// <summary>Decides a request, or else a whole connection, and reports a denial.</summary>
-    private bool Allows(Caller caller, Exchange? request)
+    private bool Allows(Caller caller, RequestView? request)
     {
         SourceRules rules = config.Intentions.For(caller.Service);
-        IntentionDecision decision = request is null ? rules.Connection : rules.Decide(request.View);
+        IntentionDecision decision = request is null ? rules.Connection : rules.Decide(request.Value);
         if (!decision.Allowed)
         {
             string rule = decision.Intention is { } intention ? $"{intention.SourceName} => {intention.DestinationName}" : "default";
             rule += decision.PermissionIndex >= 0 ? $" Permissions[{decision.PermissionIndex}]" : string.Empty;
             _runtime.Metrics.Denied.WithLabels(caller.Service, _name, rule).Inc();
             _runtime.Logger.Denied(
-                caller.Service, _name, request is null ? "TCP" : $"{request.View.Method} {request.View.Path}", decision.Reason);
+                caller.Service, _name, request is null ? "TCP" : $"{request.Value.Method} {request.Value.Path}", decision.Reason);
         }
 
         return decision.Allowed;

@@ -1,5 +1,6 @@
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Http;
+using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Transport;
 using K8sConsul.Proxy.Upstreams;
 
@@ -8,6 +9,8 @@ namespace K8sConsul.Proxy.Listeners;
 /// <summary>Takes the application's redirected connections, and picks the upstream by the address that was dialed.</summary>
 internal sealed class TransparentHandler(TransparentListenerConfig config, Router router, ServiceContext service) : HttpListenerHandler
 {
+    public override bool ServesLocalApplication => true;
+
     public override async Task ServeAsync(Connection connection)
     {
         ProxyRuntime runtime = service.Runtime;
@@ -26,13 +29,16 @@ internal sealed class TransparentHandler(TransparentListenerConfig config, Route
             connection.Listener.Handler.Review(connection);
             connection.Aborted.ThrowIfCancellationRequested();
             using Link outside = await Link.ConnectAsync(dialed, RouteCompiler.DefaultConnectTimeout, runtime.Time, connection.Aborted);
+            runtime.Links.Watch(outside);
             await service.RelayAsync(connection, outside, runtime.Metrics.Outbound(service.Config.Service, string.Empty));
         }
     }
 
-    public override ValueTask HandleAsync(Exchange exchange) => UpstreamOf(exchange.Connection) is { } upstream
+    public override ValueTask<LocalReply?> HandleAsync(Exchange exchange) => UpstreamOf(exchange.Connection) is { } upstream
         ? router.ForwardAsync(exchange, upstream)
-        : new ValueTask(exchange.ReplyAsync(LocalReply.NoInstance));
+        : new ValueTask<LocalReply?>(LocalReply.NoInstance.Because($"{exchange.Connection.OriginalDestination} is no longer an upstream"));
+
+    public override TrafficMetrics TrafficOf(Connection connection) => router.TrafficTo(UpstreamOf(connection)?.Name ?? string.Empty);
 
     public override void Review(Connection connection)
     {

@@ -1,5 +1,6 @@
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Http;
+using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Upstreams;
 
 namespace K8sConsul.Proxy.Listeners;
@@ -7,9 +8,13 @@ namespace K8sConsul.Proxy.Listeners;
 /// <summary>The local listener of an explicit upstream.</summary>
 internal sealed class UpstreamHandler(RouteTable upstream, Router router) : HttpListenerHandler
 {
+    public override bool ServesLocalApplication => true;
+
     public override Task ServeAsync(Connection connection) => router.ServeAsync(connection, upstream);
 
-    public override ValueTask HandleAsync(Exchange exchange) => router.ForwardAsync(exchange, upstream);
+    public override ValueTask<LocalReply?> HandleAsync(Exchange exchange) => router.ForwardAsync(exchange, upstream);
+
+    public override TrafficMetrics TrafficOf(Connection connection) => router.TrafficTo(upstream.Name);
 
     public override void Review(Connection connection)
     {

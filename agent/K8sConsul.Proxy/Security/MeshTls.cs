@@ -27,6 +27,8 @@ internal enum Greeting : byte
 /// <summary>What a caller offers by ALPN, besides <see cref="MeshTls.OwnProtocol"/>.</summary>
 internal enum Offer
 {
+    /// <summary>For the application's own bytes, in a TLS connection of their own.</summary>
+    Opaque,
     Http1,
     Http2,
     Tunnel,
@@ -40,6 +42,9 @@ internal static class MeshTls
     /// <summary>Between our proxies. The caller sends nothing before the <see cref="Greeting"/>, so it can still go elsewhere.</summary>
     public static readonly SslApplicationProtocol OwnProtocol = new("k8sconsul/1");
 
+    /// <summary>Like <see cref="OwnProtocol"/>, and HTTP/2 has our extensions that keep an HTTP/1 message as it came.</summary>
+    public static readonly SslApplicationProtocol ExtendedProtocol = new("k8sconsul/2");
+
     public static readonly SslApplicationProtocol TunnelProtocol = new("k8sconsul-tunnel/1");
 
     /// <returns>Null if the client closed before the handshake.</returns>
@@ -49,8 +54,8 @@ internal static class MeshTls
         using var deadline = new Deadline(listener.HandshakeTimeout, time, CancellationToken.None);
         SslApplicationProtocol[] preferred = listener.Protocol switch
         {
-            Protocol.Http => [OwnProtocol, SslApplicationProtocol.Http11],
-            Protocol.Http2 => [OwnProtocol, SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
+            Protocol.Http => [ExtendedProtocol, OwnProtocol, SslApplicationProtocol.Http11],
+            Protocol.Http2 => [ExtendedProtocol, OwnProtocol, SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
             _ => [TunnelProtocol, OwnProtocol],
         };
         if (await ServerOptionsAsync(link, credentials, listener.Tls, preferred, deadline.Token) is not { } options)
@@ -106,7 +111,8 @@ internal static class MeshTls
             ApplicationProtocols = offer switch
             {
                 Offer.Tunnel => [TunnelProtocol, OwnProtocol, SslApplicationProtocol.Http11],
-                Offer.Http2 => [OwnProtocol, SslApplicationProtocol.Http2],
+                Offer.Http2 => [ExtendedProtocol, OwnProtocol, SslApplicationProtocol.Http2],
+                Offer.Http1 => [ExtendedProtocol, OwnProtocol, SslApplicationProtocol.Http11],
                 _ => [OwnProtocol, SslApplicationProtocol.Http11],
             },
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
@@ -124,10 +130,12 @@ internal static class MeshTls
         Link link = await Link.ConnectAsync(instance.EndPoint, cluster.ConnectTimeout, time, cancellationToken);
         try
         {
+            service.Runtime.Links.Watch(link);
             SslStream tls = link.StartTls();
             await tls.AuthenticateAsClientAsync(options, deadline.Token);
             byte[] greeting = [(byte)Greeting.Opaque];
-            if (tls.NegotiatedApplicationProtocol == OwnProtocol || tls.NegotiatedApplicationProtocol == TunnelProtocol)
+            SslApplicationProtocol agreed = tls.NegotiatedApplicationProtocol;
+            if (agreed == ExtendedProtocol || agreed == OwnProtocol || agreed == TunnelProtocol)
             {
                 await tls.ReadExactlyAsync(greeting, deadline.Token);
             }

@@ -14,6 +14,8 @@ internal sealed record AccessRecord(DateTimeOffset Start, TimeSpan Duration, IPE
 
     public int? Status { get; init; }
 
+    public int? GrpcStatus { get; init; }
+
     public EndPoint? Upstream { get; init; }
 
     public string? Flag { get; init; }
@@ -88,15 +90,24 @@ internal sealed partial class AccessLogConfig
         ("UPSTREAM_HOST", "") => record => record.Upstream,
         ("DOWNSTREAM_REMOTE_ADDRESS", "") => record => record.Remote,
         ("DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT", "") => record => record.Remote?.Address,
-        ("PROTOCOL", "") => record => record.Request?.Context.Request.Protocol,
+        ("PROTOCOL", "") => record => ProtocolOf(record.Request?.Request),
         ("PATH", "NQ") => record => record.Request?.View.Path.ToString(),
         ("RESPONSE_CODE", "") => record => record.Status,
+        ("GRPC_STATUS_NUMBER", "") => record => record.GrpcStatus,
         ("RESPONSE_FLAGS", "") => record => record.Flag,
         ("RESPONSE_CODE_DETAILS", "") => record => record.Details,
         ("BYTES_RECEIVED", "") => record => record.Received,
         ("BYTES_SENT", "") => record => record.Sent,
         ("REQ", not "") => record => FirstOf(argument, header => record.Request?.View.Header(header)),
-        ("RESP", not "") => record => FirstOf(argument, header => record.Request?.Context.Response.Headers[header]),
+        ("RESP", not "") => record => FirstOf(argument, header => record.Request?.Response?.Headers.Text(header)),
+        _ => null,
+    };
+
+    private static string? ProtocolOf(MessageHead? request) => request?.Version switch
+    {
+        MessageVersion.Http10 => "HTTP/1.0",
+        MessageVersion.Http11 => "HTTP/1.1",
+        MessageVersion.Http2 => "HTTP/2",
         _ => null,
     };
 

@@ -13,13 +13,17 @@ internal sealed class TrafficMetrics(MetricFactory factory, string direction, st
         Buckets = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 60],
     };
 
-    private readonly ConcurrentDictionary<int, Counter.Child> _requests = new();
+    private readonly ConcurrentDictionary<(int Status, int GrpcStatus), Counter.Child> _requests = new();
+    private readonly ConcurrentDictionary<string, Counter.Child> _errors = new(StringComparer.Ordinal);
 
     public string Direction => direction;
 
     public string Source => source;
 
     public string Destination => destination;
+
+    /// <summary>The service whose proxy this is.</summary>
+    public string Proxy => direction == "inbound" ? destination : source;
 
     public Counter.Child ReceivedBytes => field ??= NewCounter("tcp_received_bytes_total", "Bytes from the source.");
 
@@ -49,15 +53,29 @@ internal sealed class TrafficMetrics(MetricFactory factory, string direction, st
         return Open.TrackInProgress();
     }
 
-    public void CountRequest(int status, TimeSpan duration)
+    /// <param name="grpcStatus">Null unless it is a gRPC call.</param>
+    public void CountRequest(int status, int? grpcStatus, TimeSpan duration)
     {
-        _requests.GetOrAdd(status, static (code, self) => self.NewRequestCounter(code), this).Inc();
+        _requests.GetOrAdd((status, grpcStatus ?? -1), static (key, self) => self.NewRequestCounter(key.Status, key.GrpcStatus), this)
+            .Inc();
         Duration.Observe(duration.TotalSeconds);
     }
 
-    private Counter.Child NewRequestCounter(int status) => factory
-        .CreateCounter(ProxyMetrics.Prefix + "requests_total", "Completed HTTP requests.", [.. _labels, "code"])
-        .WithLabels(direction, source, destination, status.ToString(CultureInfo.InvariantCulture));
+    public void CountError(string cause) => _errors.GetOrAdd(cause, static (key, self) => self.NewErrorCounter(key), this).Inc();
+
+    private Counter.Child NewRequestCounter(int status, int grpcStatus) => factory
+        .CreateCounter(ProxyMetrics.Prefix + "requests_total", "Completed HTTP requests.", [.. _labels, "code", "grpc_status"])
+        .WithLabels(
+            direction,
+            source,
+            destination,
+            status.ToString(CultureInfo.InvariantCulture),
+            grpcStatus < 0 ? string.Empty : grpcStatus.ToString(CultureInfo.InvariantCulture));
+
+    private Counter.Child NewErrorCounter(string cause) => factory
+        .CreateCounter(
+            ProxyMetrics.Prefix + "errors_total", "Requests and connections that the proxy itself failed.", [.. _labels, "cause"])
+        .WithLabels(direction, source, destination, cause);
 
     private Counter.Child NewCounter(string name, string help) =>
         factory.CreateCounter(ProxyMetrics.Prefix + name, help, _labels).WithLabels(direction, source, destination);

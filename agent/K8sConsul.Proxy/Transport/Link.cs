@@ -6,10 +6,24 @@ using K8sConsul.Timing;
 
 namespace K8sConsul.Proxy.Transport;
 
+internal enum LinkState
+{
+    Alive,
+
+    /// <summary>The connection has failed, but a reader would first get the bytes that arrived before.</summary>
+    Reset,
+
+    /// <summary>The peer's host does not answer.</summary>
+    Vanished,
+}
+
 /// <summary>A connected socket, with or without TLS.</summary>
 internal class Link : IDisposable
 {
-    private const int KeepAliveSeconds = 15;
+    // A quiet connection to a host that has vanished ends after 9 + 3 * 3 seconds.
+    private const int KeepAliveIdleSeconds = 9;
+    private const int KeepAliveIntervalSeconds = 3;
+    private const int KeepAliveProbes = 3;
 
     public Link(Socket socket)
     {
@@ -31,6 +45,8 @@ internal class Link : IDisposable
 
     /// <summary>Carries the application's bytes. Disposing it closes the socket.</summary>
     public Stream Stream { get; private set; }
+
+    public LinkMonitor? Monitor { get; set; }
 
     /// <summary>Whether the network, the peer or a local abort explains an exception.</summary>
     public static bool IsFailure(Exception failure) =>
@@ -59,10 +75,6 @@ internal class Link : IDisposable
 
     public SslStream StartTls()
     {
-        // These connections leave the host. There is no idle timeout, so only keep-alive finds a peer that has vanished.
-        Socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, optionValue: true);
-        Socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
-        Socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveSeconds);
         var tls = new SslStream(Plain);
         Stream = tls;
         return tls;
@@ -82,5 +94,52 @@ internal class Link : IDisposable
     /// <summary>Closes with a TCP reset, so that the peer cannot take a truncated stream for a complete one.</summary>
     public virtual void Reset() => Socket.Close(timeout: 0);
 
-    public void Dispose() => Stream.Dispose();
+    public virtual void EnableKeepAlive()
+    {
+        if (Socket.AddressFamily != AddressFamily.Unix)
+        {
+            Socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, optionValue: true);
+            Socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveIdleSeconds);
+            Socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveIntervalSeconds);
+            Socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, KeepAliveProbes);
+        }
+    }
+
+    /// <summary>Asks the kernel, without reading or writing.</summary>
+    public virtual LinkState Probe()
+    {
+        TcpInfo? info = TcpInfo.Of(Socket);
+        if (info is { IsClosed: false } open)
+        {
+            return LinkMonitor.HasVanished(open) ? LinkState.Vanished : LinkState.Alive;
+        }
+
+        try
+        {
+            // A connection that both peers have closed in order has no error, and its last bytes may still be unread.
+            return Socket.Poll(0, SelectMode.SelectError) ? LinkState.Reset : LinkState.Alive;
+        }
+        catch (Exception failure) when (IsFailure(failure))
+        {
+            return LinkState.Reset;
+        }
+    }
+
+    /// <summary>
+    /// Whether it is certain that the peer of a connection that we opened, and that has ended, has not read past an offset.
+    /// </summary>
+    /// <param name="offset">An earlier value of <see cref="SocketStream.BytesWritten"/>.</param>
+    /// <param name="hasClosedInOrder">
+    /// The peer's FIN has arrived, which acknowledges all that it had received. A reset proves nothing: it can also follow a request that
+    /// was read and processed.
+    /// </param>
+    public bool ProvesUnreceived(long offset, bool hasClosedInOrder) =>
+        Plain.BytesWritten == offset
+        || (hasClosedInOrder && TcpInfo.Of(Socket) is { BytesAcknowledged: > 0 and long acknowledged } && acknowledged - 1 <= offset);
+
+    public void Dispose()
+    {
+        Monitor?.Forget(this);
+        Stream.Dispose();
+    }
 }

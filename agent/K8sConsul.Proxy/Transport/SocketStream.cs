@@ -12,12 +12,19 @@ internal sealed class SocketStream(Socket socket) : AsyncStream
 {
     private const int ReadAheadBytes = 2048;
 
+    /// <summary>If a write of at most this size fails at once, none of it was sent.</summary>
+    private const int AtomicWriteBytes = 2048;
+
     private readonly NetworkStream _network = new(socket, ownsSocket: true);
     private byte[] _ahead = new byte[ReadAheadBytes];
     private int _start;
     private int _end;
+    private long _bytesWritten;
 
     public override bool CanWrite => true;
+
+    /// <summary>How many bytes may have left, counting those of a write in progress.</summary>
+    public long BytesWritten => Interlocked.Read(ref _bytesWritten);
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -32,8 +39,17 @@ internal sealed class SocketStream(Socket socket) : AsyncStream
         return new ValueTask<int>(count);
     }
 
-    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
-        _network.WriteAsync(buffer, cancellationToken);
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        Interlocked.Add(ref _bytesWritten, buffer.Length);
+        ValueTask writing = _network.WriteAsync(buffer, cancellationToken);
+        if (writing.IsFaulted && buffer.Length <= AtomicWriteBytes)
+        {
+            Interlocked.Add(ref _bytesWritten, -buffer.Length);
+        }
+
+        return writing;
+    }
 
     /// <summary>Returns the first bytes of the connection without consuming them; none if it ends sooner. Call before any read.</summary>
     public async ValueTask<ReadOnlyMemory<byte>> PeekAsync(int count, CancellationToken cancellationToken)

@@ -172,5 +172,12 @@ internal sealed class Tunnel(Link link, TimeProvider time)
         }
 
         public override void Reset() => Dispose();
+
+        /// <summary>The tunnel's own link is probed.</summary>
+        public override void EnableKeepAlive()
+        {
+        }
+
+        public override LinkState Probe() => ((TunnelStream)Stream).WasReset ? LinkState.Reset : LinkState.Alive;
     }
 }

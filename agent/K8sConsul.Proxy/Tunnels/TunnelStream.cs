@@ -28,6 +28,18 @@ internal sealed class TunnelStream(Tunnel tunnel, FrameWriter writer, int id) : 
 
     public override bool CanWrite => true;
 
+    /// <summary>The stream was closed before the peer's data was complete.</summary>
+    public bool WasReset
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _isClosed && !_hasEnded;
+            }
+        }
+    }
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {

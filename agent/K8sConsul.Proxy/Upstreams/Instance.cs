@@ -1,7 +1,9 @@
 using System.Net;
+using System.Net.Security;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Http;
 using K8sConsul.Proxy.Security;
+using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Transport;
 
 namespace K8sConsul.Proxy.Upstreams;
@@ -36,7 +38,6 @@ internal class Backend(string name)
 internal sealed class Instance : Backend
 {
     private static readonly TimeSpan _idleTimeout = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan _pingDelay = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan _timeoutMemory = TimeSpan.FromSeconds(1);
 
     private readonly ClusterConfig _cluster;
@@ -54,11 +55,7 @@ internal sealed class Instance : Backend
         Tunnels = cluster.UsesTunnels && address.Datacenter == service.Credentials.Datacenter
             ? new TunnelPool(address, cluster, service)
             : null;
-        Pool = new ConnectionPool(ConnectHttpAsync, _idleTimeout)
-        {
-            // Only then is the peer of an HTTP/2 connection certain to be our proxy. A gRPC server disconnects clients that ping often.
-            PingDelay = cluster.Protocol == Protocol.Http ? _pingDelay : Timeout.InfiniteTimeSpan,
-        };
+        Pool = new ConnectionPool(ConnectHttpAsync, _idleTimeout, service.Runtime);
     }
 
     public InstanceAddress Address { get; }
@@ -67,34 +64,27 @@ internal sealed class Instance : Backend
 
     public TunnelPool? Tunnels { get; }
 
-    /// <summary>Whether requests for an HTTP/1.1 application may travel as HTTP/2. Assumed until a connection shows otherwise.</summary>
-    public bool Multiplexes { get; private set; } = true;
-
-    private async Task<Stream> ConnectHttpAsync(bool http2, CancellationToken cancellationToken)
+    private async Task<PeerLink> ConnectHttpAsync(VersionChoice choice, CancellationToken cancellationToken)
     {
-        (Link link, Greeting greeting) = await ConnectAsync(http2 && _cluster.Protocol == Protocol.Http2, cancellationToken);
-        Multiplexes = greeting == Greeting.Http;
-        if (greeting == Greeting.Http || (greeting == Greeting.Opaque && (!http2 || _cluster.Protocol != Protocol.Http)))
+        (Link link, Greeting greeting) = await ConnectAsync(choice == VersionChoice.Http2, cancellationToken);
+        if (greeting == Greeting.Denied)
         {
-            return link.Stream;
+            link.Dispose();
+            throw new ConnectException($"an intention denies connections to {Address.Service}", ProxyErrors.RequestDenied);
         }
 
-        link.Dispose();
-        throw greeting == Greeting.Denied
-            ? new ConnectException($"an intention denies connections to {Address.Service}")
-            : new ConnectException($"{Address.EndPoint} does not take HTTP/2") { NeedsHttp1 = true };
+        bool isOwnProxy = greeting == Greeting.Http;
+        return new PeerLink(
+            link, isOwnProxy, isOwnProxy && ((SslStream)link.Stream).NegotiatedApplicationProtocol == MeshTls.ExtendedProtocol);
     }
 
-    /// <summary>
-    /// The HTTP/2 client opens one connection at a time, and a failure ends only one of the waiting requests. The others must not
-    /// each wait for a timeout of their own.
-    /// </summary>
+    /// <summary>Requests that arrive just after a timeout do not each wait for another one.</summary>
     private async Task<(Link, Greeting)> ConnectAsync(bool offerHttp2, CancellationToken cancellationToken)
     {
         TimeProvider time = _service.Runtime.Time;
         if (_timedOutAt != 0 && time.GetElapsedTime(_timedOutAt) < _timeoutMemory)
         {
-            throw new ConnectException($"connect to {Address.EndPoint}: timed out");
+            throw new ConnectException($"connect to {Address.EndPoint}: timed out", ProxyErrors.ConnectionTimeout);
         }
 
         try

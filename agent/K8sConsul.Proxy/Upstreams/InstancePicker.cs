@@ -3,6 +3,8 @@ using K8sConsul.Mesh;
 
 namespace K8sConsul.Proxy.Upstreams;
 
+internal readonly record struct Pick(Cluster Cluster, Instance Instance);
+
 /// <summary>Yields the instances to try for one request or connection, none of them twice, and counts the current one as active.</summary>
 /// <param name="clusters">In failover order.</param>
 internal sealed class InstancePicker(Cluster[] clusters, LoadBalancerConfig? balancing, ulong? hash) : IDisposable
@@ -10,14 +12,26 @@ internal sealed class InstancePicker(Cluster[] clusters, LoadBalancerConfig? bal
     /// <summary>Bounds the time that one request spends on a large cluster that is down.</summary>
     private const int AttemptsPerClusterMax = 8;
 
-    private (Cluster Cluster, Instance Instance)? _current;
+    private Pick? _current;
     private List<Instance>? _tried;
     private int[]? _attempts;
     private RateLimitLease? _permit;
 
+    public bool HasLimit => clusters is [{ Limiter: not null }, ..];
+
+    /// <summary>Whether <see cref="NextAsync"/> has no list of instances to wait for.</summary>
+    public bool IsLoaded => Array.TrueForAll(clusters, static cluster => cluster.IsLoaded);
+
+    /// <summary>Takes a free place under the upstream's limit, if there is one and nobody waits for it.</summary>
+    public bool TryAdmit()
+    {
+        _permit = clusters[0].Limiter!.AttemptAcquire();
+        return _permit.IsAcquired;
+    }
+
     /// <summary>Waits for room under the upstream's limit.</summary>
     /// <returns>False if its queue is full too.</returns>
-    public async ValueTask<bool> AdmitAsync(CancellationToken cancellationToken)
+    public async Task<bool> AdmitAsync(CancellationToken cancellationToken)
     {
         _permit = clusters is [{ Limiter: { } limiter }, ..] ? await limiter.AcquireAsync(1, cancellationToken) : null;
         if (_permit is { IsAcquired: false })
@@ -30,7 +44,7 @@ internal sealed class InstancePicker(Cluster[] clusters, LoadBalancerConfig? bal
     }
 
     /// <param name="startOver">When all instances were tried, begin again.</param>
-    public async ValueTask<(Cluster Cluster, Instance Instance)?> NextAsync(bool startOver, CancellationToken cancellationToken)
+    public async ValueTask<Pick?> NextAsync(bool startOver, CancellationToken cancellationToken)
     {
         if (_current is var (previous, instance))
         {
@@ -52,7 +66,7 @@ internal sealed class InstancePicker(Cluster[] clusters, LoadBalancerConfig? bal
             if ((_attempts?[index] ?? 0) < AttemptsPerClusterMax
                 && cluster.Balancer.Pick(balancing, hash, _tried, includeEjected: pass == 1) is { } picked)
             {
-                return _current = (cluster, picked);
+                return _current = new Pick(cluster, picked);
             }
         }
 

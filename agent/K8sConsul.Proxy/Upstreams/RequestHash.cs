@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Http;
+using Microsoft.AspNetCore.WebUtilities;
 
 namespace K8sConsul.Proxy.Upstreams;
 
@@ -40,10 +41,26 @@ internal static class RequestHash
     private static string? FieldOf(HashPolicy policy, Exchange request) => policy.Field switch
     {
         "header" => request.View.Header(policy.FieldValue),
-        "query_parameter" => (string?)request.Context.Request.Query[policy.FieldValue],
-        "cookie" => request.Context.Request.Cookies[policy.FieldValue] ?? IssueCookie(policy, request),
+        "query_parameter" => QueryParameter(request.View.Query.ToString(), policy.FieldValue),
+        "cookie" => Cookie(request.View.Header("cookie"), policy.FieldValue) ?? IssueCookie(policy, request),
         _ => null,
     };
+
+    private static string? QueryParameter(string query, string name) => QueryHelpers.ParseQuery(query).GetValueOrDefault(name);
+
+    private static string? Cookie(string? cookies, string name)
+    {
+        string? value = null;
+        foreach (string pair in cookies?.Split(';', StringSplitOptions.TrimEntries) ?? [])
+        {
+            if (pair.Split('=', 2) is [string key, { Length: > 0 } text] && key.Equals(name, StringComparison.OrdinalIgnoreCase))
+            {
+                value = Uri.UnescapeDataString(text);
+            }
+        }
+
+        return value;
+    }
 
     private static string? IssueCookie(HashPolicy policy, Exchange request)
     {

@@ -1,4 +1,5 @@
 using K8sConsul.Mesh;
+using K8sConsul.Proxy.Http;
 using K8sConsul.Timing;
 
 namespace K8sConsul.Proxy.Upstreams;
@@ -23,23 +24,23 @@ internal sealed class RetryPolicy(ServiceRouteDestination route)
     /// <summary>With full jitter.</summary>
     public static TimeSpan Backoff(int retry, Random random) => _backoff.Pause(retry) * random.NextDouble();
 
-    public bool On(HttpResponseMessage response)
+    public bool On(MessageHead response)
     {
-        int status = (int)response.StatusCode;
+        int status = response.Status;
         return route.RetryOnStatusCodes.Contains(status)
             || (status >= 500 && Has("5xx"))
             || (status is >= 502 and <= 504 && Has("gateway-error"))
             || (status == 409 && Has("retriable-4xx"))
-            || (Has("envoy-ratelimited") && response.Headers.NonValidated.Contains("x-envoy-ratelimited"))
-            || (response.Headers.NonValidated.TryGetValues("grpc-status", out var code) && code.ToString() switch
+            || (Has("envoy-ratelimited") && response.Headers.IndexOf("x-envoy-ratelimited") >= 0)
+            || Exchange.GrpcStatusOf(response.Headers) switch
             {
-                "1" => Has("cancelled"),
-                "4" => Has("deadline-exceeded"),
-                "8" => Has("resource-exhausted"),
-                "13" => Has("internal"),
-                "14" => Has("unavailable"),
+                1 => Has("cancelled"),
+                4 => Has("deadline-exceeded"),
+                8 => Has("resource-exhausted"),
+                13 => Has("internal"),
+                14 => Has("unavailable"),
                 _ => false,
-            });
+            };
     }
 
     private bool Has(string condition) => route.RetryOn.Contains(condition, StringComparer.Ordinal);

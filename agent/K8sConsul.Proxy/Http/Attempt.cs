@@ -1,0 +1,237 @@
+using System.Net;
+using System.Runtime.CompilerServices;
+using K8sConsul.Proxy.Transport;
+using K8sConsul.Proxy.Upstreams;
+
+namespace K8sConsul.Proxy.Http;
+
+/// <summary>Forwards a request to one callee, and its response back. The two directions never wait for each other.</summary>
+internal sealed partial class Attempt(Exchange exchange, HttpStream callee, RetryPolicy retry)
+{
+    /// <summary>How often in all a request is sent to peers that refuse it unseen.</summary>
+    private const int SendsMax = 8;
+
+    private readonly HttpStream _caller = exchange.Caller;
+    private readonly MessageHead _request = exchange.Request;
+    private Outcome? _outcome;
+
+    /// <summary>Nothing more goes to the callee: the request is complete, or it never will be.</summary>
+    private bool _hasRequestEnded;
+
+    /// <summary>The last turn found no more of the request's body.</summary>
+    private bool _waitsForBody;
+
+    /// <summary>Sends a request to a peer. If the peer refuses it unseen, it is sent again on another connection.</summary>
+    /// <param name="retry">Says which responses are discarded in favor of another attempt.</param>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public static async ValueTask<Outcome> SendAsync(
+        Exchange exchange, ConnectionPool pool, EndPoint? peer, VersionChoice choice, RetryPolicy retry)
+    {
+        exchange.Peer = peer;
+        choice = exchange.Request.Upgrade is null ? choice : VersionChoice.Http1;
+        while (true)
+        {
+            HttpStream callee;
+            try
+            {
+                callee = pool.TryOpen(choice, exchange.Signal) ?? await OpenAsync(exchange, pool, choice);
+            }
+            catch (ConnectException failure)
+            {
+                return Unprocessed(exchange, LocalReply.Unreachable with { Error = failure.Error, Cause = failure.Message });
+            }
+            catch (InterruptedException interrupted)
+            {
+                return Interrupted(interrupted.Reply);
+            }
+
+            var attempt = new Attempt(exchange, callee, retry);
+            try
+            {
+                attempt.Start();
+                while (attempt.Step())
+                {
+                    await exchange.Signal.WaitAsync();
+                }
+            }
+            finally
+            {
+                callee.Close(Http2Error.Cancel);
+            }
+
+            Outcome outcome = attempt._outcome!.Value;
+            if (outcome.Kind != OutcomeKind.Refused)
+            {
+                return outcome;
+            }
+
+            if (!exchange.Body.CanReplay || ++exchange.Repeats >= SendsMax)
+            {
+                return Unprocessed(exchange, outcome.Reply!) with { BlamesCallee = exchange.Body.CanReplay ? true : null };
+            }
+
+            exchange.Metrics?.Retries.Inc();
+        }
+    }
+
+    private static Task<HttpStream> OpenAsync(Exchange exchange, ConnectionPool pool, VersionChoice choice) =>
+        exchange.WaitAsync(cancellationToken => pool.OpenAsync(choice, exchange.Signal, cancellationToken));
+
+    private static Outcome Unprocessed(Exchange exchange, LocalReply reply)
+    {
+        exchange.Metrics?.ConnectFailures.Inc();
+        return new Outcome(OutcomeKind.Unprocessed, reply with { IsUnprocessed = true }, BlamesCallee: true);
+    }
+
+    private static Outcome Interrupted(LocalReply reply) =>
+        reply.Status == LocalReply.Timeout.Status ? new Outcome(OutcomeKind.Failed, reply, BlamesCallee: true) : Abandoned(reply);
+
+    private static Outcome Abandoned(LocalReply reply) => new(OutcomeKind.Abandoned, reply, BlamesCallee: null);
+
+    private void Start()
+    {
+        exchange.HasPassedHalfClose = false;
+        if (exchange.Interruption() is { } interruption)
+        {
+            _outcome = Interrupted(interruption);
+        }
+        else if (callee.Obstacle(_request) is { } obstacle)
+        {
+            _outcome = Abandoned(LocalReply.Invalid(_request.TransferCodings is null ? LocalReply.HeadersTooLarge.Status : 501, obstacle));
+        }
+        else
+        {
+            exchange.Body.Rewind();
+            callee.SendHead(_request);
+            _hasRequestEnded = !_request.HasBody;
+        }
+    }
+
+    /// <summary>Moves what can be moved in both directions.</summary>
+    /// <returns>False when the attempt has its outcome.</returns>
+    private bool Step()
+    {
+        if (_outcome is null && exchange.Interruption() is { } interruption)
+        {
+            OnInterruption(interruption);
+        }
+
+        bool hasMoved = _outcome is null && ForwardRequest();
+        if (_outcome is not null)
+        {
+            return false;
+        }
+
+        callee.Flush();
+        hasMoved |= ForwardResponse();
+        if (_outcome is null && exchange.HasResponseEnded && ((_hasRequestEnded && callee.IsSent) || callee.IsSendClosed))
+        {
+            _outcome = Responded();
+        }
+
+        if (_outcome is not null)
+        {
+            return false;
+        }
+
+        _caller.Flush();
+        callee.Flush();
+        if (hasMoved)
+        {
+            exchange.NoteProgress();
+            exchange.Signal.Wake();
+        }
+
+        return true;
+    }
+
+    private Outcome Responded() =>
+        new(OutcomeKind.Responded, Reply: null, Outcomes.IsFailure(exchange.Response!.Status, exchange.GrpcStatus));
+
+    private void OnInterruption(LocalReply interruption)
+    {
+        // The two sides of a gRPC stream take turns as they like, so its silence is not the caller's fault.
+        bool isCallerLate = _waitsForCallerToRead || (_waitsForBody && exchange.Response is null && !_request.IsGrpc);
+        if (exchange.HasResponseEnded && interruption.Status != LocalReply.Denied.Status)
+        {
+            _outcome = Responded();
+        }
+        else if (isCallerLate && interruption.Status == LocalReply.Timeout.Status)
+        {
+            _outcome = Abandoned(interruption.Flag == "SI" ? LocalReply.CallerStalled.Because(interruption.Cause!) : interruption);
+        }
+        else
+        {
+            _outcome = Interrupted(interruption);
+        }
+    }
+
+    private bool ForwardRequest()
+    {
+        bool hasMoved = !_hasRequestEnded && ForwardRequestBody();
+        if (_hasRequestEnded && _outcome is null && !exchange.HasPassedHalfClose && _caller.IsHalfClosed)
+        {
+            // The application decides whether that means the caller has left, as it does without proxies.
+            exchange.HasPassedHalfClose = callee.TryHalfClose();
+        }
+
+        return hasMoved;
+    }
+
+    private bool ForwardRequestBody()
+    {
+        ReplayableBody body = exchange.Body;
+        for (int turn = 0; turn < PartsPerTurn; turn++)
+        {
+            // After the response has begun, a body that the callee does not take is dropped, so the caller gets to read.
+            bool isDropped = callee.IsSendClosed;
+            if (isDropped && exchange.Response is null)
+            {
+                _waitsForBody = false;
+                return turn > 0;
+            }
+
+            BodyState state = body.Peek(out ReadOnlySpan<byte> data);
+            _waitsForBody = state == BodyState.Waiting;
+            if (state is BodyState.Ended or BodyState.Broken)
+            {
+                EndRequest(isComplete: state == BodyState.Ended);
+                return true;
+            }
+
+            int count = state == BodyState.Data && !isDropped ? callee.SendBody(data) : data.Length;
+            if (count == 0)
+            {
+                return turn > 0;
+            }
+
+            body.Consume(data[..count]);
+        }
+
+        return true;
+    }
+
+    private void EndRequest(bool isComplete)
+    {
+        _hasRequestEnded = true;
+        if (isComplete)
+        {
+            HeaderList? trailers = _caller.Trailers;
+            if (trailers is not null)
+            {
+                RequestRules.SanitizeHeaders(trailers, exchange.DropsUnderscores ? "DROP_HEADER" : null);
+            }
+
+            callee.SendEnd(trailers);
+        }
+        else if (_caller.IsSendClosed || _caller.Fault is not { } fault)
+        {
+            OnInterruption(LocalReply.CallerGone);
+        }
+        else if (fault.Kind != FaultKind.Closed || exchange.Response is null || exchange.HasResponseEnded)
+        {
+            // Only a client that stops its upload because of the response that it is reading goes on (RFC 9112 §9.5).
+            OnInterruption(fault.Kind == FaultKind.Closed ? LocalReply.CallerGone : LocalReply.BadRequest.Because(fault.Cause));
+        }
+    }
+}

@@ -1,0 +1,213 @@
+using K8sConsul.Proxy.Listeners;
+using K8sConsul.Proxy.Transport;
+
+namespace K8sConsul.Proxy.Http;
+
+/// <summary>Serves the HTTP/1 requests of an accepted connection, one at a time.</summary>
+internal sealed class Http1ServerConnection(Connection connection, Wire wire, HttpServer server) : Http1Stream(wire.Input, wire.Output)
+{
+    /// <summary>How long the rest of a body is read and dropped after its response, for clients that send all before they read.</summary>
+    private static readonly TimeSpan _discardTimeout = TimeSpan.FromSeconds(30);
+
+    private MessageHead _request = null!;
+    private int _searched;
+
+    /// <summary>When the first byte of the incomplete head arrived.</summary>
+    private long? _headSince;
+    private bool _isBodyWithheld;
+    private bool _closes;
+
+    public override bool IsSendClosed
+    {
+        get
+        {
+            Input.Fill();
+            return Input.Failure is not null || Output.HasFailed || connection.Aborted.IsCancellationRequested;
+        }
+    }
+
+    public override bool IsHalfClosed => Input is { HasEnded: true, Length: 0 };
+
+    public async Task RunAsync()
+    {
+        long idleSince = wire.Time.GetTimestamp();
+        bool isFirst = true;
+        while (!_closes && !IsSendClosed)
+        {
+            // The responses to pipelined requests must not pile up for a client that does not read.
+            LocalReply? refusal = null;
+            bool hasRoom = Output.HasRoom;
+            if (hasRoom && TryReadRequest(out refusal))
+            {
+                await server.HandleAsync(connection, this, _request, wire.Signal, refusal);
+                if (!_closes && !Body.HasEnded)
+                {
+                    _closes = !await TryDiscardBodyAsync();
+                }
+
+                idleSince = wire.Time.GetTimestamp();
+                isFirst = false;
+                wire.Signal.Wake();
+            }
+            else if ((hasRoom && IsOver(isFirst)) || wire.Alarm.HasPassed(idleSince, HttpServer.IdleTimeout))
+            {
+                break;
+            }
+
+            await wire.Signal.WaitAsync();
+        }
+
+        await wire.CloseAsync(connection.Aborted);
+    }
+
+    public override string? Obstacle(MessageHead head) =>
+        head.TransferCodings is not null && _request.Version == MessageVersion.Http10 ? "HTTP/1.0 has no transfer codings" : null;
+
+    public override void Consume(int count)
+    {
+        _isBodyWithheld = false;
+        base.Consume(count);
+    }
+
+    public override void SendHead(MessageHead head)
+    {
+        if (head.IsInterim)
+        {
+            _isBodyWithheld &= head.Status != 100;
+            if (_request.Version == MessageVersion.Http11)
+            {
+                Http1Writer.WriteResponse(Scratch, head, _request, closes: false);
+                SendScratch();
+            }
+
+            return;
+        }
+
+        // A client that was never told to continue may or may not send its body, so the start of its next request is unknown.
+        Framing framing = Http1Writer.FramingOf(head, _request);
+        _closes |= !_request.KeepsAlive || framing == Framing.UntilClose || _isBodyWithheld || Fault is not null
+            || connection.Draining.IsCancellationRequested;
+        Http1Writer.WriteResponse(Scratch, head, _request, _closes);
+        SendScratch();
+        BeginSending(framing, head);
+        if (head.Status == 101)
+        {
+            Body.Start(Framing.UntilClose);
+        }
+
+        CompleteIfLast();
+    }
+
+    public override void SendEnd(HeaderList? trailers)
+    {
+        base.SendEnd(trailers);
+        CompleteIfLast();
+    }
+
+    public override void Close(Http2Error code)
+    {
+        _closes |= !HasSentEnd;
+        Output.Flush();
+        if (!HasSentEnd && IsSendingUntilClose)
+        {
+            connection.Abort();
+        }
+    }
+
+    private void CompleteIfLast()
+    {
+        if (_closes && HasSentEnd)
+        {
+            Output.Complete();
+        }
+    }
+
+    /// <summary>The first request of a connection may have been sent before the drain began, so it is awaited.</summary>
+    private bool IsOver(bool isFirst) =>
+        Input.HasEnded || (Input.Length == 0 && !isFirst && connection.Draining.IsCancellationRequested);
+
+    /// <param name="refusal">Set if the request is invalid. The connection closes after the response.</param>
+    private bool TryReadRequest(out LocalReply? refusal)
+    {
+        refusal = null;
+        try
+        {
+            if (ReadHead() is not { } request)
+            {
+                return false;
+            }
+
+            _request = request;
+        }
+        catch (HttpSyntaxException failure)
+        {
+            _request = new MessageHead(new HeaderList(0));
+            refusal = LocalReply.Invalid(failure.Status, failure.Message);
+        }
+
+        _headSince = null;
+        _isBodyWithheld = _request.ExpectsContinue;
+        Body.Start(_request);
+        BeginExchange();
+        return true;
+    }
+
+    private MessageHead? ReadHead()
+    {
+        // Some clients send an empty line after a body (RFC 9112 §2.2).
+        if (_searched == 0 && Input.Length > 0)
+        {
+            Input.Consume(Input.Length - Input.Data.TrimStart("\r\n"u8).Length);
+        }
+
+        if (Input.Length == 0)
+        {
+            if (!Input.IsReading)
+            {
+                wire.Signal.Wake();
+            }
+
+            return null;
+        }
+
+        do
+        {
+            if (Http1Parser.FindEnd(Input.Data, HeadLimits.Request, ref _searched) is > 0 and int length)
+            {
+                MessageHead request = Http1Parser.ParseRequest(Input.Data[..length]);
+                Input.Consume(length);
+                return request;
+            }
+        }
+        while (Input.FillMore());
+
+        Http1Parser.CheckRequestStart(Input.Data);
+        _headSince ??= wire.Time.GetTimestamp();
+        return wire.Alarm.HasPassed(_headSince.Value, HttpServer.HeadTimeout)
+            ? throw new HttpSyntaxException("the request's headers did not arrive in time", 408)
+            : null;
+    }
+
+    private async Task<bool> TryDiscardBodyAsync()
+    {
+        long since = wire.Time.GetTimestamp();
+        while (!IsSendClosed && !wire.Alarm.HasPassed(since, _discardTimeout))
+        {
+            BodyState state = Peek(out ReadOnlySpan<byte> data);
+            if (state is BodyState.Ended or BodyState.Broken)
+            {
+                return state == BodyState.Ended;
+            }
+
+            if (state == BodyState.Data)
+            {
+                Consume(data.Length);
+                wire.Signal.Wake();
+            }
+
+            await wire.Signal.WaitAsync();
+        }
+
+        return false;
+    }
+}

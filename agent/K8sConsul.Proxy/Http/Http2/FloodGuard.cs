@@ -1,0 +1,45 @@
+namespace K8sConsul.Proxy.Http;
+
+/// <summary>Ends the connection of a client outside the mesh that sends much which costs work and gets nothing done.</summary>
+/// <remarks>
+/// Each budget refills with time and with useful traffic, so a busy client that pings or cancels now and then stays within it.
+/// </remarks>
+internal sealed class FloodGuard(TimeProvider time)
+{
+    private const int Budget = 2048;
+    private const int RefillPerSecond = 100;
+
+    private long _refilledAt = time.GetTimestamp();
+    private int _frames = Budget;
+    private int _streams = Budget;
+
+    /// <summary>A frame that carries no part of a message, such as PING, SETTINGS or empty DATA.</summary>
+    public void ChargeFrame() => Charge(ref _frames, "too many frames without content");
+
+    /// <summary>A stream that was reset before its response, by the client ("rapid reset") or because of it.</summary>
+    public void ChargeStream() => Charge(ref _streams, "too many streams were reset");
+
+    /// <summary>Data was sent or received. Each frame may cause two window updates and a ping.</summary>
+    public void CreditData() => _frames = Math.Min(Budget, _frames + 4);
+
+    public void CreditResponse()
+    {
+        _streams = Math.Min(Budget, _streams + 1);
+        CreditData();
+    }
+
+    private void Charge(ref int budget, string reason)
+    {
+        if (--budget < 0)
+        {
+            int refill = (int)Math.Min(Budget, time.GetElapsedTime(_refilledAt).TotalSeconds * RefillPerSecond);
+            _refilledAt = time.GetTimestamp();
+            budget += refill;
+        }
+
+        if (budget < 0)
+        {
+            throw new Http2Exception(Http2Error.EnhanceYourCalm, reason);
+        }
+    }
+}

@@ -1,0 +1,335 @@
+using System.Buffers.Binary;
+using K8sConsul.Proxy.Transport;
+
+namespace K8sConsul.Proxy.Http;
+
+/// <summary>What both ends of an HTTP/2 connection share (RFC 9113): the loop that reads it, and the writing of frames.</summary>
+/// <remarks>
+/// The loop never waits for a stream, and the connection's receive window never closes. Only a stream's own window bounds what is buffered
+/// for it, so a stalled stream holds up no other.
+/// </remarks>
+internal abstract partial class Http2Connection(Wire wire, bool isExtended)
+{
+    /// <summary>The protocol's default, for streams and for the connection.</summary>
+    public const int InitialWindowBytes = 65_535;
+
+    /// <summary>This many streams at a time may have a wide window. With 1,024 streams, a connection buffers at most 92 MiB.</summary>
+    private const int WideStreamsMax = 64;
+
+    /// <summary>Reached only by a peer that asks for answers and does not read them.</summary>
+    private const int QueuedBytesMax = 4 * 1024 * 1024;
+
+    private readonly ByteBuffer _block = new();
+
+    /// <summary>The streams that wait for room in the output or in the connection's send window.</summary>
+    private readonly List<Http2Stream> _blocked = [];
+    private int _sendWindow = InitialWindowBytes;
+    private int _wideStreams;
+    private bool _hasSentHeaders;
+
+    /// <summary>Guards the connection and all its streams. Nobody is woken, and nothing is flushed, while it is held.</summary>
+    public Lock Gate { get; } = new();
+
+    /// <summary>Whether the peer is our proxy, and has agreed by ALPN on the extensions that keep an HTTP/1 message as it came.</summary>
+    public bool IsExtended => isExtended;
+
+    public virtual bool IsOwnProxy => false;
+
+    /// <summary>What the peer takes, counted as in RFC 9113 §6.5.2.</summary>
+    public long PeerHeaderBytesMax { get; private set; } = long.MaxValue;
+
+    protected Wire Wire => wire;
+
+    /// <summary>The streams that an exchange still uses, even if they were reset.</summary>
+    protected Dictionary<int, Http2Stream> Streams { get; } = [];
+
+    /// <summary>The highest ID that the client has used.</summary>
+    protected int LastStreamId { get; set; }
+
+    protected int PeerStreamWindow { get; private set; } = InitialWindowBytes;
+
+    protected FloodGuard? Guard { get; init; }
+
+    /// <summary>The connection takes no more streams, and its loop is woken when the last one ends.</summary>
+    protected bool IsClosing { get; set; }
+
+    /// <summary>Why the connection has ended; null while it runs.</summary>
+    protected StreamFault? End { get; private set; }
+
+    /// <summary>The connection's part of flow control. Call it with the lock held, like the writing members below.</summary>
+    /// <returns>How many of the bytes may be sent now. After zero, the stream is woken when that may have changed.</returns>
+    public int Reserve(Http2Stream stream, int count)
+    {
+        count = HasRoom(stream) ? Math.Min(count, _sendWindow) : 0;
+        _sendWindow -= count;
+        if (count == 0)
+        {
+            Block(stream);
+        }
+
+        return count;
+    }
+
+    public bool HasRoom(Http2Stream stream)
+    {
+        bool hasRoom = wire.Output.HasRoom;
+        if (!hasRoom)
+        {
+            Block(stream);
+        }
+
+        return hasRoom;
+    }
+
+    public bool TryWiden()
+    {
+        bool isFree = _wideStreams < WideStreamsMax;
+        _wideStreams += isFree ? 1 : 0;
+        return isFree;
+    }
+
+    public void WriteHead(int streamId, MessageHead head, bool endsStream)
+    {
+        BeginBlock();
+        HpackEncoder.WriteHead(_block, head, isExtended);
+        WriteBlock(streamId, endsStream);
+        Guard?.CreditResponse();
+    }
+
+    public void WriteTrailers(int streamId, HeaderList trailers)
+    {
+        BeginBlock();
+        HpackEncoder.WriteFields(_block, trailers, contentLength: null, isExtended);
+        WriteBlock(streamId, endsStream: true);
+    }
+
+    public void WriteData(int streamId, ReadOnlySpan<byte> data, bool endsStream)
+    {
+        WriteFrame(Http2FrameType.Data, endsStream ? Http2Frame.EndStream : (byte)0, streamId, data);
+        Guard?.CreditData();
+    }
+
+    /// <summary>Writes RST_STREAM or WINDOW_UPDATE.</summary>
+    public void WriteNumber(Http2FrameType type, int streamId, uint number)
+    {
+        Span<byte> payload = stackalloc byte[4];
+        BinaryPrimitives.WriteUInt32BigEndian(payload, number);
+        WriteFrame(type, 0, streamId, payload);
+    }
+
+    public void WriteFrame(Http2FrameType type, byte flags, int streamId, ReadOnlySpan<byte> payload)
+    {
+        Span<byte> header = stackalloc byte[Http2Frame.HeaderBytes];
+        new Http2Frame(type, flags, streamId, payload.Length).Write(header);
+        wire.Output.Write(header, payload);
+    }
+
+    /// <summary>Gives a client's stream its ID, just before its head is written, because IDs must rise on the wire.</summary>
+    /// <returns>False if the connection takes no more streams.</returns>
+    public virtual bool TryStart(Http2Stream stream) => throw new NotSupportedException();
+
+    /// <returns>Whether the caller must <see cref="Wake"/> the connection after it has released the lock.</returns>
+    public virtual bool Remove(Http2Stream stream)
+    {
+        Streams.Remove(stream.Id);
+        _wideStreams -= stream.IsWide ? 1 : 0;
+        if (stream.IsBlocked)
+        {
+            _blocked.Remove(stream);
+        }
+
+        return IsClosing;
+    }
+
+    public void Wake() => wire.Signal.Wake();
+
+    /// <param name="isAlone">No other stream is open, so nothing could share the write.</param>
+    public void Flush(bool isAlone)
+    {
+        if (isAlone)
+        {
+            wire.Output.Flush();
+        }
+        else
+        {
+            wire.Output.FlushSoon();
+        }
+    }
+
+    public bool IsAlone(Http2Stream stream) => Streams.Count == (stream.IsClosed ? 0 : 1);
+
+    /// <summary>Serves the connection until it has ended and all its streams are closed.</summary>
+    protected async Task RunAsync(CancellationToken abort)
+    {
+        var end = new StreamFault(FaultKind.Closed, "the connection was closed");
+        try
+        {
+            while (!abort.IsCancellationRequested && Step())
+            {
+                await wire.Signal.WaitAsync();
+            }
+        }
+        catch (Http2Exception failure)
+        {
+            end = new StreamFault(FaultKind.Malformed, failure.Message);
+            lock (Gate)
+            {
+                OnError(failure);
+            }
+        }
+        finally
+        {
+            FailStreams(end);
+        }
+
+        await wire.CloseAsync(abort);
+        while (HasStreams())
+        {
+            await wire.Signal.WaitAsync();
+        }
+    }
+
+    /// <summary>Applies timeouts and the drain. It is called with the lock held, like all the members that a role overrides.</summary>
+    /// <returns>False to close the connection.</returns>
+    protected abstract bool Maintain();
+
+    protected abstract void OnError(Http2Exception failure);
+
+    /// <summary>What the end of the connection means for one stream.</summary>
+    protected virtual StreamFault FaultOf(Http2Stream stream, StreamFault end) => end;
+
+    /// <summary>Called without the lock, after the frames that have arrived were read.</summary>
+    protected virtual void StartExchanges()
+    {
+    }
+
+    protected void WriteSettings(params ReadOnlySpan<(Http2Setting Id, int Value)> settings)
+    {
+        Span<byte> payload = stackalloc byte[6 * settings.Length];
+        for (int i = 0; i < settings.Length; i++)
+        {
+            BinaryPrimitives.WriteUInt16BigEndian(payload[(6 * i)..], (ushort)settings[i].Id);
+            BinaryPrimitives.WriteInt32BigEndian(payload[((6 * i) + 2)..], settings[i].Value);
+        }
+
+        WriteFrame(Http2FrameType.Settings, 0, 0, payload);
+        WriteNumber(Http2FrameType.WindowUpdate, 0, ConnectionWindowBytes - InitialWindowBytes);
+    }
+
+    protected void WriteGoAway(int lastStreamId, Http2Error code)
+    {
+        Span<byte> payload = stackalloc byte[8];
+        BinaryPrimitives.WriteInt32BigEndian(payload, lastStreamId);
+        BinaryPrimitives.WriteUInt32BigEndian(payload[4..], (uint)code);
+        WriteFrame(Http2FrameType.GoAway, 0, 0, payload);
+    }
+
+    protected void ThrowIfOverrun()
+    {
+        if (wire.Output.Length > QueuedBytesMax)
+        {
+            throw new Http2Exception(Http2Error.EnhanceYourCalm, "the peer does not read");
+        }
+    }
+
+    private bool Step()
+    {
+        InputBuffer input = wire.Input;
+        bool hasInput = input.Fill(Http2Frame.HeaderBytes + Http2Frame.PayloadBytesMax);
+        bool continues;
+        lock (Gate)
+        {
+            ReadFrames(hasInput);
+            continues = Maintain() && !input.HasEnded;
+            Unblock();
+        }
+
+        // Streams are woken after all frames, so that a head and the body that came with it are forwarded in one write.
+        WakeStreams();
+        StartExchanges();
+        wire.Output.Flush();
+        if (!input.IsReading)
+        {
+            wire.Signal.Wake();
+        }
+
+        return continues;
+    }
+
+    private void FailStreams(StreamFault end)
+    {
+        lock (Gate)
+        {
+            End = end;
+            IsClosing = true;
+            wire.Output.Complete();
+            foreach (Http2Stream stream in Streams.Values)
+            {
+                stream.OnReset(FaultOf(stream, end));
+                WakeLater(stream);
+            }
+        }
+
+        WakeStreams();
+        StartExchanges();
+    }
+
+    private bool HasStreams()
+    {
+        lock (Gate)
+        {
+            return Streams.Count > 0;
+        }
+    }
+
+    private void Block(Http2Stream stream)
+    {
+        if (!stream.IsBlocked)
+        {
+            stream.IsBlocked = true;
+            _blocked.Add(stream);
+        }
+    }
+
+    /// <summary>The first stream is woken last, because it would otherwise take all the room every time.</summary>
+    private void Unblock()
+    {
+        if (_blocked.Count > 0 && wire.Output.HasRoom)
+        {
+            for (int i = 1; i <= _blocked.Count; i++)
+            {
+                Http2Stream stream = _blocked[i % _blocked.Count];
+                stream.IsBlocked = false;
+                WakeLater(stream);
+            }
+
+            _blocked.Clear();
+        }
+    }
+
+    private void BeginBlock()
+    {
+        if (!_hasSentHeaders)
+        {
+            _hasSentHeaders = true;
+            _block.Append(HpackEncoder.DisableTable);
+        }
+    }
+
+    private void WriteBlock(int streamId, bool endsStream)
+    {
+        ReadOnlySpan<byte> rest = _block.Span;
+        Http2FrameType type = Http2FrameType.Headers;
+        byte flags = endsStream ? Http2Frame.EndStream : (byte)0;
+        while (rest.Length > Http2Frame.PayloadBytesMax)
+        {
+            WriteFrame(type, flags, streamId, rest[..Http2Frame.PayloadBytesMax]);
+            rest = rest[Http2Frame.PayloadBytesMax..];
+            type = Http2FrameType.Continuation;
+            flags = 0;
+        }
+
+        WriteFrame(type, (byte)(flags | Http2Frame.EndHeaders), streamId, rest);
+        _block.Clear();
+    }
+}

@@ -1,0 +1,201 @@
+using System.Security.Cryptography;
+using K8sConsul.Proxy.Transport;
+
+namespace K8sConsul.Proxy.Http;
+
+/// <summary>One exchange on an HTTP/2 connection, at either end. The connection's lock guards all of it.</summary>
+internal sealed partial class Http2Stream(Http2Connection connection, Signal signal, bool isServer) : HttpStream
+{
+    /// <summary>With its header, a DATA frame of this size fills one TLS record.</summary>
+    private const int DataBytesMax = SendBytesMax - Http2Frame.HeaderBytes;
+
+    /// <summary>What RFC 9113 §6.5.2 adds for each field, and an allowance for the pseudo-headers.</summary>
+    private const int FieldOverheadBytes = 32;
+    private const int PseudoHeaderBytes = 160;
+
+    private MessageHead? _request;
+    private long _sendWindow;
+    private bool _hasSentEnd;
+    private bool _hasUnflushed;
+
+    public Signal Signal => signal;
+
+    /// <summary>Zero until a client has sent its request.</summary>
+    public int Id { get; private set; }
+
+    /// <summary>For a client: the socket's output had at most this length when the request was queued.</summary>
+    public long OutputOffset { get; set; }
+
+    public bool HasSentHead { get; private set; }
+
+    public bool IsClosed { get; private set; }
+
+    /// <summary>Whether it is in the connection's list of streams that wait for room.</summary>
+    public bool IsBlocked { get; set; }
+
+    /// <summary>Whether it is in the connection's list of streams to wake. Only the connection's loop uses this.</summary>
+    public bool IsWakeDue { get; set; }
+
+    public override bool IsSendClosed => _isReset;
+
+    public override bool IsOwnProxy => connection.IsOwnProxy;
+
+    public override bool HasRoom
+    {
+        get
+        {
+            lock (connection.Gate)
+            {
+                return connection.HasRoom(this);
+            }
+        }
+    }
+
+    public void Start(int id, int sendWindow)
+    {
+        Id = id;
+        _sendWindow = sendWindow;
+    }
+
+    /// <param name="increment">Negative if a setting has made the windows smaller.</param>
+    public bool TryGrowSendWindow(int increment)
+    {
+        _sendWindow += increment;
+        return _sendWindow <= int.MaxValue;
+    }
+
+    /// <summary>Some servers end the whole connection for a request above their limit, and with it the requests of others.</summary>
+    public override string? Obstacle(MessageHead head)
+    {
+        if (head.TransferCodings is not null && !connection.IsExtended)
+        {
+            return "HTTP/2 has no transfer codings";
+        }
+
+        long bytes = head.Target.Length + head.Headers.Bytes + (head.Headers.Count * FieldOverheadBytes) + PseudoHeaderBytes;
+        return !isServer && bytes > connection.PeerHeaderBytesMax ? "the headers exceed the limit of the application" : null;
+    }
+
+    public override void SendHead(MessageHead head)
+    {
+        if (isServer && _request!.Upgrade is not null && head.Status == 101)
+        {
+            // In HTTP/2 a WebSocket begins with 200, and has no key (RFC 8441 §5).
+            head.Headers.Remove("sec-websocket-accept");
+            head = new MessageHead(head.Headers) { Status = 200, HasBody = true };
+        }
+
+        lock (connection.Gate)
+        {
+            if (!isServer)
+            {
+                _request = head;
+                if (!connection.TryStart(this))
+                {
+                    OnReset(new StreamFault(FaultKind.Refused, "the connection takes no more requests"));
+                }
+            }
+
+            if (!_isReset)
+            {
+                _hasSentEnd = !head.HasBody && !head.IsInterim;
+                connection.WriteHead(Id, head, _hasSentEnd);
+                HasSentHead = _hasUnflushed = true;
+            }
+        }
+    }
+
+    public override int SendBody(ReadOnlySpan<byte> data)
+    {
+        lock (connection.Gate)
+        {
+            if (_isReset || _sendWindow <= 0)
+            {
+                return 0;
+            }
+
+            int count = connection.Reserve(this, (int)Math.Min(_sendWindow, Math.Min(data.Length, DataBytesMax)));
+            if (count > 0)
+            {
+                _sendWindow -= count;
+                connection.WriteData(Id, data[..count], endsStream: false);
+                _hasUnflushed = true;
+            }
+
+            return count;
+        }
+    }
+
+    public override void SendEnd(HeaderList? trailers)
+    {
+        lock (connection.Gate)
+        {
+            if (_isReset)
+            {
+                return;
+            }
+
+            if (trailers is { Count: > 0 })
+            {
+                connection.WriteTrailers(Id, trailers);
+            }
+            else
+            {
+                connection.WriteData(Id, [], endsStream: true);
+            }
+
+            _hasSentEnd = _hasUnflushed = true;
+        }
+    }
+
+    public override bool TryHalfClose()
+    {
+        lock (connection.Gate)
+        {
+            if (connection.IsExtended && !_isReset)
+            {
+                connection.WriteFrame(Http2FrameType.HalfClose, 0, Id, []);
+                _hasUnflushed = true;
+            }
+
+            return connection.IsExtended;
+        }
+    }
+
+    public override void Flush()
+    {
+        if (_hasUnflushed)
+        {
+            _hasUnflushed = false;
+            connection.Flush(connection.IsAlone(this));
+        }
+    }
+
+    public override void Close(Http2Error code)
+    {
+        bool wakesConnection;
+        lock (connection.Gate)
+        {
+            if (Id != 0 && !_isReset && !(_hasSentEnd && _hasReceivedEnd))
+            {
+                // After a whole response, NO_ERROR asks the client to stop its upload and keep the response (RFC 9113 §8.1).
+                connection.WriteNumber(Http2FrameType.ResetStream, Id, (uint)(isServer && _hasSentEnd ? Http2Error.NoError : code));
+                _hasUnflushed = true;
+            }
+
+            _isReset = IsClosed = true;
+            _received.Clear();
+            wakesConnection = connection.Remove(this);
+        }
+
+        Flush();
+        if (wakesConnection)
+        {
+            connection.Wake();
+        }
+    }
+
+    /// <summary>The HTTP/1.1 form of a WebSocket request needs a key, which that of HTTP/2 lacks.</summary>
+    private static void AddWebSocketKey(MessageHead request) =>
+        request.Headers.Set("Sec-WebSocket-Key", Convert.ToBase64String(RandomNumberGenerator.GetBytes(16)));
+}

@@ -1,0 +1,173 @@
+using System.Globalization;
+using System.Text;
+
+namespace K8sConsul.Proxy.Http;
+
+/// <summary>The fields that the proxy interprets. Those from <see cref="Connection"/> on concern one connection only.</summary>
+internal enum HeaderKind : byte
+{
+    Other,
+    Host,
+    ContentLength,
+    Cookie,
+    Connection,
+    TransferEncoding,
+    Upgrade,
+    Te,
+    KeepAlive,
+
+    /// <summary>A name that begins with a colon, in HTTP/2.</summary>
+    Pseudo,
+}
+
+/// <summary>Header or trailer lines as they came: in their order, with their spelling, and with repeated names apart.</summary>
+internal sealed class HeaderList(int capacityBytes = 128)
+{
+    private byte[] _bytes = new byte[capacityBytes];
+    private Field[] _fields = new Field[8];
+    private int _used;
+
+    public int Count { get; private set; }
+
+    /// <summary>The length of all names and values.</summary>
+    public int Bytes { get; private set; }
+
+    public ReadOnlySpan<byte> NameAt(int index) => _bytes.AsSpan(_fields[index].Start, _fields[index].NameLength);
+
+    public ReadOnlySpan<byte> ValueAt(int index) =>
+        _bytes.AsSpan(_fields[index].Start + _fields[index].NameLength, _fields[index].ValueLength);
+
+    public HeaderKind KindAt(int index) => _fields[index].Kind;
+
+    /// <summary>Whether HPACK marked the field as never to be indexed, which an intermediary must keep (RFC 7541 §6.2.3).</summary>
+    public bool IsSensitiveAt(int index) => _fields[index].IsSensitive;
+
+    public void Add(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, bool isSensitive = false)
+    {
+        int length = name.Length + value.Length;
+        if (_used + length > _bytes.Length)
+        {
+            Array.Resize(ref _bytes, Math.Max(2 * _bytes.Length, _used + length));
+        }
+
+        if (Count == _fields.Length)
+        {
+            Array.Resize(ref _fields, 2 * Count);
+        }
+
+        name.CopyTo(_bytes.AsSpan(_used));
+        value.CopyTo(_bytes.AsSpan(_used + name.Length));
+        _fields[Count++] = new Field(_used, name.Length, value.Length, KindOf(name), isSensitive);
+        _used += length;
+        Bytes += length;
+    }
+
+    public void Prepend(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
+    {
+        Add(name, value);
+        Field added = _fields[Count - 1];
+        Array.Copy(_fields, 0, _fields, 1, Count - 1);
+        _fields[0] = added;
+    }
+
+    /// <summary>Adds text, as UTF-8. A character that could end the line becomes a space (RFC 9110 §5.5).</summary>
+    public void Add(string name, string value)
+    {
+        Span<byte> bytes = Encoding.UTF8.GetBytes(value);
+        bytes.Replace((byte)'\r', (byte)' ');
+        bytes.Replace((byte)'\n', (byte)' ');
+        bytes.Replace((byte)0, (byte)' ');
+        Add(Encoding.ASCII.GetBytes(name), HttpSyntax.Trim(bytes));
+    }
+
+    public void Add(string name, long value) => Add(name, value.ToString(CultureInfo.InvariantCulture));
+
+    public void Set(string name, string value)
+    {
+        Remove(name);
+        Add(name, value);
+    }
+
+    public void RemoveAt(int index)
+    {
+        Bytes -= _fields[index].NameLength + _fields[index].ValueLength;
+        Count--;
+        Array.Copy(_fields, index + 1, _fields, index, Count - index);
+    }
+
+    /// <returns>Whether there was such a line.</returns>
+    public bool Remove(string name)
+    {
+        int count = Count;
+        for (int i = IndexOf(name); i >= 0; i = IndexOf(name, i))
+        {
+            RemoveAt(i);
+        }
+
+        return Count < count;
+    }
+
+    public int IndexOf(string name, int start = 0)
+    {
+        for (int i = start; i < Count; i++)
+        {
+            if (_fields[i].NameLength == name.Length && Ascii.EqualsIgnoreCase(NameAt(i), name))
+            {
+                return i;
+            }
+        }
+
+        return -1;
+    }
+
+    /// <summary>The value of the first line with this name; empty if there is none.</summary>
+    public ReadOnlySpan<byte> First(string name) => IndexOf(name) is >= 0 and int index ? ValueAt(index) : [];
+
+    /// <summary>All values of a name, joined and read as UTF-8; null if there is none.</summary>
+    public string? Text(string name) => IndexOf(name) is >= 0 and int first ? Encoding.UTF8.GetString(Joined(name, first)) : null;
+
+    /// <summary>Replaces the lines of a repeated name with one line that has the value of <see cref="Text"/>.</summary>
+    public void Join(string name)
+    {
+        int first = IndexOf(name);
+        if (first >= 0 && IndexOf(name, first + 1) >= 0)
+        {
+            ReadOnlySpan<byte> spelling = NameAt(first);
+            ReadOnlySpan<byte> value = Joined(name, first);
+            Remove(name);
+            Add(spelling, value);
+        }
+    }
+
+    /// <summary>The values of a name from the line at <paramref name="first"/> on, as one value.</summary>
+    public ReadOnlySpan<byte> Joined(string name, int first)
+    {
+        List<byte>? joined = null;
+        for (int i = IndexOf(name, first + 1); i >= 0; i = IndexOf(name, i + 1))
+        {
+            joined ??= [.. ValueAt(first)];
+            joined.AddRange(KindAt(first) == HeaderKind.Cookie ? "; "u8 : ","u8);
+            joined.AddRange(ValueAt(i));
+        }
+
+        return joined is null ? ValueAt(first) : joined.ToArray();
+    }
+
+    private static HeaderKind KindOf(ReadOnlySpan<byte> name) => name.Length switch
+    {
+        > 0 when name[0] == ':' => HeaderKind.Pseudo,
+        2 when Ascii.EqualsIgnoreCase(name, "te"u8) => HeaderKind.Te,
+        4 when Ascii.EqualsIgnoreCase(name, "host"u8) => HeaderKind.Host,
+        6 when Ascii.EqualsIgnoreCase(name, "cookie"u8) => HeaderKind.Cookie,
+        7 when Ascii.EqualsIgnoreCase(name, "upgrade"u8) => HeaderKind.Upgrade,
+        10 when Ascii.EqualsIgnoreCase(name, "connection"u8) => HeaderKind.Connection,
+        10 when Ascii.EqualsIgnoreCase(name, "keep-alive"u8) => HeaderKind.KeepAlive,
+        14 when Ascii.EqualsIgnoreCase(name, "content-length"u8) => HeaderKind.ContentLength,
+        16 when Ascii.EqualsIgnoreCase(name, "proxy-connection"u8) => HeaderKind.KeepAlive,
+        17 when Ascii.EqualsIgnoreCase(name, "transfer-encoding"u8) => HeaderKind.TransferEncoding,
+        _ => HeaderKind.Other,
+    };
+
+    /// <summary>The value follows the name in the array.</summary>
+    private readonly record struct Field(int Start, int NameLength, int ValueLength, HeaderKind Kind, bool IsSensitive);
+}

@@ -1,0 +1,108 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text;
+
+namespace K8sConsul.Proxy.Http;
+
+/// <summary>A peer has sent something that is not HTTP, or that exceeds a limit. The text never quotes the input.</summary>
+/// <param name="status">What a server responds with.</param>
+internal sealed class HttpSyntaxException(string message, int status = 400) : IOException(message)
+{
+    public int Status => status;
+}
+
+/// <summary>The rules of RFC 9110 that all versions share.</summary>
+internal static class HttpSyntax
+{
+    private static readonly SearchValues<byte> _tokenBytes =
+        SearchValues.Create("!#$%&'*+-.^_`|~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"u8);
+
+    private static readonly SearchValues<byte> _hostBytes =
+        SearchValues.Create("!$&'()*+,;=%-._~:[]0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"u8);
+
+    private static readonly string[] _methods = ["GET", "POST", "PUT", "DELETE", "HEAD", "PATCH", "OPTIONS"];
+
+    public static bool IsToken(ReadOnlySpan<byte> text) => !text.IsEmpty && !text.ContainsAnyExcept(_tokenBytes);
+
+    /// <summary>Other control characters are invalid too, but end no line, and may be kept (RFC 9110 §5.5).</summary>
+    public static bool IsValue(ReadOnlySpan<byte> text) => !text.ContainsAny((byte)'\r', (byte)'\n', (byte)0);
+
+    public static bool IsHost(ReadOnlySpan<byte> text) => !text.ContainsAnyExcept(_hostBytes);
+
+    public static ReadOnlySpan<byte> Trim(ReadOnlySpan<byte> text)
+    {
+        while (text is [(byte)' ' or (byte)'\t', ..])
+        {
+            text = text[1..];
+        }
+
+        while (text is [.., (byte)' ' or (byte)'\t'])
+        {
+            text = text[..^1];
+        }
+
+        return text;
+    }
+
+    /// <summary>In upper case, because some applications take <c>delete</c> for <c>DELETE</c>, and rules must see it so too.</summary>
+    public static string Method(ReadOnlySpan<byte> token)
+    {
+        foreach (string method in _methods)
+        {
+            if (Ascii.Equals(token, method))
+            {
+                return method;
+            }
+        }
+
+        return Encoding.ASCII.GetString(token).ToUpperInvariant();
+    }
+
+    public static string Reason(ReadOnlySpan<byte> text) => text.SequenceEqual("OK"u8) ? "OK" : Encoding.Latin1.GetString(text);
+
+    /// <summary>Reads digits only: no sign, no space and no list.</summary>
+    public static bool TryParseNumber(ReadOnlySpan<byte> text, out long number)
+    {
+        number = 0;
+        return !text.ContainsAnyExceptInRange((byte)'0', (byte)'9')
+            && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
+    }
+
+    /// <summary>Whether a comma-separated list has this member, in any case.</summary>
+    public static bool ListContains(ReadOnlySpan<byte> list, ReadOnlySpan<byte> member)
+    {
+        foreach (Range range in list.Split((byte)','))
+        {
+            if (Ascii.EqualsIgnoreCase(Trim(list[range]), member))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Takes one <c>Content-Length</c> line. A repeated one must have the same value (RFC 9110 §8.6).</summary>
+    public static bool TrySetContentLength(MessageHead head, ReadOnlySpan<byte> value)
+    {
+        if (!TryParseNumber(value, out long length) || (head.ContentLength ?? length) != length)
+        {
+            return false;
+        }
+
+        head.ContentLength = length;
+        return true;
+    }
+
+    /// <summary>Trailers must not carry fields that frame or route a message (RFC 9110 §6.5.1).</summary>
+    public static void RemoveForbiddenTrailers(HeaderList trailers)
+    {
+        for (int i = trailers.Count - 1; i >= 0; i--)
+        {
+            if (trailers.KindAt(i) != HeaderKind.Other)
+            {
+                trailers.RemoveAt(i);
+            }
+        }
+    }
+}

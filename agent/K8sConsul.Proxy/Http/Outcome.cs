@@ -1,0 +1,38 @@
+namespace K8sConsul.Proxy.Http;
+
+/// <summary>How one attempt to forward a request ended.</summary>
+internal enum OutcomeKind
+{
+    /// <summary>The whole response has gone to the caller.</summary>
+    Responded,
+
+    /// <summary>The retry policy rejected the response.</summary>
+    Discarded,
+
+    /// <summary>The connection was retired or closed before the peer took the request. That says nothing against the peer.</summary>
+    Refused,
+
+    /// <summary>The peer or its application cannot be reached, and no application has received the request.</summary>
+    Unprocessed,
+
+    /// <summary>No response arrived, but the application may have received the request.</summary>
+    Reset,
+
+    /// <summary>The response was broken off, was invalid, or came too late.</summary>
+    Failed,
+
+    /// <summary>The caller or an intention ended the exchange.</summary>
+    Abandoned,
+}
+
+/// <param name="Reply">What the caller gets if no other attempt follows; null if it has its response.</param>
+/// <param name="BlamesCallee">Whether it counts toward the ejection of the instance; null if it counts neither for nor against it.</param>
+internal readonly record struct Outcome(OutcomeKind Kind, LocalReply? Reply, bool? BlamesCallee);
+
+internal static class Outcomes
+{
+    /// <summary>
+    /// Of gRPC's statuses, those that Envoy maps to 5xx: UNKNOWN, DEADLINE_EXCEEDED, UNIMPLEMENTED, INTERNAL, UNAVAILABLE, DATA_LOSS.
+    /// </summary>
+    public static bool IsFailure(int status, int? grpcStatus) => status >= 500 || grpcStatus is 2 or 4 or 12 or 13 or 14 or 15;
+}

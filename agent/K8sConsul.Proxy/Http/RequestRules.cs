@@ -1,0 +1,122 @@
+using System.Text;
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Configuration;
+
+namespace K8sConsul.Proxy.Http;
+
+/// <summary>The steps that change a head. Each returns null if the request may proceed.</summary>
+internal static class RequestRules
+{
+    public const string ClientCertHeader = "x-forwarded-client-cert";
+
+    private static readonly RequestNormalization _syntaxOnly = new() { InsecureDisablePathNormalization = true };
+
+    /// <summary>The first step on every listener. Rules are matched against the result, and exactly that is forwarded.</summary>
+    public static LocalReply? Normalize(MessageHead request, RequestNormalization? options)
+    {
+        var target = RequestTarget.Normalize(request.Target, options);
+        if (target.Action == TargetAction.Reject || request.Method == "CONNECT")
+        {
+            return LocalReply.BadTarget;
+        }
+
+        request.Target = target.Value;
+        if (target.Action == TargetAction.Redirect)
+        {
+            return LocalReply.Redirect with { Location = target.Value };
+        }
+
+        return CheckUpgrade(request) ?? SanitizeHeaders(request.Headers, options?.HeadersWithUnderscoresAction);
+    }
+
+    /// <summary>Drops the fields that only a proxy may set, and applies the rule about underscores. It also serves for trailers.</summary>
+    public static LocalReply? SanitizeHeaders(HeaderList fields, string? underscoreAction)
+    {
+        for (int i = fields.Count - 1; i >= 0; i--)
+        {
+            ReadOnlySpan<byte> name = fields.NameAt(i);
+            bool hasUnderscore = underscoreAction is "REJECT_REQUEST" or "DROP_HEADER" && name.Contains((byte)'_');
+            if (hasUnderscore && underscoreAction == "REJECT_REQUEST")
+            {
+                return LocalReply.BadHeader;
+            }
+
+            if (hasUnderscore || HasName(name, ClientCertHeader))
+            {
+                fields.RemoveAt(i);
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Compares as CGI and its successors do, which do not tell an underscore from a hyphen.</summary>
+    public static bool HasName(ReadOnlySpan<byte> actual, string name)
+    {
+        if (actual.Length != name.Length)
+        {
+            return false;
+        }
+
+        Span<byte> hyphenated = stackalloc byte[name.Length];
+        actual.Replace(hyphenated, (byte)'_', (byte)'-');
+        return Ascii.EqualsIgnoreCase(hyphenated, name);
+    }
+
+    public static LocalReply? Rewrite(MessageHead request, Route route, Split split)
+    {
+        Modify(request.Headers, split.RequestHeaders);
+        if (route.PrefixRewrite.Length == 0)
+        {
+            return null;
+        }
+
+        request.Target = string.Concat(route.PrefixRewrite, request.Target.AsSpan(route.MatchedLength));
+
+        // With /api rewritten to /v1/, the request /api../admin would leave /v1/.
+        bool escapes = $"{new RequestView(request).Path}/".Contains("/../", StringComparison.Ordinal);
+        return escapes || RequestTarget.Normalize(request.Target, _syntaxOnly).Action != TargetAction.Forward ? LocalReply.BadTarget : null;
+    }
+
+    public static void Modify(HeaderList headers, HeaderModifiers[] all)
+    {
+        foreach (HeaderModifiers modifiers in all)
+        {
+            foreach (string name in modifiers.Remove)
+            {
+                headers.Remove(name);
+            }
+
+            foreach ((string name, string value) in modifiers.Add)
+            {
+                headers.Add(name, value);
+            }
+
+            foreach ((string name, string value) in modifiers.Set)
+            {
+                headers.Set(name, value);
+            }
+        }
+    }
+
+    /// <summary>Other offers are dropped. After an upgrade to <c>h2c</c>, for example, requests would pass without intentions.</summary>
+    private static LocalReply? CheckUpgrade(MessageHead request)
+    {
+        if (request.Upgrade is not { } upgrade)
+        {
+            return null;
+        }
+
+        if (upgrade.Equals("websocket", StringComparison.OrdinalIgnoreCase))
+        {
+            return request.Method == "GET" ? null : LocalReply.BadRequest.Because("a WebSocket must begin with GET");
+        }
+
+        if (!upgrade.StartsWith("SPDY/", StringComparison.OrdinalIgnoreCase) || upgrade.AsSpan().ContainsAny(", \t"))
+        {
+            request.Upgrade = null;
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,26 @@
+using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Http;
+
+namespace K8sConsul.Proxy.Listeners;
+
+/// <summary>
+/// Forwards one of the kubelet's probes. Its port has no intentions, so it takes only the kind of request that the kubelet sends.
+/// </summary>
+internal sealed class ProbeHandler(ExposeListenerConfig config, Application application, ProxyRuntime runtime)
+    : ExposeHandler(config, application, "probe", runtime)
+{
+    /// <summary>Many frameworks take the method from one of these.</summary>
+    private static readonly string[] _methodOverrides = ["x-http-method-override", "x-http-method", "x-method-override"];
+
+    private readonly bool _isGrpc = config.Protocol == Protocol.Http2;
+
+    protected override LocalReply? Check(Exchange exchange)
+    {
+        MessageHead request = exchange.Request;
+        bool isProbe = request is { Method: "GET", HasBody: false } || (_isGrpc && request is { Method: "POST", IsGrpc: true });
+        return base.Check(exchange) ?? (isProbe && !OverridesMethod(request.Headers) ? null : LocalReply.NoProbe);
+    }
+
+    private static bool OverridesMethod(HeaderList headers) =>
+        Enumerable.Range(0, headers.Count).Any(i => _methodOverrides.Any(name => RequestRules.HasName(headers.NameAt(i), name)));
+}

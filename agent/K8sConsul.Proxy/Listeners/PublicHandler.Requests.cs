@@ -1,0 +1,90 @@
+using System.Runtime.CompilerServices;
+using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Http;
+using K8sConsul.Proxy.Security;
+using K8sConsul.Proxy.Telemetry;
+
+namespace K8sConsul.Proxy.Listeners;
+
+internal sealed partial class PublicHandler
+{
+    /// <summary>The inbound steps of a request, in their order. Its connection was authenticated before.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public override async ValueTask<LocalReply?> HandleAsync(Exchange exchange)
+    {
+        Connection connection = exchange.Connection;
+        Caller caller = connection.Caller!;
+
+        // 1. Observe, first, so that refused requests are counted and logged too.
+        exchange.Observe(service, caller.Metrics);
+
+        // 2. Check the size, before the proxy adds headers, so that the limit applies to what the caller sent.
+        // 3. Normalize, before any rule reads the request. This also drops a forged identity.
+        if ((CheckSize(exchange.Request.Headers) ?? exchange.Normalize(service.Config.Normalization)) is { } refusal)
+        {
+            return refusal;
+        }
+
+        // 4. Add the caller's identity and the trace. These are the last changes, so intentions judge what the application receives.
+        if (config.ForwardsClientCert)
+        {
+            exchange.Request.Headers.Add("x-forwarded-client-cert"u8, caller.ClientCertHeader);
+        }
+
+        exchange.PropagateTrace();
+
+        // 5. Authorize, and in the same step enter the list of requests that a change of intentions reviews.
+        if (!TryAuthorize(exchange, caller))
+        {
+            return LocalReply.Denied;
+        }
+
+        try
+        {
+            // 6. Forward, within the local timeouts. Routes and their retries are the caller's business.
+            exchange.StartTimeouts(config.Timeouts);
+            return (await application.SendAsync(exchange, config.Protocol == Protocol.Tcp ? connection.Protocol : config.Protocol)).Reply;
+        }
+        finally
+        {
+            lock (connection.ReviewLock)
+            {
+                connection.Requests.Remove(exchange);
+            }
+        }
+    }
+
+    public override TrafficMetrics TrafficOf(Connection connection) =>
+        connection.Caller?.Metrics ?? _runtime.Metrics.Inbound(string.Empty, _name);
+
+    private LocalReply? CheckSize(HeaderList headers) => headers.Bytes > config.HeaderKilobytesMax * 1024L
+        ? LocalReply.HeadersTooLarge.Because("the headers exceed max_request_headers_kb")
+        : null;
+
+    private bool TryAuthorize(Exchange exchange, Caller caller)
+    {
+        lock (exchange.Connection.ReviewLock)
+        {
+            return Current(exchange.Connection).Allows(caller, new RequestView(exchange.Request, joinsHeaders: true))
+                && exchange.Connection.Requests.Add(exchange);
+        }
+    }
+
+    private void ReviewRequests(Connection connection, Caller caller)
+    {
+        // A copy, because an interruption can complete requests on this thread.
+        foreach (Exchange request in connection.Requests.ToArray())
+        {
+            if (connection.Requests.Contains(request) && !Allows(caller, request.View))
+            {
+                request.Interrupt(LocalReply.Denied);
+            }
+        }
+
+        if (config.Protocol == Protocol.Tcp
+            || config.Intentions.For(caller.Service) is { HasPermissions: false, Connection.Allowed: false })
+        {
+            connection.Drain();
+        }
+    }
+}

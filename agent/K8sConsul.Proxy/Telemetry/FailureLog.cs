@@ -1,0 +1,30 @@
+using System.Collections.Concurrent;
+using K8sConsul.Timing;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Proxy.Telemetry;
+
+/// <summary>Counts each error that a proxy itself reports to a caller, and logs the first few of each kind.</summary>
+internal sealed class FailureLog(ILogger logger, TimeProvider time)
+{
+    private const int Burst = 5;
+    private const double LinesPerSecond = 0.1;
+
+    private readonly ConcurrentDictionary<(TrafficMetrics, string), RateLimiter> _limiters = new();
+
+    /// <param name="cause">One of <see cref="ProxyErrors"/>, or the code of a reason why there is no instance.</param>
+    public void Report(TrafficMetrics traffic, string cause, string details)
+    {
+        if (Count(traffic, cause))
+        {
+            logger.CallFailed(traffic.Proxy, traffic.Direction, traffic.Destination, cause, details);
+        }
+    }
+
+    /// <returns>Whether this error may be logged.</returns>
+    public bool Count(TrafficMetrics traffic, string cause)
+    {
+        traffic.CountError(cause);
+        return _limiters.GetOrAdd((traffic, cause), static (_, clock) => new RateLimiter(clock), time).TryTake(LinesPerSecond, Burst);
+    }
+}
