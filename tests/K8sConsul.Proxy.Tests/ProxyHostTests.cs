@@ -197,6 +197,10 @@ public sealed class ProxyHostTests : MeshTest
         {
             await ReadyAsync();
             Assert.Equal("200 app GET /a:b", await CallAsync(ports[0], "GET /a:b"));
+            Assert.StartsWith("405", await CallAsync(ports[0], "DELETE /a:b"));
+            Assert.StartsWith("405", await CallAsync(ports[0], "GET /a:b", "Content-Length: 1\r\n"));
+            Assert.StartsWith("405", await CallAsync(ports[0], "GET /a:b", "X_HTTP_Method_Override: DELETE\r\n"));
+            Assert.StartsWith("405", await CallAsync(ports[1], "POST /grpc.health.v1.Health/Check"));
             Assert.StartsWith("200 h2", await CallAsync(ports[1], "GET /grpc.health.v1.Health/Check"));
             Assert.StartsWith("404", await CallAsync(ports[1], "GET /Db/Drop"));
             Assert.StartsWith("200", await CallAsync(ports[2]));

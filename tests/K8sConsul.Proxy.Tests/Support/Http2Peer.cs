@@ -6,8 +6,11 @@ internal enum Http2Type : byte
 {
     Data = 0,
     Headers = 1,
+    ResetStream = 3,
     Settings = 4,
+    Ping = 6,
     GoAway = 7,
+    Continuation = 9,
 }
 
 internal sealed record Http2Frame(Http2Type Type, int StreamId, byte[] Payload)
@@ -19,7 +22,8 @@ internal sealed record Http2Frame(Http2Type Type, int StreamId, byte[] Payload)
 /// <summary>One end of an HTTP/2 connection, frame by frame, for orders of events that a library does not produce on request.</summary>
 internal sealed class Http2Peer(Stream stream) : IDisposable
 {
-    private const byte EndOfStreamAndHeaders = 5;
+    public const byte EndOfHeaders = 4;
+    public const byte EndOfStreamAndHeaders = 5;
 
     private static readonly byte[] _preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8.ToArray();
 
@@ -34,6 +38,13 @@ internal sealed class Http2Peer(Stream stream) : IDisposable
         await stream.ReadExactlyAsync(new byte[_preface.Length]);
         return await StartAsync(stream);
     }
+
+    public static byte[] Encode(Http2Type type, byte flags, int streamId, byte[] payload) =>
+        [0, 0, (byte)payload.Length, (byte)type, flags, 0, 0, (byte)(streamId >> 8), (byte)streamId, .. payload];
+
+    public Task SendAsync(Http2Type type, byte flags, int streamId, byte[] payload) => SendAsync(Encode(type, flags, streamId, payload));
+
+    public Task SendAsync(byte[] frames) => stream.WriteAsync(frames).AsTask();
 
     /// <summary>Sends GET http://db/, encoded with HPACK's static table.</summary>
     public Task GetAsync(int streamId) => SendAsync(Http2Type.Headers, EndOfStreamAndHeaders, streamId, [0x82, 0x86, 0x84, 1, 2, .. "db"u8]);
@@ -64,11 +75,5 @@ internal sealed class Http2Peer(Stream stream) : IDisposable
         var peer = new Http2Peer(stream);
         await peer.SendAsync(Http2Type.Settings, 0, 0, []);
         return peer;
-    }
-
-    private async Task SendAsync(Http2Type type, byte flags, int streamId, byte[] payload)
-    {
-        byte[] frame = [0, 0, (byte)payload.Length, (byte)type, flags, 0, 0, 0, (byte)streamId, .. payload];
-        await stream.WriteAsync(frame);
     }
 }

@@ -1,0 +1,282 @@
+using System.Net;
+using System.Net.Sockets;
+using K8sConsul.Proxy.Http;
+using K8sConsul.Proxy.Tests.Support;
+using K8sConsul.Proxy.Transport;
+
+namespace K8sConsul.Proxy.Tests;
+
+/// <summary>What an HTTP/1.1 client and server see of each other through two proxies.</summary>
+[Tier(Tier.Ci)]
+public sealed class Http1ForwardingTests : MeshTest, IDisposable
+{
+    private const string Get = "GET / HTTP/1.1\r\nHost: db\r\n\r\n";
+    private const string Ok = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
+    private const string NoClientCert = "{'Kind':'mesh','HTTP':{'SanitizeXForwardedClientCert':true}}";
+
+    private readonly TcpListener _application = RawPeer.Listen();
+    private readonly List<RawPeer> _peers = [];
+
+    public Http1ForwardingTests()
+    {
+        AddSidecar("db", ((IPEndPoint)_application.LocalEndpoint).Port);
+        Apply(Http, NoClientCert);
+    }
+
+    public void Dispose()
+    {
+        _peers.ForEach(peer => peer.Dispose());
+        _application.Dispose();
+    }
+
+    [Fact]
+    public async Task Both_messages_arrive_as_they_were_sent()
+    {
+        const string Request = "PUT /a?b HTTP/1.1\r\nx-B: 1\r\nHOST: db\r\nCookie: a\r\nX-b: 2\r\nCookie: b\r\nE: \r\nF: \xe9\r\n"
+            + "Transfer-Encoding: gzip, chunked\r\n";
+        const string Body = "\r\n3\r\nabc\r\n0\r\nSum: 1\r\n\r\n";
+        const string Response =
+            "HTTP/1.1 103 Hints\r\nLink: </a>\r\n\r\nHTTP/1.1 299 Quite Fine\r\nset-cookie: a\r\nZ: 1\r\nSet-Cookie: b\r\n"
+            + "Transfer-Encoding: gzip, chunked\r\n" + Body;
+        (RawPeer client, RawPeer server) = await StartAsync(Request + "Connection: hop\r\nHop: 1\r\nKeep-Alive: 1\r\n" + Body);
+
+        Assert.Equal(Request + "Connection: close\r\n" + Body, await server.ReadThroughAsync("Sum: 1\r\n\r\n"));
+        await server.SendAsync(Response);
+        Assert.Equal(Response, await client.ReadThroughAsync("Sum: 1\r\n\r\n"));
+    }
+
+    [Fact]
+    public async Task A_request_that_the_application_has_read_is_not_repeated_when_it_dies()
+    {
+        (RawPeer client, RawPeer server) = await StartAsync(Get);
+        await server.ReadHeadAsync();
+        await server.SendAsync(Ok);
+        await client.ReadHeadAsync();
+        await client.SendAsync(Get);
+        await server.ReadHeadAsync();
+
+        server.Dispose();
+
+        Assert.Matches("^HTTP/1.1 503(?s:.*)Proxy-Status: \"db\"; error=connection_terminated", await client.ReadHeadAsync());
+        Assert.False(_application.Pending());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_kernel_proves_whether_a_closing_peer_has_received_a_request(bool closesFirst)
+    {
+        using Link link = await Link.ConnectAsync(_application.LocalEndpoint, TimeSpan.FromHours(1), Time, CancellationToken.None);
+        using RawPeer server = await RawPeer.AcceptAsync(_application);
+        if (closesFirst)
+        {
+            server.Dispose();
+            Assert.Equal(0, await link.Stream.ReadAsync(new byte[1]).InTimeAsync());
+        }
+
+        await link.Stream.WriteAsync(new byte[1]);
+        if (!closesFirst)
+        {
+            await server.ReadAsync(1);
+            server.Dispose();
+            Assert.Equal(0, await link.Stream.ReadAsync(new byte[1]).InTimeAsync());
+        }
+
+        Assert.Equal(closesFirst && OperatingSystem.IsLinux(), link.ProvesUnreceived(offset: 0, hasClosedInOrder: true));
+    }
+
+    [Fact]
+    public async Task An_early_response_arrives_although_the_application_stops_reading_and_closes()
+    {
+        (RawPeer client, RawPeer server) = await StartAsync("PUT / HTTP/1.1\r\nHost: db\r\nContent-Length: 20000000\r\n\r\n");
+        Task upload = client.SendAsync(new string('x', 20_000_000));
+        await server.ReadHeadAsync();
+
+        await server.SendAsync("HTTP/1.1 413 No\r\nContent-Length: 0\r\n\r\n");
+        server.Dispose();
+
+        await upload.InTimeAsync();
+        Assert.StartsWith("HTTP/1.1 413 No", await client.ReadHeadAsync());
+    }
+
+    [Fact]
+    public async Task A_response_streams_while_the_request_does()
+    {
+        (RawPeer client, RawPeer server) = await StartAsync("PUT / HTTP/1.1\r\nHost: db\r\nContent-Length: 3\r\n\r\n");
+        await server.ReadHeadAsync();
+        await server.SendAsync("HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\n");
+        await client.ReadHeadAsync();
+
+        foreach (string part in new[] { "a", "b", "c" })
+        {
+            await client.SendAsync(part);
+            await server.SendAsync(await server.ReadAsync(1));
+            Assert.Equal(part, await client.ReadAsync(1));
+        }
+    }
+
+    [Fact]
+    public async Task A_half_close_reaches_the_application_whose_response_reaches_the_client()
+    {
+        (RawPeer client, RawPeer server) = await StartAsync(Get);
+        client.Socket.Shutdown(SocketShutdown.Send);
+
+        Assert.Equal(Get, await server.ReadThroughAsync(end: null));
+        await server.SendAsync(Ok);
+        Assert.Equal(Ok, await client.ReadThroughAsync(end: null));
+    }
+
+    [Fact]
+    public async Task An_upgrade_keeps_its_method_and_body()
+    {
+        const string Request = "POST / HTTP/1.1\r\nHost: db\r\nContent-Length: 1\r\nConnection: Upgrade\r\nUpgrade: SPDY/3.1\r\n\r\nx";
+        const string Response = "HTTP/1.1 101 Go\r\nConnection: Upgrade\r\nUpgrade: SPDY/3.1\r\n\r\npong";
+        (RawPeer client, RawPeer server) = await StartAsync(Request + "ping");
+
+        Assert.Equal(Request, await server.ReadAsync(Request.Length));
+        await server.SendAsync(Response);
+        Assert.Equal(Response, await client.ReadAsync(Response.Length));
+        Assert.Equal("ping", await server.ReadAsync(4));
+    }
+
+    [Fact]
+    public async Task An_offer_of_h2c_is_dropped_and_a_switch_to_it_is_refused()
+    {
+        (RawPeer client, RawPeer server) = await StartAsync("GET / HTTP/1.1\r\nHost: db\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n");
+
+        Assert.Equal(Get, await server.ReadHeadAsync());
+        await server.SendAsync("HTTP/1.1 101 Go\r\nUpgrade: h2c\r\n\r\n");
+        Assert.StartsWith("HTTP/1.1 502", await client.ReadHeadAsync());
+    }
+
+    [Fact]
+    public async Task A_repeated_header_that_an_intention_reads_arrives_as_it_was_judged()
+    {
+        Apply(Http, NoClientCert, DenyIf("'Header':[{'Name':'role','Exact':'root'}]"));
+
+        (_, RawPeer server) = await StartAsync("GET / HTTP/1.1\r\nHost: db\r\nRole: admin\r\nRole: admin\r\n\r\n");
+
+        Assert.Equal("GET / HTTP/1.1\r\nHost: db\r\nRole: admin,admin\r\n\r\n", await server.ReadHeadAsync());
+    }
+
+    [Fact]
+    public async Task A_broken_response_stays_broken_and_counts_as_a_failure()
+    {
+        (RawPeer client, RawPeer server) = await StartAsync(Get);
+        await server.ReadHeadAsync();
+        await server.SendAsync("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n");
+        await client.ReadThroughAsync("a\r\n");
+
+        server.Dispose();
+
+        Assert.Equal("", await client.ReadThroughAsync(end: null));
+        Assert.Contains("requests_total{direction='outbound',source='web',destination='db',code='502'", await MetricsAsync());
+    }
+
+    [Fact]
+    public async Task The_idle_timeout_ends_a_small_body_that_stalls()
+    {
+        Apply(Http, RouteAll("'IdleTimeout':'1s'"));
+        (RawPeer client, RawPeer server) = await StartAsync("PUT / HTTP/1.1\r\nHost: db\r\nContent-Length: 500\r\n\r\nname=");
+        await server.ReadThroughAsync("name=");
+
+        Assert.StartsWith("HTTP/1.1 408", await AdvanceUntilAsync(client.ReadHeadAsync(), TimeSpan.FromMilliseconds(100)));
+    }
+
+    [Fact]
+    public async Task A_head_that_does_not_end_times_out()
+    {
+        using RawPeer client = await RawPeer.ConnectAsync(Web.UpstreamPort);
+        await client.SendAsync("GET / HTTP/1.1\r\nHost:");
+
+        Assert.StartsWith("HTTP/1.1 408", await AdvanceUntilAsync(client.ReadHeadAsync(), HttpServer.HeadTimeout / 10));
+    }
+
+    [Fact]
+    public async Task With_only_max_connections_a_request_waits_for_its_turn()
+    {
+        Web.UpstreamConfig["limits"] = new Dictionary<string, object?> { ["max_connections"] = 1 };
+        Apply(Http);
+        (_, RawPeer server) = await StartAsync(Get);
+        Task<string[]> waiting = Task.WhenAll(CallAsync(), CallAsync());
+
+        for (int i = 0; i < 3; i++)
+        {
+            await server.ReadHeadAsync();
+            await server.SendAsync(Ok);
+        }
+
+        Assert.Equal(["200 ", "200 "], await waiting);
+    }
+
+    [Theory]
+    [InlineData("tcp")]
+    [InlineData("http")]
+    public async Task A_caller_that_resets_a_stalled_upload_is_noticed(string protocol)
+    {
+        Web.UpstreamConfig["limits"] = new Dictionary<string, object?> { ["max_connections"] = 1 };
+        Apply(Http.Replace("http", protocol));
+        (RawPeer client, RawPeer server) = await StartAsync("PUT / HTTP/1.1\r\nHost: db\r\nContent-Length: 900000000\r\n\r\n");
+        client.Socket.Blocking = false;
+        byte[] part = new byte[1 << 20];
+        await Eventually.TrueAsync(() => client.Socket.Send(part, SocketFlags.None, out _) <= 0, "the upload stalls");
+
+        client.Socket.Close(timeout: 0);
+
+        await Eventually.TrueAsync(
+            () =>
+            {
+                Time.Advance(LinkMonitor.Interval);
+                return TcpInfo.Of(server.Socket) is not { IsClosed: false };
+            },
+            "the application's connection is reset");
+    }
+
+    [Fact]
+    public async Task A_local_error_names_the_proxy_the_service_and_the_cause_but_not_to_outsiders()
+    {
+        int port = Ports.Take();
+        Sidecar edge = AddSidecar("edge", 0);
+        edge.Kind = "ingress-gateway";
+        Apply(Http, $$"""
+            {'Kind':'ingress-gateway','Name':'edge',
+            'Listeners':[{'Port':{{port}},'Protocol':'http','Services':[{'Name':'db','Hosts':['db']}]}]}
+            """);
+        _application.Stop();
+        using RawPeer inside = await RawPeer.ConnectAsync(Web.UpstreamPort);
+        using RawPeer outside = await RawPeer.ConnectAsync(port);
+        for (int i = 0; i < 20; i++)
+        {
+            await inside.SendAsync(Get);
+            Assert.Matches(
+                "Proxy-Status: \"web\"; error=destination_unavailable.*connection_refused", await inside.ReadThroughAsync("connect error"));
+        }
+
+        await outside.SendAsync(Get);
+
+        Assert.DoesNotContain("Proxy-Status", await outside.ReadHeadAsync());
+        Assert.Equal(5, Log.Lines.Count(line => line.Contains("proxy=web direction=outbound service=db cause=destination_unavailable")));
+        Assert.Contains(
+            "errors_total{direction='outbound',source='web',destination='db',cause='destination_unavailable'} 20", await MetricsAsync());
+    }
+
+    private async Task<(RawPeer Client, RawPeer Server)> StartAsync(string request)
+    {
+        _peers.Add(await RawPeer.ConnectAsync(Web.UpstreamPort));
+        await _peers[^1].SendAsync(request);
+        _peers.Add(await RawPeer.AcceptAsync(_application));
+        return (_peers[^2], _peers[^1]);
+    }
+
+    private async Task<string> AdvanceUntilAsync(Task<string> task, TimeSpan step)
+    {
+        await Eventually.TrueAsync(
+            () =>
+            {
+                Time.Advance(step);
+                return task.IsCompleted;
+            },
+            "the timeout passes");
+        return await task;
+    }
+}

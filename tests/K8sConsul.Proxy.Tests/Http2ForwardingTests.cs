@@ -1,0 +1,195 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Net.WebSockets;
+using K8sConsul.Proxy.Http;
+using K8sConsul.Proxy.Tests.Support;
+using Microsoft.AspNetCore.Http;
+
+namespace K8sConsul.Proxy.Tests;
+
+[Tier(Tier.Ci)]
+public sealed class Http2ForwardingTests : MeshTest
+{
+    private static readonly byte[] _get = [0x82, 0x86, 0x84, 1, 2, .. "db"u8];
+
+    public Http2ForwardingTests()
+    {
+        Client.DefaultRequestVersion = HttpVersion.Version20;
+        Client.DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact;
+    }
+
+    [Theory]
+    [InlineData(5, 20)]
+    [InlineData(8, 20)]
+    [InlineData(14, 5)]
+    [InlineData(2, 5)]
+    public async Task Only_the_gRPC_statuses_of_a_failing_server_eject_it(int status, int calls)
+    {
+        int seen = 0;
+        await AddServiceAsync(http2: true);
+        await AddServiceAsync(
+            async context =>
+            {
+                seen++;
+                await context.Response.StartAsync(context.RequestAborted);
+                context.Response.AppendTrailer("grpc-status", $"{status}");
+            },
+            http2: true);
+        Apply(Grpc);
+
+        for (int i = 0; i < 40; i++)
+        {
+            (await Client.PostAsync("/", Message())).Dispose();
+        }
+
+        Assert.Equal(calls, seen);
+        Assert.Contains(
+            $"direction='outbound',source='web',destination='db',code='200',grpc_status='{status}'}} {calls}", await MetricsAsync());
+    }
+
+    [Theory]
+    [InlineData("death", "14")]
+    [InlineData("deny", "7")]
+    [InlineData("timeout", "4")]
+    public async Task A_gRPC_stream_that_is_broken_off_ends_with_a_status(string cause, string status)
+    {
+        using TcpListener application = RawPeer.Listen();
+        AddSidecar("db", ((IPEndPoint)application.LocalEndpoint).Port);
+        Apply(Grpc, RouteAll("'RequestTimeout':'1s'"));
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/Db/Watch") { Content = Message() };
+        (request.Version, request.VersionPolicy) = (Client.DefaultRequestVersion, Client.DefaultVersionPolicy);
+        Task<HttpResponseMessage> call = Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        using Http2Peer server = await AcceptAsync(application);
+        await server.ReceiveAsync(Http2Type.Headers);
+        await server.SendAsync(Http2Type.Headers, Http2Peer.EndOfHeaders, 1, [0x88, 0x0f, 0x10, 16, .. "application/grpc"u8]);
+        using HttpResponseMessage response = await call;
+
+        switch (cause)
+        {
+            case "death":
+                server.Dispose();
+                break;
+            case "deny":
+                Apply(Grpc, DenyIf("'PathExact':'/Db/Watch'"));
+                break;
+            default:
+                Time.Advance(TimeSpan.FromSeconds(1));
+                break;
+        }
+
+        await response.Content.LoadIntoBufferAsync().InTimeAsync();
+        Assert.Equal([status], response.TrailingHeaders.GetValues("grpc-status"));
+    }
+
+    [Fact]
+    public async Task A_request_that_GOAWAY_refuses_goes_to_the_same_instance_again()
+    {
+        using TcpListener application = RawPeer.Listen();
+        AddSidecar("db", ((IPEndPoint)application.LocalEndpoint).Port);
+        Apply(Grpc);
+        Task<HttpResponseMessage> call = Client.PostAsync("/", new StringContent("order"));
+        using Http2Peer retiring = await AcceptAsync(application);
+        await retiring.ReceiveAsync(Http2Type.Data);
+
+        await retiring.GoAwayAsync();
+
+        using Http2Peer next = await AcceptAsync(application);
+        Assert.Equal("order"u8.ToArray(), (await next.ReceiveAsync(Http2Type.Data)).Payload);
+        await next.SendAsync(Http2Type.Headers, Http2Peer.EndOfStreamAndHeaders, 1, [0x88]);
+        Assert.Equal(HttpStatusCode.OK, (await call).StatusCode);
+    }
+
+    [Fact]
+    public async Task Neither_stalled_uploads_nor_a_huge_error_affect_other_streams()
+    {
+        int stalled = 0;
+        var finish = new TaskCompletionSource();
+        await AddServiceAsync(
+            async context =>
+            {
+                if (context.Request.Path == "/stall")
+                {
+                    Interlocked.Increment(ref stalled);
+                    await finish.Task;
+                }
+
+                context.Response.Headers["grpc-message"] = context.Request.Path == "/error" ? new string('x', 300_000) : "";
+                await context.Request.Body.CopyToAsync(Stream.Null, context.RequestAborted);
+            });
+        Apply(Http);
+        byte[] upload = new byte[1_000_000];
+        Task<HttpResponseMessage>[] uploads =
+            [.. Enumerable.Range(0, 140).Select(_ => Client.PostAsync("/stall", new ByteArrayContent(upload)))];
+        await Eventually.TrueAsync(() => stalled == uploads.Length, "all uploads have begun");
+
+        Assert.Equal(HttpStatusCode.BadGateway, (await Client.GetAsync("/error")).StatusCode);
+        Assert.Equal(HttpStatusCode.OK, (await Client.PostAsync("/", new ByteArrayContent(upload))).StatusCode);
+        finish.SetResult();
+        Assert.All(await Task.WhenAll(uploads), response => Assert.Equal(HttpStatusCode.OK, response.StatusCode));
+    }
+
+    [Fact]
+    public async Task A_WebSocket_of_HTTP2_reaches_an_HTTP1_application()
+    {
+        await AddServiceAsync(async context =>
+        {
+            using WebSocket socket = await context.WebSockets.AcceptWebSocketAsync();
+            byte[] message = new byte[1];
+            await socket.ReceiveAsync(message, context.RequestAborted);
+            await socket.SendAsync(message, WebSocketMessageType.Binary, endOfMessage: true, context.RequestAborted);
+            await socket.CloseAsync(WebSocketCloseStatus.NormalClosure, statusDescription: null, context.RequestAborted);
+        });
+        Apply(Http);
+        using var client = new ClientWebSocket();
+        (client.Options.HttpVersion, client.Options.HttpVersionPolicy) = (Client.DefaultRequestVersion, Client.DefaultVersionPolicy);
+        byte[] echo = [0];
+
+        await client.ConnectAsync(new Uri($"ws://127.0.0.1:{Web.UpstreamPort}/"), Client, CancellationToken.None);
+        await client.SendAsync(new byte[] { 7 }, WebSocketMessageType.Binary, endOfMessage: true, CancellationToken.None);
+        await client.ReceiveAsync(echo, CancellationToken.None).InTimeAsync();
+
+        Assert.Equal(7, echo[0]);
+    }
+
+    [Theory]
+    [InlineData("rapid reset")]
+    [InlineData("continuation")]
+    [InlineData("settings")]
+    [InlineData("ping")]
+    [InlineData("empty data")]
+    [InlineData("malformed requests")]
+    public async Task A_flood_ends_its_own_connection_to_a_gateway(string flood)
+    {
+        int port = Ports.Take();
+        await AddServiceAsync(context => context.Request.Path == "/" ? Task.Delay(-1, context.RequestAborted) : Task.CompletedTask);
+        Web.Kind = "ingress-gateway";
+        Apply(Http, $$"""
+            {'Kind':'ingress-gateway','Name':'web',
+            'Listeners':[{'Port':{{port}},'Protocol':'http','Services':[{'Name':'db','Hosts':['db']}]}]}
+            """);
+        using Http2Peer client = await Http2Peer.ClientAsync(await ConnectAsync(port));
+        await client.SendAsync(Http2Type.Headers, flood == "continuation" ? (byte)0 : Http2Peer.EndOfHeaders, 1, _get);
+        byte[] Frames(int stream) => flood switch
+        {
+            "rapid reset" =>
+                [.. Http2Peer.Encode(Http2Type.Headers, 5, stream, _get),
+                    .. Http2Peer.Encode(Http2Type.ResetStream, 0, stream, [0, 0, 0, 8])],
+            "continuation" => Http2Peer.Encode(Http2Type.Continuation, 0, 1, []),
+            "settings" => Http2Peer.Encode(Http2Type.Settings, 0, 0, []),
+            "ping" => Http2Peer.Encode(Http2Type.Ping, 0, 0, new byte[8]),
+            "empty data" => Http2Peer.Encode(Http2Type.Data, 0, 1, []),
+            _ => Http2Peer.Encode(Http2Type.Headers, 5, stream, [0x82]),
+        };
+
+        Task sending = client.SendAsync([.. Enumerable.Range(1, 30_000).SelectMany(i => Frames((2 * i) + 1))]);
+
+        Assert.Equal((byte)Http2Error.EnhanceYourCalm, (await client.ReceiveAsync(Http2Type.GoAway)).Payload[7]);
+        await sending.InTimeAsync();
+        Assert.Equal("200 ", await CallAsync(port, "GET /other"));
+    }
+
+    private static StringContent Message() => new("message") { Headers = { ContentType = new("application/grpc") } };
+
+    private static async Task<Http2Peer> AcceptAsync(TcpListener listener) =>
+        await Http2Peer.ServerAsync(new NetworkStream(await listener.AcceptSocketAsync().InTimeAsync(), ownsSocket: true));
+}
