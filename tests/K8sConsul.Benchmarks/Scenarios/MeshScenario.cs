@@ -7,17 +7,16 @@ namespace K8sConsul.Benchmarks.Scenarios;
 /// <summary>
 /// Requests through two proxies with mutual TLS to nginx. Consul's built-in proxy is L4 only, so at L7 two haproxy processes take its place.
 /// </summary>
-internal sealed class MeshScenario(BenchmarkOptions options, int layer) : Scenario
+internal sealed class MeshScenario(BenchmarkOptions options, int layer, int connections = 32) : Scenario
 {
-    private const int Connections = 32;
     private const int ResponseBytes = 1024;
 
-    private readonly Row _rate = Row.Rate($"mesh-l{layer}");
-    private readonly Row _cpu = new($"mesh-l{layer}-cpu", "CPU µs", MoreIsBetter: false);
-    private readonly Row _memory = Row.Memory($"mesh-l{layer}-memory");
-    private readonly Row _privateMemory = Row.Memory($"mesh-l{layer}-private-memory");
+    private readonly Row _rate = Row.Rate(Prefix(layer, connections));
+    private readonly Row _cpu = new($"{Prefix(layer, connections)}-cpu", "CPU µs", MoreIsBetter: false);
+    private readonly Row _memory = Row.Memory($"{Prefix(layer, connections)}-memory");
+    private readonly Row _privateMemory = Row.Memory($"{Prefix(layer, connections)}-private-memory");
 
-    public override string Name => $"mesh, L{layer}";
+    public override string Name => connections == 1 ? $"mesh, L{layer}, one connection" : $"mesh, L{layer}";
 
     public override IReadOnlyList<Row> Rows => [_rate, _cpu, _memory, _privateMemory];
 
@@ -48,15 +47,17 @@ internal sealed class MeshScenario(BenchmarkOptions options, int layer) : Scenar
         }
     }
 
+    private static string Prefix(int layer, int connections) => connections == 1 ? $"mesh-l{layer}-single" : $"mesh-l{layer}";
+
     private void Load(AgentProcess agent, int port, ChildProcess[] proxies, Sink sink)
     {
         agent.WaitFor("has proxies that forward", () => agent.TryGet($"http://127.0.0.1:{port}/items/1")?.Length == ResponseBytes);
         IRequests requests = Requests.Get("/items/1");
-        using ClosedLoop loop = ClosedLoop.Http(port, Connections);
+        using ClosedLoop loop = ClosedLoop.Http(port, connections);
         loop.RunFor(requests, TimeSpan.Zero, options.WarmUpTime);
 
         double before = proxies.Sum(proxy => proxy.Usage.CpuMs);
-        LoadResult load = loop.RunCount(requests, options.IsQuick ? 10_000 : 100_000);
+        LoadResult load = loop.RunCount(requests, options.IsQuick || connections == 1 ? 10_000 : 100_000);
         sink.Add(_rate, load);
         sink.Add(_cpu, (proxies.Sum(proxy => proxy.Usage.CpuMs) - before) * 1000 / load.Answers);
         sink.Add(_memory, proxies.Max(proxy => proxy.Usage.ResidentMegabytes));

@@ -30,6 +30,7 @@ internal static class ScenarioTable
         new TemplateScenario(options, ours),
         new MeshScenario(options, layer: 4),
         new MeshScenario(options, layer: 7),
+        new MeshScenario(options, layer: 7, connections: 1),
         new GrowthScenario(options),
     ];
 }
