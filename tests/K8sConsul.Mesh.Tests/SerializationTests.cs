@@ -150,7 +150,8 @@ public sealed class SerializationTests
                 object record = Activator.CreateInstance(type)!;
                 foreach (PropertyInfo property in type.GetProperties().Where(property => property.CanWrite && random.Next(4) > 0))
                 {
-                    property.SetValue(record, RandomValue(property.PropertyType, random));
+                    bool isTenancy = property.DeclaringType == typeof(TenantReference);
+                    property.SetValue(record, isTenancy ? MeshNames.Default : RandomValue(property.PropertyType, random));
                 }
 
                 return record;

@@ -1,4 +1,5 @@
 using K8sConsul.Api;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.Server.Consensus;
@@ -20,8 +21,22 @@ internal sealed class ConfigEntryWriter(StateStore store, ICommandLog log)
 
     /// <param name="cas">The expected modify index, with 0 for an absent entry. Null accepts any.</param>
     /// <inheritdoc cref="EditAsync"/>
-    public Task<bool> WriteAsync(ConfigEntryChange change, ulong? cas, CancellationToken cancellationToken) => EditAsync(
-        state => cas is null || cas == (Stored(state, change)?.ModifyIndex ?? 0) ? [change] : null, cancellationToken);
+    public async Task<bool> WriteAsync(ConfigEntryChange change, ulong? cas, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await CompareAndSetAsync(change).ConfigureAwait(false);
+        }
+        catch (ApiRefusedException refused) when (refused.Code == RefusalCode.UpgradeRequired
+            && change.Entry.WithoutTenancy().RequiredVersion() < change.Entry.RequiredVersion())
+        {
+            // Release 2.0 accepts these fields and drops them, so the write must also succeed during an upgrade.
+            return await CompareAndSetAsync(change with { Entry = change.Entry.WithoutTenancy() }).ConfigureAwait(false);
+        }
+
+        Task<bool> CompareAndSetAsync(ConfigEntryChange next) => EditAsync(
+            state => cas is null || cas == (Stored(state, next)?.ModifyIndex ?? 0) ? [next] : null, cancellationToken);
+    }
 
     /// <returns>False if a check-and-set index did not match.</returns>
     /// <exception cref="ApiRefusedException">The changes conflict with other entries, or a server cannot read them.</exception>

@@ -64,7 +64,7 @@ internal sealed class EntryStore(ConsulGateway consul, string server, ConsulClus
     private static bool IsSame(ConfigEntry one, ConfigEntry other) => Comparable(one).HasSameContent(Comparable(other));
 
     private static ConfigEntry Comparable(ConfigEntry entry) =>
-        entry is ServiceIntentionsEntry intentions ? intentions.WithoutLegacyIds() : entry;
+        entry is ServiceIntentionsEntry intentions ? intentions.WithoutLegacyIds() : entry.WithoutTenancy();
 
     private bool IsOurs(ConfigEntry entry) => entry.Meta.GetValueOrDefault(DatacenterKey) == cluster.Spec.Datacenter;
 

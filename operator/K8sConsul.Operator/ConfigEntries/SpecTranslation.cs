@@ -41,7 +41,7 @@ public static class SpecTranslation
         spec["Name"] = declaration.Target;
         try
         {
-            ConfigEntry entry = MeshJson.ParseEntry(Encoding.UTF8.GetBytes(spec.ToJsonString())).Normalize();
+            ConfigEntry entry = MeshJson.ParseEntry(Encoding.UTF8.GetBytes(spec.ToJsonString())).WithoutTenancy().Normalize();
             return entry.Validate() is { } error ? throw ReconcileException.InvalidSpec(error) : entry;
         }
         catch (MeshFormatException invalid)

@@ -87,6 +87,20 @@ public sealed class ConfigEntrySnapshotTests
     }
 
     [Fact]
+    public void An_import_drops_namespaces_as_release_2_0_does_and_our_own_snapshot_keeps_them()
+    {
+        const string Resolver = """{"Kind":"service-resolver","Name":"db","Redirect":{"Service":"b","Namespace":"default"}}""";
+        var record = new ArrayBufferWriter<byte>();
+        MeshPack.WriteEntry(new MsgPackWriter(record), Parse(Resolver));
+
+        StateSnapshot imported = Read([.. Write(_store.Current), (byte)CommandType.ConfigEntry, .. record.WrittenSpan]);
+        Store(Resolver);
+
+        Assert.Equal(FormatVersion.ServiceMesh, imported.RequiredVersion());
+        Assert.Contains("\"Namespace\":\"default\"", Json(Read(Write(_store.Current))), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_damaged_snapshot_is_read_or_refused_as_malformed()
     {
         var random = new Random(28);

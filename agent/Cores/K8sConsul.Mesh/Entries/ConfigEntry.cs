@@ -25,7 +25,7 @@ public abstract record ConfigEntry : IVersioned
     public ConfigEntry Normalize() => ConfigEntryKinds.Of(Kind).Normalize(this);
 
     /// <summary>The first reason to refuse this normalized entry, or null. See also <see cref="ConfigEntryGraph"/>.</summary>
-    public string? Validate() => CommonRules.Entry(this) ?? ConfigEntryKinds.Of(Kind).Validate(this);
+    public string? Validate() => CommonRules.Entry(this) ?? ConfigEntryKinds.Of(Kind).Validate(this.WithoutTenancy());
 
     /// <summary>Compares all fields except the indexes. Record equality would compare lists by reference.</summary>
     public bool HasSameContent(ConfigEntry? other) =>

@@ -64,7 +64,7 @@ public sealed partial record IngressListener
 }
 
 [MeshRecord]
-public sealed partial record IngressService
+public sealed partial record IngressService : TenantReference
 {
     [MeshField(Always = true)]
     public string Name { get; init; } = string.Empty;

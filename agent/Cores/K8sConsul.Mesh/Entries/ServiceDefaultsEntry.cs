@@ -59,7 +59,7 @@ public sealed partial record UpstreamConfiguration
 }
 
 [MeshRecord]
-public sealed partial record UpstreamConfig
+public sealed partial record UpstreamConfig : TenantReference
 {
     public string Name { get; init; } = string.Empty;
 

@@ -42,7 +42,7 @@ public sealed partial record ResolverSubset
 
 /// <summary>The target of a redirect or failover. An empty field keeps the current value.</summary>
 [MeshRecord(Enterprise = "SamenessGroup")]
-public sealed partial record ResolverTarget
+public sealed partial record ResolverTarget : TenantReference
 {
     public string Service { get; init; } = string.Empty;
 
@@ -54,7 +54,7 @@ public sealed partial record ResolverTarget
 }
 
 [MeshRecord(Enterprise = "Policy SamenessGroup")]
-public sealed partial record ResolverFailover
+public sealed partial record ResolverFailover : TenantReference
 {
     public string Service { get; init; } = string.Empty;
 

@@ -31,7 +31,7 @@ public sealed partial record ServiceRouteMatch
 }
 
 [MeshRecord]
-public sealed partial record ServiceRouteDestination
+public sealed partial record ServiceRouteDestination : TenantReference
 {
     public string Service { get; init; } = string.Empty;
 

@@ -14,7 +14,7 @@ public sealed partial record ServiceSplitterEntry : ConfigEntry
 }
 
 [MeshRecord]
-public sealed partial record ServiceSplit
+public sealed partial record ServiceSplit : TenantReference
 {
     /// <summary>A percentage in steps of 0.01.</summary>
     [MeshField(Always = true)]

@@ -12,7 +12,7 @@ public sealed partial record TerminatingGatewayEntry : ConfigEntry
 }
 
 [MeshRecord]
-public sealed partial record LinkedService
+public sealed partial record LinkedService : TenantReference
 {
     public string Name { get; init; } = string.Empty;
 

@@ -3,6 +3,8 @@ namespace K8sConsul.Mesh.Serialization;
 /// <summary>The members of a record that is being decoded. Keys match in any case, with or without underscores.</summary>
 public sealed class InputRecord
 {
+    private const string EnterpriseOnly = ": it is a Consul Enterprise feature";
+
     private readonly Dictionary<string, KeyValuePair<string, object?>> _unread = new(StringComparer.OrdinalIgnoreCase);
     private readonly string _prefix;
     private readonly DecodeErrors _errors;
@@ -37,6 +39,11 @@ public sealed class InputRecord
         if (_errors.IsStrict)
         {
             RefuseUnread(T.EnterpriseKeys);
+            if (record is TenantReference reference)
+            {
+                RefuseOtherTenant(nameof(reference.Namespace), reference.Namespace);
+                RefuseOtherTenant(nameof(reference.Partition), reference.Partition);
+            }
         }
 
         return record;
@@ -55,8 +62,16 @@ public sealed class InputRecord
             }
             else if (!IsBlank(value) && !(isTenancy && value is MeshNames.Default))
             {
-                _errors.BadKey(_prefix + key, ": it is a Consul Enterprise feature");
+                _errors.BadKey(_prefix + key, EnterpriseOnly);
             }
+        }
+    }
+
+    private void RefuseOtherTenant(string key, string value)
+    {
+        if (value is not ("" or MeshNames.Default))
+        {
+            _errors.BadKey(_prefix + key, EnterpriseOnly);
         }
     }
 

@@ -42,10 +42,15 @@ internal sealed partial class StateTransaction
         foreach (ConfigEntry entry in entries)
         {
             TouchConfigEntries(entry.Kind);
-            if (entry is ServiceDefaultsEntry { Protocol: "" } defaults && !inheritsTcp)
+
+            // Servers of release 2.0 skip namespaces and partitions, and all servers must restore the same state.
+            ConfigEntry imported = entry.WithoutTenancy();
+            if (imported is ServiceDefaultsEntry { Protocol: "" } defaults && !inheritsTcp)
             {
-                Set<ConfigEntry>(Schema.ConfigEntries, defaults with { Protocol = ServiceProtocols.Tcp });
+                imported = defaults with { Protocol = ServiceProtocols.Tcp };
             }
+
+            Set(Schema.ConfigEntries, imported);
         }
 
         ActivateMesh();
