@@ -56,6 +56,16 @@ public sealed class ReadBackTests
     public void A_namespace_alone_is_no_redirect() =>
         Assert.Contains("is empty", Parse($"'Kind':'service-resolver','Redirect':{{{Default}}}").Validate(), StringComparison.Ordinal);
 
+    [Fact]
+    public void The_defaults_of_an_ingress_gateway_show_limits_of_zero() => Assert.Contains(
+        "'Defaults':{'MaxConnections':0,'MaxPendingRequests':4,'MaxConcurrentRequests':0}",
+        Json(Parse("'Kind':'ingress-gateway','Defaults':{'MaxConnections':0,'MaxPendingRequests':4}")),
+        StringComparison.Ordinal);
+
+    [Fact]
+    public void Exports_without_services_have_no_list() =>
+        Assert.DoesNotContain("'Services'", Json(Parse("'Kind':'exported-services'", "default")), StringComparison.Ordinal);
+
     private static ConfigEntry Parse(string members, string name = "a") =>
         MeshJson.ParseEntry(Encoding.UTF8.GetBytes($"{{'Name':'{name}',{members}}}".Replace('\'', '"'))).Normalize();
 

@@ -9,7 +9,6 @@ public sealed partial record ExportedServicesEntry : ConfigEntry
 
     public override string Kind => ConfigEntryKinds.ExportedServices;
 
-    [MeshField(KeepEmpty = true)]
     public IReadOnlyList<ServiceExport> Services { get; init; } = [];
 }
 

@@ -98,10 +98,13 @@ public sealed partial record IngressServiceTlsConfig
 [MeshRecord]
 public sealed partial record IngressServiceDefaults
 {
+    [MeshField(Always = true)]
     public int MaxConnections { get; init; }
 
+    [MeshField(Always = true)]
     public int MaxPendingRequests { get; init; }
 
+    [MeshField(Always = true)]
     public int MaxConcurrentRequests { get; init; }
 
     public PassiveHealthCheck? PassiveHealthCheck { get; init; }
