@@ -16,6 +16,13 @@ public static class AclDenial
     /// <summary>The secret belongs to no token, or to one that has expired.</summary>
     public static ApiRefusedException UnknownToken => new(403, NotFound) { Code = RefusalCode.TokenNotFound };
 
+    /// <summary><see cref="UnknownToken"/> in a cluster that has no management token yet.</summary>
+    public static ApiRefusedException NotBootstrapped =>
+        new(403, "ACL system must be bootstrapped before making any requests that require authorization: " + NotFound)
+        {
+            Code = RefusalCode.TokenNotFound,
+        };
+
     /// <summary>The response to a read of a token that does not exist.</summary>
     public static ApiResponse NoSuchRecord() => ApiResponse.Refusal(403, NotFound, RefusalCode.TokenNotFound);
 

@@ -44,7 +44,8 @@ internal sealed class AgentAuthorizers(
 
     /// <exception cref="ApiRefusedException">403: no token has the secret.</exception>
     public async ValueTask<Authorizer> OfAsync(string secret, CancellationToken cancellationToken) =>
-        await ResolveAsync(secret, cancellationToken).ConfigureAwait(false) ?? throw AclDenial.UnknownToken;
+        await ResolveAsync(secret, cancellationToken).ConfigureAwait(false)
+        ?? throw (server?.Authorizers.UnknownToken() ?? AclDenial.UnknownToken);
 
     public ValueTask<Authorizer?> ResolveAsync(string secret, CancellationToken cancellationToken) =>
         !options.IsEnabled ? new(Authorizer.Unlimited)

@@ -75,6 +75,10 @@ public sealed class TokenAuthorizers(AclOptions options, StateStore store, strin
         }
     }
 
+    /// <summary>The refusal of a token that does not resolve. Before the ACL bootstrap it says why none does.</summary>
+    public ApiRefusedException UnknownToken() =>
+        options.HasPrimaryElsewhere || store.Current.AclBootstrapIndex > 0 ? AclDenial.UnknownToken : AclDenial.NotBootstrapped;
+
     /// <summary>The time until a token that has just resolved expires; null for never.</summary>
     public TimeSpan? ExpiresIn(string secret) =>
         store.Current.AclTokenBySecret(secret) is { } token ? token.ExpirationTime - time.GetUtcNow() : Primary?.ExpiresIn(secret);

@@ -190,7 +190,7 @@ public sealed class ServerApi(
             ?? (operation.Scope is ApiScope.Server or ApiScope.Agent
                 ? await FindAuthorizerAsync(request.Token, cancellationToken).ConfigureAwait(false)
                 : await authorizers.FindAtPrimaryAsync(request.Token, cancellationToken).ConfigureAwait(false))
-            ?? throw AclDenial.UnknownToken;
+            ?? throw authorizers.UnknownToken();
         return await RevocationGuard.RunAsync(operation, request, authorizers, cancellationToken).ConfigureAwait(false);
     }
 

@@ -66,7 +66,9 @@ public sealed class UsageEndpoints(StateReader reader, IClusterApi cluster, IDat
             {
                 mesh[kind] = counted + count;
             }
-            else if (!instance.IsServer)
+
+            // A native instance is also an application, so it counts in both.
+            if (!mesh.ContainsKey(instance.Kind) && !instance.IsServer)
             {
                 usage.BillableServiceInstances += count;
             }

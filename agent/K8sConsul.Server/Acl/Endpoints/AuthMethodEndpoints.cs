@@ -122,7 +122,7 @@ public sealed class AuthMethodEndpoints(StateReader reader, ICommandLog log, Acl
     private static void Write(GoJsonWriter json, AuthMethodRecord method, bool isWhole)
     {
         json.BeginObject();
-        if (isWhole && method.MaxTokenTtl > TimeSpan.Zero)
+        if (method.MaxTokenTtl > TimeSpan.Zero)
         {
             json.Name("MaxTokenTTL"u8);
             json.String(GoDuration.Format(method.MaxTokenTtl));

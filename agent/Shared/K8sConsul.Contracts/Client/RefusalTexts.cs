@@ -13,7 +13,7 @@ public static class RefusalTexts
     private static readonly string[] _wrappers =
     [
         "rpc error making call: ", "rpc error getting client: ", "rpc error: code = Unknown desc = ", "rpc error: ",
-        "token does not exist: ",
+        "token does not exist: ", "ACL system must be bootstrapped before making any requests that require authorization: ",
     ];
 
     /// <summary>The subjects of the refusal "... cannot be stored yet".</summary>

@@ -1,0 +1,57 @@
+using System.Security.Cryptography;
+using System.Text.Json.Nodes;
+using K8sConsul.Agent.Tests.Telemetry;
+using K8sConsul.Contracts.Client;
+
+namespace K8sConsul.Agent.Tests.Acl;
+
+/// <summary>What HashiCorp's Go client and its test server expect of a current Consul.</summary>
+[Collection(nameof(SecuredAgents))]
+public sealed class GoClientTests(SecuredAgents agents)
+{
+    [Fact]
+    public async Task Before_the_bootstrap_the_error_of_an_unknown_token_says_so()
+    {
+        await using OurAgent agent = await OurAgent.StartAsync("acl { enabled = true }");
+        string[] requests = ["GET acl/tokens", "GET agent/self"];
+        foreach (string request in requests)
+        {
+            (int status, string text) = await agent.SendAsync("unknown", request);
+            Assert.Equal("ACL system must be bootstrapped before making any requests that require authorization: ACL not found", text);
+            Assert.Equal(RefusalCode.TokenNotFound, RefusalTexts.CodeOf(status, text));
+            Assert.Equal((403, "ACL not found"), await agents.Primary.SendAsync("unknown", request));
+        }
+    }
+
+    [Fact]
+    public async Task The_list_of_auth_methods_has_the_lifetime_of_their_tokens()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var config = new { JWTValidationPubKeys = new[] { key.ExportSubjectPublicKeyInfoPem() } };
+        await agents.Primary.JsonAsync("PUT acl/auth-method", new { Name = "listed", Type = "jwt", MaxTokenTTL = "10m", Config = config });
+
+        JsonArray methods = (await agents.Primary.JsonAsync("GET acl/auth-methods")).AsArray();
+
+        Assert.Equal("10m0s", methods.Single(method => method.Text("Name") == "listed").Text("MaxTokenTTL"));
+    }
+
+    [Fact]
+    public async Task A_native_instance_counts_as_billable_and_a_proxy_does_not()
+    {
+        await using OurAgent agent = await OurAgent.StartAsync(string.Empty);
+        object[] services =
+        [
+            new { Service = "native", Connect = new { Native = true } },
+            new { Service = "proxy", Kind = "connect-proxy", Port = 1, Proxy = new { DestinationServiceName = "db" } },
+        ];
+        foreach (object service in services)
+        {
+            await agent.JsonAsync("PUT catalog/register", new { Node = "n", Address = "127.0.0.1", Service = service }, token: "");
+        }
+
+        JsonNode usage = (await agent.JsonAsync("GET operator/usage", token: ""))["Usage"]!["dc1"]!;
+
+        Assert.Equal(1, (int)usage["BillableServiceInstances"]!);
+        Assert.Equal(1, (int)usage["ConnectServiceInstances"]!["connect-native"]!);
+    }
+}
