@@ -122,6 +122,11 @@ public sealed class CatalogAuthorizer(Authorizer authorizer, ICatalogRecords rec
             Demand(AclResource.Service, proxy.DestinationServiceName);
         }
 
+        if (ClaimsAddress(service) && !authorizer.MayBelow(AclAccess.Write, AclResource.Service, string.Empty))
+        {
+            throw AclDenial.Deny("the tagged address \"virtual\" needs 'service:write' on all services");
+        }
+
         ChangeService(service.Node, service.Id);
         _registered.Add(Key(service.Node, service.Id));
     }
@@ -171,6 +176,15 @@ public sealed class CatalogAuthorizer(Authorizer authorizer, ICatalogRecords rec
             DemandOwner(present);
         }
     }
+
+    /// <summary>
+    /// Transparent proxies send the traffic for this address to the service, whoever owns the address. A record that is stored already
+    /// claims nothing new: agents send it again with each of its checks, under the token of that check.
+    /// </summary>
+    private bool ClaimsAddress(ServiceRecord service) =>
+        service is { MeshName: not null, ClusterAddress.Length: > 0 }
+        && !records.Services(service.Node, service.Id).Any(present =>
+            present.ClusterAddress == service.ClusterAddress && present.IsSame(service with { TaggedAddresses = present.TaggedAddresses }));
 
     private void SetNode(NodeRecord node)
     {

@@ -1,0 +1,123 @@
+using System.Text.Json.Nodes;
+using K8sConsul.Agent.Tests.Acl;
+using K8sConsul.Agent.Tests.Telemetry;
+
+namespace K8sConsul.Agent.Tests.Proxies;
+
+/// <summary>Who may attract the traffic that transparent proxies send to an address.</summary>
+[Collection(nameof(SecuredAgents))]
+public sealed class VirtualAddressTests(SecuredAgents agents)
+{
+    private const string WritesAll = """service_prefix "" { policy = "write" } """;
+    private const string WritesNodes = """node_prefix "" { policy = "write" } """;
+
+    private readonly string _name = $"ads-{Guid.NewGuid():N}";
+
+    private OurAgent Server => agents.Primary;
+
+    private string WritesOwn => $$"""service_prefix "{{_name}}" { policy = "write" } """;
+
+    [Theory]
+    [InlineData("198.51.100.20", false)]
+    [InlineData("::ffff:240.0.0.1", false)]
+    [InlineData("198.51.100.20", true)]
+    public async Task Every_way_to_register_an_address_needs_write_on_all_services(string address, bool isNative)
+    {
+        JsonObject service = Service("virtual", address, isNative);
+        string[] refused = [WritesOwn, WritesAll + """service "db" { policy = "read" }"""];
+        foreach (string rules in refused)
+        {
+            Assert.Equal((403, 403, 409), await RegisterEverywhereAsync(await Server.TokenAsync(rules + WritesNodes), service));
+        }
+
+        Assert.Empty((await Server.JsonAsync("GET catalog/connect/" + _name)).AsArray());
+        Assert.Equal((200, 200, 200), await RegisterEverywhereAsync(await Server.TokenAsync(WritesAll + WritesNodes), service));
+    }
+
+    [Fact]
+    public async Task A_sidecar_service_cannot_claim_an_address()
+    {
+        var sidecar = new { TaggedAddresses = Tagged("virtual", "198.51.100.20") };
+        var service = new { Name = _name, Connect = new { SidecarService = sidecar } };
+
+        Assert.Equal(403, await Server.StatusAsync(await Server.TokenAsync(WritesOwn), "PUT agent/service/register", service));
+    }
+
+    /// <summary>Services from configuration files take the same way: the agent sends them with their own token.</summary>
+    [Fact]
+    public async Task The_servers_refuse_what_an_agent_without_ACLs_has_accepted()
+    {
+        string token = await Server.TokenAsync(WritesOwn + WritesNodes);
+
+        await agents.ClientWithoutAcls.JsonAsync("PUT agent/service/register", AtAgent(Service("virtual", "198.51.100.20")), token);
+
+        Assert.Empty((await Server.JsonAsync("GET catalog/connect/" + _name)).AsArray());
+    }
+
+    [Fact]
+    public async Task The_owner_still_reports_checks_but_cannot_change_an_instance_that_has_an_address()
+    {
+        string token = await Server.TokenAsync(WritesOwn);
+        JsonObject service = AtAgent(Service("virtual", "198.51.100.20"));
+        await Server.JsonAsync("PUT agent/service/register", service, await Server.TokenAsync(WritesAll));
+
+        await Server.JsonAsync($"PUT agent/service/maintenance/{_name}-instance?enable=true", token: token);
+
+        Assert.Single((await Server.JsonAsync($"GET health/checks/{_name}-proxy")).AsArray());
+        service["Port"] = 2;
+        Assert.Equal(403, await Server.StatusAsync(token, "PUT agent/service/register", service));
+    }
+
+    [Theory]
+    [InlineData("consul-virtual")]
+    [InlineData("Virtual")]
+    public async Task Other_tags_and_those_of_nodes_attract_nothing(string tag)
+    {
+        string config = $"GET agent/connect/proxy-config/?service=web&upstream={_name}";
+        await Server.JsonAsync(config);
+        var tags = new Dictionary<string, string> { ["virtual"] = "198.51.100.21" };
+        var registration = new { Node = _name, Address = "127.0.0.1", TaggedAddresses = tags, Service = Service(tag, "198.51.100.20") };
+
+        await Server.JsonAsync("PUT catalog/register", registration, await Server.TokenAsync(WritesOwn + WritesNodes));
+
+        JsonArray addresses = (await Server.JsonAsync(config))["Upstreams"]![0]!["VirtualIPs"]!.AsArray();
+        Assert.StartsWith("240.", (string?)Assert.Single(addresses), StringComparison.Ordinal);
+    }
+
+    private static JsonObject Tagged(string tag, string address) => new() { [tag] = new JsonObject { ["Address"] = address } };
+
+    private static JsonObject AtAgent(JsonObject service)
+    {
+        JsonObject copy = service.DeepClone().AsObject();
+        copy.Remove("Service", out JsonNode? name);
+        copy["Name"] = name;
+        return copy;
+    }
+
+    private JsonObject Service(string tag, string address, bool isNative = false)
+    {
+        var service = new JsonObject { ["ID"] = _name + "-instance", ["Port"] = 1, ["TaggedAddresses"] = Tagged(tag, address) };
+        if (isNative)
+        {
+            service["Service"] = _name;
+            service["Connect"] = new JsonObject { ["Native"] = true };
+        }
+        else
+        {
+            service["Service"] = _name + "-proxy";
+            service["Kind"] = "connect-proxy";
+            service["Proxy"] = new JsonObject { ["DestinationServiceName"] = _name };
+        }
+
+        return service;
+    }
+
+    private async Task<(int Agent, int Catalog, int Transaction)> RegisterEverywhereAsync(string token, JsonObject service)
+    {
+        await Server.JsonAsync("PUT catalog/register", new { Node = _name, Address = "127.0.0.1" });
+        return (
+            await Server.StatusAsync(token, "PUT agent/service/register", AtAgent(service)),
+            await Server.StatusAsync(token, "PUT catalog/register", new { Node = _name + "-b", Address = "127.0.0.1", Service = service }),
+            await Server.StatusAsync(token, "PUT txn", new[] { new { Service = new { Verb = "set", Node = _name, Service = service } } }));
+    }
+}
