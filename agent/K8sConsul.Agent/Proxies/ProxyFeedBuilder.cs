@@ -3,6 +3,7 @@ using K8sConsul.Api;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
 using K8sConsul.Server.MeshCatalog;
+using K8sConsul.State;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Proxies;
@@ -18,6 +19,14 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
     public ProxyFeed Build(ServiceRecord proxy, Func<UpstreamRecord, UpstreamRecord> merge)
     {
         FeedService service = FeedRecords.Of(proxy);
+        IReadOnlyList<ConfigEntry> intentions = inputs.Intentions.Entries;
+        if (DenialFor(service) is { } denial)
+        {
+            // The permissive mode would admit plaintext without looking at the intentions.
+            intentions = [denial];
+            service = service with { Proxy = service.Proxy with { MutualTlsMode = "strict" } };
+        }
+
         IReadOnlyList<UpstreamDefinition> registered = service.Proxy.Upstreams;
         IEnumerable<UpstreamDefinition> implied = inputs.Upstreams
             .Where(input => input.IsImplicit && !registered.Any(own => IsLocalService(own) && own.DestinationName == input.Service))
@@ -31,7 +40,7 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
             Service = service,
             Entries =
             [
-                .. inputs.Intentions.Entries,
+                .. intentions,
                 .. inputs.Settings.Entries.OfType<MeshEntry>(),
                 .. inputs.Settings.Entries.OfType<IngressGatewayEntry>().Select(WithoutSds),
             ],
@@ -47,6 +56,11 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
             (entry.Tls.Sds ?? listener.Tls?.Sds) is null && listener.Services.All(static service => service.Tls?.Sds is null))],
     };
 
+    private ServiceIntentionsEntry? DenialFor(FeedService service) => service is { Kind: "connect-proxy", Proxy: var proxy }
+        ? UnenforcedSettings.DenialFor(proxy.DestinationServiceName, inputs.Entries)
+            ?? UnenforcedSettings.DenialForProxy(proxy.DestinationServiceName, proxy.Config)
+        : null;
+
     private bool IsLocalService(UpstreamDefinition upstream) =>
         upstream.DestinationType != UpstreamDefinition.PreparedQuery
         && (upstream.Datacenter.Length == 0 || upstream.Datacenter == datacenter);
@@ -54,7 +68,17 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
     /// <summary>An upstream that fails has an error of its own, so that the others and inbound traffic still work.</summary>
     private FeedUpstream Compile(UpstreamDefinition definition, ProxyInput? input)
     {
-        var upstream = new FeedUpstream { Upstream = definition };
+        var upstream = new FeedUpstream { Upstream = definition, VirtualIps = IsLocalService(definition) ? input?.VirtualIps ?? [] : [] };
+        if (EscapeHatches.Find(EscapeHatches.Outbound, definition.Config) is { } key)
+        {
+            // Proxies look for an error only in an upstream of the type service.
+            return upstream with
+            {
+                Upstream = definition with { DestinationType = "service" },
+                Error = $"the proxy cannot enforce {key} of its Config",
+            };
+        }
+
         if (definition.DestinationType == UpstreamDefinition.PreparedQuery)
         {
             return upstream;
@@ -70,7 +94,6 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
             EvaluateInDatacenter = definition.Datacenter,
             Overrides = UpstreamSettings.OverridesOf(definition),
         };
-        upstream = upstream with { VirtualIps = IsLocalService(definition) ? input.VirtualIps : [] };
         return ChainCompiler.TryCompile(inputs.Entries, request, out DiscoveryChain? chain, out string? error)
             ? upstream with { Chain = chain }
             : upstream with { Error = error };

@@ -7,10 +7,6 @@ namespace K8sConsul.Mesh.Rules;
 /// <summary>service-defaults and proxy-defaults.</summary>
 internal static class DefaultsRules
 {
-    /// <summary>These replace Envoy's listeners and clusters, including their TLS settings and authorization filters.</summary>
-    private static readonly string[] EscapeHatches =
-        ["envoy_public_listener_json", "envoy_local_cluster_json", "envoy_listener_json", "envoy_cluster_json"];
-
     public static ServiceDefaultsEntry Normalize(ServiceDefaultsEntry entry) => entry with
     {
         Protocol = entry.Protocol.ToLowerInvariant(),
@@ -47,7 +43,9 @@ internal static class DefaultsRules
         ?? Expose(entry.Expose)
         ?? AccessLogs(entry.AccessLogs)
         ?? Unenforced("EnvoyExtensions", entry.EnvoyExtensions.Count > 0)
-        ?? Each(EscapeHatches, key => Unenforced("Config." + key, !MeshTree.IsZero(entry.Config.GetValueOrDefault(key))));
+        ?? (EscapeHatches.Find([.. EscapeHatches.Inbound, .. EscapeHatches.Outbound], entry.Config) is { } key
+            ? Unenforced("Config." + key, true)
+            : null);
 
     public static string? Limits(int? connections, int? pending, int? concurrent, PassiveHealthCheck? check) =>
         NotNegative("MaxConnections", connections)
