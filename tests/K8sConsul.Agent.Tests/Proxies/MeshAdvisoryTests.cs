@@ -71,6 +71,65 @@ public sealed class MeshAdvisoryTests(MeshAgents agents) : IClassFixture<MeshAge
         Assert.Equal(400, await Server.StatusAsync(AclHttp.Root, "PUT agent/service/register", atAgent));
     }
 
+    [Theory]
+    [InlineData("{}")]
+    [InlineData("null")]
+    [InlineData("{'Match':{'HTTP':{'PathPrefix':'/a'}}}")]
+    [InlineData("{'Match':{},'Destination':null}")]
+    [InlineData("{'Match':{'HTTP':null},'Destination':{'Namespace':'default'}}")]
+    public async Task CVE_2020_12758_and_2026_19012_a_route_with_missing_parts_compiles(string route)
+    {
+        await WriteAsync($"'Kind':'service-defaults','Name':'{_db}','Protocol':'http'");
+        await WriteAsync($"'Kind':'service-router','Name':'{_db}','Routes':[{route}]");
+
+        JsonNode config = await agents["client"].JsonAsync($"GET agent/connect/proxy-config/?service=web&upstream={_db}");
+
+        Assert.Equal(_db, Assert.Single(config["Upstreams"]![0]!["Chain"]!["Targets"]!.AsObject()).Value.Text("Service"));
+    }
+
+    [Theory]
+    [InlineData("'Service':'@'")]
+    [InlineData("'Service':'@','Kind':'ingress-gateway'")]
+    [InlineData("'Service':'@-gateway'")]
+    [InlineData("'Service':'@-gateway','Connect':{'Native':true}")]
+    [InlineData("'Service':'@','Kind':'connect-proxy','Port':1,'Proxy':{'DestinationServiceName':'@-gateway'}")]
+    public async Task CVE_2022_24687_no_registration_breaks_an_ingress_gateway(string members)
+    {
+        await AddGatewayAsync();
+        string service = members.Replace("@", _db, StringComparison.Ordinal);
+
+        await Server.JsonAsync("PUT catalog/register", Json($"'Node':'{_db}','Address':'127.0.0.1','Service':{{{service}}}"));
+
+        Assert.NotNull((await GatewayUpstreamAsync())["Chain"]);
+        await Server.JsonAsync("PUT catalog/deregister", new { Node = _db });
+        Assert.Single((await Server.JsonAsync($"GET health/ingress/{_db}")).AsArray());
+    }
+
+    [Theory]
+    [InlineData("'Redirect':{'Service':'far','Peer':'absent'}")]
+    [InlineData("'Failover':{'*':{'Targets':[{'Peer':'absent'}]}}")]
+    public async Task CVE_2023_0845_the_upstream_of_an_ingress_gateway_may_lead_to_a_peer(string members)
+    {
+        await WriteAsync($"'Kind':'service-resolver','Name':'{_db}',{members}");
+        await AddGatewayAsync();
+
+        JsonObject targets = (await GatewayUpstreamAsync())["Chain"]!["Targets"]!.AsObject();
+
+        Assert.Contains(targets, static target => (string?)target.Value!["Peer"] == "absent");
+    }
+
+    [Theory]
+    [InlineData("'JWT':@,'Sources':[{'Name':'web','Action':'allow'}]")]
+    [InlineData("'Sources':[{'Name':'web','Permissions':[{'Action':'allow','JWT':@,'HTTP':{'PathPrefix':'/'}}]}]")]
+    public async Task CVE_2023_3518_an_intention_cannot_depend_on_a_JWT(string members)
+    {
+        string rest = members.Replace("@", "{'Providers':[{'Name':'p'}]}", StringComparison.Ordinal);
+
+        (_, string error) = await Server.SendAsync(AclHttp.Root, "PUT config", Json($"'Kind':'service-intentions','Name':'{_db}',{rest}"));
+
+        Assert.Contains("would not enforce", error, StringComparison.Ordinal);
+    }
+
     private static string Json(string members) => $"{{{members}}}".Replace('\'', '"');
 
     private Task<JsonNode> WriteAsync(string members) => Server.JsonAsync("PUT config", Json(members));
@@ -80,4 +139,13 @@ public sealed class MeshAdvisoryTests(MeshAgents agents) : IClassFixture<MeshAge
         await agent.JsonAsync("PUT agent/service/register", new { Name = _db, Connect = new { SidecarService = new { Proxy = proxy } } });
         return await agent.JsonAsync($"GET agent/connect/proxy-config/{_db}-sidecar-proxy");
     }
+
+    private async Task AddGatewayAsync()
+    {
+        await WriteAsync($"'Kind':'ingress-gateway','Name':'{_db}-gateway','Listeners':[{{'Port':1,'Services':[{{'Name':'{_db}'}}]}}]");
+        await agents["client"].JsonAsync("PUT agent/service/register", new { Name = _db + "-gateway", Kind = "ingress-gateway" });
+    }
+
+    private async Task<JsonNode> GatewayUpstreamAsync() =>
+        Assert.Single((await agents["client"].JsonAsync($"GET agent/connect/proxy-config/{_db}-gateway"))["Upstreams"]!.AsArray())!;
 }
