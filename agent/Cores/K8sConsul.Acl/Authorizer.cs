@@ -80,6 +80,23 @@ public sealed class Authorizer
         AccessTo(resource, string.Empty, prefixesOnly: true) >= access
         || _sets.SelectMany(set => set[resource]?.Rules ?? []).Any(rule => AccessTo(resource, rule.Name, rule.IsPrefix) >= access);
 
+    /// <summary>Whether <see cref="May"/> holds for at least one name that starts with <paramref name="prefix"/>.</summary>
+    public bool MayAnyBelow(AclAccess access, AclResource resource, ReadOnlySpan<char> prefix)
+    {
+        foreach (RuleSet set in _sets)
+        {
+            foreach (AclRule rule in set[resource] is { } index ? index.Below(prefix) : [])
+            {
+                if (AccessTo(resource, rule.Name, rule.IsPrefix) >= access)
+                {
+                    return true;
+                }
+            }
+        }
+
+        return AccessTo(resource, prefix, prefixesOnly: true) >= access || May(access, resource, prefix);
+    }
+
     private AclAccess AccessTo(AclResource resource, ReadOnlySpan<char> name, bool prefixesOnly)
     {
         AclRule? decisive = null;

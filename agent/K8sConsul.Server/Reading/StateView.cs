@@ -31,7 +31,13 @@ public sealed class StateView(StateSnapshot state, Authorizer authorizer)
     public (ulong Index, RadixRange<KvRecord> Entries) KvList(string prefix, WatchSet? watches)
     {
         (ulong index, RadixRange<KvRecord> entries) = state.KvList(prefix, watches);
-        return (index, Only(entries, authorizer.MayAll(AclAccess.Read, AclResource.Key), e => authorizer.May(AclAccess.Read, AclResource.Key, e.Key)));
+        if (authorizer.MayBelow(AclAccess.Read, AclResource.Key, prefix))
+        {
+            return (index, entries);
+        }
+
+        entries = Only(entries, seesAll: false, entry => authorizer.May(AclAccess.Read, AclResource.Key, entry.Key));
+        return (prefix.Length == 0 ? index : VisibleKvIndex(prefix, entries), entries);
     }
 
     public (ulong Index, SessionRecord? Session) SessionGet(string id, WatchSet? watches)
@@ -131,6 +137,30 @@ public sealed class StateView(StateSnapshot state, Authorizer authorizer)
 
     /// <summary>The empty name is always allowed: node checks have no service, and anyone who may read the node may read them.</summary>
     public bool SeesService(string name) => _seesServices || name.Length == 0 || authorizer.May(AclAccess.Read, AclResource.Service, name);
+
+    /// <summary>
+    /// The index that a list would have without its hidden keys. Otherwise a caller could spell out their names, by trying which prefixes
+    /// have an index of their own.
+    /// </summary>
+    private ulong VisibleKvIndex(string prefix, RadixRange<KvRecord> visible)
+    {
+        ulong index = 0;
+        foreach (KvRecord entry in visible)
+        {
+            index = Math.Max(index, entry.ModifyIndex);
+        }
+
+        foreach (TombstoneRecord tombstone in state.KvTombstones(prefix))
+        {
+            // The deletion of a tree may have removed visible keys below a hidden prefix.
+            if (tombstone.Index > index && authorizer.MayAnyBelow(AclAccess.Read, AclResource.Key, tombstone.Key))
+            {
+                index = tombstone.Index;
+            }
+        }
+
+        return index == 0 ? state.KvTableIndex() : index;
+    }
 
     private bool Sees(SessionRecord session) => authorizer.May(AclAccess.Read, AclResource.Session, session.Node);
 

@@ -38,6 +38,9 @@ public sealed partial class StateSnapshot
         return (index == 0 ? KvTableIndex() : index, entries);
     }
 
+    /// <summary>The deletions under a prefix. The key of a tombstone is that of one entry, or the prefix of a deleted tree.</summary>
+    public RadixRange<TombstoneRecord> KvTombstones(string prefix) => _tables.Prefix(Schema.Tombstones, TableKey.Exact(prefix));
+
     public int KvCount => _tables.Tree(Schema.Kv).Count;
 
     public ulong KvTableIndex() => Math.Max(IndexOf(Schema.Kv), IndexOf(Schema.Tombstones));
