@@ -13,16 +13,24 @@ internal static class CacheKey
         return parameter is "cached" or "index" or "wait" or "stale" or "max_stale" or "leader" or "consistent" or "pretty" or "token";
     }
 
-    /// <summary>Two tokens never share an answer: they may not see the same.</summary>
+    /// <summary>Two tokens never share a response, because they may not see the same.</summary>
+    /// <remarks>
+    /// Each part begins with its length. With separators, a caller could spell the key of another request, and fill its entry.
+    /// </remarks>
     public static string Of(ApiRequest request)
     {
-        var key = new StringBuilder(request.Path);
+        var key = new StringBuilder(request.Pretty ? "1" : "0");
+        Append(request.Token);
+        Append(request.Path);
         foreach ((string name, string value) in Question(request).OrderBy(static parameter => parameter.Key, StringComparer.Ordinal))
         {
-            key.Append('\0').Append(name).Append('\0').Append(value);
+            Append(name);
+            Append(value);
         }
 
-        return key.Append("\0\0").Append(request.Pretty ? '1' : '0').Append(request.Token).ToString();
+        return key.ToString();
+
+        void Append(string part) => key.Append(part.Length).Append(':').Append(part);
     }
 
     /// <summary>
