@@ -104,6 +104,9 @@ public sealed class AclCache(
 
                 // Any caller can exhaust a rate limit, so that must not activate the down policy.
                 429 => throw new ApiRefusedException(429, "RPC rate limit exceeded"),
+
+                // Nor may other refusals that a caller can provoke, such as an overloaded server's, grant everything.
+                not 500 when options.DownPolicy == "allow" => throw ApiRefusedException.From(response),
                 _ => WhileDown(secret, Encoding.UTF8.GetString(response.Body.Span)),
             };
         }

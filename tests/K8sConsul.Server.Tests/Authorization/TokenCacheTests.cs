@@ -79,6 +79,18 @@ public sealed class TokenCacheTests
         Assert.Same(first, await cache.ResolveAsync("first", default));
     }
 
+    [Theory]
+    [InlineData(400)]
+    [InlineData(413)]
+    [InlineData(503)]
+    public async Task A_server_that_refuses_a_lookup_is_no_reason_to_allow_everything(int status)
+    {
+        AclCache cache = Cache("allow");
+        _respond = _ => ApiResponse.EmptyWithStatus(status);
+
+        Assert.Equal(status, (await Assert.ThrowsAsync<ApiRefusedException>(async () => await cache.ResolveAsync("s", default))).Status);
+    }
+
     [Fact]
     public async Task Unknown_secrets_do_not_evict_tokens()
     {
