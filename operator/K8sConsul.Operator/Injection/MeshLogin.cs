@@ -18,6 +18,12 @@ internal static class MeshLogin
     /// <summary>Marks what the operator may change and delete.</summary>
     public const string Description = "service mesh, managed by consul-operator";
 
+    /// <summary>
+    /// Bounds the age of a JWT, whose lifetime the pod's author chooses. An hour is the default lifetime of a projected token. Servers of
+    /// release 2.0 do not know this key.
+    /// </summary>
+    public const string MaxAgeKey = "MaxJWTAge";
+
     public static string AudienceOf(MeshIdentities identities) => "k8sconsul.io/" + identities.Cluster;
 
     /// <param name="keySet">The JWKS with which Kubernetes signs service account tokens.</param>
@@ -30,6 +36,7 @@ internal static class MeshLogin
         Config = new JsonObject
         {
             ["BoundAudiences"] = new JsonArray(AudienceOf(identities)),
+            [MaxAgeKey] = "1h",
             ["JWTValidationPubKeys"] =
                 new JsonArray([.. keySet["keys"]!.AsArray().Select(key => PemOf(key!))
                     .Order(StringComparer.Ordinal).Select(it => (JsonNode)it)]),

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using K8sConsul.Contracts.Api;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities.Injection;
@@ -13,17 +14,7 @@ internal sealed class MeshLoginWriter(KubeApi api, IConsulGateway consul)
     public async Task EnsureAsync(string server, MeshIdentities identities, CancellationToken cancellation)
     {
         AclAuthMethod method = MeshLogin.Method(identities, await KeySetAsync(cancellation));
-        AclAuthMethod? stored = await consul.SendAsync(server, AclApi.AuthMethod(method.Name), cancellation);
-        if (stored is { Description: not MeshLogin.Description })
-        {
-            throw new ReconcileException("NameConflict", $"the auth method {method.Name} exists and is not the operator's: delete it");
-        }
-
-        if (stored is null || stored.MaxTokenTTL != method.MaxTokenTTL || !JsonNode.DeepEquals(stored.Config, method.Config))
-        {
-            await consul.SendAsync(
-                server, stored is null ? AclApi.CreateAuthMethod(method) : AclApi.UpdateAuthMethod(method), cancellation);
-        }
+        await EnsureMethodAsync(consul, server, method, cancellation);
 
         // New rules first, so that no valid login fails in between.
         AclBindingRule[] wanted = [.. MeshLogin.Rules(identities)];
@@ -48,6 +39,36 @@ internal sealed class MeshLoginWriter(KubeApi api, IConsulGateway consul)
         if (await consul.SendAsync(server, AclApi.AuthMethod(MeshLogin.MethodName), cancellation) is { Description: MeshLogin.Description })
         {
             await consul.SendAsync(server, AclApi.DeleteAuthMethod(MeshLogin.MethodName), cancellation);
+        }
+    }
+
+    /// <summary>While a server is older, stores the method without the bound on a JWT's age. A later reconcile adds it.</summary>
+    internal static async Task EnsureMethodAsync(
+        IConsulGateway consul, string server, AclAuthMethod method, CancellationToken cancellationToken)
+    {
+        AclAuthMethod? stored = await consul.SendAsync(server, AclApi.AuthMethod(method.Name), cancellationToken);
+        if (stored is { Description: not MeshLogin.Description })
+        {
+            throw new ReconcileException("NameConflict", $"the auth method {method.Name} exists and is not the operator's: delete it");
+        }
+
+        try
+        {
+            await StoreAsync();
+        }
+        catch (ConsulException refusal) when (refusal.Code is RefusalCode.UpgradeRequired or RefusalCode.UnknownField)
+        {
+            method.Config!.Remove(MeshLogin.MaxAgeKey);
+            await StoreAsync();
+        }
+
+        async Task StoreAsync()
+        {
+            if (stored is null || stored.MaxTokenTTL != method.MaxTokenTTL || !JsonNode.DeepEquals(stored.Config, method.Config))
+            {
+                await consul.SendAsync(
+                    server, stored is null ? AclApi.CreateAuthMethod(method) : AclApi.UpdateAuthMethod(method), cancellationToken);
+            }
         }
     }
 

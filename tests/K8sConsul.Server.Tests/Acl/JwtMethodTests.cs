@@ -99,6 +99,26 @@ public sealed class JwtMethodTests
         Assert.Contains(error ?? "accepted", (await Record.ExceptionAsync(() => login))?.Message ?? "accepted", StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(-3600, "accepted")]
+    [InlineData(-3661, "more than 1h0m0s ago")]
+    [InlineData(-300 * 86400, "more than 1h0m0s ago")]
+    [InlineData(3600, "in the future")]
+    [InlineData(null, "no issue time")]
+    public async Task MaxJWTAge_ends_a_token_that_has_not_expired(int? issuedIn, string result)
+    {
+        string config = JsonSerializer.Serialize(
+            new { MaxJWTAge = "1h", JWTValidationPubKeys = new[] { _key.ExportSubjectPublicKeyInfoPem() } });
+        var record = new AuthMethodRecord { Name = "m", Type = "jwt", ConfigJson = config };
+        string issued = issuedIn is null ? string.Empty : $"\"iat\":{Now + issuedIn},";
+        string claims = $$"""{ {{issued}} "nbf":{{Now - 1}},"exp":{{Now + 86400}} }""";
+
+        Exception? failure = await Record.ExceptionAsync(() => AuthMethod.Of(record, _time).VerifyAsync(Signed(claims), default));
+
+        Assert.Contains(result, failure?.Message ?? "accepted", StringComparison.Ordinal);
+        Assert.Equal(Mesh.FormatVersion.Release21, record.RequiredVersion());
+    }
+
     private long Now => _time.GetUtcNow().ToUnixTimeSeconds();
 
     private AuthMethod Method(AsymmetricAlgorithm? key = null)

@@ -1,5 +1,6 @@
 using System.Text;
 using K8sConsul.Api;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Filter;
 using K8sConsul.State.Acl;
@@ -63,7 +64,9 @@ internal abstract class AuthMethod
         }
         catch (GoJsonException error)
         {
-            throw ApiRefusedException.Failed("Invalid Auth Method: error decoding config: " + error.Message);
+            throw ApiRefusedException.Failed(
+                "Invalid Auth Method: error decoding config: " + error.Message,
+                error.UnknownField is null ? RefusalCode.None : RefusalCode.UnknownField);
         }
     }
 }

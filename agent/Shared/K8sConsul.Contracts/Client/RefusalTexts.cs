@@ -39,6 +39,7 @@ public static class RefusalTexts
             500 when Begins(cause, "No path to datacenter") => RefusalCode.UnknownDatacenter,
             500 when Begins(cause, "No peering with the name ") => RefusalCode.UnknownPeer,
             500 when Begins(cause, "Unknown service ") => RefusalCode.UnknownService,
+            500 when Begins(cause, "Invalid Auth Method: error decoding config: json: unknown field ") => RefusalCode.UnknownField,
             500 when IsAboutNewerData(cause) => RefusalCode.UpgradeRequired,
             _ => RefusalCode.None,
         };
