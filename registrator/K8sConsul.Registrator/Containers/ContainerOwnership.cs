@@ -33,8 +33,15 @@ internal sealed partial class ContainerOwnership(ContainerHost host, bool withOr
             : null;
     }
 
-    /// <summary>Who replaces the original program has its services in the agent already, under the same IDs.</summary>
-    public bool MayTakeOver(AgentService service) => true;
+    /// <summary>
+    /// After gliderlabs/registrator was replaced, its services are in the agent without marks. But an image can set any <c>SERVICE_ID</c>,
+    /// so such an ID takes over only a service that already leads to this container.
+    /// </summary>
+    public bool MayTakeOver(AgentService service, DesiredService claim) =>
+        claim.HasGeneratedId
+        || (service.Service == claim.Registration.Name
+            && service.Address == claim.Registration.Address
+            && service.Port == claim.Registration.Port);
 
     [GeneratedRegex("^(?<host>[^:]*):(?<container>[^:]+):[0-9]+(:udp)?$", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex OriginalId();

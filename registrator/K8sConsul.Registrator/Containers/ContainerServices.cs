@@ -35,6 +35,9 @@ internal sealed class ContainerServices(ContainerOptions options, ContainerHost 
         }
     }
 
+    /// <summary>How the container's IDs begin without <c>SERVICE_ID</c>. An image cannot choose the name of its container.</summary>
+    public string IdPrefixOf(Container container) => $"{host.Name}:{container.Name}:";
+
     private ServiceRegistration? Of(Container container, Container? networkOwner, ContainerPort port, HostBinding? binding, bool isGroup)
     {
         ServiceMetadata metadata = ServiceMetadata.Read(container, port.Number);
@@ -45,7 +48,7 @@ internal sealed class ContainerServices(ContainerOptions options, ContainerHost 
 
         string number = port.Number.ToString(CultureInfo.InvariantCulture);
         string name = metadata["name"].Length > 0 ? metadata["name"] : ImageName.BaseOf(container.Image);
-        string id = $"{host.Name}:{container.Name}:{number}{(port.IsUdp ? ":udp" : string.Empty)}";
+        string id = $"{IdPrefixOf(container)}{number}{(port.IsUdp ? ":udp" : string.Empty)}";
         string address = AddressOf(container, networkOwner, binding);
 
         // A published port exists only at the host's addresses.

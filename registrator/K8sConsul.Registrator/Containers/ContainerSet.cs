@@ -18,7 +18,10 @@ internal static class ContainerSet
             if (container.Status == ContainerStatus.Running)
             {
                 Container? networkOwner = container.NetworkOwner is { } owner ? containers.GetValueOrDefault(owner) : null;
-                wanted.AddRange(services.Of(container, networkOwner).Select(service => new DesiredService(container.Id, service)));
+                wanted.AddRange(services.Of(container, networkOwner).Select(service => new DesiredService(container.Id, service)
+                {
+                    HasGeneratedId = service.ID!.StartsWith(services.IdPrefixOf(container), StringComparison.Ordinal),
+                }));
             }
             else if (options.KeepFailed && container.ExitCode is not 0 && (container.ExitCode & SignalExitCode) == 0)
             {

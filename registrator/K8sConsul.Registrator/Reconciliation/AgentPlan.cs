@@ -20,14 +20,18 @@ internal static class AgentPlan
         List<AgentWrite> refused = [];
         foreach (IGrouping<string, DesiredService> claims in Claims(desired))
         {
-            if (present[claims.Key].Any(service => ownership.OwnerOf(service) is null && !ownership.MayTakeOver(service)))
+            AgentService[] foreign = [.. present[claims.Key].Where(service => ownership.OwnerOf(service) is null)];
+            DesiredService[] allowed = [.. claims.Where(claim => foreign.All(service => ownership.MayTakeOver(service, claim)))];
+            if (allowed.Length == 0)
             {
                 refused.AddRange(claims.Select(claim => Refuse(claim, "somebody else has registered a service with this ID")));
                 continue;
             }
 
             string? holder = present[claims.Key].Concat(former[claims.Key]).Select(ownership.RegistrantOf).FirstOrDefault();
-            DesiredService winner = claims.FirstOrDefault(claim => claim.Owner == holder) ?? claims.First();
+            DesiredService winner = Array.Find(allowed, static claim => claim.HasGeneratedId)
+                ?? Array.Find(allowed, claim => claim.Owner == holder)
+                ?? allowed[0];
             wanted.Add(winner.Registration.ID!, winner);
             refused.AddRange(claims
                 .Where(claim => !ReferenceEquals(claim, winner))

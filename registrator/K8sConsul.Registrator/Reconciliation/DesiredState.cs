@@ -29,6 +29,9 @@ internal sealed record DesiredService(string Owner, ServiceRegistration Registra
 
     /// <summary>Register it only once its reported check passes; after that it stays.</summary>
     public bool StartsPassing { get; init; }
+
+    /// <summary>The ID follows from the owner's name, so the owner gets it before anyone who only asked for that ID.</summary>
+    public bool HasGeneratedId { get; init; }
 }
 
 /// <param name="Status">One of <see cref="HealthCheck"/>'s.</param>
@@ -44,5 +47,5 @@ internal interface IOwnership
     string? RegistrantOf(AgentService service) => OwnerOf(service);
 
     /// <summary>Whether a service that is not this source's may be overwritten by one with the same ID.</summary>
-    bool MayTakeOver(AgentService service);
+    bool MayTakeOver(AgentService service, DesiredService claim);
 }

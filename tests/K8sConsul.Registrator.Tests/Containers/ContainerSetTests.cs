@@ -62,6 +62,35 @@ public sealed class ContainerSetTests
         Assert.Empty(_agent.State.Services);
     }
 
+    [Theory]
+    [InlineData("db", "db", "10.0.0.9", 8080, true)]
+    [InlineData("DB", "db", "10.0.0.9", 5432, false)]
+    [InlineData("db", "db", "10.0.0.1", 8080, false)]
+    [InlineData("db", "other", "10.0.0.9", 8080, false)]
+    [InlineData("host1:shop.db:5432", "db", "10.0.0.1", 5432, false)]
+    public void A_chosen_ID_takes_over_only_a_service_that_leads_to_the_container(
+        string id, string name, string address, int port, bool isTakenOver)
+    {
+        _agent.Register(new ServiceRegistration { ID = id, Name = name, Address = address, Port = port });
+
+        Reconcile(new ContainerOptions(), Web() with { Environment = [$"SERVICE_ID={id.ToLowerInvariant()}", "SERVICE_NAME=db"] });
+
+        AgentService service = Assert.Single(_agent.State.Services.Values);
+        Assert.Equal((name, address, port), (service.Service, service.Address, service.Port));
+        Assert.Equal(isTakenOver, service.Meta?.ContainsKey("container-id") == true);
+    }
+
+    [Fact]
+    public void A_container_gets_its_generated_ID_back_from_one_that_chose_it_first()
+    {
+        Container other = Web() with { Id = "c0", Name = "other", Environment = ["SERVICE_ID=host1:web:80"] };
+        Reconcile(new ContainerOptions(), other);
+
+        Reconcile(new ContainerOptions(), other, Web());
+
+        Assert.Equal("c1", _agent.State.Services["host1:web:80"].Meta!["container-id"]);
+    }
+
     private static Container Web() => new()
     {
         Id = "c1",

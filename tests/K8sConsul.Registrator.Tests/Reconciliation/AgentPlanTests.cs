@@ -139,6 +139,6 @@ public sealed class AgentPlanTests
     {
         public string? OwnerOf(AgentService service) => service.Meta?.GetValueOrDefault("owner");
 
-        public bool MayTakeOver(AgentService service) => false;
+        public bool MayTakeOver(AgentService service, DesiredService claim) => false;
     }
 }

@@ -124,6 +124,6 @@ public sealed class ServiceReconcilerTests
 
         public string? OwnerOf(AgentService service) => service.Meta?.GetValueOrDefault("owner");
 
-        public bool MayTakeOver(AgentService service) => false;
+        public bool MayTakeOver(AgentService service, DesiredService claim) => false;
     }
 }
