@@ -1,4 +1,5 @@
 using System.Globalization;
+using K8sConsul.Registrator.Reconciliation;
 
 namespace K8sConsul.Registrator.Containers;
 
@@ -19,7 +20,7 @@ internal sealed class ServiceMetadata
         foreach (string variable in container.Environment)
         {
             int equals = variable.IndexOf('=', StringComparison.Ordinal);
-            if (equals >= 0)
+            if (equals >= 0 && !SecretVariables.Matches(variable[..equals]))
             {
                 metadata.Take(variable[..equals], variable[(equals + 1)..], port);
             }

@@ -91,6 +91,25 @@ public sealed class ContainerSetTests
         Assert.Equal("c1", _agent.State.Services["host1:web:80"].Meta!["container-id"]);
     }
 
+    [Theory]
+    [InlineData("SERVICE_PASSWORD", false)]
+    [InlineData("SERVICE_80_DB_PASSWORD", false)]
+    [InlineData("SERVICE_PASSWORD_POSTGRES", false)]
+    [InlineData("SERVICE_ROLE_KEY", false)]
+    [InlineData("SERVICE_apikey", false)]
+    [InlineData("SERVICE_TOKEN", false)]
+    [InlineData("SERVICE_REGION", true)]
+    [InlineData("SERVICE_SHARD_KEY", true)]
+    [InlineData("SERVICE_PASSIVE", true)]
+    public void A_secret_becomes_metadata_only_from_a_label(string name, bool isPublished)
+    {
+        Reconcile(new ContainerOptions(), Web() with { Environment = [name + "=value"] });
+        Assert.Equal(isPublished, _agent.State.Services["host1:web:80"].Meta!.ContainsValue("value"));
+
+        Reconcile(new ContainerOptions(), Web() with { Labels = new Dictionary<string, string> { [name] = "value" } });
+        Assert.Contains("value", _agent.State.Services["host1:web:80"].Meta!.Values);
+    }
+
     private static Container Web() => new()
     {
         Id = "c1",
