@@ -97,7 +97,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         options.Limits.Http2.MaxStreamsPerConnection = StreamsPerConnectionMax;
         options.Limits.KeepAliveTimeout = Options.Timeouts.Idle;
         options.Limits.RequestHeadersTimeout = Options.Timeouts.ReadHeader;
-        var connections = new ConnectionsPerClient(() => Options.ConnectionsPerClientMax);
+        var connections = new ConnectionsPerClient(() => Options.ConnectionsPerClientMax, "http_max_conns_per_client", _time, _logger);
         foreach (HttpEndpoint listener in listeners)
         {
             Action<ListenOptions> configure = listen =>

@@ -61,7 +61,8 @@ internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
                 options.OnConnection();
                 return next(connection);
             });
-            listen.Use(new ConnectionsPerClient(options.ConnectionsPerClientMax).Guard);
+            listen.Use(new ConnectionsPerClient(
+                options.ConnectionsPerClientMax, "rpc_max_conns_per_client", TimeProvider.System, loggers.CreateLogger<RpcHost>()).Guard);
             listen.Use(new SilentConnections(options.HandshakeTimeout, TimeProvider.System).Guard);
             listen.Use(new HashiCorpConnections(options.Tls, TimeProvider.System, loggers.CreateLogger<HashiCorpConnections>()).Guard);
             if (options.Tls is { } tls)

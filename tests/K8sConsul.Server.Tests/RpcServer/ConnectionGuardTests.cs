@@ -1,8 +1,11 @@
+using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Grpc.Net;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.RpcServer;
 using K8sConsul.Server.Tests.Support;
+using Microsoft.AspNetCore.Connections;
 
 namespace K8sConsul.Server.Tests.RpcServer;
 
@@ -32,6 +35,28 @@ public sealed class ConnectionGuardTests
         most = 0;
         using var another = new RpcPool();
         await another.Client(host.EndPoint.ToString()).StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
+    }
+
+    [Fact]
+    public async Task A_connection_beyond_the_limit_is_logged_at_a_bounded_rate()
+    {
+        var time = new ManualTime();
+        var log = new CollectingLogger<ConnectionsPerClient>();
+        var served = new TaskCompletionSource();
+        ConnectionDelegate accept = new ConnectionsPerClient(() => 1, "http_max_conns_per_client", time, log).Guard(_ => served.Task);
+        Task first = ConnectAsync();
+
+        await ConnectAsync();
+        await ConnectAsync();
+        Assert.EndsWith("from=127.0.0.1 http_max_conns_per_client=1", Assert.Single(log.Lines), StringComparison.Ordinal);
+        time.Advance(TimeSpan.FromSeconds(10));
+        await ConnectAsync();
+        Assert.Equal(2, log.Lines.Count);
+
+        served.SetResult();
+        await first;
+
+        Task ConnectAsync() => accept(new DefaultConnectionContext { RemoteEndPoint = new IPEndPoint(IPAddress.Loopback, 1) });
     }
 
     /// <summary>Whether the server closes a connection that says nothing: orderly, by a reset, or by a reset that comes before the connect returns.</summary>

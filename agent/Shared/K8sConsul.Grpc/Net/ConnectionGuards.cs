@@ -1,14 +1,21 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Grpc.Net;
 
-/// <summary>One address may not take all connections of a port. What is over is closed without a word, as in Consul.</summary>
+/// <summary>One address may not take all connections of a port. A connection beyond the limit is closed, and logged.</summary>
 /// <param name="most">Of one address, asked for at each connection as a reload may change it; 0 is no limit.</param>
-public sealed class ConnectionsPerClient(Func<int> most)
+/// <param name="setting">The name of the limit in the configuration.</param>
+public sealed partial class ConnectionsPerClient(Func<int> most, string setting, TimeProvider time, ILogger logger)
 {
+    /// <summary>At most one line is logged in this period, so that a client cannot flood the log.</summary>
+    private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(10);
+
     private readonly ConcurrentDictionary<IPAddress, int> _open = new();
+    private readonly Lock _gate = new();
+    private long? _loggedAt;
 
     public ConnectionDelegate Guard(ConnectionDelegate next) => async connection =>
     {
@@ -23,6 +30,7 @@ public sealed class ConnectionsPerClient(Func<int> most)
         {
             if (most() is > 0 and var limit && open > limit)
             {
+                Report(address, limit);
                 connection.Abort();
                 return;
             }
@@ -37,6 +45,24 @@ public sealed class ConnectionsPerClient(Func<int> most)
             }
         }
     };
+
+    private void Report(IPAddress address, int limit)
+    {
+        lock (_gate)
+        {
+            if (_loggedAt is { } last && time.GetElapsedTime(last) < LogInterval)
+            {
+                return;
+            }
+
+            _loggedAt = time.GetTimestamp();
+        }
+
+        LogRefused(address, setting, limit);
+    }
+
+    [LoggerMessage(7111, LogLevel.Warning, "closed a connection, because its client has too many: from={Address} {Setting}={Limit}")]
+    private partial void LogRefused(IPAddress address, string setting, int limit);
 }
 
 /// <summary>Closes connections whose client says nothing.</summary>
