@@ -21,11 +21,12 @@ internal static class CaConfigurationJson
     public static CaConfigurationRecord FromOptions(MeshOptions options, bool isSecondary)
     {
         string provider = options.CaProvider.Length > 0 ? options.CaProvider : CaSettings.BuiltInProvider;
+        IReadOnlyList<Member> given = CaSettings.MembersOf(options.CaConfig);
         string config = Normalize(CaSettings.MembersOf(Defaults)
-            .Concat(CaSettings.MembersOf(options.CaConfig))
+            .Concat(given.Where(static member => !IsClusterId(member)))
             .Where(member => !isSecondary || CaSettings.CanonicalName(member.Key) is not ("PrivateKey" or "RootCert")));
         _ = CaSettings.Parse(provider, config);
-        return new CaConfigurationRecord { Provider = provider, Config = config };
+        return new CaConfigurationRecord { Provider = provider, Config = config, ClusterId = ClusterIdOf(given) };
     }
 
     /// <exception cref="ApiRefusedException">400: the body cannot be decoded.</exception>
@@ -96,6 +97,18 @@ internal static class CaConfigurationJson
         json.Number(config.ModifyIndex);
         json.EndObject();
     }
+
+    /// <summary>The agent's files may choose the trust domain of a new CA. That is no setting of the provider.</summary>
+    private static bool IsClusterId(Member member) =>
+        member.Key.Replace("_", string.Empty, StringComparison.Ordinal).Equals("ClusterID", StringComparison.OrdinalIgnoreCase);
+
+    /// <returns>Empty if none is given.</returns>
+    private static string ClusterIdOf(IEnumerable<Member> members) => members.LastOrDefault(IsClusterId).Value switch
+    {
+        null or { IsNull: true } or { Kind: GoJsonKind.String, Text: "" } => string.Empty,
+        { Kind: GoJsonKind.String, Text: var id } when Guid.TryParseExact(id, "D", out Guid parsed) => parsed.ToString(),
+        _ => throw CaSettings.Invalid("cluster_id must be a UUID"),
+    };
 
     /// <summary>Writes each setting once, under the name by which Consul would read it from a snapshot. The last value wins.</summary>
     private static string Normalize(IEnumerable<Member> members)

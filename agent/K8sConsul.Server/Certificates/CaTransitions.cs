@@ -24,7 +24,8 @@ internal static class CaTransitions
     public static CaRecords Configure(CaState ca, CaConfigurationRecord config, DateTimeOffset now)
     {
         var settings = CaSettings.Parse(config.Provider, config.Config);
-        config = config with { ClusterId = ca.ClusterId.Length > 0 ? ca.ClusterId : Uuid.Create() };
+        string proposedId = config.ClusterId.Length > 0 ? config.ClusterId : Uuid.Create();
+        config = config with { ClusterId = ca.ClusterId.Length > 0 ? ca.ClusterId : proposedId };
         if (ca is { IsInitialized: false, AgentOnlyKey: { } inherited })
         {
             ca = new CaState(new CaRecords(config with { Config = string.Empty }, ca.Roots, [inherited with { Id = string.Empty }]));

@@ -24,6 +24,19 @@ public sealed class GoClientTests(SecuredAgents agents)
     }
 
     [Fact]
+    public async Task The_configured_cluster_ID_becomes_the_trust_domain()
+    {
+        string id = Guid.NewGuid().ToString();
+        await using OurAgent agent = await OurAgent.StartAsync($$"""connect { ca_config { cluster_id = "{{id}}" } }""");
+
+        Assert.Equal(id + ".consul", (await agent.JsonAsync("GET agent/connect/ca/roots", token: "")).Text("TrustDomain"));
+
+        // The configuration that a client reads can be written back, and keeps the trust domain.
+        await agent.JsonAsync("PUT connect/ca/configuration", await agent.JsonAsync("GET connect/ca/configuration", token: ""), token: "");
+        Assert.Equal(id + ".consul", (await agent.JsonAsync("GET connect/ca/roots", token: "")).Text("TrustDomain"));
+    }
+
+    [Fact]
     public async Task The_list_of_auth_methods_has_the_lifetime_of_their_tokens()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
