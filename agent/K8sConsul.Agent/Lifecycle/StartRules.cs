@@ -2,7 +2,9 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Dns;
 using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Local;
+using K8sConsul.Agent.Tls;
 using K8sConsul.Agent.Watches;
+using K8sConsul.Server.Certificates;
 
 namespace K8sConsul.Agent.Lifecycle;
 
@@ -22,7 +24,28 @@ public static class StartRules
             ?? ProtocolMistake(config)
             ?? WatchDefinition.FindError(config)
             ?? LocalRegistry.JudgeConfigured(config.ServiceDefinitions, config.CheckDefinitions, LocalSettings.Registry(config)).FirstOrDefault()?.Text
-            ?? (DnsConfiguration.TryCreate(DnsSettings.Of(config), out _, out string? dns) ? null : dns);
+            ?? (DnsConfiguration.TryCreate(DnsSettings.Of(config), out _, out string? dns) ? null : dns)
+            ?? (CanReadFiles(config.Tls) ? TlsMistake(config.Tls) : null);
+    }
+
+    /// <summary>The warnings of the agent's start, and the TLS files that could not be checked.</summary>
+    public static IEnumerable<string> FindWarnings(RuntimeConfig config, DateTimeOffset now)
+    {
+        ArgumentNullException.ThrowIfNull(config);
+        List<string> warnings = [];
+        bool isSecondary = config.Identity.PrimaryDatacenter is { Length: > 0 } primary && primary != config.Identity.Datacenter;
+        if (config.Server.Enabled && InitialCaSettings.FindWarning(ServerSettings.Mesh(config), isSecondary, now) is { } ca)
+        {
+            warnings.Add(ca);
+        }
+
+        // A configuration is often validated on another machine, by another user, or before its certificates are installed.
+        if (!CanReadFiles(config.Tls) && TlsMistake(config.Tls) is { } tls)
+        {
+            warnings.Add("an agent would not start with the TLS files as they are here: " + tls);
+        }
+
+        return warnings;
     }
 
     /// <summary>Versions and policies that Consul does not know either. Of the Consul protocol zero and less mean the default, of Raft's zero does.</summary>
@@ -50,5 +73,40 @@ public static class StartRules
         return config.Server.Enabled && raft is (< 0 or > ProtocolVersionMax)
             ? $"Failed to start Consul server: Failed to start Raft: Protocol version {raft} must be >= 1 and <= {ProtocolVersionMax}"
             : null;
+    }
+
+    private static string? TlsMistake(TlsConfig tls)
+    {
+        try
+        {
+            _ = new AgentTls(tls);
+            return null;
+        }
+        catch (TlsRefusedException refused)
+        {
+            return refused.Message;
+        }
+    }
+
+    private static bool CanReadFiles(TlsConfig tls) => new[] { tls.Https, tls.InternalRpc }
+        .SelectMany(static endpoint => new[] { endpoint.CaFile, endpoint.CaPath, endpoint.CertFile, endpoint.KeyFile })
+        .All(static path => path.Length == 0 || CanRead(path));
+
+    private static bool CanRead(string path)
+    {
+        try
+        {
+            if (Directory.Exists(path))
+            {
+                return Directory.GetFiles(path) is { Length: > 0 } files && files.All(CanRead);
+            }
+
+            File.OpenHandle(path).Dispose();
+            return true;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
     }
 }

@@ -119,23 +119,12 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
         return primary;
     }
 
-    /// <summary>
-    /// Logs a warning at startup if the CA settings are invalid or have no effect. Earlier releases ignored these settings, so they must
-    /// not keep a server from starting.
-    /// </summary>
+    /// <summary>Logs a warning at startup if the CA settings are invalid or have no effect.</summary>
     public void CheckInitialConfiguration()
     {
-        try
+        if (InitialCaSettings.FindWarning(Mesh, isSecondary: _primary is not null, Now) is { } warning)
         {
-            _ = InitialConfiguration();
-            if (_primary is not null && CaSettings.ReadStored(Mesh.CaConfig).PrivateKey.Length > 0)
-            {
-                LogRootIgnored();
-            }
-        }
-        catch (ApiRefusedException refused)
-        {
-            LogInvalidConfiguration(refused.Message);
+            LogInitialSettings(warning);
         }
     }
 
@@ -269,9 +258,6 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
     [LoggerMessage(EventId = 1172, Message = "cannot update the CA, will retry: error={Error}")]
     private partial void LogFailed(LogLevel level, string error);
 
-    [LoggerMessage(1173, LogLevel.Warning, "no mesh CA can be created from connect.ca_provider and connect.ca_config: error={Error}")]
-    private partial void LogInvalidConfiguration(string error);
-
-    [LoggerMessage(1174, LogLevel.Warning, "private_key and root_cert in connect.ca_config have no effect in a secondary datacenter")]
-    private partial void LogRootIgnored();
+    [LoggerMessage(1173, LogLevel.Warning, "{Warning}")]
+    private partial void LogInitialSettings(string warning);
 }

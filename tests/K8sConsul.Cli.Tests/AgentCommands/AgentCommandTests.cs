@@ -407,6 +407,24 @@ public sealed class AgentCommandTests : IDisposable
         Assert.Equal(error, Normaliser.WithoutPlaces(_error.Content.Replace(_folder.FullName + "/", string.Empty, StringComparison.Ordinal)));
     }
 
+    [Theory]
+    [InlineData("connect { ca_provider = \"vault\" }", 0, "\"vault\" is not supported")]
+    [InlineData("connect { ca_config { leaf_cert_ttl = \"1s\" } }", 0, "leaf cert TTL")]
+    [InlineData("connect { ca_config { cluster_id = \"a/b\" } }", 0, "cluster_id must be a UUID")]
+    [InlineData("connect { ca_config { private_key = \"junk\" } }", 0, "PrivateKey must be")]
+    [InlineData("primary_datacenter = \"far\" connect { ca_config { private_key = \"junk\" } }", 0, "no effect in a secondary")]
+    [InlineData("verify_outgoing = true", 1, "no CA certificate provided")]
+    [InlineData("ca_file = \"@\"", 1, "Couldn't parse PEM")]
+    [InlineData("ca_file = \"@.absent\"", 0, "would not start with the TLS files")]
+    public void Validate_makes_the_checks_of_the_start(string settings, int code, string message)
+    {
+        string file = Path.Combine(_folder.FullName, "a.hcl");
+        File.WriteAllText(file, "data_dir = \"x\" bind_addr = \"127.0.0.1\" server = true " + settings.Replace("@", file));
+
+        Assert.Equal(code, new ValidateCommand(Terminal(), Host()).Run([file]));
+        Assert.Contains(message, _error.Content, StringComparison.Ordinal);
+    }
+
     /// <summary>The real one says that it is valid, and the agent then runs without it.</summary>
     [Fact]
     public void Validate_refuses_a_named_file_that_the_agent_would_pass_over()

@@ -54,14 +54,7 @@ internal static class ServerSettings
                 ? GoDuration.FromTimeSpan(config.Queries.SessionTtlMin)
                 : new GoDuration(10_000_000_000),
             Routes = Routes(agent),
-            Mesh = new MeshOptions
-            {
-                IsEnabled = config.Mesh.Enabled,
-                AllowsByDefault = config.Mesh.AllowsByDefault,
-                Domains = [config.Dns.Domain, config.Dns.AltDomain],
-                CaProvider = config.Mesh.CaProvider,
-                CaConfig = config.Mesh.CaConfig,
-            },
+            Mesh = Mesh(config),
             Acl = AclSettings.Of(agent),
             CoordinatePeriod = config.Timing.CoordinateUpdatePeriod,
             Autopilot = new AutopilotRecord
@@ -74,6 +67,15 @@ internal static class ServerSettings
             },
         };
     }
+
+    public static MeshOptions Mesh(RuntimeConfig config) => new()
+    {
+        IsEnabled = config.Mesh.Enabled,
+        AllowsByDefault = config.Mesh.AllowsByDefault,
+        Domains = [config.Dns.Domain, config.Dns.AltDomain],
+        CaProvider = config.Mesh.CaProvider,
+        CaConfig = config.Mesh.CaConfig,
+    };
 
     /// <summary>Client agents need these too, for the routes that they forward.</summary>
     public static RouteSettings Routes(AgentContext agent) => new()

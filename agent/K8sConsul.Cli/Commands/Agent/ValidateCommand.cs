@@ -74,7 +74,8 @@ internal sealed class ValidateCommand : Command
         }
 
         IEnumerable<string> ofServices = outcome.Config.ServiceDefinitions.Select(ServiceBodies.Of).SelectMany(RegistrationRules.WarningsOf);
-        foreach (string warning in outcome.Warnings.Concat(ofServices))
+        IEnumerable<string> ofStart = StartRules.FindWarnings(outcome.Config, TimeProvider.System.GetUtcNow());
+        foreach (string warning in outcome.Warnings.Concat(ofStart).Concat(ofServices))
         {
             Terminal.Error(warning);
         }
