@@ -425,6 +425,16 @@ public sealed class AgentCommandTests : IDisposable
         Assert.Contains(message, _error.Content, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_template_in_bind_addr_fails_with_its_own_error()
+    {
+        string file = Path.Combine(_folder.FullName, "a.hcl");
+        File.WriteAllText(file, "data_dir = \"x\" bind_addr = \"{{ GetPrivatIP }}\"");
+
+        Assert.Equal(1, new ValidateCommand(Terminal(), Host()).Run([file]));
+        Assert.Contains("function \"GetPrivatIP\" not defined", _error.Content, StringComparison.Ordinal);
+    }
+
     /// <summary>The real one says that it is valid, and the agent then runs without it.</summary>
     [Fact]
     public void Validate_refuses_a_named_file_that_the_agent_would_pass_over()

@@ -131,7 +131,13 @@ internal sealed partial class RuntimeConfigBuilder
 
     private IPAddress BindAddress()
     {
-        List<ClientEndpoint> bind = _values.Endpoints("bind_addr", Text("bind_addr"));
+        string text = Text("bind_addr");
+        List<ClientEndpoint> bind = _values.Endpoints("bind_addr", text);
+        if (bind.Count == 0 && !_values.TryExpand(text, out _, out string error))
+        {
+            throw new ConfigRefusedException($"bind_addr: error parsing {GoText.Quote(text)}: {error}");
+        }
+
         return bind.Count switch
         {
             0 => throw new ConfigRefusedException("bind_addr cannot be empty"),
