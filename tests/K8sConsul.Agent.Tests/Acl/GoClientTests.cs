@@ -37,6 +37,18 @@ public sealed class GoClientTests(SecuredAgents agents)
     }
 
     [Fact]
+    public async Task A_peering_token_does_not_name_an_HTTPS_port_without_a_certificate()
+    {
+        await using OurAgent agent = await OurAgent.StartAsync($"ports {{ https = {Ports.Take(1)[0]} }}");
+
+        JsonNode invitation = await agent.JsonAsync("POST peering/token", new { PeerName = "guest" }, token: "");
+
+        await agents.Primary.JsonAsync("POST peering/establish", new { PeerName = "host", PeeringToken = invitation.Text("PeeringToken") });
+        Assert.Single((await agents.Primary.JsonAsync("GET peering/host"))["PeerServerAddresses"]!.AsArray(), address =>
+            ((string)address!).EndsWith($":{agent.Http.BaseAddress!.Port}", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task The_list_of_auth_methods_has_the_lifetime_of_their_tokens()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -87,13 +87,13 @@ internal static class ServerSettings
     };
 
     /// <summary>
-    /// The HTTPS port, unless it wants certificates, which other clusters do not have; else the HTTP port. One that listens on loopback is reached by agents on
-    /// this machine alone, which is what such a server tells its other ports to be for.
+    /// The HTTPS port, unless it has no certificate or wants one from its clients; else the HTTP port. A port on the loopback address
+    /// counts only if the server advertises such an address too.
     /// </summary>
     private static PublicApi? PublicApiOf(RuntimeConfig config)
     {
         TlsEndpointConfig tls = config.Tls.Https;
-        if (!tls.VerifyIncoming && Find(config.Addresses.Https) is { } https)
+        if (tls is { VerifyIncoming: false, CertFile: not "", KeyFile: not "" } && Find(config.Addresses.Https) is { } https)
         {
             return Of(Uri.UriSchemeHttps, https) with
             {
