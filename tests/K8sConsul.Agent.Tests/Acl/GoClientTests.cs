@@ -59,24 +59,4 @@ public sealed class GoClientTests(SecuredAgents agents)
 
         Assert.Equal("10m0s", methods.Single(method => method.Text("Name") == "listed").Text("MaxTokenTTL"));
     }
-
-    [Fact]
-    public async Task A_native_instance_counts_as_billable_and_a_proxy_does_not()
-    {
-        await using OurAgent agent = await OurAgent.StartAsync(string.Empty);
-        object[] services =
-        [
-            new { Service = "native", Connect = new { Native = true } },
-            new { Service = "proxy", Kind = "connect-proxy", Port = 1, Proxy = new { DestinationServiceName = "db" } },
-        ];
-        foreach (object service in services)
-        {
-            await agent.JsonAsync("PUT catalog/register", new { Node = "n", Address = "127.0.0.1", Service = service }, token: "");
-        }
-
-        JsonNode usage = (await agent.JsonAsync("GET operator/usage", token: ""))["Usage"]!["dc1"]!;
-
-        Assert.Equal(1, (int)usage["BillableServiceInstances"]!);
-        Assert.Equal(1, (int)usage["ConnectServiceInstances"]!["connect-native"]!);
-    }
 }

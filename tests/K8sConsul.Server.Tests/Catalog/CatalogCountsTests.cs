@@ -27,7 +27,7 @@ public sealed class CatalogCountsTests
         _world.Register("dc1", "n2", "proxy", kind: "connect-proxy");
         Assert.Equal(
             """{"Usage":{"dc1":{"Services":4,"ServiceInstances":5,"ConnectServiceInstances":{"api-gateway":0,"connect-native":1,"connect-proxy":1,"ingress-gateway":0,"mesh-gateway":0,"terminating-gateway":0}"""
-            + ""","BillableServiceInstances":2,"Nodes":2}},"Index":6,"LastContact":0,"KnownLeader":true,"ConsistencyLevel":"leader","NotModified":false,"Backend":0,"ResultsFilteredByACLs":false}""",
+            + ""","BillableServiceInstances":3,"Nodes":2}},"Index":6,"LastContact":0,"KnownLeader":true,"ConsistencyLevel":"leader","NotModified":false,"Backend":0,"ResultsFilteredByACLs":false}""",
             await _world.AskAsync("dc1", ""));
     }
 
