@@ -21,6 +21,9 @@ public readonly record struct MemoryShares(long HeapBytes)
     /// <summary>The limit for the present state and a restored one together. Both exist only until the restore is committed.</summary>
     public long RestoreBytesMax => Percent(RestorePercent);
 
+    /// <summary>The limit for Raft's log cache, and for the entries on their way to one follower. Both are part of the reserve.</summary>
+    public long RaftBufferBytesMax => HeapBytes / 32;
+
     /// <summary>The smallest heap in which a restore may need so many bytes.</summary>
     public static long HeapForRestore(long bytes) => ((bytes * 100) + RestorePercent - 1) / RestorePercent;
 

@@ -31,7 +31,7 @@ internal sealed class PendingProposal : IValueTaskSource<ApplyOutcome>
 
     public ValueTask<ApplyOutcome> Task => new(this, _source.Version);
 
-    public static PendingProposal Of(StateCommand command, ActivityContext trace = default) => new(command.Encode()) { Trace = trace };
+    public static PendingProposal Of(byte[] entry, ActivityContext trace = default) => new(entry) { Trace = trace };
 
     /// <summary>An empty command: when it is applied, everything before it is.</summary>
     public static PendingProposal Barrier() => new(data: default);

@@ -90,6 +90,7 @@ public sealed partial class RaftHost
         }
         catch (Exception failure)
         {
+            ReportIfOutOfMemory(failure);
             LogStopped(failure);
             throw;
         }
@@ -385,8 +386,18 @@ public sealed partial class RaftHost
     /// <summary>A disk that failed once is not trusted again: the loop ends with the reason.</summary>
     private void Stop(Exception failure)
     {
+        ReportIfOutOfMemory(failure);
         _hasEnded = true;
         _inputs.Writer.TryComplete(failure);
+    }
+
+    /// <summary>The storage wraps whatever fails in its own exception.</summary>
+    private void ReportIfOutOfMemory(Exception failure)
+    {
+        if (failure is OutOfMemoryException || failure.InnerException is OutOfMemoryException)
+        {
+            _options.OnOutOfMemory?.Invoke();
+        }
     }
 
     /// <summary>Sets the timer to the next tick at which the core has work. Wake-ups are most of what an idle server costs.</summary>

@@ -210,6 +210,11 @@ public sealed partial class RaftHost
         {
             // The loop has ended; its own task carries the reason.
         }
+        catch (Exception failure)
+        {
+            // Without snapshots, the log would grow until the disk is full.
+            Stop(failure);
+        }
     }
 
     private sealed record SnapshotPoint(long LogBytes, int Restores, long SizeBytes);

@@ -8,11 +8,11 @@ namespace K8sConsul.Server.Consensus;
 /// <summary>The spans of proposals, while somebody exports them.</summary>
 public sealed partial class RaftHost
 {
-    private async ValueTask<ApplyOutcome> ApplyTracedAsync(StateCommand command)
+    private async ValueTask<ApplyOutcome> ApplyTracedAsync(StateCommand command, byte[] entry)
     {
         using Activity? span = Spans.Within("raft apply");
         span?.SetTag("raft.command", command.GetType().Name);
-        return await ProposeAsync(PendingProposal.Of(command, span?.Context ?? default)).ConfigureAwait(false);
+        return await ProposeAsync(PendingProposal.Of(entry, span?.Context ?? default)).ConfigureAwait(false);
     }
 
     /// <summary>Of the proposals whose entries are about to be saved: the calls that share one flush.</summary>

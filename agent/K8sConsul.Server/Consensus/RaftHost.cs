@@ -129,10 +129,13 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
 
     /// <summary>Proposes a command and waits until it is committed and applied here.</summary>
     /// <exception cref="ConsensusException">See <see cref="ConsensusFailure"/>.</exception>
-    public ValueTask<ApplyOutcome> ApplyAsync(StateCommand command)
+    public ValueTask<ApplyOutcome> ApplyAsync(StateCommand command) => ApplyAsync(command, command.Encode());
+
+    /// <summary>The same for a caller that has encoded the command already.</summary>
+    internal ValueTask<ApplyOutcome> ApplyAsync(StateCommand command, byte[] entry)
     {
         _metrics.Apply.Increment();
-        return Spans.AreWanted ? ApplyTracedAsync(command) : ProposeAsync(PendingProposal.Of(command));
+        return Spans.AreWanted ? ApplyTracedAsync(command, entry) : ProposeAsync(PendingProposal.Of(entry));
     }
 
     /// <summary>Waits until everything proposed before is applied here. Leader only.</summary>

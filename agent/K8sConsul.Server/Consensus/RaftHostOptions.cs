@@ -27,6 +27,12 @@ public sealed record RaftHostOptions
     /// <summary>How often the threshold is looked at, plus a random part of the same length. Default 30 s. Consul: <c>raft_snapshot_interval</c>.</summary>
     public TimeSpan SnapshotInterval { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>
+    /// Called first of all when the loop, the applier, the log or a snapshot runs out of memory. It should end the process, because an
+    /// orderly stop needs memory too, and may hang.
+    /// </summary>
+    public Action? OnOutOfMemory { get; init; }
+
     /// <summary>Inputs that may wait for the loop. Beyond it proposals are refused and messages dropped. Default 65536.</summary>
     public int InputsMax { get; init; } = 65_536;
 }

@@ -56,11 +56,12 @@ internal sealed class ClusterParts : IAsyncDisposable
         var apiOptions = new ServerApiOptions(options.Datacenter, options.RpcHoldTimeout, RpcAddressOf) { HasPeering = options.HasPeering };
         Api = new ServerApi(Raft, forwarder, _datacenters, Authorizers, apiOptions, time, random.NextDouble, metrics.Rpc);
 
+        var budgeted = new BudgetedLog(Raft.ApplyAsync, store, options.Memory.Data);
         Context = new ServerContext(
             options,
             store,
             new StateReader(store, options.ReadLimits, time, longest => longest * random.NextDouble(), () => Raft.Freshness, metrics.Rpc),
-            new ReadableLog(Raft, store, new EntryReaders(Raft, options.Raft.Self, Pool, RpcAddressOf, time).FindObstacleAsync),
+            new ReadableLog(budgeted, store, new EntryReaders(Raft, options.Raft.Self, Pool, RpcAddressOf, time).FindObstacleAsync),
             (request, cancellationToken) => _datacenters.AskAsync(options.Acl.PrimaryDatacenter, request, cancellationToken),
             time,
             loggers,

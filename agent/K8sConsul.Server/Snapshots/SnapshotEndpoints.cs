@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using K8sConsul.Api;
+using K8sConsul.Api.Memory;
 using K8sConsul.Contracts.Snapshot;
 using K8sConsul.MessagePack;
 using K8sConsul.Raft;
@@ -15,10 +16,15 @@ namespace K8sConsul.Server.Snapshots;
 
 /// <summary><c>/v1/snapshot</c>: saves and restores the whole state as an archive.</summary>
 internal sealed class SnapshotEndpoints(
-    RaftHost raft, ReadableLog log, ArchiveImport import, IConsistencyGate gate, TimeProvider time, RaftMetrics metrics)
+    RaftHost raft, ReadableLog log, ArchiveImport import, IConsistencyGate gate, DataGauge data, TimeProvider time, RaftMetrics metrics)
+    : IDisposable
 {
     /// <summary>The maximum size of an uploaded archive, and of the state that it unpacks to.</summary>
     internal const long StateBytesMax = 16L * 1024 * 1024 * 1024;
+
+    private readonly SemaphoreSlim _restoreLock = new(1, 1);
+
+    public void Dispose() => _restoreLock.Dispose();
 
     /// <summary>
     /// GET: an archive that includes every write acknowledged before the request. With <c>?stale</c>, an archive of this server's current
@@ -108,30 +114,47 @@ internal sealed class SnapshotEndpoints(
                 return ApiResponse.Text(500, error);
             }
 
-            List<string> warnings = [.. import.Convert(state, scratch: archive, cancellationToken)];
-            await RestoreGate.RequireReadersAsync(log, state, cancellationToken).ConfigureAwait(false);
-            state.Position = 0;
-            long started = time.GetTimestamp();
-            metrics.Restore.Increment();
-            RestoreOutcome outcome = await raft.RestoreAsync(state, cancellationToken).ConfigureAwait(false);
-            if (outcome.Refused is { } refused)
+            // The check of the memory holds only if no other restore builds a state meanwhile.
+            await _restoreLock.WaitAsync(cancellationToken).ConfigureAwait(false);
+            try
             {
-                return ApiResponse.Text(500, refused);
+                return await ReplaceStateAsync(state, archive, cancellationToken).ConfigureAwait(false);
             }
-
-            metrics.RestoreUserSnapshot.Since(started);
-            warnings.AddRange(MeshRestore.Warnings(raft.State));
-            if (outcome.Skipped is { } skipped)
+            finally
             {
-                warnings.Add($"Warning: these records of the snapshot are not supported and were not restored: {skipped}");
+                _restoreLock.Release();
             }
-
-            return warnings.Count > 0 ? ApiResponse.Text(200, string.Join('\n', warnings)) : ApiResponse.Empty();
         }
         finally
         {
             Directory.Delete(directory, recursive: true);
         }
+    }
+
+    private async Task<ApiResponse> ReplaceStateAsync(FileStream state, FileStream archive, CancellationToken cancellationToken)
+    {
+        // This comes first, because the conversion and the version gate may build the state too.
+        await data.RequireRoomForRestoreAsync(StateFootprint.Estimate(state, cancellationToken)).ConfigureAwait(false);
+        state.Position = 0;
+        List<string> warnings = [.. import.Convert(state, scratch: archive, cancellationToken)];
+        await RestoreGate.RequireReadersAsync(log, state, cancellationToken).ConfigureAwait(false);
+        state.Position = 0;
+        long started = time.GetTimestamp();
+        metrics.Restore.Increment();
+        RestoreOutcome outcome = await raft.RestoreAsync(state, cancellationToken).ConfigureAwait(false);
+        if (outcome.Refused is { } refused)
+        {
+            return ApiResponse.Text(500, refused);
+        }
+
+        metrics.RestoreUserSnapshot.Since(started);
+        warnings.AddRange(MeshRestore.Warnings(raft.State));
+        if (outcome.Skipped is { } skipped)
+        {
+            warnings.Add($"Warning: these records of the snapshot are not supported and were not restored: {skipped}");
+        }
+
+        return warnings.Count > 0 ? ApiResponse.Text(200, string.Join('\n', warnings)) : ApiResponse.Empty();
     }
 
     private static FileStream Create(string directory, string name) => new(

@@ -6,10 +6,16 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.Server.Snapshots;
 
 /// <summary>Saves and restores the whole state as an archive.</summary>
-internal sealed class SnapshotModule(ServerContext server, ClusterParts cluster) : IServerModule<SnapshotModule>
+internal sealed class SnapshotModule(ServerContext server, ClusterParts cluster) : IServerModule<SnapshotModule>, IDisposable
 {
     private readonly SnapshotEndpoints _snapshots = new(
-        cluster.Raft, server.Log, new(server.Loggers.CreateLogger<ArchiveImport>()), cluster.Api, server.Time, server.Metrics.Raft);
+        cluster.Raft,
+        server.Log,
+        new(server.Loggers.CreateLogger<ArchiveImport>()),
+        cluster.Api,
+        server.Options.Memory.Data,
+        server.Time,
+        server.Metrics.Raft);
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<SnapshotModule> bind)
     {
@@ -27,4 +33,6 @@ internal sealed class SnapshotModule(ServerContext server, ClusterParts cluster)
             },
         ];
     }
+
+    public void Dispose() => _snapshots.Dispose();
 }

@@ -23,6 +23,12 @@ internal static partial class NativeMethods
     public const int ReadOnly = 0;
     public const int ErrorInterrupted = 4;
 
+    [LibraryImport("libc", EntryPoint = "write")]
+    public static unsafe partial nint Write(int descriptor, byte* bytes, nuint count);
+
+    [LibraryImport("libc", EntryPoint = "_exit")]
+    public static partial void Exit(int status);
+
     [LibraryImport("libc", EntryPoint = "chown", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int ChangeOwner(string path, int user, int group);
 

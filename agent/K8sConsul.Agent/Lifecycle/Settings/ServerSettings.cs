@@ -1,7 +1,9 @@
 using System.Net;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Api;
+using K8sConsul.Api.Memory;
 using K8sConsul.Go;
+using K8sConsul.Posix;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Settings;
@@ -36,7 +38,7 @@ internal static class ServerSettings
             RpcBind = config.Addresses.RpcBind.ToEndPoint(),
             RpcAdvertise = config.Addresses.RpcAdvertise.ToEndPoint(),
             DataDirectory = config.DevMode ? null : config.Identity.DataDirectory,
-            Raft = Raft(config.Raft, agent.NodeId),
+            Raft = WithinMemory(Raft(config.Raft, agent.NodeId), agent.Memory.Shares),
             Memory = agent.Memory,
             Bootstrap = config.Server.Bootstrap || config.DevMode,
             BootstrapExpect = config.Server.ReadReplica ? 0 : config.Server.BootstrapExpect,
@@ -110,6 +112,17 @@ internal static class ServerSettings
         static PublicApi Of(string scheme, IPEndPoint at) =>
             new(scheme, at.Address.Equals(IPAddress.Any) || at.Address.Equals(IPAddress.IPv6Any) ? string.Empty : at.Address.ToString(), at.Port);
     }
+
+    /// <summary>Fits Raft's buffers into the reserve of the memory budget, and has the process exit if that is not enough.</summary>
+    private static RaftHostOptions WithinMemory(RaftHostOptions options, MemoryShares shares) => options with
+    {
+        Raft = options.Raft with
+        {
+            CacheBytes = Math.Min(options.Raft.CacheBytes, shares.RaftBufferBytesMax),
+            InflightBytesMax = Math.Min(options.Raft.InflightBytesMax, shares.RaftBufferBytesMax),
+        },
+        OnOutOfMemory = static () => ImmediateExit.Fail("==> Consensus has run out of memory. Raise the server's memory limit.\n"u8),
+    };
 
     public static RaftHostOptions Raft(RaftConfig raft, string nodeId)
     {

@@ -1,0 +1,56 @@
+using K8sConsul.Api;
+using K8sConsul.Api.Memory;
+using K8sConsul.State;
+using K8sConsul.State.Commands;
+
+namespace K8sConsul.Server.Consensus;
+
+/// <summary>The log with the memory gate: a command that adds data is refused, before it is proposed, unless the data fits.</summary>
+/// <param name="propose">Proposes a command, given with its encoded form.</param>
+internal sealed class BudgetedLog(Func<StateCommand, byte[], ValueTask<ApplyOutcome>> propose, StateStore store, DataGauge data) : ICommandLog
+{
+    /// <summary>A record's object and its entries in the indexes.</summary>
+    private const int RecordBytes = 512;
+
+    /// <summary>A text takes twice its encoded size, and a name is in the keys of indexes too.</summary>
+    private const int BytesPerTextByte = 3;
+
+    /// <summary>Set in the leader's loop and all that it starts. It is read only when a command does not fit.</summary>
+    private static readonly AsyncLocal<bool> _isLeaderWork = new();
+
+    /// <summary>
+    /// Runs the leader's own work, whose commands are never refused. It shares its code with requests, as the replication of ACLs and
+    /// config entries does, so the commands themselves do not show where they come from.
+    /// </summary>
+    public static async Task RunLeaderWorkAsync(Func<Task> work)
+    {
+        _isLeaderWork.Value = true;
+        await work().ConfigureAwait(false);
+    }
+
+    /// <inheritdoc cref="ICommandLog.ApplyAsync"/>
+    /// <exception cref="ApiRefusedException">503: the data has filled its share of the memory.</exception>
+    public ValueTask<ApplyOutcome> ApplyAsync(StateCommand command)
+    {
+        byte[] entry = command.Encode();
+        long bytes = RecordBytes + ((long)entry.Length * (command is KvCommand ? 1 : BytesPerTextByte));
+        if (data.TryGrow(bytes))
+        {
+            return propose(command, entry);
+        }
+
+        if (!_isLeaderWork.Value && GrowthRule.AddsData(command, entry.Length, store.Current))
+        {
+            return ApplyIfItFitsAsync(command, entry, bytes);
+        }
+
+        data.Grow(bytes);
+        return propose(command, entry);
+    }
+
+    private async ValueTask<ApplyOutcome> ApplyIfItFitsAsync(StateCommand command, byte[] entry, long bytes)
+    {
+        await data.GrowAsync(bytes).ConfigureAwait(false);
+        return await propose(command, entry).ConfigureAwait(false);
+    }
+}

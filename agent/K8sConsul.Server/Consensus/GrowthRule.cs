@@ -1,0 +1,70 @@
+using K8sConsul.Api.Memory;
+using K8sConsul.State;
+using K8sConsul.State.Acl;
+using K8sConsul.State.Commands;
+using K8sConsul.State.Records;
+
+namespace K8sConsul.Server.Consensus;
+
+/// <summary>
+/// Says which commands may be refused for lack of memory. A full cluster must keep working with the data that it has, so deletes, check
+/// results, sessions, logins and certificates never are.
+/// </summary>
+internal static class GrowthRule
+{
+    /// <param name="entryBytes">The size of the encoded command.</param>
+    public static bool AddsData(StateCommand command, int entryBytes, StateSnapshot state) => command switch
+    {
+        KvCommand kv => AddsData(kv.Verb, kv.Entry, state),
+        RegisterCommand register => AddsData(register, entryBytes, state),
+        TxnCommand txn => txn.Operations.Any(operation => AddsData(operation, entryBytes, state)),
+        AclSetCommand { Record: TokenRecord token } => token.AuthMethod.Length == 0,
+        AclSetCommand => true,
+        ConfigEntryCommand entries => entries.Changes.Any(change => AddsData(change, entryBytes, state)),
+        PreparedQueryCommand query => query.Operation != PreparedQueryOperation.Delete,
+        PeeringCommand peering => peering is { IsDeletion: false, ExpectedIndex: 0 },
+        _ => false,
+    };
+
+    /// <summary>The holder of a lock writes a value when it acquires or releases it, so a small value may replace a smaller one.</summary>
+    private static bool AddsData(string verb, KvRecord entry, StateSnapshot state)
+    {
+        if (verb is not (KvVerb.Set or KvVerb.Cas or KvVerb.Lock or KvVerb.Unlock))
+        {
+            return false;
+        }
+
+        if (state.KvGet(entry.Key).Entry is not { } present)
+        {
+            return verb != KvVerb.Unlock;
+        }
+
+        bool isSmallLock = verb is KvVerb.Lock or KvVerb.Unlock && entry.Value.Length <= MemoryShares.SmallGrowthBytesMax;
+        return entry.Value.Length > present.Value.Length && !isSmallLock;
+    }
+
+    /// <summary>An agent sends the result of a check as a registration of its node, with the check and its service.</summary>
+    private static bool AddsData(RegisterCommand register, int entryBytes, StateSnapshot state)
+    {
+        string node = register.Node.Node;
+        return state.Node(node) is null
+            || (register.Service is { } service && (IsLarge(entryBytes) || state.Service(node, service.Id) is null))
+            || register.Checks.Any(check => state.Check(node, check.CheckId) is null);
+    }
+
+    private static bool AddsData(TxnOperation operation, int entryBytes, StateSnapshot state) => operation switch
+    {
+        TxnKvOperation kv => AddsData(kv.Verb, kv.Entry, state),
+        { Verb: not (CatalogVerb.Set or CatalogVerb.Cas) } => false,
+        TxnNodeOperation { Node: var node } => state.Node(node.Node) is null,
+        TxnServiceOperation { Service: var service } => IsLarge(entryBytes) || state.Service(service.Node, service.Id) is null,
+        TxnCheckOperation { Check: var check } => state.Check(check.Node, check.CheckId) is null,
+        _ => true,
+    };
+
+    /// <summary>Deleting one intention, or denying a caller, rewrites an entry that exists.</summary>
+    private static bool AddsData(ConfigEntryChange change, int entryBytes, StateSnapshot state) =>
+        !change.IsDeletion && (IsLarge(entryBytes) || state.ConfigEntry(change.Entry.Kind, change.Entry.Name).Entry is null);
+
+    private static bool IsLarge(int entryBytes) => entryBytes > MemoryBudget.SmallBytesMax;
+}
