@@ -27,6 +27,7 @@ internal sealed class AgentContext
         Tls = Load(_config.Tls);
         Telemetry = new AgentTelemetry(_config.Telemetry, Time, Logs.CreateLogger("agent.telemetry"));
         Memory = MemoryBudget.OfProcess(Time);
+        MemoryMetrics.Register(Telemetry.Registry, Memory);
         NodeId = NodeIdentity.LoadOrCreate(_config.Identity, Restart.NodeIdSeed);
         Tokens = new AgentTokens(_config.Acl, _config.Identity.DataDirectory);
         Source = new ApiSource(_config.Identity.NodeName, _config.Identity.Datacenter, string.Empty);

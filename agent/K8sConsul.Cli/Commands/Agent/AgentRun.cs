@@ -1,6 +1,7 @@
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Tls;
+using K8sConsul.Api.Memory;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Cli.Commands.Agent;
@@ -65,9 +66,10 @@ internal sealed class AgentRun
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive);
             using var stopWatching = new CancellationTokenSource();
             Task watching = _reloader.WatchAsync(stopWatching.Token);
+            Task trimming = HeapTrimmer.RunAsync(TimeProvider.System, stopWatching.Token);
             code = await ServeAsync();
             await stopWatching.CancelAsync();
-            await watching;
+            await Task.WhenAll(watching, trimming);
         }
 
         WarnIfUntold(_manager.TryTellStopping());

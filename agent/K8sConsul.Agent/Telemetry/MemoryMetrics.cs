@@ -1,0 +1,25 @@
+using K8sConsul.Api.Memory;
+using K8sConsul.Metrics;
+
+namespace K8sConsul.Agent.Telemetry;
+
+/// <summary><c>memory.*</c>: how much of each share of the memory budget is in use, and what was refused.</summary>
+internal static class MemoryMetrics
+{
+    public static void Register(MetricsRegistry registry, MemoryBudget budget)
+    {
+        registry.Gauge("memory.heap_limit_bytes", () => budget.Shares.HeapBytes);
+        budget.Data.OnRefused = Register(registry, "data", budget.Data.Refresh, () => budget.Shares.DataBytesMax).Increment;
+        budget.Reads.OnRefused = Register(registry, "reads", () => budget.Reads.UsedBytes, () => budget.Reads.CapacityBytes).Increment;
+        budget.Writes.OnRefused = Register(registry, "writes", () => budget.Writes.UsedBytes, () => budget.Writes.CapacityBytes).Increment;
+    }
+
+    /// <returns>The counter of refusals.</returns>
+    private static Counter Register(MetricsRegistry registry, string share, Func<long> used, Func<long> capacity)
+    {
+        var label = new MetricLabel("share", share);
+        registry.Gauge("memory.used_bytes", () => used(), label);
+        registry.Gauge("memory.capacity_bytes", () => capacity(), label);
+        return registry.Counter("memory.refused", isHot: false, label);
+    }
+}

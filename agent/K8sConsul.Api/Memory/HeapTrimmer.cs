@@ -1,0 +1,63 @@
+namespace K8sConsul.Api.Memory;
+
+/// <summary>
+/// Gives memory back to the system after load. The runtime does that only in collections, and an idle agent allocates too little to cause
+/// one. A process runs one trimmer.
+/// </summary>
+public static class HeapTrimmer
+{
+    /// <summary>An agent that allocates more than this in one <see cref="Period"/> is under load.</summary>
+    private const long LoadBytes = 32 * 1024 * 1024;
+
+    /// <summary>The runtime releases a free region after it has been unused for 20 collections.</summary>
+    private const int AgeingCollections = 24;
+
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
+
+    /// <summary>Compacting stops all threads for a few times as long as marking takes, and Raft's heartbeats must not be late.</summary>
+    private static readonly TimeSpan MarkingMax = TimeSpan.FromMilliseconds(100);
+
+    private static readonly TimeSpan AgeingInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Runs until it is cancelled, and then completes normally.</summary>
+    public static async Task RunAsync(TimeProvider time, CancellationToken cancellationToken)
+    {
+        bool hadLoad = false;
+        try
+        {
+            while (true)
+            {
+                long before = GC.GetTotalAllocatedBytes();
+                await Task.Delay(Period, time, cancellationToken).ConfigureAwait(false);
+                bool hasLoad = GC.GetTotalAllocatedBytes() - before > LoadBytes;
+                if (hadLoad && !hasLoad)
+                {
+                    await TrimAsync(time, cancellationToken).ConfigureAwait(false);
+                }
+
+                hadLoad = hasLoad;
+            }
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            // The agent is stopping.
+        }
+    }
+
+    private static async Task TrimAsync(TimeProvider time, CancellationToken cancellationToken)
+    {
+        long started = time.GetTimestamp();
+        await new RuntimeHeap().CollectAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (time.GetElapsedTime(started) <= MarkingMax)
+        {
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive);
+            return;
+        }
+
+        for (int i = 0; i < AgeingCollections; i++)
+        {
+            await Task.Delay(AgeingInterval, time, cancellationToken).ConfigureAwait(false);
+            GC.Collect(0);
+        }
+    }
+}
