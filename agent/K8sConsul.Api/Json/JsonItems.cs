@@ -6,11 +6,8 @@ namespace K8sConsul.Api.Json;
 /// <summary>Writes the items of a list, or the members of an object, whose number grows with the state.</summary>
 public static class JsonItems
 {
-    /// <summary>A reference in a list that may be half empty. The record itself belongs to the state.</summary>
-    private const int StoredItemBytes = 16;
-
     /// <summary>An estimate for an item that was made for the response.</summary>
-    private const int OtherItemBytes = 128;
+    private const int ItemBytes = 128;
 
     /// <summary>
     /// Writes each item. In a response, the items beyond the first piece are encoded only while the body is sent. So
@@ -47,12 +44,11 @@ public static class JsonItems
         return true;
     };
 
-    /// <summary>A sequence without a count walks the state, and holds nothing of its own.</summary>
+    /// <summary>A list of stored records holds only references. A sequence without a count walks the state, and holds nothing.</summary>
     private static long BytesOf<T>(IEnumerable<T> items) => items switch
     {
-        IReadOnlyCollection<CheckRecord> or IReadOnlyCollection<NodeRecord> or IReadOnlyCollection<string> =>
-            (long)((IReadOnlyCollection<T>)items).Count * StoredItemBytes,
-        IReadOnlyCollection<T> list => (long)list.Count * OtherItemBytes,
+        List<T> list when list is List<CheckRecord> or List<NodeRecord> => (long)list.Capacity * IntPtr.Size,
+        IReadOnlyCollection<T> list => (long)list.Count * ItemBytes,
         _ => 0,
     };
 }

@@ -94,7 +94,7 @@ public sealed class ResponseTransfer : IDisposable
 
             if (length > leasedFor)
             {
-                leasedFor = length + (length / 4);
+                leasedFor = length + (length / 16);
                 long bytes = (leasedFor * BytesPerCollectedByte) + response.HeldBytes;
                 lease?.Dispose();
                 lease = IsRead(method)
