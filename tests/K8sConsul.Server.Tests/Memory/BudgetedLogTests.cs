@@ -1,0 +1,82 @@
+using K8sConsul.Api;
+using K8sConsul.Api.Memory;
+using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Tests.Support;
+using K8sConsul.State.Acl;
+using K8sConsul.State.Commands;
+using K8sConsul.State.Records;
+
+namespace K8sConsul.Server.Tests.Memory;
+
+/// <summary>What a server takes while its data fills its share of the memory.</summary>
+public sealed class BudgetedLogTests
+{
+    private static readonly Dictionary<string, (StateCommand Command, bool IsRefused)> _cases = new(StringComparer.Ordinal)
+    {
+        ["a new key"] = (Kv(KvVerb.Set, "new", 1), true),
+        ["a longer value"] = (Kv(KvVerb.Cas, "key", 101), true),
+        ["a value of the same length"] = (Kv(KvVerb.Set, "key", 100), false),
+        ["a lock on a key"] = (Kv(KvVerb.Lock, "key", 200), false),
+        ["a lock with a large value"] = (Kv(KvVerb.Lock, "key", 100_000), true),
+        ["a release"] = (Kv(KvVerb.Unlock, "key", 200), false),
+        ["a delete"] = (Kv(KvVerb.DeleteTree, "k", 0), false),
+        ["a new node"] = (Register("other", "web", "alive"), true),
+        ["a new service"] = (Register("node", "db", "alive"), true),
+        ["a new check"] = (Register("node", "web", "ready"), true),
+        ["a check's result"] = (Register("node", "web", "alive"), false),
+        ["a deregistration"] = (new DeregisterCommand("node", "web", ""), false),
+        ["a transaction that adds"] = (Txn(Kv(KvVerb.Delete, "key", 0), Kv(KvVerb.Set, "new", 1)), true),
+        ["a transaction that deletes"] = (Txn(Kv(KvVerb.Get, "key", 0), Kv(KvVerb.Delete, "key", 0)), false),
+        ["a session"] = (new SessionCommand(Destroy: false, new SessionRecord { Id = Uuid.Create(), Node = "node" }), false),
+        ["a token"] = (Token(authMethod: ""), true),
+        ["a login"] = (Token(authMethod: "pods"), false),
+    };
+
+    private readonly StoreLog _store = new();
+    private readonly BudgetedLog _log;
+    private int _proposed;
+
+    public BudgetedLogTests()
+    {
+        _store.Apply(Kv(KvVerb.Set, "key", 100));
+        _store.Apply(Register("node", "web", "alive"));
+        var heap = new FakeHeap(100_000_000);
+        heap.Set(liveBytes: 90_000_000);
+        _log = new BudgetedLog(Propose, _store.Store, new MemoryBudget(heap, new ManualTime()).Data);
+    }
+
+    public static TheoryData<string> Cases => [.. _cases.Keys];
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public async Task Only_growth_is_refused_and_never_that_of_the_leaders_own_work(string name)
+    {
+        (StateCommand command, bool isRefused) = _cases[name];
+
+        await BudgetedLog.RunLeaderWorkAsync(() => _log.ApplyAsync(command).InTimeAsync());
+        Exception? failure = await Record.ExceptionAsync(() => _log.ApplyAsync(command).InTimeAsync());
+
+        Assert.Equal(isRefused ? 503 : null, failure is null ? (int?)null : Assert.IsType<ApiRefusedException>(failure).Status);
+        Assert.Equal(isRefused ? 1 : 2, _proposed);
+    }
+
+    private static KvCommand Kv(string verb, string key, int bytes) => new(verb, new KvRecord { Key = key, Value = new byte[bytes] });
+
+    private static TxnCommand Txn(params KvCommand[] steps) => new([.. steps.Select(step => new TxnKvOperation(step.Verb, step.Entry))]);
+
+    private static AclSetCommand Token(string authMethod) =>
+        new(new TokenRecord { AccessorId = Uuid.Create(), SecretId = Uuid.Create(), AuthMethod = authMethod });
+
+    private static RegisterCommand Register(string node, string service, string check) => new()
+    {
+        Node = new NodeRecord { Node = node, Address = "10.0.0.1" },
+        Service = new ServiceRecord { Node = node, Id = service, Service = service },
+        Checks = [new CheckRecord { Node = node, CheckId = check, ServiceId = service }],
+    };
+
+    private ValueTask<ApplyOutcome> Propose(StateCommand command, byte[] entry)
+    {
+        _proposed++;
+        return default;
+    }
+}

@@ -1,0 +1,142 @@
+using System.Text;
+using Grpc.Core;
+using K8sConsul.Api;
+using K8sConsul.Api.Json;
+using K8sConsul.Api.Memory;
+using K8sConsul.Server.Rpc;
+using K8sConsul.Server.Rpc.Wire;
+using K8sConsul.Server.RpcServer;
+using K8sConsul.Server.Tests.Support;
+
+namespace K8sConsul.Server.Tests.Memory;
+
+/// <summary>Large bodies and responses between agents, over real connections.</summary>
+public sealed class LargeForwardingTests
+{
+    private const int ItemBytes = 100_000;
+
+    private static readonly string _item = new('x', ItemBytes - 3);
+
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_response_larger_than_any_message_comes_from_another_datacenter_in_pieces()
+    {
+        await using TestServer here = await TestServer.AloneAsync("dc1");
+        await using TestServer there = await ListingAsync(items: 400);
+        here.OtherDatacenters["dc2"] = [there.Address];
+        ApiRequest request = ApiWire.FromCall(Call("dc=dc2"));
+
+        using ApiResponse response = await there.Forwarder.SendAsync(here.Address, request, toLeader: false, streamed: false, Stop);
+        using ResponseTransfer transfer = await ResponseTransfer.AdmitAsync(here.Memory, response, "GET", compresses: false, Stop);
+        long received = 0;
+        await transfer.SendAsync(
+            (piece, _) =>
+            {
+                received += piece.Length;
+                Assert.InRange(here.Memory.Reads.UsedBytes + there.Memory.Reads.UsedBytes, 1, 5_000_000);
+                return ValueTask.CompletedTask;
+            },
+            Stop);
+
+        Assert.Equal((200, (400L * ItemBytes) + 1), (response.Status, received));
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(30)]
+    public async Task A_released_agent_and_a_caller_that_takes_no_stream_get_the_whole_body(int items)
+    {
+        await using TestServer server = await ListingAsync(items);
+
+        ApiReply released = await server.Pool.Client(server.Address).CallAsync(Call(), cancellationToken: Stop);
+        Assert.Equal((200, (items * ItemBytes) + 1), (released.Status, released.Body.Length));
+        using (ApiResponse collected = await server.Forwarder.SendAsync(server.Address, Get(), toLeader: false, streamed: false, Stop))
+        {
+            Assert.True(released.Body.Span.SequenceEqual(collected.Body.Span));
+        }
+
+        await Eventually.TrueAsync(() => server.Memory.Reads.UsedBytes == 0, "all memory is given back");
+    }
+
+    [Fact]
+    public async Task A_released_agent_is_told_when_a_response_does_not_fit()
+    {
+        await using TestServer server = await ListingAsync(items: 400);
+
+        ApiReply reply = await server.Pool.Client(server.Address).CallAsync(Call(), cancellationToken: Stop);
+
+        Assert.Equal(503, reply.Status);
+        Assert.StartsWith("Not enough memory: the request needs ", reply.Body.ToStringUtf8(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_reader_that_leaves_frees_the_memory_of_the_server()
+    {
+        await using TestServer server = await ListingAsync(items: 400);
+        ApiRequest request = ApiWire.FromCall(Call());
+
+        using (await server.Forwarder.SendAsync(server.Address, request, toLeader: false, streamed: false, Stop))
+        {
+            Assert.NotEqual(0, server.Memory.Reads.UsedBytes);
+        }
+
+        await Eventually.TrueAsync(() => server.Memory.Reads.UsedBytes == 0, "all memory is given back");
+    }
+
+    [Fact]
+    public async Task A_read_that_was_too_large_for_a_released_server_is_not_repeated()
+    {
+        var released = new TooLarge();
+        await using RpcHost first = await FakePeers.StartAsync(released);
+        await using RpcHost second = await FakePeers.StartAsync(released);
+        await using TestServer here = await TestServer.AloneAsync("dc1");
+        here.OtherDatacenters["dc2"] = [first.EndPoint.ToString(), second.EndPoint.ToString()];
+
+        (int status, string text) = await here.CallAsync("GET", "/v1/leader", "dc=dc2");
+
+        Assert.Equal((500, "rpc error making call: too large", 1), (status, text, released.Calls));
+    }
+
+    [Fact]
+    public async Task A_large_body_is_refused_unread_while_the_server_lacks_memory_and_is_sent_again()
+    {
+        await using TestServer server = await TestServer.AloneAsync("dc1");
+        ApiRequest large = TestServer.Request("PUT", "/v1/kv/large", body: _item);
+        MemoryLease others = server.Memory.Writes.Acquire(server.Memory.Writes.CapacityBytes);
+
+        ApiReply released = await server.Pool.Client(server.Address).CallAsync(ApiWire.ToCall(large, toLeader: false), cancellationToken: Stop);
+        Assert.Equal(429, released.Status);
+        Assert.Null(server.Store.Current.KvGet("large").Entry);
+        using ApiResponse small = await server.Forwarder.SendAsync(
+            server.Address, TestServer.Request("PUT", "/v1/kv/small", body: "x"), toLeader: false, streamed: false, Stop);
+        Assert.Equal(200, small.Status);
+
+        server.Memory.Writes.OnRefused = others.Dispose;
+        using ApiResponse repeated = await server.Forwarder.SendAsync(server.Address, large, toLeader: false, streamed: false, Stop);
+        Assert.Equal((200, "true"), (repeated.Status, Encoding.UTF8.GetString(repeated.Body.Span)));
+    }
+
+    private static ApiRequest Get(string query = "") => TestServer.Request("GET", "/v1/leader", query);
+
+    private static ApiCall Call(string query = "") => ApiWire.ToCall(Get(query), toLeader: false);
+
+    private static async Task<TestServer> ListingAsync(int items)
+    {
+        TestServer server = await TestServer.AloneAsync("dc2");
+        string[] list = [.. Enumerable.Repeat(_item, items)];
+        server.OnEcho = request => ApiResponse.Json(request, json => RecordJson.WriteList(json, list, static (json, item) => json.String(item)));
+        return server;
+    }
+
+    private sealed class TooLarge : Internal.InternalBase
+    {
+        public int Calls { get; private set; }
+
+        public override Task<ApiReply> Call(ApiCall request, ServerCallContext context)
+        {
+            Calls++;
+            throw new RpcException(new Status(StatusCode.ResourceExhausted, "too large"));
+        }
+    }
+}

@@ -1,0 +1,105 @@
+using K8sConsul.Server.Snapshots;
+using K8sConsul.State;
+using K8sConsul.State.Commands;
+using K8sConsul.State.Records;
+using K8sConsul.State.Snapshots;
+
+namespace K8sConsul.Server.Tests.Memory;
+
+/// <summary>Measures the heap, so no other test may run meanwhile.</summary>
+[CollectionDefinition(nameof(StateFootprintTests), DisableParallelization = true)]
+[Collection(nameof(StateFootprintTests))]
+public sealed class StateFootprintTests
+{
+    /// <summary>An estimate that is too low lets a restore stop all servers, and one that is too high refuses restores that would fit.</summary>
+    [Theory]
+    [Tier(Tier.Full)]
+    [InlineData("small keys", 50_000)]
+    [InlineData("long keys", 10_000)]
+    [InlineData("large values", 300)]
+    [InlineData("nodes", 20_000)]
+    [InlineData("instances", 20_000)]
+    [InlineData("instances of different services", 10_000)]
+    [InlineData("instances with metadata and output", 5_000)]
+    public void The_estimate_is_a_little_above_what_the_state_takes(string kind, int count)
+    {
+        using MemoryStream snapshot = SnapshotOf(kind, count);
+        long estimate = StateFootprint.Estimate(snapshot, TestContext.Current.CancellationToken);
+
+        long before = GC.GetTotalMemory(forceFullCollection: true);
+        StateSnapshot state = Read(snapshot);
+        long taken = GC.GetTotalMemory(forceFullCollection: true) - before;
+        GC.KeepAlive(state);
+
+        TestContext.Current.TestOutputHelper!.WriteLine(
+            $"{kind}: {taken / count} bytes each, estimated {estimate / count}, in the snapshot {snapshot.Length / count}");
+        Assert.InRange((double)estimate / taken, 0.95, 1.7);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_damaged_snapshot_is_left_to_the_restore_to_report(int seed)
+    {
+        using MemoryStream snapshot = SnapshotOf("instances", 20);
+        var random = new Random(seed);
+        for (int i = 0; i < 50; i++)
+        {
+            snapshot.GetBuffer()[random.Next((int)snapshot.Length)] = (byte)random.Next(256);
+            Assert.InRange(StateFootprint.Estimate(snapshot, TestContext.Current.CancellationToken), 0, snapshot.Length * 1000);
+        }
+    }
+
+    private static StateSnapshot Read(MemoryStream snapshot)
+    {
+        var reader = new SnapshotReader();
+        foreach (byte[] piece in snapshot.ToArray().Chunk(64 * 1024))
+        {
+            reader.Feed(piece);
+        }
+
+        return reader.Finish();
+    }
+
+    private static MemoryStream SnapshotOf(string kind, int count)
+    {
+        var store = new StateStore();
+        for (int i = 1; i <= count; i++)
+        {
+            Assert.Null(store.Apply((ulong)i, CommandOf(kind, i)).Refused);
+        }
+
+        store.Publish();
+        var snapshot = new MemoryStream();
+        foreach (ReadOnlyMemory<byte> piece in SnapshotWriter.Write(store.Current))
+        {
+            snapshot.Write(piece.Span);
+        }
+
+        return snapshot;
+    }
+
+    private static StateCommand CommandOf(string kind, int i) => kind switch
+    {
+        "small keys" => new KvCommand(KvVerb.Set, new KvRecord { Key = $"app/config/{i}", Value = new byte[20] }),
+        "long keys" => new KvCommand(KvVerb.Set, new KvRecord { Key = $"{i}/{new string('k', 500)}" }),
+        "large values" => new KvCommand(KvVerb.Set, new KvRecord { Key = $"app/{i}", Value = new byte[65_536] }),
+        "nodes" => new RegisterCommand { Node = new NodeRecord { Node = $"node-{i}", Address = "10.0.0.1" } },
+        "instances" => Instance(i, $"app-{i % 200}", tags: 2, outputBytes: 20),
+        "instances of different services" => Instance(i, $"app-{i}", tags: 2, outputBytes: 20),
+        _ => Instance(i, $"app-{i % 200}", tags: 20, outputBytes: 2000),
+    };
+
+    private static RegisterCommand Instance(int i, string service, int tags, int outputBytes)
+    {
+        string node = $"node-{i / 10}";
+        string[] names = [.. Enumerable.Range(0, tags).Select(tag => $"tag-{tag}")];
+        return new RegisterCommand
+        {
+            Node = new NodeRecord { Node = node, Address = "10.0.0.1" },
+            Service = new ServiceRecord { Node = node, Id = $"i{i}", Service = service, Tags = [.. names] },
+            Checks = [new CheckRecord { Node = node, CheckId = $"c{i}", ServiceId = $"i{i}", Status = "passing", Output = new('o', outputBytes) }],
+        };
+    }
+}
