@@ -396,7 +396,9 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         }
         catch (ApiRefusedException unadmitted) when (!isBodyRead)
         {
-            return unadmitted.ToResponse();
+            // Kestrel discards the rest of the body, and keeps the connection. A sender that stalls would not deliver that rest.
+            ApiResponse refusal = unadmitted.ToResponse();
+            return unadmitted.Status == StatusCodes.Status408RequestTimeout ? refusal.WithHeader("Connection", "close") : refusal;
         }
     }
 

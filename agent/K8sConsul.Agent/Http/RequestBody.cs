@@ -12,6 +12,7 @@ internal sealed class RequestBody(MemoryBudget budget, long announcedBytes) : ID
 {
     private PooledBuffer? _buffer;
     private MemoryLease? _lease;
+    private CancellationTokenRegistration _onStall;
 
     /// <summary>The length up to which the body may be read without asking the budget.</summary>
     private long _admittedBytes = MemoryBudget.SmallBytesMax;
@@ -41,13 +42,12 @@ internal sealed class RequestBody(MemoryBudget budget, long announcedBytes) : ID
             {
                 if (_lease is not null && _buffer.Length >= pieceEnd)
                 {
-                    // While there is room, only the configured read timeout limits a sender.
-                    watch ??= new StallWatch(budget.Writes, TimeSpan.MaxValue, cancellationToken);
+                    watch ??= Watch(input);
                     watch.BeginPiece();
                     pieceEnd = _buffer.Length + ResponseTransfer.PieceBytes;
                 }
 
-                ReadResult read = await input.ReadAsync(watch?.Token ?? cancellationToken).ConfigureAwait(false);
+                ReadResult read = await input.ReadAsync(cancellationToken).ConfigureAwait(false);
                 bool fits = _buffer.Length + read.Buffer.Length <= bytesMax;
                 if (fits)
                 {
@@ -55,6 +55,11 @@ internal sealed class RequestBody(MemoryBudget budget, long announcedBytes) : ID
                 }
 
                 input.AdvanceTo(read.Buffer.End);
+                if (watch is { HasStalled: true } && !read.IsCompleted)
+                {
+                    throw new ApiRefusedException(408, "The request body arrived too slowly while other requests needed its memory");
+                }
+
                 if (fits && _buffer.Length > _admittedBytes)
                 {
                     watch?.EndPiece();
@@ -68,12 +73,9 @@ internal sealed class RequestBody(MemoryBudget budget, long announcedBytes) : ID
                 }
             }
         }
-        catch (OperationCanceledException) when (watch is { HasStalled: true })
-        {
-            throw new ApiRefusedException(408, "The request body arrived too slowly while other requests needed its memory");
-        }
         finally
         {
+            await _onStall.DisposeAsync().ConfigureAwait(false);
             watch?.Dispose();
         }
     }
@@ -82,6 +84,15 @@ internal sealed class RequestBody(MemoryBudget budget, long announcedBytes) : ID
     {
         _buffer?.Dispose();
         _lease?.Dispose();
+    }
+
+    /// <summary>While there is room, only the configured read timeout limits a sender.</summary>
+    private StallWatch Watch(PipeReader input)
+    {
+        // After a read that was cancelled by its token, Kestrel could not discard the rest of the body, and the response would be lost.
+        var watch = new StallWatch(budget.Writes, TimeSpan.MaxValue, CancellationToken.None);
+        _onStall = watch.Token.Register(input.CancelPendingRead);
+        return watch;
     }
 
     private void Append(ReadOnlySequence<byte> bytes)

@@ -28,6 +28,9 @@ public sealed class DataGauge
     /// <summary>The value of <see cref="IHeap.Collections"/> at that measurement.</summary>
     private int _collections = -1;
 
+    /// <summary>The value of <see cref="IHeap.SurvivedBytes"/> at that measurement.</summary>
+    private long _survivedBytes;
+
     /// <summary>The last full collection that was asked for; it may still run.</summary>
     private Task<FullCollection>? _full;
 
@@ -51,23 +54,18 @@ public sealed class DataGauge
     public long Refresh()
     {
         int collections = _heap.Collections;
-        return collections != Volatile.Read(ref _collections) && Interlocked.Exchange(ref _collections, collections) != collections
-            ? Measure()
-            : Bytes;
+        if (collections == Volatile.Read(ref _collections) || Interlocked.Exchange(ref _collections, collections) == collections)
+        {
+            return Bytes;
+        }
+
+        // While a background collection runs, the heap still reports the one before, which does not include the latest growth.
+        long survived = _heap.SurvivedBytes;
+        return survived == Volatile.Read(ref _survivedBytes) ? Bytes : Measure(survived);
     }
 
     /// <summary>Counts the growth if it surely fits. This is the path of every write, so it takes no lock.</summary>
-    public bool TryGrow(long bytes)
-    {
-        Refresh();
-        if (Interlocked.Add(ref _bytes, bytes) <= _shares.DataBytesMaxFor(bytes))
-        {
-            return true;
-        }
-
-        Interlocked.Add(ref _bytes, -bytes);
-        return false;
-    }
+    public bool TryGrow(long bytes) => TryGrow(bytes, _shares.DataBytesMaxFor(bytes));
 
     /// <summary>Counts growth that must not be refused.</summary>
     public void Grow(long bytes) => Interlocked.Add(ref _bytes, bytes);
@@ -77,20 +75,9 @@ public sealed class DataGauge
     public async ValueTask GrowAsync(long bytes)
     {
         long limit = _shares.DataBytesMaxFor(bytes);
-        if (TryGrow(bytes))
+        if (await TryGrowAsync(bytes, limit).ConfigureAwait(false))
         {
             return;
-        }
-
-        // While the data is known to fill its share, writes are refused at once and do not wait for the next collection.
-        bool isKnownFull = RecentCollection() is { } recent && recent.DataBytes + bytes > limit;
-        if (!isKnownFull)
-        {
-            await CollectAsync().ConfigureAwait(false);
-            if (TryGrow(bytes))
-            {
-                return;
-            }
         }
 
         OnRefused?.Invoke();
@@ -99,6 +86,17 @@ public sealed class DataGauge
             503,
             $"Not enough memory: the data has reached the {MemoryText.Mebibytes(limit)} that it may take with a memory limit of "
             + $"{container}; delete data, or raise the limit of all servers");
+    }
+
+    /// <summary>Counts a value that replaces another. That takes memory for as long as an older version of the state is in use.</summary>
+    /// <exception cref="ApiRefusedException">429: it does not fit now.</exception>
+    public async ValueTask ReplaceAsync(long bytes)
+    {
+        if (!await TryGrowAsync(bytes, _shares.ReplacementBytesMax).ConfigureAwait(false))
+        {
+            OnRefused?.Invoke();
+            throw new ApiRefusedException(429, "Not enough memory: a snapshot or a reader still uses the values that were replaced; try again");
+        }
     }
 
     /// <summary>Checks that a second state of this size fits beside the present one.</summary>
@@ -125,9 +123,39 @@ public sealed class DataGauge
             + $"{MemoryText.Mebibytes(stateBytes)} beside the {MemoryText.Mebibytes(present)} of the present data. Nothing was changed");
     }
 
-    private long Measure()
+    private bool TryGrow(long bytes, long limit)
     {
-        long bytes = Math.Max(_heap.SurvivedBytes - _requestBytes(), 0);
+        Refresh();
+        if (Interlocked.Add(ref _bytes, bytes) <= limit)
+        {
+            return true;
+        }
+
+        Interlocked.Add(ref _bytes, -bytes);
+        return false;
+    }
+
+    private async ValueTask<bool> TryGrowAsync(long bytes, long limit)
+    {
+        if (TryGrow(bytes, limit))
+        {
+            return true;
+        }
+
+        // While the data is known to fill its share, writes are refused at once and do not wait for the next collection.
+        if (RecentCollection() is { } recent && recent.DataBytes + bytes > limit)
+        {
+            return false;
+        }
+
+        await CollectAsync().ConfigureAwait(false);
+        return TryGrow(bytes, limit);
+    }
+
+    private long Measure(long survived)
+    {
+        Volatile.Write(ref _survivedBytes, survived);
+        long bytes = Math.Max(survived - _requestBytes(), 0);
         Volatile.Write(ref _bytes, bytes);
         return bytes;
     }
@@ -162,7 +190,7 @@ public sealed class DataGauge
         long started = _time.GetTimestamp();
         await _heap.CollectAsync().ConfigureAwait(false);
         Volatile.Write(ref _collections, _heap.Collections);
-        return new FullCollection(Measure(), _time.GetTimestamp(), _time.GetElapsedTime(started));
+        return new FullCollection(Measure(_heap.SurvivedBytes), _time.GetTimestamp(), _time.GetElapsedTime(started));
     }
 
     private TimeSpan PauseLeft(FullCollection last)

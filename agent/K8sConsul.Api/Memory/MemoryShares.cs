@@ -12,11 +12,15 @@ public readonly record struct MemoryShares(long HeapBytes)
 
     private const int DataPercent = 72;
     private const int LargeGrowthPercent = 68;
+    private const int ReplacementPercent = 76;
     private const int RestorePercent = 80;
     private const int RequestsPercent = 7;
 
     /// <summary>The data does not grow beyond this size.</summary>
     public long DataBytesMax => Percent(DataPercent);
+
+    /// <summary>The limit for the data and the replaced values that a snapshot or a reader still uses.</summary>
+    public long ReplacementBytesMax => Percent(ReplacementPercent);
 
     /// <summary>The limit for the present state and a restored one together. Both exist only until the restore is committed.</summary>
     public long RestoreBytesMax => Percent(RestorePercent);

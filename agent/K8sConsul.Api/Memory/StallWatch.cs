@@ -11,7 +11,7 @@ public sealed class StallWatch : IDisposable
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
 
-    private const long NotWaiting = long.MinValue;
+    private const int NotWaiting = -1;
 
     // It is not disposed, because the timer may still fire after Dispose. It holds neither a timer nor a wait handle.
     private readonly CancellationTokenSource _ended = new();
@@ -19,7 +19,9 @@ public sealed class StallWatch : IDisposable
     private readonly TimeSpan _timeout;
     private readonly CancellationTokenRegistration _link;
     private readonly ITimer _timer;
-    private long _waitingSince = NotWaiting;
+
+    /// <summary>The checks since the piece began. Unlike the clock, they do not advance while this process is paused.</summary>
+    private int _checks = NotWaiting;
     private volatile bool _hasStalled;
 
     /// <param name="pool">Where the transfer's memory is from.</param>
@@ -38,10 +40,10 @@ public sealed class StallWatch : IDisposable
     public bool HasStalled => _hasStalled;
 
     /// <summary>The transfer begins to wait for the other side to take or send one piece.</summary>
-    public void BeginPiece() => Volatile.Write(ref _waitingSince, _pool.Time.GetTimestamp());
+    public void BeginPiece() => Volatile.Write(ref _checks, 0);
 
     /// <summary>The time until the next piece is this agent's, and does not count.</summary>
-    public void EndPiece() => Volatile.Write(ref _waitingSince, NotWaiting);
+    public void EndPiece() => Volatile.Write(ref _checks, NotWaiting);
 
     public void Dispose()
     {
@@ -52,8 +54,13 @@ public sealed class StallWatch : IDisposable
 
     private void Check()
     {
-        long since = Volatile.Read(ref _waitingSince);
-        if (since != NotWaiting && _pool.Time.GetElapsedTime(since) >= (_pool.IsScarce ? ScarceTimeout : _timeout))
+        int checks = Volatile.Read(ref _checks);
+        if (checks == NotWaiting || Interlocked.CompareExchange(ref _checks, checks + 1, checks) != checks)
+        {
+            return;
+        }
+
+        if ((checks + 1) * CheckInterval >= (_pool.IsScarce ? ScarceTimeout : _timeout))
         {
             _hasStalled = true;
             _ended.Cancel();

@@ -29,7 +29,7 @@ internal sealed class BudgetedLog(Func<StateCommand, byte[], ValueTask<ApplyOutc
     }
 
     /// <inheritdoc cref="ICommandLog.ApplyAsync"/>
-    /// <exception cref="ApiRefusedException">503: the data has filled its share of the memory.</exception>
+    /// <exception cref="ApiRefusedException">503 or 429: the data has filled its share of the memory.</exception>
     public ValueTask<ApplyOutcome> ApplyAsync(StateCommand command)
     {
         byte[] entry = command.Encode();
@@ -41,16 +41,21 @@ internal sealed class BudgetedLog(Func<StateCommand, byte[], ValueTask<ApplyOutc
 
         if (!_isLeaderWork.Value && GrowthRule.AddsData(command, entry.Length, store.Current))
         {
-            return ApplyIfItFitsAsync(command, entry, bytes);
+            return ApplyWhenAdmittedAsync(data.GrowAsync(bytes), command, entry);
+        }
+
+        if (!_isLeaderWork.Value && GrowthRule.SetsKeys(command))
+        {
+            return ApplyWhenAdmittedAsync(data.ReplaceAsync(bytes), command, entry);
         }
 
         data.Grow(bytes);
         return propose(command, entry);
     }
 
-    private async ValueTask<ApplyOutcome> ApplyIfItFitsAsync(StateCommand command, byte[] entry, long bytes)
+    private async ValueTask<ApplyOutcome> ApplyWhenAdmittedAsync(ValueTask admission, StateCommand command, byte[] entry)
     {
-        await data.GrowAsync(bytes).ConfigureAwait(false);
+        await admission.ConfigureAwait(false);
         return await propose(command, entry).ConfigureAwait(false);
     }
 }

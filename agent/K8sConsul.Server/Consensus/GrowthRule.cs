@@ -26,6 +26,14 @@ internal static class GrowthRule
         _ => false,
     };
 
+    /// <summary>Values can be replaced much faster than a snapshot is written, and the snapshot keeps the old ones.</summary>
+    public static bool SetsKeys(StateCommand command) => command switch
+    {
+        KvCommand kv => kv.Verb is KvVerb.Set or KvVerb.Cas,
+        TxnCommand txn => txn.Operations.Any(static operation => operation is TxnKvOperation { Verb: KvVerb.Set or KvVerb.Cas }),
+        _ => false,
+    };
+
     /// <summary>The holder of a lock writes a value when it acquires or releases it, so a small value may replace a smaller one.</summary>
     private static bool AddsData(string verb, KvRecord entry, StateSnapshot state)
     {

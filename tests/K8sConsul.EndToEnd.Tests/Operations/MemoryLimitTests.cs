@@ -55,7 +55,7 @@ public sealed class MemoryLimitTests : IAsyncDisposable
         await ended.CancelAsync();
 
         Assert.NotEqual(0, await smallWrites);
-        Assert.Subset(new HashSet<int> { 200, 429, 503 }, burst.Keys.ToHashSet());
+        Assert.Subset(new HashSet<int> { 200, 408, 429, 503 }, burst.Keys.ToHashSet());
         Assert.Contains(200, burst.Keys);
         await RestoreAsync(client, snapshot);
         (await client.Http.DeleteAsync("/v1/kv/burst/?recurse", Stop)).EnsureSuccessStatusCode();
@@ -87,8 +87,10 @@ public sealed class MemoryLimitTests : IAsyncDisposable
 
         Assert.Contains(503, more.Keys);
         Assert.Subset(new HashSet<int> { 200, 503 }, more.Keys.ToHashSet());
-        Assert.Equal([200], (await PutValuesAsync([server], "fits", count, valueBytes, workers: 4)).Keys);
         await server.PutKeyAsync("small", "x");
+        ConcurrentDictionary<int, int> replaced = await PutValuesAsync([server], "fits", count, valueBytes, workers: 4);
+        Assert.Contains(200, replaced.Keys);
+        Assert.Subset(new HashSet<int> { 200, 429 }, replaced.Keys.ToHashSet());
         await server.PutAsync("session/create", "{}");
         (await server.Http.DeleteAsync("/v1/kv/?recurse", Stop)).EnsureSuccessStatusCode();
         await Eventually.TrueAsync(
@@ -121,6 +123,11 @@ public sealed class MemoryLimitTests : IAsyncDisposable
     {
         foreach (AgentProcess agent in _agents)
         {
+            if (!agent.IsRunning)
+            {
+                TestContext.Current.TestOutputHelper?.WriteLine($"{agent.Name} has exited:\n{agent.Log[^Math.Min(agent.Log.Length, 3000)..]}");
+            }
+
             await agent.DisposeAsync();
         }
 

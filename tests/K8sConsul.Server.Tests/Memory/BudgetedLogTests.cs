@@ -33,6 +33,7 @@ public sealed class BudgetedLogTests
     };
 
     private readonly StoreLog _store = new();
+    private readonly FakeHeap _heap = new(100_000_000);
     private readonly BudgetedLog _log;
     private int _proposed;
 
@@ -40,9 +41,8 @@ public sealed class BudgetedLogTests
     {
         _store.Apply(Kv(KvVerb.Set, "key", 100));
         _store.Apply(Register("node", "web", "alive"));
-        var heap = new FakeHeap(100_000_000);
-        heap.Set(liveBytes: 90_000_000);
-        _log = new BudgetedLog(Propose, _store.Store, new MemoryBudget(heap, new ManualTime()).Data);
+        _heap.Set(liveBytes: 74_000_000);
+        _log = new BudgetedLog(Propose, _store.Store, new MemoryBudget(_heap, new ManualTime()).Data);
     }
 
     public static TheoryData<string> Cases => [.. _cases.Keys];
@@ -58,6 +58,18 @@ public sealed class BudgetedLogTests
 
         Assert.Equal(isRefused ? 503 : null, failure is null ? (int?)null : Assert.IsType<ApiRefusedException>(failure).Status);
         Assert.Equal(isRefused ? 1 : 2, _proposed);
+    }
+
+    [Fact]
+    public async Task Values_are_not_replaced_while_the_old_ones_fill_the_memory()
+    {
+        _heap.Set(liveBytes: 80_000_000);
+
+        var refused = await Assert.ThrowsAsync<ApiRefusedException>(() => _log.ApplyAsync(Kv(KvVerb.Set, "key", 100)).InTimeAsync());
+        await _log.ApplyAsync(Kv(KvVerb.Delete, "key", 0)).InTimeAsync();
+        await _log.ApplyAsync(Kv(KvVerb.Unlock, "key", 0)).InTimeAsync();
+
+        Assert.Equal((429, 2), (refused.Status, _proposed));
     }
 
     private static KvCommand Kv(string verb, string key, int bytes) => new(verb, new KvRecord { Key = key, Value = new byte[bytes] });
