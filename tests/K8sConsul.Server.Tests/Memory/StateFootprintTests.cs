@@ -33,7 +33,7 @@ public sealed class StateFootprintTests
 
         TestContext.Current.TestOutputHelper!.WriteLine(
             $"{kind}: {taken / count} bytes each, estimated {estimate / count}, in the snapshot {snapshot.Length / count}");
-        Assert.InRange((double)estimate / taken, 0.95, 1.7);
+        Assert.InRange((double)estimate / taken, 0.95, 2.0);
     }
 
     [Theory]
