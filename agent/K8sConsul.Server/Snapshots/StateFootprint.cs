@@ -13,6 +13,9 @@ internal static class StateFootprint
     /// <summary>Any other record takes this and its encoded length, which grows with the number of its fields and so of its indexes.</summary>
     private const int RecordBytes = 190;
 
+    /// <summary>Each name of a service has a record of its index, and tallies that the snapshot does not contain.</summary>
+    private const int TallyBytes = 450;
+
     /// <summary>The header of a string, an array or a map.</summary>
     private const int ObjectBytes = 24;
 
@@ -38,6 +41,7 @@ internal static class StateFootprint
                 bool isKey = typeBytes > 0 && (CommandType)rest[0] is CommandType.Kv or CommandType.Tombstone;
                 var reader = new MsgPackReader(rest.Slice(typeBytes, (int)length));
                 total += (isKey ? KeyBytes : RecordBytes + length) + BytesOfValue(ref reader, isKey);
+                total += typeBytes > 0 && (CommandType)rest[0] == CommandType.Index ? TallyBytes : 0;
                 rest = rest[(typeBytes + (int)length)..];
                 typeBytes = 1;
             }
