@@ -30,6 +30,13 @@ internal static class Program
         // A label of two bytes becomes an object with its dictionaries, in each of several readers.
         new("hcl", HclTarget.Run, HclTarget.Seeds) { AllocationPerInputByte = 4096 },
         new("messagepack", MessagePackTarget.Run, MessagePackTarget.Seeds),
+        new("proxy-framing", ProxyParserTargets.RunMeshFraming, ProxyParserTargets.MeshFramingSeeds),
+        new("proxy-http1", ProxyParserTargets.RunHttp1, ProxyParserTargets.Http1Seeds),
+
+        // One byte of a header block can stand for a field of 4 KiB, up to the limit of 96 KiB for each block.
+        new("proxy-hpack", ProxyParserTargets.RunHpack, ProxyParserTargets.HpackSeeds) { FixedAllocation = 4 * 1024 * 1024 },
+        new("proxy-client", ProxyConnectionTargets.RunClient, ProxyConnectionTargets.ClientSeeds) { AllocationPerInputByte = 32 * 1024 },
+        new("proxy-server", ProxyConnectionTargets.RunServer, ProxyConnectionTargets.ServerSeeds) { AllocationPerInputByte = 32 * 1024 },
 
         // The reader allocates the announced size of meta.json, up to 1 MiB.
         new("snapshot-archive", SnapshotArchiveTarget.Run, SnapshotArchiveTarget.Seeds) { FixedAllocation = 2 * 1024 * 1024 },
