@@ -19,7 +19,7 @@ internal sealed record StatusResponse(HttpStatusCode Status, ReadOnlyMemory<byte
 }
 
 /// <summary>Answers one request per connection by its path, for probes and metrics.</summary>
-/// <remarks>Every pod has these endpoints. Serving them here spares a TCP-only proxy the memory of Kestrel.</remarks>
+/// <remarks>Every pod has these endpoints. Serving them here spares the proxy the memory of a web server.</remarks>
 internal sealed class StatusHandler(Func<string, Connection, CancellationToken, Task<StatusResponse>> respond, TimeProvider time)
     : ListenerHandler
 {
