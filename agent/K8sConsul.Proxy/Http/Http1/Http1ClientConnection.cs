@@ -42,10 +42,8 @@ internal sealed class Http1ClientConnection : Http1Stream
     /// <summary>For an idle connection: the peer has closed it, or has sent something unasked. Any thread may ask.</summary>
     public bool IsDisturbed => Input.IsReadComplete;
 
-    private bool HasWholeResponse =>
-        _hasFinalResponse && (Body.HasEnded || (Body.Framing == Framing.UntilClose && IsInputOver && !IsSendingUntilClose));
-
-    private bool IsInputOver
+    /// <summary>The peer has closed or reset the connection.</summary>
+    public bool IsInputOver
     {
         get
         {
@@ -53,6 +51,9 @@ internal sealed class Http1ClientConnection : Http1Stream
             return Input.HasEnded;
         }
     }
+
+    private bool HasWholeResponse =>
+        _hasFinalResponse && (Body.HasEnded || (Body.Framing == Framing.UntilClose && IsInputOver && !IsSendingUntilClose));
 
     public static Http1ClientConnection Create(PeerLink peer, Http1Pool pool, long now) => new(peer, pool, new Owner()) { OpenedAt = now };
 

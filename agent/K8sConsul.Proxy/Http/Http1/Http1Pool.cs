@@ -34,8 +34,7 @@ internal sealed class Http1Pool(TimeSpan idleTimeout, TimeProvider time) : IWake
                 return connection;
             }
 
-            NoteClosedAfter(connection.IdleTime!.Value);
-            connection.Dispose();
+            Close(connection);
         }
 
         return null;
@@ -44,14 +43,9 @@ internal sealed class Http1Pool(TimeSpan idleTimeout, TimeProvider time) : IWake
     public void Return(Http1ClientConnection connection)
     {
         connection.IdleSince = time.GetTimestamp();
-        if (!connection.TryAssign(this))
+        if (!connection.TryAssign(this) || !TryAdd(connection))
         {
-            NoteClosedAfter(TimeSpan.Zero);
-            connection.Dispose();
-        }
-        else if (!TryAdd(connection))
-        {
-            connection.Dispose();
+            Close(connection);
         }
         else if (connection.IsDisturbed)
         {
@@ -85,11 +79,8 @@ internal sealed class Http1Pool(TimeSpan idleTimeout, TimeProvider time) : IWake
         {
             for (int i = _idle.Count - 1; i >= 0; i--)
             {
-                TimeSpan idle = time.GetElapsedTime(_idle[i].IdleSince);
-                bool isDisturbed = _idle[i].IsDisturbed;
-                if (isDisturbed || idle >= idleTimeout || _isRetired)
+                if (_idle[i].IsDisturbed || time.GetElapsedTime(_idle[i].IdleSince) >= idleTimeout || _isRetired)
                 {
-                    _peerClosesAfter = isDisturbed ? idle : _peerClosesAfter;
                     closing.Add(_idle[i]);
                     _idle.RemoveAt(i);
                 }
@@ -102,7 +93,17 @@ internal sealed class Http1Pool(TimeSpan idleTimeout, TimeProvider time) : IWake
             }
         }
 
-        closing.ForEach(static connection => connection.Dispose());
+        closing.ForEach(Close);
+    }
+
+    private void Close(Http1ClientConnection connection)
+    {
+        if (connection.IsInputOver)
+        {
+            NoteClosedAfter(time.GetElapsedTime(connection.IdleSince));
+        }
+
+        connection.Dispose();
     }
 
     private bool TryAdd(Http1ClientConnection connection)
