@@ -20,6 +20,7 @@ public sealed class SnapshotReader
     private readonly SortedDictionary<byte, int> _skipped = [];
     private byte[] _pending = [];
     private int _pendingBytes;
+    private MsgPackProgress _progress;
     private bool _headerRead;
     private bool _hasMeshRecords;
     private ulong _lastIndex;
@@ -77,7 +78,7 @@ public sealed class SnapshotReader
                 break;
             }
 
-            MsgPackExtent extent = MsgPackMeasure.Measure(rest[typeBytes..], out long length);
+            MsgPackExtent extent = MsgPackMeasure.Measure(rest[typeBytes..], ref _progress, out long length);
             if (extent == MsgPackExtent.Incomplete)
             {
                 break;

@@ -3,6 +3,7 @@ using K8sConsul.Contracts.Model;
 using K8sConsul.Contracts.Snapshot;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Commands;
+using K8sConsul.State.Migration;
 
 namespace K8sConsul.Cli.Commands.Snapshots;
 
@@ -12,8 +13,6 @@ internal delegate void RecordHandler(CommandType type, ReadOnlySpan<byte> body);
 /// <summary>Reads the records of a snapshot archive one at a time, including those of types that this program cannot restore.</summary>
 internal static class SnapshotRecords
 {
-    private const int RecordBytesMax = 64 * 1024 * 1024;
-
     /// <summary>Consul's names, by type number.</summary>
     private static readonly string[] _names =
     [
@@ -31,9 +30,15 @@ internal static class SnapshotRecords
     {
         try
         {
-            using var splitter = new Splitter(handle);
-            SnapshotMeta? meta = SnapshotArchive.TryRead(archive, splitter, long.MaxValue, out error);
-            return meta is null || splitter.Length == 0 ? meta : throw new MsgPackFormatException("the state ends within a record");
+            var splitter = new RecordSplitter();
+            using var sink = new RecordSink(splitter, handle);
+            SnapshotMeta? meta = SnapshotArchive.TryRead(archive, sink, long.MaxValue, out error);
+            if (meta is not null)
+            {
+                splitter.Finish();
+            }
+
+            return meta;
         }
         catch (MsgPackFormatException failure)
         {
@@ -42,41 +47,15 @@ internal static class SnapshotRecords
         }
     }
 
-    /// <summary>Hands on each record as soon as it is complete, and holds only the incomplete rest.</summary>
-    private sealed class Splitter(RecordHandler handle) : MemoryStream
+    /// <summary>Hands on each record as soon as it is complete, and stores nothing.</summary>
+    private sealed class RecordSink(RecordSplitter splitter, RecordHandler handle) : MemoryStream
     {
-        /// <summary>The header has no type byte; all records after it have one.</summary>
-        private int _typeBytes;
-        private MsgPackProgress _progress;
-
         public override void Write(ReadOnlySpan<byte> buffer)
         {
-            base.Write(buffer);
-            ReadOnlySpan<byte> rest = GetBuffer().AsSpan(0, (int)Length);
-            while (rest.Length > _typeBytes)
+            foreach (StateRecord record in splitter.Feed(buffer.ToArray()))
             {
-                MsgPackExtent extent = MsgPackMeasure.Measure(rest[_typeBytes..], ref _progress, out long length);
-                if (extent == MsgPackExtent.Invalid || length > RecordBytesMax)
-                {
-                    throw new MsgPackFormatException("a record is malformed or too large");
-                }
-
-                if (extent == MsgPackExtent.Incomplete)
-                {
-                    break;
-                }
-
-                if (_typeBytes > 0)
-                {
-                    handle((CommandType)rest[0], rest.Slice(1, (int)length));
-                }
-
-                rest = rest[(_typeBytes + (int)length)..];
-                _typeBytes = 1;
+                handle(record.Type, record.Body.Span);
             }
-
-            rest.CopyTo(GetBuffer());
-            SetLength(rest.Length);
         }
     }
 }
