@@ -7,6 +7,7 @@ public sealed class ServiceSpellings
 {
     private readonly Dictionary<string, SortedSet<string>> _spellings = new(StringComparer.OrdinalIgnoreCase);
     private readonly HashSet<string> _registered = new(StringComparer.OrdinalIgnoreCase);
+    private readonly HashSet<string> _destinations = new(StringComparer.Ordinal);
 
     public static bool IsNamedAfterService(Fields entry) => entry.Text("Kind") is ConfigEntryKinds.ServiceDefaults
         or ConfigEntryKinds.ServiceIntentions or ConfigEntryKinds.ServiceRouter or ConfigEntryKinds.ServiceSplitter
@@ -38,6 +39,11 @@ public sealed class ServiceSpellings
             return;
         }
 
+        if (entry.Text("Kind") == ConfigEntryKinds.ServiceIntentions)
+        {
+            AddDestination(entry.Text("Name"));
+        }
+
         Fields failover = entry.Map("Failover");
         IEnumerable<Fields> targets =
         [
@@ -57,17 +63,26 @@ public sealed class ServiceSpellings
         }
     }
 
-    public void AddDestination(string name) => Add(name);
+    public void AddDestination(string name)
+    {
+        _destinations.Add(name);
+        Add(name);
+    }
+
+    /// <summary>
+    /// A destination without instances may return in any spelling, and its intentions must then protect it. This adds the most likely
+    /// one: lower case. Call it after all records have been added.
+    /// </summary>
+    public void AddLikelyDestinations()
+    {
+        foreach (string name in _destinations.Where(name => !_registered.Contains(name)))
+        {
+            Add(name.ToLowerInvariant());
+        }
+    }
 
     /// <summary>The spellings that equal the name without regard to case, in ordinal order.</summary>
     public IReadOnlyCollection<string> Of(string name) => _spellings.GetValueOrDefault(name) ?? [];
-
-    /// <summary>
-    /// Like <see cref="Of"/>. A service without instances may return in any spelling, and its intentions must then protect it, so this
-    /// adds the most likely one: lower case.
-    /// </summary>
-    public IEnumerable<string> OfDestination(string name) =>
-        _registered.Contains(name) ? Of(name) : Of(name).Union([name.ToLowerInvariant()], StringComparer.Ordinal);
 
     private void Add(string name)
     {

@@ -26,7 +26,8 @@ public sealed class SnapshotImport
         _spellings = new SpellingCopies(findings);
     }
 
-    /// <summary>Whether a snapshot has to be converted. Ours from before release 2.0 have no mark, and nothing that is converted.</summary>
+    /// <summary>Whether a snapshot may be from HashiCorp's Consul.</summary>
+    /// <remarks>One of ours has no mark until it uses a field of release 2.0 or later. The conversion does not change it.</remarks>
     public static bool IsNeededFor(IEnumerable<StateRecord> records)
     {
         bool isMarked = false;

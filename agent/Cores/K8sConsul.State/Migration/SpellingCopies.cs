@@ -1,6 +1,5 @@
 using System.Globalization;
 using K8sConsul.Go;
-using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Commands;
 
@@ -40,6 +39,7 @@ internal sealed class SpellingCopies(Findings findings)
     /// <exception cref="MsgPackFormatException">The copies exceed <see cref="CopiedBytesMax"/>.</exception>
     public IEnumerable<StateRecord> Create()
     {
+        _spellings.AddLikelyDestinations();
         IEnumerable<StateRecord> entries = Copy(_entries, "Name", ItemId.OfEntry);
         foreach (StateRecord copy in entries.Concat(Copy(_intentions, "DestinationName", ItemId.OfIntention)))
         {
@@ -60,9 +60,7 @@ internal sealed class SpellingCopies(Findings findings)
         foreach (StateRecord record in originals)
         {
             Fields original = record.Decode();
-            bool isIntention = record.Type == CommandType.LegacyIntention || original.Text("Kind") == ConfigEntryKinds.ServiceIntentions;
-            string name = original.Text(nameField);
-            foreach (string spelling in isIntention ? _spellings.OfDestination(name) : _spellings.Of(name))
+            foreach (string spelling in _spellings.Of(original.Text(nameField)))
             {
                 Fields copy = record.Decode();
                 copy[nameField] = spelling;
