@@ -95,6 +95,29 @@ public sealed class MigrateCommandTests
         await CopyAsync(source, target, 2, expected, "-accept-losses");
     }
 
+    [Theory]
+    [InlineData("0 {'Node':'n'}", "node \"n\"")]
+    [InlineData("0 {'Node':'n','Service':{'ID':'db','Service':'db','Weights':{'Passing':1,'Warning':1}}}", "service \"db\"")]
+    [InlineData("12 {'ID':'i','SourceName':'web','DestinationName':'db','Action':'deny'}", "intention \"web => db\"")]
+    public async Task Lists_that_hide_an_item_from_the_token_do_not_match(string record, string item)
+    {
+        string[] state = ["0 {'Node':'n'}", record];
+        await using var source = new ScriptedServer(isOurs: false, state, state);
+        await using var target = new ScriptedServer(isOurs: true, [], state);
+
+        await CopyAsync(source, target, 2, "not readable with this token: " + item);
+    }
+
+    [Fact]
+    public async Task The_catalog_of_a_peer_need_not_be_listed()
+    {
+        string[] state = ["0 {'Node':'far','PeerName':'east'}"];
+        await using var source = new ScriptedServer(isOurs: false, state, state);
+        await using var target = new ScriptedServer(isOurs: true, [], []);
+
+        await CopyAsync(source, target, 0, "Both sides match", "-accept-losses");
+    }
+
     [Fact]
     public async Task Decisions_are_compared_for_each_spelling_of_a_destination()
     {

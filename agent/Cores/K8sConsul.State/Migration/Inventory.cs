@@ -9,7 +9,7 @@ namespace K8sConsul.State.Migration;
 public sealed class Inventory
 {
     /// <summary>The start of the IDs of built-in policies and of the anonymous token.</summary>
-    public const string BuiltinIdPrefix = "00000000-0000-0000-0000-0000000000";
+    private const string BuiltinIdPrefix = "00000000-0000-0000-0000-0000000000";
 
     private readonly Dictionary<ItemId, ReadOnlyMemory<byte>> _items = [];
 
@@ -24,6 +24,8 @@ public sealed class Inventory
     public IEnumerable<ItemId> Ids => _items.Keys;
 
     public Fields this[ItemId id] => Fields.Decode(_items[id].Span);
+
+    public static bool IsBuiltin(string id) => id.StartsWith(BuiltinIdPrefix, StringComparison.Ordinal);
 
     /// <summary>Records that hold nothing that a user stored.</summary>
     public static bool IsDerived(CommandType type) =>
@@ -89,7 +91,7 @@ public sealed class Inventory
             case var type when ItemId.FormOf(type) is (string kind, string nameField):
                 // Each leader writes its own release's rules into the built-in policies.
                 Fields fields = record.Decode();
-                bool isBuiltin = kind == ItemId.Policy && fields.Text("ID").StartsWith(BuiltinIdPrefix, StringComparison.Ordinal);
+                bool isBuiltin = kind == ItemId.Policy && IsBuiltin(fields.Text("ID"));
                 Add(new ItemId(kind, fields.Text(nameField)), isBuiltin ? fields.Remove("Rules") : fields);
                 break;
             default:

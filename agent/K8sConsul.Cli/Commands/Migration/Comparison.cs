@@ -8,15 +8,14 @@ internal static class Comparison
     /// <summary>What a restore would destroy, apart from what new servers create from their own configuration.</summary>
     public static IEnumerable<ItemId> DataOf(Inventory target, Inventory incoming)
     {
-        static bool IsBuiltin(string id) => id.StartsWith(Inventory.BuiltinIdPrefix, StringComparison.Ordinal);
-        bool hasOnlyInitialToken = target.Ids.Count(static id => id.Kind == ItemId.Token && !IsBuiltin(id.Name)) <= 1;
+        bool hasOnlyInitialToken = target.Ids.Count(static id => id.Kind == ItemId.Token && !Inventory.IsBuiltin(id.Name)) <= 1;
         HashSet<ItemId> replaced = [.. target.NotIn(incoming).Select(static difference => difference.Id)];
         return target.Ids.Where(id => id.Kind switch
         {
             ItemId.NodeKind or ItemId.Check => !target.HasAgent(id.Node),
             ItemId.Service => !target.IsServer(id.Node) || (id.Name != "consul" && replaced.Contains(id)),
-            ItemId.Token => !hasOnlyInitialToken && !IsBuiltin(id.Name),
-            ItemId.Policy => !IsBuiltin(target[id].Text("ID")),
+            ItemId.Token => !hasOnlyInitialToken && !Inventory.IsBuiltin(id.Name),
+            ItemId.Policy => !Inventory.IsBuiltin(target[id].Text("ID")),
             ItemId.ConfigEntry or ItemId.Intention => replaced.Contains(id),
             ItemId.Autopilot or ItemId.CaConfig or ItemId.CaRoot or ItemId.CaKey => false,
             _ => true,

@@ -5,7 +5,7 @@ using K8sConsul.State.Migration;
 
 namespace K8sConsul.Cli.Commands.Migration;
 
-/// <summary>Compares the responses of both sides after a copy. An item with an accepted loss may differ, but never allow more.</summary>
+/// <summary>Compares the responses of both sides after a copy. An item with an accepted loss may differ.</summary>
 internal sealed class LiveComparison(DatacenterClient source, DatacenterClient target, Findings findings)
 {
     /// <summary>Stands for the services that no intention names.</summary>
@@ -15,9 +15,10 @@ internal sealed class LiveComparison(DatacenterClient source, DatacenterClient t
         [.. findings.All.Where(static finding => finding.Severity == Severity.Loss).Select(static loss => loss.Item).OfType<ItemId>()];
 
     /// <param name="original">The source's snapshot.</param>
+    /// <param name="copied">What was sent to the target.</param>
     /// <param name="present">The target's snapshot from before the copy.</param>
     /// <returns>One line for each difference.</returns>
-    public List<string> Differences(DatacenterSettings from, DatacenterSettings to, Inventory original, Inventory present)
+    public List<string> Differences(DatacenterSettings from, DatacenterSettings to, Inventory original, Inventory copied, Inventory present)
     {
         bool withMesh = from.HasMesh && to.HasMesh;
         bool withCa = withMesh && original.Ids.Any(static id => id.Kind == ItemId.CaRoot);
@@ -30,10 +31,20 @@ internal sealed class LiveComparison(DatacenterClient source, DatacenterClient t
         bool WasMerged(ItemId id) => !to.IsK8sConsul && IsMesh(id) && !atTarget.Contains(id) && namesAtTarget.Contains(id.Name);
 
         // Lists hide what the token may not read, so two empty lists would otherwise match.
+        bool MustBeListed(ItemId id) => id.Kind switch
+        {
+            ItemId.Key or ItemId.Session or ItemId.Query => true,
+            ItemId.Intention => withMesh,
+
+            // The source's snapshot also has the catalogs of its peers, which are neither listed nor copied.
+            ItemId.NodeKind or ItemId.Service => !HasAgent(id.Node) && copied.Contains(id),
+            _ => false,
+        };
+
         List<string> lines =
         [
             .. original.Ids
-                .Where(id => id.Kind is ItemId.Key or ItemId.Session or ItemId.Query && !atSource.Contains(id) && !_lost.Contains(id))
+                .Where(id => MustBeListed(id) && !atSource.Contains(id) && !_lost.Contains(id))
                 .Select(static id => $"Not in the source's API, or not readable with this token: {id}"),
             .. atSource.NotIn(atTarget)
                 .Where(difference => !_lost.Contains(difference.Id) && !WasMerged(difference.Id))

@@ -158,7 +158,8 @@ internal sealed class LiveState
         }
 
         // Each leader writes its own release's rules into the built-in policies.
-        foreach (string id in _client.List("acl/policies").Select(static policy => policy.Text("ID")).Where(static id => !IsBuiltin(id)))
+        IEnumerable<string> policyIds = _client.List("acl/policies").Select(static policy => policy.Text("ID"));
+        foreach (string id in policyIds.Where(static id => !Inventory.IsBuiltin(id)))
         {
             Fields policy = _client.Get("acl/policy/" + id);
             Add(new ItemId(ItemId.Policy, policy.Text("Name")), policy, "ID Description Rules Datacenters");
@@ -179,8 +180,6 @@ internal sealed class LiveState
         {
             Add(new ItemId(ItemId.BindingRule, rule.Text("ID")), rule, "AuthMethod Description Selector BindType BindName BindVars");
         }
-
-        static bool IsBuiltin(string id) => id.StartsWith(Inventory.BuiltinIdPrefix, StringComparison.Ordinal);
     }
 
     /// <param name="names">The fields that are compared, separated by spaces. The others are derived, or differ between releases.</param>

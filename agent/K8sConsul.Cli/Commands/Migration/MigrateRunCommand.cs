@@ -87,7 +87,7 @@ internal sealed class MigrateRunCommand : MigrateCommand
 
         Progress("Comparing the responses of both APIs");
         Inventory before = original.ToInventory();
-        List<string> differences = new LiveComparison(source, restored, Findings).Differences(from, to, before, present);
+        List<string> differences = new LiveComparison(source, restored, Findings).Differences(from, to, before, expected, present);
 
         // A write to the source also makes the responses differ, so it is reported first.
         Progress("Checking the source for writes since the snapshot");
