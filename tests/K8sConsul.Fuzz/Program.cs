@@ -41,6 +41,9 @@ internal static class Program
         // The reader allocates the announced size of meta.json, up to 1 MiB.
         new("snapshot-archive", SnapshotArchiveTarget.Run, SnapshotArchiveTarget.Seeds) { FixedAllocation = 2 * 1024 * 1024 },
         new("snapshot-state", SnapshotStateTarget.Run, SnapshotStateTarget.Seeds),
+
+        // Two conversions and their trial restores each decode a record several times, into a tree of dictionaries.
+        new("snapshot-import", SnapshotImportTarget.Run, SnapshotStateTarget.Seeds) { AllocationPerInputByte = 16 * 1024 },
     ];
 
     private static int Main(string[] arguments)

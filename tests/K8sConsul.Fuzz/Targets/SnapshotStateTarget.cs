@@ -2,6 +2,7 @@ using System.Buffers;
 using K8sConsul.Contracts.Snapshot;
 using K8sConsul.MessagePack;
 using K8sConsul.State;
+using K8sConsul.State.Migration;
 using K8sConsul.State.Snapshots;
 
 namespace K8sConsul.Fuzz;
@@ -21,7 +22,7 @@ internal static class SnapshotStateTarget
             return;
         }
 
-        Read(Write(state));
+        Read(Concatenate(SnapshotWriter.Write(state)));
     }
 
     /// <summary>Saved states, and each kind of their records alone, because short inputs run faster.</summary>
@@ -29,6 +30,17 @@ internal static class SnapshotStateTarget
     {
         byte[][] states = [.. TestData.Files("state.bin"), .. TestData.Files("mesh.bin"), .. SnapshotArchiveTarget.Archives().Select(Extract)];
         return [.. states, .. states.SelectMany(SingleRecords)];
+    }
+
+    public static byte[] Concatenate(IEnumerable<ReadOnlyMemory<byte>> pieces)
+    {
+        var output = new ArrayBufferWriter<byte>();
+        foreach (ReadOnlyMemory<byte> piece in pieces)
+        {
+            output.Write(piece.Span);
+        }
+
+        return output.WrittenSpan.ToArray();
     }
 
     private static StateSnapshot Read(byte[] bytes)
@@ -42,17 +54,6 @@ internal static class SnapshotStateTarget
         return reader.Finish();
     }
 
-    private static byte[] Write(StateSnapshot state)
-    {
-        var output = new ArrayBufferWriter<byte>();
-        foreach (ReadOnlyMemory<byte> piece in SnapshotWriter.Write(state))
-        {
-            output.Write(piece.Span);
-        }
-
-        return output.WrittenSpan.ToArray();
-    }
-
     private static byte[] Extract(byte[] archive)
     {
         using var state = new MemoryStream();
@@ -60,26 +61,7 @@ internal static class SnapshotStateTarget
         return state.ToArray();
     }
 
-    private static IEnumerable<byte[]> SingleRecords(byte[] state)
-    {
-        int headerEnd = EndOfValue(state, 0);
-        var types = new HashSet<byte>();
-        for (int start = headerEnd; start < state.Length;)
-        {
-            int end = EndOfValue(state, start + 1);
-            if (types.Add(state[start]))
-            {
-                yield return [.. state[..headerEnd], .. state[start..end]];
-            }
-
-            start = end;
-        }
-    }
-
-    private static int EndOfValue(byte[] state, int start)
-    {
-        var reader = new MsgPackReader(state.AsSpan(start));
-        reader.Skip();
-        return start + reader.Position;
-    }
+    private static IEnumerable<byte[]> SingleRecords(byte[] state) => RecordStream.Split([state])
+        .DistinctBy(record => record.Type)
+        .Select(record => Concatenate(RecordStream.Join(RecordStream.HeaderOf(state), [record])));
 }
