@@ -9,7 +9,7 @@ internal sealed record BenchmarkOptions
         Usage: dotnet run --project tests/K8sConsul.Benchmarks -c Release -- [options]
 
           --ours PATH      our program; default: what `dotnet publish agent/K8sConsul.Cli -c Release` made
-          --real PATH      HashiCorp's program, or an earlier release of ours; default: bin/consul-real below the folder that K8SCONSUL_TESTBED names
+          --real PATH      HashiCorp's program, or an earlier release of ours; default: $K8SCONSUL_TESTBED/bin/consul-real
           --rounds N       rounds, the median of which counts; default 3
           --only ROW,ROW   only rows whose names begin so, such as kv-write,dns. The rows mesh-... need this, nginx and haproxy
           --quick          one round, short loads, fewer keys and watchers: shows that it runs, not how fast

@@ -156,7 +156,8 @@ public sealed class CatalogEndpoints(
         {
             // A filter must not reveal anything about a node that the token may not read.
             NodeRecord node = state.Whole.Node(service.Node)!;
-            if (!NodeMetaFilter.Matches(node, meta) || keep?.Invoke(new(state.SeesNode(service.Node) ? node : NodeRecord.Empty, service)) == false)
+            if (!NodeMetaFilter.Matches(node, meta)
+                || keep?.Invoke(new(state.SeesNode(service.Node) ? node : NodeRecord.Empty, service)) == false)
             {
                 continue;
             }

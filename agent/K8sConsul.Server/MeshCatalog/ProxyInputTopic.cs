@@ -41,7 +41,8 @@ internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Top
         if (query.Upstreams.Count > 0)
         {
             IEnumerable<ProxyInput> registered = query.Upstreams.Select(name => UpstreamInputs.Of(name, state, watches));
-            upstreams = upstreams.UnionBy(registered, static input => input.Service, StringComparer.Ordinal).OrderBy(KeyOf, StringComparer.Ordinal);
+            upstreams = upstreams.UnionBy(registered, static input => input.Service, StringComparer.Ordinal)
+                .OrderBy(KeyOf, StringComparer.Ordinal);
         }
 
         // The kinds are in the order of their keys.

@@ -109,6 +109,7 @@ internal sealed class UpstreamInputs
             .Select(entry => entry with { Sources = [.. entry.Sources.Where(own => own.Name == source || own.Name == MeshNames.Wildcard)] })
             .SelectMany(static entry => entry.ToIntentions())
             .Order(Intention.ByPrecedence);
-        return new IntentionSet(destination, intentions, allowsByDefault).For(source) is { HasPermissions: true } or { Connection.Allowed: true };
+        return new IntentionSet(destination, intentions, allowsByDefault).For(source)
+            is { HasPermissions: true } or { Connection.Allowed: true };
     }
 }

@@ -67,7 +67,14 @@ internal sealed class SharedQueries
     /// <param name="Authorizer">Compares by reference, so two tokens never share a query, even if they have the same policies.</param>
     /// <param name="SourceNode">The agent that received the request, if the order of the result depends on it.</param>
     internal sealed record QueryKey(
-        Type Result, Authorizer Authorizer, string Path, ApiQuery Query, bool Pretty, bool IsRemote, bool WantsWanAddresses, string? SourceNode)
+        Type Result,
+        Authorizer Authorizer,
+        string Path,
+        ApiQuery Query,
+        bool Pretty,
+        bool IsRemote,
+        bool WantsWanAddresses,
+        string? SourceNode)
     {
         public static QueryKey Of(ApiRequest request, Type result) => new(
             result,

@@ -35,7 +35,8 @@ internal static class ReadBatches
         && call.CalculateSize() <= CallBytesMax;
 
     /// <param name="invoke">Handles one request.</param>
-    public static async Task<ApiReplies> AnswerAsync(ApiCalls batch, ApiHandler invoke, TimeProvider time, CancellationToken cancellationToken)
+    public static async Task<ApiReplies> AnswerAsync(
+        ApiCalls batch, ApiHandler invoke, TimeProvider time, CancellationToken cancellationToken)
     {
         if (batch.Calls.Count > CallsMax || !batch.Calls.All(Accepts))
         {

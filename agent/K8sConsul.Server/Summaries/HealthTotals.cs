@@ -9,7 +9,9 @@ internal sealed record HealthTotals(string? Name, int Total, int Passing, int Wa
 {
     /// <summary>The totals of all nodes. A node's status is the worst status of its node-level checks.</summary>
     public static HealthTotals OfNodes(StateSnapshot state) => FromFailures(
-        null, state.NodeCount, WorstStatuses<NodeRecord>(state, check => check.ServiceId.Length == 0 ? [state.Node(check.Node)!] : []).Values);
+        null,
+        state.NodeCount,
+        WorstStatuses<NodeRecord>(state, check => check.ServiceId.Length == 0 ? [state.Node(check.Node)!] : []).Values);
 
     /// <summary>The totals of each service. An instance's status is the worst status of its own checks and its node's checks.</summary>
     public static IReadOnlyList<HealthTotals> OfServices(StateSnapshot state)
@@ -29,8 +31,8 @@ internal sealed record HealthTotals(string? Name, int Total, int Passing, int Wa
     [
         .. state.CheckNames.GroupBy(static checks => checks.Value.Name, StringComparer.Ordinal).Select(static named =>
         {
-            return new HealthTotals(
-                named.Key, named.Sum(static checks => checks.Count), In(CheckStatus.Passing), In(CheckStatus.Warning), In(CheckStatus.Critical));
+            int total = named.Sum(static checks => checks.Count);
+            return new HealthTotals(named.Key, total, In(CheckStatus.Passing), In(CheckStatus.Warning), In(CheckStatus.Critical));
 
             int In(string status) => named.FirstOrDefault(checks => checks.Value.Status == status)?.Count ?? 0;
         }),

@@ -28,7 +28,8 @@ public sealed class SummaryEndpoints(StateReader reader)
         // Only the index is needed to decide whether to wait, so the summaries are built with the response.
         return reader.ReadSharedAsync(
             request,
-            static (state, watches) => (Math.Max(state.Whole.HealthIndex(watches), state.Whole.ConfigEntries(string.Empty, watches).Index), state),
+            static (state, watches) =>
+                (Math.Max(state.Whole.HealthIndex(watches), state.Whole.ConfigEntries(string.Empty, watches).Index), state),
             isAbsent: null,
             state =>
             {
@@ -63,7 +64,8 @@ public sealed class SummaryEndpoints(StateReader reader)
         static (view, watches) =>
         {
             StateSnapshot state = view.Whole;
-            var totals = (Nodes: HealthTotals.OfNodes(state), Services: HealthTotals.OfServices(state), Checks: HealthTotals.OfChecks(state));
+            var totals =
+                (Nodes: HealthTotals.OfNodes(state), Services: HealthTotals.OfServices(state), Checks: HealthTotals.OfChecks(state));
             return (state.HealthIndex(watches), totals);
         },
         isAbsent: null,

@@ -227,7 +227,8 @@ public sealed class ViewPropertyTests
             Assert.Equal(_history[_applied[_server]].Responses.Select(Comparable), _seen.Select(seen => Comparable(seen.Text)));
 
             // A service without instances has an index that other services move, and its view does not wake for those.
-            static string? Comparable(string? text) => text?.EndsWith(" False []", StringComparison.Ordinal) == true ? "no instances" : text;
+            static string? Comparable(string? text) =>
+                text?.EndsWith(" False []", StringComparison.Ordinal) == true ? "no instances" : text;
         }
     }
 }

@@ -8,7 +8,7 @@ internal sealed record Contestant(string Name, string Program)
     public const string OursName = "ours";
     public const string RealName = "real";
 
-    /// <summary>False for HashiCorp's Consul, which does not speak our RPC. The other program may also be an earlier release of ours.</summary>
+    /// <summary>False for HashiCorp's Consul, which does not speak our RPC. True also for an earlier release of ours.</summary>
     public bool IsK8sConsul { get; } = VersionOf(Program).Contains("K8sConsul", StringComparison.Ordinal);
 
     /// <exception cref="BenchmarkException">One of them is not there.</exception>

@@ -6,7 +6,8 @@ namespace K8sConsul.Benchmarks.Scenarios;
 /// <summary>Service instances, numbered from 1, each on a node of its own and with one check.</summary>
 internal static class Fleet
 {
-    public static void Register(AgentProcess server, string service, int instances) => ForEach(instances, i => SetAsync(server, service, i + 1));
+    public static void Register(AgentProcess server, string service, int instances) =>
+        ForEach(instances, i => SetAsync(server, service, i + 1));
 
     public static Task SetAsync(AgentProcess server, string service, int i, string status = "passing") =>
         PutAsync(server, "/v1/catalog/register", string.Create(CultureInfo.InvariantCulture, $$$"""

@@ -27,12 +27,16 @@ public sealed class SummaryModelTests
             var view = new StateView(state, Authorizer.Unlimited);
             foreach (int? first in (int?[])[null, 0, 2, 50])
             {
-                Assert.Equal(Json(SummaryEndpoints.Summarize(view, static _ => true, first)), Json(SummaryEndpoints.Summarize(view, keep: null, first)));
+                Assert.Equal(
+                    Json(SummaryEndpoints.Summarize(view, static _ => true, first)), Json(SummaryEndpoints.Summarize(view, keep: null, first)));
             }
 
-            Assert.Equal(Sum(null, state.NodeList().Nodes.Select(node => Worst(state.NodeLevelChecks(node.Node)))), HealthTotals.OfNodes(state));
-            Assert.Equal(ByName(state.AllHealth().Instances.Select(h => (h.Service.Service, Worst(h.Checks)))), HealthTotals.OfServices(state));
-            Assert.Equal(ByName(state.ChecksInState("any").Checks.Select(check => (check.Name, check.Status))), HealthTotals.OfChecks(state));
+            Assert.Equal(
+                Sum(null, state.NodeList().Nodes.Select(node => Worst(state.NodeLevelChecks(node.Node)))), HealthTotals.OfNodes(state));
+            Assert.Equal(
+                ByName(state.AllHealth().Instances.Select(h => (h.Service.Service, Worst(h.Checks)))), HealthTotals.OfServices(state));
+            Assert.Equal(
+                ByName(state.ChecksInState("any").Checks.Select(check => (check.Name, check.Status))), HealthTotals.OfChecks(state));
         }
     }
 
@@ -55,7 +59,8 @@ public sealed class SummaryModelTests
             }
 
             long before = GC.GetAllocatedBytesForCurrentThread();
-            Assert.Equal(10, SummaryEndpoints.Summarize(new StateView(_log.Store.Current, Authorizer.Unlimited), keep: null, first: 10).Count);
+            Assert.Equal(
+                10, SummaryEndpoints.Summarize(new StateView(_log.Store.Current, Authorizer.Unlimited), keep: null, first: 10).Count);
             return GC.GetAllocatedBytesForCurrentThread() - before;
         }
     }
@@ -78,11 +83,14 @@ public sealed class SummaryModelTests
     }
 
     private static string Worst(IEnumerable<CheckRecord> checks) =>
-        checks.Any(check => check.Status == "critical") ? "critical" : checks.Any(check => check.Status == "warning") ? "warning" : "passing";
+        checks.Any(check => check.Status == "critical") ? "critical"
+            : checks.Any(check => check.Status == "warning") ? "warning" : "passing";
 
     private static IEnumerable<HealthTotals> ByName(IEnumerable<(string Name, string Status)> items) =>
-        items.GroupBy(item => item.Name, item => item.Status).OrderBy(named => named.Key, StringComparer.Ordinal).Select(named => Sum(named.Key, named));
+        items.GroupBy(item => item.Name, item => item.Status)
+            .OrderBy(named => named.Key, StringComparer.Ordinal).Select(named => Sum(named.Key, named));
 
     private static HealthTotals Sum(string? name, IEnumerable<string> statuses) => new(
-        name, statuses.Count(), statuses.Count(s => s == "passing"), statuses.Count(s => s == "warning"), statuses.Count(s => s == "critical"));
+        name, statuses.Count(), statuses.Count(s => s == "passing"), statuses.Count(s => s == "warning"),
+            statuses.Count(s => s == "critical"));
 }

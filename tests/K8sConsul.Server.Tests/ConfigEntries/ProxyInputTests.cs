@@ -80,7 +80,8 @@ public sealed class ProxyInputTests
         {
             WatchSet[] proxies =
             [
-                .. Enumerable.Range(0, Services).Select(i => Watch(new($"app-{i}") { Mode = "transparent", DefaultPolicy = "deny" }).Watches),
+                .. Enumerable.Range(0, Services)
+                    .Select(i => Watch(new($"app-{i}") { Mode = "transparent", DefaultPolicy = "deny" }).Watches),
             ];
             write();
             Array.ForEach(proxies, watches => watches.Dispose());

@@ -70,7 +70,8 @@ internal sealed class RandomMesh(int seed)
             Listeners = [new() { Port = 80, Protocol = "http", Services = [new() { Name = Pick("*", "db") }] }],
         },
         6 => new TerminatingGatewayEntry { Name = "api", Services = [new() { Name = Pick("*", "db") }] },
-        _ => new ServiceIntentionsEntry { Name = Pick([.. Names, "*"]), Sources = [Source(Pick("web", "db")), Source(Pick("*", "Web", "api"))] },
+        _ =>
+            new ServiceIntentionsEntry { Name = Pick([.. Names, "*"]), Sources = [Source(Pick("web", "db")), Source(Pick("*", "Web", "api"))] },
     };
 
     private IntentionSource Source(string name) => _random.Next(5) switch

@@ -58,7 +58,8 @@ public sealed class DerivedDataTests
         }
 
         bool IsUnique(ServiceRecord? instance) => instance?.MeshName is { } name
-            && !store.Now.MeshInstances(name).Any(other => !ReferenceEquals(other, instance) && other.ClusterAddress == instance.ClusterAddress);
+            && !store.Now.MeshInstances(name)
+                .Any(other => !ReferenceEquals(other, instance) && other.ClusterAddress == instance.ClusterAddress);
     }
 
     /// <summary>Allocations stand for work here: a scan allocates a list of what it visits.</summary>
@@ -97,13 +98,16 @@ public sealed class DerivedDataTests
         AssertTally(derived.ServiceNames, services.Select(s => s.Service));
         AssertTally(derived.ServiceTags, services.SelectMany(s => s.Tags, (s, tag) => (s.Service, tag)));
         AssertTally(derived.InstanceKinds, services.Select(s => new InstanceKind(s.Kind, s.ConnectNative, s.Service == "consul")));
-        AssertTally(derived.OrdinaryServices, services.Where(s => s is { Kind: "", ConnectNative: false, Service: not "consul" }).Select(s => s.Service));
+        AssertTally(
+            derived.OrdinaryServices, services.Where(s => s is { Kind: "", ConnectNative: false, Service: not "consul" }).Select(s => s.Service));
         AssertTally(derived.CheckNames, state.ChecksInState("any").Checks.Select(check => (check.Name, check.Status)));
         AssertTally(derived.MeshAddresses, services.Where(s => s.MeshName is not null).Select(s => (s.MeshName!, s.ClusterAddress)));
-        AssertTally(derived.MeshMembers, services.Where(s => s.MeshName is not null).Select(s => new MeshMember(s.MeshName!, s.Proxy?.Mode)));
+        AssertTally(
+            derived.MeshMembers, services.Where(s => s.MeshName is not null).Select(s => new MeshMember(s.MeshName!, s.Proxy?.Mode)));
         AssertTally(
             derived.DeclaredUpstreams,
-            sidecars.SelectMany(s => s.Proxy!.Upstreams, (s, upstream) => new DeclaredUpstream(s.MeshName!, upstream.DestinationName, string.Empty)));
+            sidecars.SelectMany(s => s.Proxy!.Upstreams, (s, upstream) =>
+                new DeclaredUpstream(s.MeshName!, upstream.DestinationName, string.Empty)));
         AssertTally(derived.ServiceChecks,
         [
             .. health.SelectMany(h => h.Checks, (h, check) => (h.Service.Service, check.Status)),
@@ -115,7 +119,8 @@ public sealed class DerivedDataTests
                 .Select(named => (named.Key, string.Join(',', named.SelectMany(s => s.Tags).Distinct().Order(StringComparer.Ordinal)))),
             state.ServicesWithTags().Select(service => (service.Name, string.Join(',', service.Tags))));
         Assert.Equal(
-            entries.OfType<ServiceIntentionsEntry>().Where(e => e.Sources.Any(s => s is { Name: "*", Action: "allow" })).Select(e => e.Name),
+            entries.OfType<ServiceIntentionsEntry>()
+                .Where(e => e.Sources.Any(s => s is { Name: "*", Action: "allow" })).Select(e => e.Name),
             state.DestinationsOpenToAll());
         foreach (string name in _names)
         {
@@ -160,7 +165,8 @@ public sealed class DerivedDataTests
         {
             DestinationServiceName = random.PickFrom(_names),
             Mode = random.Pick("", "transparent"),
-            Upstreams = [.. Enumerable.Range(0, random.Next(3)).Select(_ => new UpstreamRecord { DestinationName = random.PickFrom(_names) })],
+            Upstreams =
+                [.. Enumerable.Range(0, random.Next(3)).Select(_ => new UpstreamRecord { DestinationName = random.PickFrom(_names) })],
         };
         return new RegisterCommand
         {
@@ -184,7 +190,8 @@ public sealed class DerivedDataTests
     private static ConfigEntry Entry(SeededRandom random) => random.Next(3) switch
     {
         0 => new ServiceResolverEntry { Name = random.PickFrom(_names), Redirect = new() { Service = random.PickFrom(_names) } },
-        1 => new ServiceSplitterEntry { Name = random.PickFrom(_names), Splits = [new() { Weight = 100, Service = random.PickFrom(_names) }] },
+        1 =>
+            new ServiceSplitterEntry { Name = random.PickFrom(_names), Splits = [new() { Weight = 100, Service = random.PickFrom(_names) }] },
         _ => new ServiceIntentionsEntry
         {
             Name = random.PickFrom(_names),

@@ -8,7 +8,7 @@ public interface IConfigEntries
     /// <summary>In the same order on every server.</summary>
     IEnumerable<ConfigEntry> OfKind(string kind);
 
-    /// <summary>The entries whose <see cref="ConfigEntry.RelatedServices"/> include a service. Those of one kind are ordered by name.</summary>
+    /// <summary>The entries whose <see cref="ConfigEntry.RelatedServices"/> include a service, by name within a kind.</summary>
     IEnumerable<ConfigEntry> RelatedTo(string service) => ConfigEntryKinds.Names
         .SelectMany(OfKind)
         .Where(entry => entry.RelatedServices().Contains(service, StringComparer.Ordinal));

@@ -6,7 +6,7 @@ namespace K8sConsul.State;
 /// The checks of each service, by status. A check of an instance counts for the instance's service, and a sidecar's check also for the
 /// sidecar's destination. A check of a node counts once for each instance on the node.
 /// </summary>
-/// <remarks>A pair of an instance and a check is counted while both exist, so the order in which they come and go does not matter.</remarks>
+/// <remarks>A pair of an instance and a check is counted while both exist, so they may come and go in any order.</remarks>
 internal static class ServiceCheckTally
 {
     public static void OnServiceChanged(TableEdits edits, ServiceRecord? before, ServiceRecord? after)

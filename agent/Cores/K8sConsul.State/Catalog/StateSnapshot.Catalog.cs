@@ -106,7 +106,8 @@ public sealed partial class StateSnapshot
     public IEnumerable<NodeRecord> NodesAt(string address)
     {
         string text = DerivedTables.Canonical(address);
-        return _tables.Prefix(Schema.Derived.NodesByAddress, TableKey.Under(text)).Where(node => DerivedTables.Canonical(node.Address) == text);
+        return _tables.Prefix(Schema.Derived.NodesByAddress, TableKey.Under(text))
+            .Where(node => DerivedTables.Canonical(node.Address) == text);
     }
 
     /// <summary>Every instance, in the order of service names; the caller groups them.</summary>

@@ -38,7 +38,8 @@ public sealed partial class StateSnapshot
     }
 
     /// <inheritdoc cref="ServiceCheckTally"/>
-    public int CheckCount(string service, string status) => _tables.Get(Schema.Derived.ServiceChecks, new(status) { Text = service })?.Count ?? 0;
+    public int CheckCount(string service, string status) =>
+        _tables.Get(Schema.Derived.ServiceChecks, new(status) { Text = service })?.Count ?? 0;
 
     /// <summary>The services that have instances, and whose <see cref="CheckCount"/> for this status is above 0.</summary>
     public IEnumerable<string> ServicesWithChecks(string status) => _tables.Prefix(Schema.Derived.ServiceChecks, TableKey.Under(status))

@@ -56,7 +56,9 @@ internal sealed class DerivedTables
         Schema.DeclareTally<(string Service, string Status)>(static checks => new(checks.Status) { Text = checks.Service });
 
     public Tally<(string Name, string Status)> CheckNames { get; } = Schema.DeclareTally<CheckRecord, (string Name, string Status)>(
-        Schema.Checks, static check => [(check.Name, check.Status)], static check => TableKey.Exact(TableKey.Pair(check.Name, check.Status)));
+        Schema.Checks,
+        static check => [(check.Name, check.Status)],
+        static check => TableKey.Exact(TableKey.Pair(check.Name, check.Status)));
 
     /// <summary>The <see cref="ServiceRecord.ClusterAddress"/> of each mesh-capable instance, under the name that it serves.</summary>
     public Tally<(string Service, string? Address)> MeshAddresses { get; } =

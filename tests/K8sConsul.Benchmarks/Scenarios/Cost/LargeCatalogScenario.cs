@@ -38,15 +38,18 @@ internal sealed class LargeCatalogScenario(BenchmarkOptions options) : Scenario
     private static Task RegisterAsync(AgentProcess server, int node)
     {
         string name = Invariant($"node-{node}");
-        List<string> operations = [$$$$"""{"Node": {"Verb": "set", "Node": {"Node": "{{{{name}}}}", "Address": "{{{{Address(10, node)}}}}"}}}"""];
+        List<string> operations =
+            [$$$$"""{"Node": {"Verb": "set", "Node": {"Node": "{{{{name}}}}", "Address": "{{{{Address(10, node)}}}}"}}}"""];
         foreach (int instance in Enumerable.Range(node * InstancesPerNode, InstancesPerNode))
         {
             string id = Invariant($"i{instance}");
             string status = instance % 997 == 0 ? "critical" : "passing";
             operations.Add($$$$"""
-                {"Service": {"Verb": "set", "Node": "{{{{name}}}}", "Service": {"ID": "{{{{id}}}}", "Service": "{{{{Fleet.Name(instance % Services)}}}}",
+                {"Service": {"Verb": "set", "Node": "{{{{name}}}}", "Service": {"ID": "{{{{id}}}}",
+                    "Service": "{{{{Fleet.Name(instance % Services)}}}}",
                   "Address": "{{{{Address(11, instance)}}}}", "Tags": ["http", "v1"]}}},
-                {"Check": {"Verb": "set", "Check": {"Node": "{{{{name}}}}", "CheckID": "{{{{id}}}}", "Name": "http", "ServiceID": "{{{{id}}}}",
+                {"Check": {"Verb": "set", "Check": {"Node": "{{{{name}}}}", "CheckID": "{{{{id}}}}", "Name": "http",
+                    "ServiceID": "{{{{id}}}}",
                   "Status": "{{{{status}}}}", "Output": "200 OK"}}}
                 """);
         }
@@ -92,5 +95,6 @@ internal sealed class LargeCatalogScenario(BenchmarkOptions options) : Scenario
         return cost / LookupsPerRepetition;
     }
 
-    private static void Get(AgentProcess server, string path) => _ = server.TryGet(path) ?? throw new BenchmarkException($"GET {path} failed");
+    private static void Get(AgentProcess server, string path) =>
+        _ = server.TryGet(path) ?? throw new BenchmarkException($"GET {path} failed");
 }

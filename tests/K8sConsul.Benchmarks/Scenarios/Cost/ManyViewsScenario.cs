@@ -32,7 +32,8 @@ internal sealed class ManyViewsScenario : Scenario
 
     private static double Measure(AgentProcess server, int views)
     {
-        using var agent = new ViewHolder(server, Enumerable.Range(0, views).Select(static i => ((Topic)Topics.ServiceHealth, Fleet.Name(i))));
+        using var agent =
+            new ViewHolder(server, Enumerable.Range(0, views).Select(static i => ((Topic)Topics.ServiceHealth, Fleet.Name(i))));
         double cost = CpuMeter.Measure(server, repetitions: 41, repetition =>
             Fleet.SetAsync(server, Fleet.Name(0), 1, repetition % 2 == 0 ? "critical" : "passing").GetAwaiter().GetResult());
         agent.RequireOpen();

@@ -20,7 +20,8 @@ internal sealed class ViewHolder : IDisposable
     public ViewHolder(AgentProcess server, IEnumerable<(Topic Topic, string Subject)> views)
     {
         var request = new SubscribeRequest();
-        request.Add.AddRange(views.Select(static (view, id) => new Subscription { Id = (ulong)id, Topic = view.Topic.Name, Subject = view.Subject }));
+        request.Add.AddRange(views.Select(static (view, id) =>
+            new Subscription { Id = (ulong)id, Topic = view.Topic.Name, Subject = view.Subject }));
         _reading = ReadAsync(server, request);
         Task.WaitAny([_synced.Task, _reading], TimeLimit);
         if (!_synced.Task.IsCompleted)
