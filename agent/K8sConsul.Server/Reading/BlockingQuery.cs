@@ -10,7 +10,7 @@ internal sealed class BlockingQuery<T>(StateStore store, Func<ReadFreshness> fre
 {
     // Held while the query runs, so that the other requests get its result instead of computing their own.
     private readonly Lock _gate = new();
-    private Evaluation<T>? _last;
+    private volatile Evaluation<T>? _last;
 
     /// <summary>Returns a result that is at least as new as the state at the time of the call.</summary>
     public Evaluation<T> Current(ApiRequest request, StateQuery<T> query)
@@ -26,6 +26,12 @@ internal sealed class BlockingQuery<T>(StateStore store, Func<ReadFreshness> fre
     /// <summary>Returns a result that has the change which woke <paramref name="outdated"/>.</summary>
     public Evaluation<T> After(Evaluation<T> outdated, ApiRequest request, StateQuery<T> query)
     {
+        // All requests wake together, and only the first has anything to do.
+        if (_last is { } last && !ReferenceEquals(last.Watches, outdated.Watches))
+        {
+            return last;
+        }
+
         lock (_gate)
         {
             return ReferenceEquals(_last!.Watches, outdated.Watches) ? Evaluate(request, query) : _last;
@@ -75,7 +81,7 @@ internal sealed class Evaluation<T>(StateView view, ulong index, T found, WatchS
     private bool _isTooLarge;
 
     // The responses that are being sent keep it alive. Requests that only wait must not, because a body can be large.
-    private WeakReference<SharedResponse>? _response;
+    private volatile WeakReference<SharedResponse>? _response;
 
     public StateSnapshot State => view.Whole;
 
@@ -95,30 +101,32 @@ internal sealed class Evaluation<T>(StateView view, ulong index, T found, WatchS
     public required TimeSpan Age { get; init; }
 
     /// <summary>Returns a response of the caller's own. Unless the body is large, it is encoded once for all callers.</summary>
-    public ApiResponse RenderOnce(Rendering<T> render)
+    public ApiResponse RenderOnce(Rendering<T> render) => (Known() ?? Encode(render))?.NewResponse() ?? render(found);
+
+    private SharedResponse? Known() => _response is { } weak && weak.TryGetTarget(out SharedResponse? known) ? known : null;
+
+    /// <returns>Null if the body is too large.</returns>
+    private SharedResponse? Encode(Rendering<T> render)
     {
         lock (_gate)
         {
-            if (_response is not null && _response.TryGetTarget(out SharedResponse? known))
+            SharedResponse? shared = Known();
+            if (shared is not null || _isTooLarge)
             {
-                return known.NewResponse();
+                return shared;
             }
 
-            if (!_isTooLarge)
+            // A response that was encoded up to the limit would hold that much, so it is dropped if it does not fit.
+            using ApiResponse response = render(found);
+            if (!response.TryGetBody(SharedBytesMax, out ReadOnlyMemory<byte> body))
             {
-                // A response that was encoded up to the limit would hold that much, so it is dropped if it does not fit.
-                using ApiResponse response = render(found);
-                if (response.TryGetBody(SharedBytesMax, out ReadOnlyMemory<byte> body))
-                {
-                    var shared = new SharedResponse(response.Status, response.ContentType, [.. response.Headers], body.ToArray());
-                    _response = new WeakReference<SharedResponse>(shared);
-                    return shared.NewResponse();
-                }
-
                 _isTooLarge = true;
+                return null;
             }
 
-            return render(found);
+            shared = new SharedResponse(response.Status, response.ContentType, [.. response.Headers], body.ToArray());
+            _response = new WeakReference<SharedResponse>(shared);
+            return shared;
         }
     }
 
