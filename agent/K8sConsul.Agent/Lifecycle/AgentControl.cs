@@ -124,7 +124,7 @@ internal sealed class AgentControl(
             return "0";
         }
 
-        return raft.Freshness is { IsReady: true } freshness ? GoDuration.Format(freshness.LastContact) : "never";
+        return raft.Freshness is { HasBeenCurrent: true } freshness ? GoDuration.Format(freshness.LastContact) : "never";
     }
 
     private static SortedDictionary<string, string> Gossip(GossipStats stats) => Group(

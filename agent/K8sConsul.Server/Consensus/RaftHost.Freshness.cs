@@ -16,9 +16,19 @@ public sealed partial class RaftHost
     /// <summary>Longer than an election. A server whose state is older may be cut off from a cluster that goes on without it.</summary>
     private static readonly TimeSpan OutdatedAge = TimeSpan.FromSeconds(15);
 
+    /// <summary>
+    /// How long a restarted server waits for a leader before it serves its stored state. Less than the default <c>rpc_hold_timeout</c>, so
+    /// that a read which arrives at the start succeeds.
+    /// </summary>
+    private static readonly TimeSpan LeaderWaitAtStart = TimeSpan.FromSeconds(5);
+
     private readonly CommitAnnouncements _announcements = new();
     private long _leaderHeardAt = Never;
-    private bool _isOld;
+    private long _outdatedAt = Never;
+
+    /// <summary>The commit index that the disk held at the start.</summary>
+    private ulong _storedCommit;
+    private volatile bool _servesStoredState;
 
     /// <summary>The published <see cref="CommitAnnouncements.CurrentAt"/>.</summary>
     private long _currentAt = Never;
@@ -32,8 +42,10 @@ public sealed partial class RaftHost
     {
         get
         {
+            // The loop writes these two in the opposite order, so a state that becomes current never appears as not ready.
+            TimeSpan ageAtStart = _servesStoredState ? ReadFreshness.StoredAge : ReadFreshness.UnknownAge;
             long currentAt = Volatile.Read(ref _currentAt);
-            TimeSpan age = currentAt == Never ? ReadFreshness.UnknownAge : _time.GetElapsedTime(currentAt);
+            TimeSpan age = currentAt == Never ? ageAtStart : _time.GetElapsedTime(currentAt);
 
             // A leader reports zero, as in Consul, unless its own disk or applier is more than a tick behind its commits.
             if (HoldsLease(out ulong committed) && (AppliedIndex >= committed || age < _options.Tick))
@@ -49,8 +61,8 @@ public sealed partial class RaftHost
     public bool IsBehind => _isBehind;
 
     /// <summary>
-    /// Cancelled the next time that this server falls behind its leader or its state becomes very old. A wait for a change of the local
-    /// state may never end after that. Take the token before checking <see cref="IsBehind"/>.
+    /// Cancelled the next time that this server falls behind its leader, and at intervals while its state is very old. A wait for a change
+    /// of the local state may never end after that. Take the token before checking <see cref="IsBehind"/>.
     /// </summary>
     public CancellationToken Outdated => _outdated.Token;
 
@@ -81,9 +93,12 @@ public sealed partial class RaftHost
         long currentAt = _announcements.CurrentAt ?? Never;
         bool hearsLeader = _node.Role != RaftRole.Leader && !_node.Leader.IsNone && !IsOlder(_leaderHeardAt, LeaderSilenceMax);
         bool isBehind = hearsLeader && (_isOutOfSpace || (_announcements.PendingSince is { } since && IsOlder(since, LagMax)));
-        bool isOld = currentAt != Never && IsOlder(currentAt, OutdatedAge);
-        bool becomesReady = _currentAt == Never && currentAt != Never;
-        bool becomesOutdated = (isBehind && !_isBehind) || (isOld && !_isOld);
+        bool servesStoredState = currentAt == Never && MayServeStoredState();
+        bool isOld = servesStoredState || (currentAt != Never && IsOlder(currentAt, OutdatedAge));
+        bool becomesReady = (_currentAt == Never && currentAt != Never) || (servesStoredState && !_servesStoredState);
+
+        // Blocking queries keep arriving at a server that is cut off, so the signal is repeated.
+        bool becomesOutdated = (isBehind && !_isBehind) || (isOld && IsOlder(_outdatedAt, OutdatedAge));
         if (isBehind && !_isBehind)
         {
             LogBehind(AppliedIndex);
@@ -91,9 +106,11 @@ public sealed partial class RaftHost
 
         Volatile.Write(ref _currentAt, currentAt);
         _isBehind = isBehind;
-        _isOld = isOld;
+        _servesStoredState = servesStoredState;
         if (becomesOutdated)
         {
+            _outdatedAt = _time.GetTimestamp();
+
             // The waiting reads continue on other threads, not in this loop.
             CancellationTokenSource outdated = _outdated;
             _outdated = new CancellationTokenSource();
@@ -105,6 +122,13 @@ public sealed partial class RaftHost
             _viewChanged.Set();
         }
     }
+
+    /// <summary>Without a quorum, the stored state is the best that there is. The first entry only names the servers.</summary>
+    private bool MayServeStoredState() =>
+        _storedCommit > 1
+        && AppliedIndex >= _storedCommit
+        && IsOlder(_started, LeaderWaitAtStart)
+        && IsOlder(_leaderHeardAt, LeaderWaitAtStart);
 
     private bool IsOlder(long timestamp, TimeSpan age) => timestamp == Never || _time.GetElapsedTime(timestamp) > age;
 }

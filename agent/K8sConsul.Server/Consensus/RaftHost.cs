@@ -87,7 +87,7 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
     {
         RaftStats now = await CallAsync(static node => node.Stats()).ConfigureAwait(false);
         ReadFreshness freshness = Freshness;
-        return new ServerStats(freshness.IsReady ? freshness.LastContact : null, now.LastEntry);
+        return new ServerStats(freshness.HasBeenCurrent ? freshness.LastContact : null, now.LastEntry);
     }
 
     /// <summary>Called by the loop with each change, before <see cref="View"/> shows it.</summary>
@@ -114,6 +114,7 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
         }
 
         MakeNode(initial);
+        _storedCommit = _node.CommitIndex.Value;
         _started = _time.GetTimestamp();
         _metrics.Began();
         _applier = Task.Run(ApplyLoopAsync);

@@ -9,8 +9,17 @@ public readonly record struct ReadFreshness(bool KnownLeader, TimeSpan LastConta
     /// <summary>The age of a state that has not been current since the server started. It exceeds every limit.</summary>
     public static readonly TimeSpan UnknownAge = TimeSpan.FromDays(36_500);
 
-    /// <summary>Whether the state has been current once since the start. Before that it may be empty, and nothing may read it.</summary>
+    /// <summary>
+    /// The age of the state that a restarted server has read from its disk, while it finds no leader. The real age is unknown, so this one
+    /// exceeds every limit except the default of <c>dns_config.max_stale</c>, which is ten years.
+    /// </summary>
+    public static readonly TimeSpan StoredAge = TimeSpan.FromDays(9 * 365);
+
+    /// <summary>Whether stale reads may use the state. Otherwise it may be empty, and nothing may read it.</summary>
     public bool IsReady => LastContact < UnknownAge;
+
+    /// <summary>Whether the state has been current once since the server started, so that its age is a measured one.</summary>
+    public bool HasBeenCurrent => LastContact < StoredAge;
 
     /// <summary>Whether this follower hears its leader but cannot keep up with it, so that the leader has better data.</summary>
     public bool IsBehind { get; init; }

@@ -35,7 +35,7 @@ public sealed class SubscriptionService(SubscriptionHub hub, Func<CancellationTo
 
         // A server that has caught up is right even if its index is still lower: the cluster was then rebuilt or recovered.
         ulong agentIndex = requestStream.Current.MinAppliedIndex;
-        bool mayTakeOver = hub.Freshness.IsReady && hub.HasReached(agentIndex);
+        bool mayTakeOver = hub.Freshness.HasBeenCurrent && hub.HasReached(agentIndex);
         if (!mayTakeOver && !await catchUp(ended.Token).ConfigureAwait(false))
         {
             throw new RpcException(new Status(StatusCode.Unavailable, "No cluster leader"));
