@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Reading;
 using K8sConsul.State;
 
@@ -32,14 +33,17 @@ public sealed class ResponseCache(StateReader reader)
     public ApiResponse? Find(ApiRequest request)
     {
         ReadOptions options = ReadOptions.Parse(request);
-        StateSnapshot state = reader.Current;
+        (StateSnapshot state, ReadFreshness now) = reader.TakeState();
         return options.MinIndex == 0
             && _entries.TryGetValue(CacheKey.Of(request), out CacheEntry? entry)
             && entry.Body is { } body
             && entry.Restores == state.Restores
             && entry.Index == state.ServiceFamilyIndex(request.Argument)
             ? new ApiResponse { ContentType = ApiResponse.JsonType, FixedBody = body }
-                .WithMeta(reader.Meta(state, entry.Index, options, tellConsistency: true) with { IsFilteredByAcls = entry.IsFilteredByAcls })
+                .WithMeta(StateReader.Meta(state, entry.Index, options, tellConsistency: true, now) with
+                {
+                    IsFilteredByAcls = entry.IsFilteredByAcls,
+                })
             : null;
     }
 

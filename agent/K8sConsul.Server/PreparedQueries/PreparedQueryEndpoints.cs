@@ -5,6 +5,7 @@ using K8sConsul.Server.Consensus;
 using K8sConsul.Server.PreparedQueries.Interpolation;
 using K8sConsul.Server.Reading;
 using K8sConsul.Server.Telemetry;
+using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Radix;
 using K8sConsul.State.Records;
@@ -124,7 +125,8 @@ public sealed class PreparedQueryEndpoints(StateReader reader, ReadableLog log, 
         ReadOptions options = ReadOptions.Parse(request);
         PreparedQueryRecord query = Resolve(request);
         DemandRead(request, query);
-        ReadMeta meta = reader.Meta(reader.Current, index: 1, options, tellConsistency: true);
+        (StateSnapshot state, ReadFreshness now) = reader.TakeState();
+        ReadMeta meta = StateReader.Meta(state, index: 1, options, tellConsistency: true, now);
         ApiResponse answer = ApiResponse.Json(request, json =>
         {
             json.BeginObject();

@@ -7,6 +7,7 @@ using K8sConsul.Api.Json;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
+using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Datacenters;
 using K8sConsul.Server.Reading;
 using K8sConsul.State;
@@ -49,8 +50,8 @@ public sealed partial class QueryExecutor(
     internal async ValueTask<ApiResponse> ExecuteAsync(ApiRequest request, PreparedQueryRecord query, CancellationToken cancellationToken)
     {
         (int limit, bool isConnect) = Parse(request);
-        StateSnapshot state = reader.Current;
-        ReadMeta meta = reader.Meta(state, index: 1, ReadOptions.Parse(request), tellConsistency: true);
+        (StateSnapshot state, ReadFreshness now) = reader.TakeState();
+        ReadMeta meta = StateReader.Meta(state, index: 1, ReadOptions.Parse(request), tellConsistency: true, now);
         Authorizer authorizer = request.Authorizer;
         if (query.Token.Length > 0)
         {
@@ -74,8 +75,8 @@ public sealed partial class QueryExecutor(
         (int limit, bool isConnect) = Parse(request);
         int failovers = NumberOf(request, FailoversParameter);
         PreparedQueryRecord query = PreparedQueryBody.Read(request);
-        StateSnapshot state = reader.Current;
-        ReadMeta meta = reader.Meta(state, index: 1, ReadOptions.Parse(request), tellConsistency: true);
+        (StateSnapshot state, ReadFreshness now) = reader.TakeState();
+        ReadMeta meta = StateReader.Meta(state, index: 1, ReadOptions.Parse(request), tellConsistency: true, now);
         HealthRecord[] found = InstanceSearch.Find(new StateView(state, request.Authorizer), query.Service, isConnect);
         shuffle(found);
         return ValueTask.FromResult(found.Length == 0 ? ApiResponse.EmptyWithStatus(NoContent) : Answer(request, query, Limited(found, limit), failovers, meta));

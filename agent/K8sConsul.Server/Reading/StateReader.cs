@@ -74,8 +74,8 @@ public sealed class StateReader(
 
     private ApiResponse ReadOnce<T>(ApiRequest request, in ReadOptions options, in StateRead<T> read)
     {
-        StateSnapshot state = store.Current;
-        ReadMeta meta = Meta(state, index: 0, options, read.TellsConsistency);
+        (StateSnapshot state, ReadFreshness now) = TakeState();
+        ReadMeta meta = Meta(state, index: 0, options, read.TellsConsistency, now);
         (ulong index, T found, StateView view) = RunQuery(state, request, read.Query, watches: null);
         read.OnResponse?.Invoke(found);
         ApiResponse response = read.Render(found);
@@ -166,11 +166,14 @@ public sealed class StateReader(
         return (Math.Max(index, granted), found, view);
     }
 
-    /// <summary>Call this when taking the state, not after the query: the server may catch up while the query runs.</summary>
-    internal ReadMeta Meta(StateSnapshot state, ulong index, in ReadOptions options, bool tellConsistency) =>
-        Meta(state, index, options, tellConsistency, freshness());
+    /// <summary>Takes the age before the state, because the server may catch up in between.</summary>
+    internal (StateSnapshot State, ReadFreshness Freshness) TakeState()
+    {
+        ReadFreshness now = freshness();
+        return (store.Current, now);
+    }
 
-    private static ReadMeta Meta(StateSnapshot state, ulong index, in ReadOptions options, bool tellConsistency, ReadFreshness now)
+    internal static ReadMeta Meta(StateSnapshot state, ulong index, in ReadOptions options, bool tellConsistency, ReadFreshness now)
     {
         string? consistency = !tellConsistency ? null : options.Consistency switch
         {
@@ -180,7 +183,7 @@ public sealed class StateReader(
         };
 
         // A blocking query was fresh when it began, but the server may have lost its leader since.
-        bool hasAged = options.MinIndex > 0 && now.IsReady && now.LastContact > BlockingAgeMax;
+        bool hasAged = options.MinIndex > 0 && now.HasBeenCurrent && now.LastContact > BlockingAgeMax;
         return options.Consistency == Consistency.Stale || hasAged
             ? new ReadMeta(index, now.KnownLeader, now.LastContact, consistency) { Restores = state.Restores }
             : new ReadMeta(index, KnownLeader: true, TimeSpan.Zero, consistency) { Restores = state.Restores };
