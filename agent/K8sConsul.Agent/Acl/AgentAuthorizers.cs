@@ -57,8 +57,7 @@ internal sealed class AgentAuthorizers(
     {
         if (options.IsEnabled && known != _recovery)
         {
-            ITokenResolver resolver = server is null || server.Raft.IsBehind ? _remembered : server.Authorizers;
-            await resolver.WaitForChangeAsync(secret, known, cancellationToken).ConfigureAwait(false);
+            await WaitForStoredTokenAsync(secret, known, cancellationToken).ConfigureAwait(false);
             return;
         }
 
@@ -69,5 +68,27 @@ internal sealed class AgentAuthorizers(
             await Task.Delay(interval, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         while (!cancellationToken.IsCancellationRequested && Secrets.Match(secret, tokens.Recovery));
+    }
+
+    /// <summary>A server watches its own state until it falls behind its leader, because it would miss a revocation from then on.</summary>
+    private async Task WaitForStoredTokenAsync(string secret, Authorizer? known, CancellationToken cancellationToken)
+    {
+        while (server is not null)
+        {
+            CancellationToken outdated = server.Raft.Outdated;
+            if (server.Raft.IsBehind)
+            {
+                break;
+            }
+
+            using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, outdated);
+            await server.Authorizers.WaitForChangeAsync(secret, known, wait.Token).ConfigureAwait(false);
+            if (cancellationToken.IsCancellationRequested || !outdated.IsCancellationRequested)
+            {
+                return;
+            }
+        }
+
+        await _remembered.WaitForChangeAsync(secret, known, cancellationToken).ConfigureAwait(false);
     }
 }

@@ -81,7 +81,9 @@ public sealed class ServerApi(
         {
             if (IsForPeer(request) && _peerRead is { } peerRead)
             {
-                return await RunAsync(request, peerRead, cancellationToken).ConfigureAwait(false);
+                return MustLeaderServe(request, peerRead)
+                    ? await AtLeaderAsync(request, peerRead, cancellationToken, route: null).ConfigureAwait(false)
+                    : await RunAsync(request, peerRead, cancellationToken).ConfigureAwait(false);
             }
 
             if (DatacenterOf(request, route) is { } elsewhere)
@@ -103,7 +105,7 @@ public sealed class ServerApi(
                     _ => await RunAsync(request, operation, cancellationToken).ConfigureAwait(false),
                 };
             }
-            catch (ConsensusException failure) when (failure.Failure == ConsensusFailure.Behind && !request.Forwarded)
+            catch (ConsensusException failure) when (failure.Failure == ConsensusFailure.Behind)
             {
                 response = await AtLeaderAsync(request, operation, cancellationToken, route).ConfigureAwait(false);
             }
@@ -143,7 +145,7 @@ public sealed class ServerApi(
     public ValueTask<bool> TryBecomeFreshAsync(CancellationToken cancellationToken) =>
         TryEnterReadAsync(Consistency.Default, cancellationToken);
 
-    /// <summary>The same for a read in any mode. A stale read waits only until the state has been current once.</summary>
+    /// <summary>The same for a read in any mode. A stale read waits only until the state is ready.</summary>
     public async ValueTask<bool> TryEnterReadAsync(Consistency consistency, CancellationToken cancellationToken)
     {
         try
@@ -200,7 +202,7 @@ public sealed class ServerApi(
     /// </summary>
     private bool MustLeaderServe(ApiRequest request, ApiOperation operation)
     {
-        if (!raft.IsBehind || request.Forwarded || operation.Scope == ApiScope.Agent)
+        if (!raft.IsBehind || operation.Scope == ApiScope.Agent)
         {
             return false;
         }
