@@ -5,6 +5,7 @@ using K8sConsul.Agent.Lifecycle.Parts;
 using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Membership;
 using K8sConsul.Api;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Gossip;
 using K8sConsul.Grpc;
 using K8sConsul.Metrics;
@@ -95,7 +96,11 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
                 try
                 {
                     ApiResponse response = await _forwarder.SendAsync(server, request, toLeader: false, streamed, cancellationToken, TimeoutFor(request, config)).ConfigureAwait(false);
-                    AvoidIfOutdated(server, request, response);
+                    if (ShowsOutdatedServer(request, response, _agent.Source.Datacenter))
+                    {
+                        _order.MoveToEnd(server);
+                    }
+
                     return response;
                 }
                 catch (RpcException error) when (ApiForwarder.WasTooLarge(error))
@@ -161,21 +166,21 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
 
     private void Rebalance()
     {
+        // An idle agent may not have put a server that has returned into its order yet.
+        _ = Servers();
         _order.Rebalance();
         double seconds = Math.Max(RebalanceIntervalMin.TotalSeconds, (double)_lan.Members.Count / RebalancesPerSecondMax);
         _rebalancing.Change(TimeSpan.FromSeconds(seconds * (1 + Random.Shared.NextDouble())), Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>The age of data from another datacenter or a peer says nothing about the server that passed it on.</summary>
-    private void AvoidIfOutdated(string server, ApiRequest request, ApiResponse response)
-    {
-        if (ResponseAge.Of(response) > AgeMax
-            && !request.Query.Has("peer")
-            && (request.Query["dc"] is not { Length: > 0 } datacenter || datacenter == _agent.Source.Datacenter))
-        {
-            _order.MoveToEnd(server);
-        }
-    }
+    /// <summary>
+    /// Whether the server has old data or no leader. A response from another datacenter or a peer says nothing about the server that
+    /// passed it on.
+    /// </summary>
+    internal static bool ShowsOutdatedServer(ApiRequest request, ApiResponse response, string localDatacenter) =>
+        (response.Code == RefusalCode.NoLeader || ResponseAge.Of(response) > AgeMax)
+        && !request.Query.Has("peer")
+        && (request.Query["dc"] is not { Length: > 0 } datacenter || datacenter == localDatacenter);
 
     /// <summary>
     /// How long a server may take to respond; null for no limit. A blocking query also gets <c>max_query_time</c> and the jitter of up to
