@@ -1,3 +1,4 @@
+using Grpc.Core;
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Raft;
@@ -5,7 +6,9 @@ using K8sConsul.Server.Autopilot;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Reading;
 using K8sConsul.Server.Tests.Support;
+using K8sConsul.State;
 using K8sConsul.State.Records;
+using K8sConsul.Storage;
 
 namespace K8sConsul.Server.Tests.Consensus;
 
@@ -36,7 +39,7 @@ public sealed class FreshnessTests
             cluster.Network.Rewrite = static message => message is Heartbeat heartbeat ? heartbeat with { LeaderCommit = null } : message;
         }
 
-        StateReader[] readers = [.. cluster.Peers.Select(ReaderOf)];
+        StateReader[] readers = [.. cluster.Peers.Select(peer => ReaderOf(peer.Store, peer.Network.Time, () => peer.Host.Freshness))];
         List<ulong> visibleAtTick = [];
         List<Task> writes = [];
         int outdatedResponses = 0;
@@ -175,6 +178,87 @@ public sealed class FreshnessTests
         Assert.Equal(leader.Host.AppliedIndex, added.Host.AppliedIndex);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_restarted_server_without_a_quorum_serves_its_stored_state_if_it_has_one(bool hasData)
+    {
+        using var directory = new TemporaryDirectory();
+        await using (TestPeer before = await OpenAsync())
+        {
+            await using var other = new TestPeer("s2", before.Network);
+            other.Host.Start();
+            var configuration = new RaftConfiguration([before.Server, other.Server]);
+            await before.Host.BootstrapAsync(configuration);
+            if (hasData)
+            {
+                await before.Network.RunUntilAsync(() => before.Host.HoldsLease(out _) || other.Host.HoldsLease(out _), "one leads");
+                RaftHost leader = before.Host.View.IsLeader ? before.Host : other.Host;
+                await leader.ApplyAsync(TestPeer.Put("key")).InTimeAsync();
+
+                // A commit index is stored only along with a later entry.
+                await leader.ApplyAsync(TestPeer.Put("later")).InTimeAsync();
+            }
+        }
+
+        await using TestPeer peer = await OpenAsync();
+        await peer.Host.WaitAppliedAsync(await peer.Host.CallAsync(static node => node.CommitIndex.Value), default).InTimeAsync();
+        await peer.Network.TickAsync();
+        Assert.False(peer.Host.Freshness.IsReady);
+
+        peer.Network.Time.Advance(TimeSpan.FromSeconds(5));
+        await peer.Network.TickAsync();
+        ReadFreshness freshness = peer.Host.Freshness;
+        Assert.Equal((hasData, false, false), (freshness.IsReady, freshness.HasBeenCurrent, freshness.KnownLeader));
+        Assert.Equal(hasData ? "v" : null, peer.Value("key"));
+        Assert.Null((await peer.Host.StatsAsync()).LastContact);
+
+        async Task<TestPeer> OpenAsync()
+        {
+            var options = new WriteAheadLogOptions { SegmentBytes = TestDisks.SegmentBytes };
+            RaftStorage storage = await RaftStorage.OpenAsync(new FailingFileSystem(), directory.Path, options);
+            var opened = new TestPeer("s1", new TestNetwork(), storage);
+            opened.Host.Start();
+            return opened;
+        }
+    }
+
+    /// <summary>Agents return to their preferred server, so new blocking queries arrive long after it was cut off.</summary>
+    [Fact]
+    public async Task A_server_that_stays_cut_off_ends_blocking_queries_again_and_again()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync();
+        TestPeer follower = cluster.Follower(await cluster.LeaderAsync());
+        await cluster.Network.RunUntilAsync(() => follower.Host.Freshness.IsReady, "the follower is ready");
+        cluster.Network.Cut(follower.Id);
+        await cluster.Network.TickAsync();
+        for (int round = 0; round < 3; round++)
+        {
+            CancellationToken outdated = follower.Host.Outdated;
+            cluster.Network.Time.Advance(TimeSpan.FromSeconds(14));
+            await cluster.Network.TickAsync();
+            Assert.False(outdated.IsCancellationRequested);
+
+            cluster.Network.Time.Advance(TimeSpan.FromSeconds(1));
+            await cluster.Network.TickAsync();
+            Assert.True(outdated.IsCancellationRequested);
+        }
+    }
+
+    [Fact]
+    public async Task A_read_during_which_the_server_catches_up_has_the_data_of_the_age_that_it_reports()
+    {
+        var store = new StateStore();
+        StateReader reader = ReaderOf(store, new FakeTimeProvider(), () =>
+        {
+            store.Apply(7, TestPeer.Put("key"));
+            store.Publish();
+            return new ReadFreshness(KnownLeader: true, TimeSpan.Zero);
+        });
+
+        Assert.Equal(7UL, (await ReadStaleAsync(reader)).Index);
+    }
+
     [Fact]
     public async Task A_follower_with_a_full_disk_ends_blocking_queries_and_lets_the_leader_serve_fresh_reads()
     {
@@ -198,6 +282,11 @@ public sealed class FreshnessTests
             {
                 Assert.Equal((200, "new"), await full.CallAsync("GET", "/v1/kv/key", "raw" + mode));
             }
+
+            // A server that takes this one for the leader must be told to try another, and not get an error for its caller.
+            RpcException refused = await Assert.ThrowsAsync<RpcException>(() => leader.Forwarder
+                .SendAsync(full.Address, TestServer.Request("GET", "/v1/kv/key"), toLeader: true, streamed: false, default).InTimeAsync());
+            Assert.Equal(StatusCode.FailedPrecondition, refused.StatusCode);
         }
         finally
         {
@@ -228,12 +317,12 @@ public sealed class FreshnessTests
         }
     }
 
-    private static StateReader ReaderOf(TestPeer peer) => new(
-        peer.Store,
+    private static StateReader ReaderOf(StateStore store, TimeProvider time, Func<ReadFreshness> freshness) => new(
+        store,
         new ReadLimits(TimeSpan.FromMinutes(5), TimeSpan.FromMinutes(10)),
-        peer.Network.Time,
+        time,
         static longest => longest,
-        () => peer.Host.Freshness,
+        freshness,
         TestMetrics.New().Rpc);
 
     private static async Task<ReadMeta> ReadStaleAsync(StateReader reader)
