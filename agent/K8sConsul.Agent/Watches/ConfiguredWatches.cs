@@ -21,8 +21,7 @@ internal sealed partial class ConfiguredWatches(AgentContext agent) : IAgentPart
     private readonly List<Task> _running = [];
 
     /// <summary>Ends the watches of the configuration in force.</summary>
-
-    // Never disposed: it has no timer, and a reload may cancel it while the agent stops.
+    /// <remarks>Never disposed: it has no timer, and a reload may cancel it while the agent stops.</remarks>
     private CancellationTokenSource _replaced = new();
 
     public string Name => "watches";

@@ -46,8 +46,7 @@ internal sealed partial class TemplateRun : IAsyncDisposable, ISharingEvents
     private readonly Dictionary<string, IReadOnlyDictionary<Dependency, DependencyData>> _shared = new(StringComparer.Ordinal);
 
     /// <summary>Ends commands and pauses when a stop is asked for, before the loop gets to see it.</summary>
-
-    // Never disposed: it has no timer, and a signal may cancel it while a failed run is being disposed.
+    /// <remarks>Never disposed: it has no timer, and a signal may cancel it while a failed run is being disposed.</remarks>
     private readonly CancellationTokenSource _interrupt = new();
 
     /// <summary>Answered by Consul with a list that is empty or too short, and waited for since.</summary>
