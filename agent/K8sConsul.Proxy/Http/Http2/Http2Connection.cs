@@ -143,6 +143,10 @@ internal abstract partial class Http2Connection(Wire wire, bool isExtended)
 
     public void Wake() => wire.Signal.Wake();
 
+    /// <remarks>
+    /// With 32 callers, sending from the thread pool takes a fifth less CPU per request than sending at once (229 against 284 µs for two
+    /// proxies). With one caller, sending at once takes a quarter less (922 against 1,282 µs). Both are from a debug build under load.
+    /// </remarks>
     /// <param name="isAlone">No other stream is open, so nothing could share the write.</param>
     public void Flush(bool isAlone)
     {
