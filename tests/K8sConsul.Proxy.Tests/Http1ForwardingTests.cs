@@ -260,6 +260,35 @@ public sealed class Http1ForwardingTests : MeshTest, IDisposable
             "errors_total{direction='outbound',source='web',destination='db',cause='destination_unavailable'} 20", await MetricsAsync());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_reset_that_a_write_has_received_is_not_taken_for_an_orderly_close(bool resets)
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "only Linux tells the state of a connection");
+        using Link link = await Link.ConnectAsync(_application.LocalEndpoint, TimeSpan.FromHours(1), Time, CancellationToken.None);
+        using RawPeer server = await RawPeer.AcceptAsync(_application);
+        var output = new OutputQueue(link, new Signal());
+        if (resets)
+        {
+            server.Socket.Close(timeout: 0);
+        }
+        else
+        {
+            server.Dispose();
+            await link.Stream.WriteAsync(new byte[1]);
+        }
+
+        await Eventually.TrueAsync(() => TcpInfo.Of(link.Socket) is { IsClosed: true }, "the reset arrives");
+
+        output.Write("body"u8);
+        output.Flush();
+
+        await Eventually.TrueAsync(() => output.HasFailed, "the write fails");
+        Assert.Equal(0, await link.Stream.ReadAsync(new byte[1]).InTimeAsync());
+        Assert.Equal(resets, output.MayHideReset);
+    }
+
     private async Task<(RawPeer Client, RawPeer Server)> StartAsync(string request)
     {
         _peers.Add(await RawPeer.ConnectAsync(Web.UpstreamPort));

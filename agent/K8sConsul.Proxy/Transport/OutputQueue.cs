@@ -1,3 +1,5 @@
+using System.Net.Sockets;
+
 namespace K8sConsul.Proxy.Transport;
 
 /// <summary>The bytes that a connection has yet to send. Any thread may call it, and no call waits.</summary>
@@ -16,6 +18,7 @@ internal sealed class OutputQueue(Link link, IWakeable owner) : IThreadPoolWorkI
     private bool _isOwnerWaiting;
     private bool _isComplete;
     private bool _hasClosed;
+    private bool _hasTakenError;
     private volatile bool _hasFailed;
 
     /// <summary>The peer takes no more. What it has sent can still be read.</summary>
@@ -49,6 +52,20 @@ internal sealed class OutputQueue(Link link, IWakeable owner) : IThreadPoolWorkI
             {
                 _isOwnerWaiting |= _isSending;
                 return !_isSending;
+            }
+        }
+    }
+
+    /// <summary>
+    /// The kernel reports a reset only once. If a write has received that error, a read finds what looks like an orderly end.
+    /// </summary>
+    public bool MayHideReset
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _isSending || _hasTakenError;
             }
         }
     }
@@ -137,6 +154,9 @@ internal sealed class OutputQueue(Link link, IWakeable owner) : IThreadPoolWorkI
             {
                 _hasFailed = _isComplete = _hasClosed = true;
                 _isSending = false;
+
+                // A broken pipe means that the peer had closed in order before, or that a read has received the reset.
+                _hasTakenError = failure.GetBaseException() is not SocketException { SocketErrorCode: SocketError.Shutdown };
                 _queued.Clear();
                 _sending.Clear();
             }

@@ -180,10 +180,11 @@ internal sealed class Http1ClientConnection : Http1Stream
             _pool.NoteClosedAfter(idle);
         }
 
-        bool isUnreceived = !_hasReceived && Output.IsSent && _link.ProvesUnreceived(_requestOffset, Input.Failure is null);
+        bool hasClosedInOrder = Input.Failure is null && !Output.MayHideReset;
+        bool isUnreceived = !_hasReceived && Output.IsSent && _link.ProvesUnreceived(_requestOffset, hasClosedInOrder);
         Fail(isUnreceived
             ? new StreamFault(FaultKind.Refused, "the connection was closed before the request arrived")
-            : new StreamFault(FaultKind.Closed, $"the connection was {(Input.Failure is null ? "closed" : "reset")} before a response"));
+            : new StreamFault(FaultKind.Closed, $"the connection was {(hasClosedInOrder ? "closed" : "reset")} before a response"));
     }
 
     /// <summary>Passes wakes on to whoever has the connection. A former owner may get one too many, which is harmless.</summary>

@@ -128,7 +128,8 @@ internal sealed class Http2ClientConnection : Http2Connection
     protected override void OnError(Http2Exception failure) => WriteGoAway(0, failure.Code);
 
     protected override StreamFault FaultOf(Http2Stream stream, StreamFault end) =>
-        Wire.Input is { HasEnded: true, Failure: null } && Wire.Link.ProvesUnreceived(stream.OutputOffset, hasClosedInOrder: true)
+        Wire.Input is { HasEnded: true, Failure: null }
+        && Wire.Link.ProvesUnreceived(stream.OutputOffset, hasClosedInOrder: !Wire.Output.MayHideReset)
             ? new StreamFault(FaultKind.Refused, "the connection was closed before the request arrived")
             : end;
 
