@@ -67,6 +67,20 @@ public sealed class AuthorizationTests : MeshTest
         Assert.StartsWith(status, await CallAsync(line, headers));
     }
 
+    [Theory]
+    [InlineData("GET / HTTP/1.0\r\n\r\n")]
+    [InlineData("GET / HTTP/1.1\r\nHost:\r\n\r\n")]
+    public async Task A_request_without_a_host_is_judged_with_the_host_that_the_application_would_get(string request)
+    {
+        await AddServiceAsync();
+        Apply(Http, DenyIf("'Header':[{'Name':'Host','Exact':'localhost'}]"));
+        using RawPeer client = await RawPeer.ConnectAsync(Web.UpstreamPort);
+
+        await client.SendAsync(request);
+
+        Assert.StartsWith("HTTP/1.1 403", await client.ReadHeadAsync());
+    }
+
     [Fact]
     public async Task The_application_learns_the_caller_from_the_certificate_alone()
     {

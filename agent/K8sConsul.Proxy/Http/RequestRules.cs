@@ -26,6 +26,13 @@ internal static class RequestRules
             return LocalReply.Redirect with { Location = target.Value };
         }
 
+        // The next hop needs a host, so rules must see the one that it gets.
+        if (request.Headers.First("host").IsEmpty)
+        {
+            request.Headers.Remove("host");
+            request.Headers.Prepend("Host"u8, "localhost"u8);
+        }
+
         return CheckUpgrade(request) ?? SanitizeHeaders(request.Headers, options?.HeadersWithUnderscoresAction);
     }
 
