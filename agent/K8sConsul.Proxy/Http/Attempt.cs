@@ -14,6 +14,7 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
     private readonly HttpStream _caller = exchange.Caller;
     private readonly MessageHead _request = exchange.Request;
     private Outcome? _outcome;
+    private bool _hasSentHead;
 
     /// <summary>Nothing more goes to the callee: the request is complete, or it never will be.</summary>
     private bool _hasRequestEnded;
@@ -91,20 +92,23 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
     private void Start()
     {
         exchange.HasPassedHalfClose = false;
-        if (exchange.Interruption() is { } interruption)
-        {
-            _outcome = Interrupted(interruption);
-        }
-        else if (callee.Obstacle(_request) is { } obstacle)
+        if (callee.Obstacle(_request) is { } obstacle)
         {
             _outcome = Abandoned(LocalReply.Invalid(_request.TransferCodings is null ? LocalReply.HeadersTooLarge.Status : 501, obstacle));
         }
-        else
+    }
+
+    private bool TrySendHead()
+    {
+        if (callee.HasRoomForRequest)
         {
             exchange.Body.Rewind();
             callee.SendHead(_request);
+            _hasSentHead = true;
             _hasRequestEnded = !_request.HasBody;
         }
+
+        return _hasSentHead;
     }
 
     /// <summary>Moves what can be moved in both directions.</summary>
@@ -114,6 +118,11 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
         if (_outcome is null && exchange.Interruption() is { } interruption)
         {
             OnInterruption(interruption);
+        }
+
+        if (_outcome is null && !_hasSentHead && !TrySendHead())
+        {
+            return true;
         }
 
         bool hasMoved = _outcome is null && ForwardRequest();

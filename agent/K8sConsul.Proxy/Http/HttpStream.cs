@@ -50,6 +50,9 @@ internal abstract class HttpStream
     /// <summary>Whether another head may be queued.</summary>
     public abstract bool HasRoom { get; }
 
+    /// <summary>Whether a callee's connection takes the head of the request now. Only a shared connection can be too busy.</summary>
+    public virtual bool HasRoomForRequest => true;
+
     /// <summary>Whether <see cref="Close"/> would lose nothing that was flushed.</summary>
     public virtual bool IsSent => true;
 

@@ -16,8 +16,15 @@ internal abstract partial class Http2Connection(Wire wire, bool isExtended)
     /// <summary>This many streams at a time may have a wide window. With 1,024 streams, a connection buffers at most 92 MiB.</summary>
     private const int WideStreamsMax = 64;
 
-    /// <summary>Reached only by a peer that asks for answers and does not read them.</summary>
-    private const int QueuedBytesMax = 4 * 1024 * 1024;
+    /// <summary>New requests wait above this. It is far above what bodies queue, so a request does not compete with uploads.</summary>
+    private const int RequestPauseBytes = 1024 * 1024;
+
+    /// <summary>
+    /// A peer that asks for this many answers while that much is queued does not read them. The length alone does not show that,
+    /// because the large trailers of many streams can reach it too.
+    /// </summary>
+    private const int OverrunAnswersMax = 4096;
+    private const int OverrunBytes = 4 * 1024 * 1024;
 
     private readonly ByteBuffer _block = new();
 
@@ -25,6 +32,7 @@ internal abstract partial class Http2Connection(Wire wire, bool isExtended)
     private readonly List<Http2Stream> _blocked = [];
     private int _sendWindow = InitialWindowBytes;
     private int _wideStreams;
+    private int _overrunAnswers;
     private bool _hasSentHeaders;
 
     /// <summary>Guards the connection and all its streams. Nobody is woken, and nothing is flushed, while it is held.</summary>
@@ -141,6 +149,20 @@ internal abstract partial class Http2Connection(Wire wire, bool isExtended)
         return IsClosing;
     }
 
+    /// <summary>A head stays queued when its stream is reset, so the number of streams does not bound the queue.</summary>
+    public bool HasRoomForRequest(Http2Stream stream)
+    {
+        if (wire.Output.Length < RequestPauseBytes)
+        {
+            return true;
+        }
+
+        lock (Gate)
+        {
+            return End is not null || HasRoom(stream);
+        }
+    }
+
     public void Wake() => wire.Signal.Wake();
 
     /// <remarks>
@@ -230,7 +252,8 @@ internal abstract partial class Http2Connection(Wire wire, bool isExtended)
 
     protected void ThrowIfOverrun()
     {
-        if (wire.Output.Length > QueuedBytesMax)
+        _overrunAnswers = wire.Output.Length > OverrunBytes ? _overrunAnswers + 1 : 0;
+        if (_overrunAnswers > OverrunAnswersMax)
         {
             throw new Http2Exception(Http2Error.EnhanceYourCalm, "the peer does not read");
         }
@@ -272,6 +295,9 @@ internal abstract partial class Http2Connection(Wire wire, bool isExtended)
                 stream.OnReset(FaultOf(stream, end));
                 WakeLater(stream);
             }
+
+            // A request that waits for room has no ID yet.
+            _blocked.ForEach(WakeLater);
         }
 
         WakeStreams();
