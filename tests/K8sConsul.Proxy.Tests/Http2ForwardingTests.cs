@@ -157,16 +157,12 @@ public sealed class Http2ForwardingTests : MeshTest
     [InlineData("settings")]
     [InlineData("ping")]
     [InlineData("empty data")]
+    [InlineData("pings between data for a closed stream")]
     [InlineData("malformed requests")]
     public async Task A_flood_ends_its_own_connection_to_a_gateway(string flood)
     {
-        int port = Ports.Take();
         await AddServiceAsync(context => context.Request.Path == "/" ? Task.Delay(-1, context.RequestAborted) : Task.CompletedTask);
-        Web.Kind = "ingress-gateway";
-        Apply(Http, $$"""
-            {'Kind':'ingress-gateway','Name':'web',
-            'Listeners':[{'Port':{{port}},'Protocol':'http','Services':[{'Name':'db','Hosts':['db']}]}]}
-            """);
+        int port = OpenGateway();
         using Http2Peer client = await Http2Peer.ClientAsync(await ConnectAsync(port));
         await client.SendAsync(Http2Type.Headers, flood == "continuation" ? (byte)0 : Http2Peer.EndOfHeaders, 1, _get);
         byte[] Frames(int stream) => flood switch
@@ -178,6 +174,8 @@ public sealed class Http2ForwardingTests : MeshTest
             "settings" => Http2Peer.Encode(Http2Type.Settings, 0, 0, []),
             "ping" => Http2Peer.Encode(Http2Type.Ping, 0, 0, new byte[8]),
             "empty data" => Http2Peer.Encode(Http2Type.Data, 0, 1, []),
+            "pings between data for a closed stream" =>
+                [.. Http2Peer.Encode(Http2Type.Data, 1, 1, [0]), .. Http2Peer.Encode(Http2Type.Ping, 0, 0, new byte[8])],
             _ => Http2Peer.Encode(Http2Type.Headers, 5, stream, [0x82]),
         };
 
@@ -188,8 +186,38 @@ public sealed class Http2ForwardingTests : MeshTest
         Assert.Equal("200 ", await CallAsync(port, "GET /other"));
     }
 
+    [Fact]
+    public async Task The_headers_of_all_streams_of_a_gateway_s_client_have_a_bound()
+    {
+        using TcpListener silent = RawPeer.Listen();
+        AddSidecar("db", ((IPEndPoint)silent.LocalEndpoint).Port);
+        using Http2Peer client = await Http2Peer.ClientAsync(await ConnectAsync(OpenGateway()));
+        byte[] largeEntry = [0x40, 1, (byte)'a', 0x7f, 0x81, 0x1d, .. Enumerable.Repeat((byte)'x', 3840)];
+        byte[] expanding = [.. _get, .. Enumerable.Repeat((byte)0xbe, 24)];
+        await client.SendAsync(Http2Type.Headers, Http2Peer.EndOfStreamAndHeaders, 1, [.. _get, .. largeEntry]);
+
+        for (int i = 1; i <= 91; i++)
+        {
+            await client.SendAsync(Http2Type.Headers, Http2Peer.EndOfStreamAndHeaders, (2 * i) + 1, expanding);
+        }
+
+        Assert.Equal((byte)Http2Error.RefusedStream, (await client.ReceiveAsync(Http2Type.ResetStream)).Payload[3]);
+    }
+
     private static StringContent Message() => new("message") { Headers = { ContentType = new("application/grpc") } };
 
     private static async Task<Http2Peer> AcceptAsync(TcpListener listener) =>
         await Http2Peer.ServerAsync(new NetworkStream(await listener.AcceptSocketAsync().InTimeAsync(), ownsSocket: true));
+
+    /// <returns>The port of an ingress gateway for <c>db</c>.</returns>
+    private int OpenGateway()
+    {
+        int port = Ports.Take();
+        Web.Kind = "ingress-gateway";
+        Apply(Http, $$"""
+            {'Kind':'ingress-gateway','Name':'web',
+            'Listeners':[{'Port':{{port}},'Protocol':'http','Services':[{'Name':'db','Hosts':['db']}]}]}
+            """);
+        return port;
+    }
 }

@@ -40,7 +40,8 @@ internal sealed class Http2Peer(Stream stream) : IDisposable
     }
 
     public static byte[] Encode(Http2Type type, byte flags, int streamId, byte[] payload) =>
-        [0, 0, (byte)payload.Length, (byte)type, flags, 0, 0, (byte)(streamId >> 8), (byte)streamId, .. payload];
+        [0, (byte)(payload.Length >> 8), (byte)payload.Length, (byte)type, flags, 0, 0, (byte)(streamId >> 8), (byte)streamId,
+            .. payload];
 
     public Task SendAsync(Http2Type type, byte flags, int streamId, byte[] payload) => SendAsync(Encode(type, flags, streamId, payload));
 

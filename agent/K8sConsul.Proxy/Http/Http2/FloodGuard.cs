@@ -9,6 +9,10 @@ internal sealed class FloodGuard(TimeProvider time)
     private const int Budget = 2048;
     private const int RefillPerSecond = 100;
 
+    /// <summary>For the headers and trailers of all open streams. HPACK lets a block of 30 bytes expand to the limit of a stream.</summary>
+    private const int HeaderBytesMax = 8 * 1024 * 1024;
+
+    private int _headerBytes;
     private long _refilledAt = time.GetTimestamp();
     private int _frames = Budget;
     private int _streams = Budget;
@@ -27,6 +31,23 @@ internal sealed class FloodGuard(TimeProvider time)
         _streams = Math.Min(Budget, _streams + 1);
         CreditData();
     }
+
+    /// <summary>Counts fields until <see cref="Release"/>.</summary>
+    /// <returns>False if the connection's streams already hold too much.</returns>
+    public bool TryHold(Http2Stream stream, HeaderList? fields)
+    {
+        int bytes = fields?.Bytes ?? 0;
+        if (_headerBytes + bytes > HeaderBytesMax)
+        {
+            return false;
+        }
+
+        _headerBytes += bytes;
+        stream.HeldHeaderBytes += bytes;
+        return true;
+    }
+
+    public void Release(Http2Stream stream) => _headerBytes -= stream.HeldHeaderBytes;
 
     private void Charge(ref int budget, string reason)
     {

@@ -169,16 +169,17 @@ internal abstract partial class Http2Connection
             _receivedBytes = 0;
         }
 
+        Http2Stream? stream = Find(frame.StreamId);
         if (data.IsEmpty)
         {
             Guard?.ChargeFrame();
         }
-        else
+        else if (stream is not null)
         {
             Guard?.CreditData();
         }
 
-        if (Find(frame.StreamId) is { } stream)
+        if (stream is not null)
         {
             Settle(stream, stream.OnData(data, frame.Length, frame.Has(Http2Frame.EndStream)));
         }
@@ -216,7 +217,7 @@ internal abstract partial class Http2Connection
         }
         else if (Find(frame.StreamId) is { } stream)
         {
-            Settle(stream, stream.OnHeaders(fields, endsStream));
+            Settle(stream, stream.OnHeaders(Guard?.TryHold(stream, fields) == false ? null : fields, endsStream));
         }
         else
         {

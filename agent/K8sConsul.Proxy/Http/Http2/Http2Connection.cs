@@ -140,6 +140,7 @@ internal abstract partial class Http2Connection(Wire wire, bool isExtended)
     public virtual bool Remove(Http2Stream stream)
     {
         Streams.Remove(stream.Id);
+        Guard?.Release(stream);
         _wideStreams -= stream.IsWide ? 1 : 0;
         if (stream.IsBlocked)
         {

@@ -81,7 +81,8 @@ internal sealed class Http2ServerConnection : Http2Connection
     {
         LastStreamId = streamId;
         ThrowIfOverrun();
-        if (IsClosing || Streams.Count >= StreamsMax)
+        var stream = new Http2Stream(this, new Signal(), isServer: true);
+        if (IsClosing || Streams.Count >= StreamsMax || Guard?.TryHold(stream, fields) == false)
         {
             ResetStream(streamId, Http2Error.RefusedStream);
             return;
@@ -93,11 +94,11 @@ internal sealed class Http2ServerConnection : Http2Connection
             : Http2Semantics.ReadRequest(fields, hasBody: !endsStream, IsExtended);
         if (request is null)
         {
+            Guard?.Release(stream);
             ResetStream(streamId, Http2Error.ProtocolError);
             return;
         }
 
-        var stream = new Http2Stream(this, new Signal(), isServer: true);
         stream.Start(streamId, PeerStreamWindow);
         stream.OnRequest(request, endsStream);
         Streams.Add(streamId, stream);

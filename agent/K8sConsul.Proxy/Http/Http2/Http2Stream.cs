@@ -26,6 +26,9 @@ internal sealed partial class Http2Stream(Http2Connection connection, Signal sig
     /// <summary>For a client: the socket's output had at most this length when the request was queued.</summary>
     public long OutputOffset { get; set; }
 
+    /// <summary>What the connection's <see cref="FloodGuard"/> counts for this stream.</summary>
+    public int HeldHeaderBytes { get; set; }
+
     public bool HasSentHead { get; private set; }
 
     public bool IsClosed { get; private set; }
