@@ -53,6 +53,27 @@ public sealed class Http2ClientConnectionTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_proxy_that_does_not_answer_pings_counts_as_gone_and_not_as_malformed()
+    {
+        Task running = _connection.RunAsync();
+        Http2Stream stream = _connection.TryOpen(new Signal())!;
+        stream.SendHead(_largeRequest);
+
+        await Eventually.TrueAsync(
+            () =>
+            {
+                _time.Advance(TimeSpan.FromSeconds(10));
+                return stream.Fault is not null;
+            },
+            "the peer is given up");
+
+        Assert.Equal(new StreamFault(FaultKind.Closed, "the peer does not answer"), stream.Fault);
+        stream.Close(Http2Error.Cancel);
+        await _peer.DisposeAsync();
+        await running.InTimeAsync();
+    }
+
+    [Fact]
     public async Task A_long_queue_does_not_make_a_ping_end_the_connection()
     {
         for (int i = 0; i < 60; i++)

@@ -198,7 +198,8 @@ internal abstract partial class Http2Connection(Wire wire, bool isExtended)
         }
         catch (Http2Exception failure)
         {
-            end = new StreamFault(FaultKind.Malformed, failure.Message);
+            // A peer that is given up for its silence has not broken the protocol.
+            end = new StreamFault(failure.Code == Http2Error.NoError ? FaultKind.Closed : FaultKind.Malformed, failure.Message);
             lock (Gate)
             {
                 OnError(failure);
