@@ -289,6 +289,21 @@ public sealed class Http1ForwardingTests : MeshTest, IDisposable
         Assert.Equal(resets, output.MayHideReset);
     }
 
+    [Theory]
+    [InlineData("GET / HTTP/1.1\r\nHost: db\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n")]
+    [InlineData("DELETE / HTTP/1.1\r\nHost: db\r\nContent-Length: 1\r\n\r\nx")]
+    [InlineData("OPTIONS / HTTP/1.1\r\nHost: db\r\nContent-Length: 1\r\n\r\nx")]
+    public async Task A_connection_is_not_reused_after_a_refused_upgrade_or_a_body_that_servers_ignore(string request)
+    {
+        (RawPeer client, RawPeer server) = await StartAsync(request);
+        Assert.Equal(request, await server.ReadAsync(request.Length));
+
+        await server.SendAsync(Ok);
+
+        Assert.Equal(Ok, await client.ReadHeadAsync());
+        Assert.Equal("", await server.ReadThroughAsync(end: null));
+    }
+
     private async Task<(RawPeer Client, RawPeer Server)> StartAsync(string request)
     {
         _peers.Add(await RawPeer.ConnectAsync(Web.UpstreamPort));

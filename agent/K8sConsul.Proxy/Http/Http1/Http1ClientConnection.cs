@@ -166,8 +166,11 @@ internal sealed class Http1ClientConnection : Http1Stream
         if (!response.IsInterim)
         {
             // A server that has refused or ignored a body may not have read it, and would take it for the next request.
-            bool mayHaveUnreadBody = _request.HasBody && (!HasSentEnd || response.Status >= 300 || _request.Method is "GET" or "HEAD");
-            _isReusable &= response.KeepsAlive && response.Status != 101 && !mayHaveUnreadBody;
+            bool mayHaveUnreadBody = _request.HasBody
+                && (!HasSentEnd || response.Status >= 300 || _request.Method is not ("POST" or "PUT" or "PATCH"));
+
+            // Even after it has refused an upgrade, a server may no longer read HTTP, or may pass all bytes on to its own backend.
+            _isReusable &= response.KeepsAlive && _request.Upgrade is null && !mayHaveUnreadBody;
             _hasFinalResponse = true;
             Body.Start(response);
         }
