@@ -304,6 +304,38 @@ public sealed class Http1ForwardingTests : MeshTest, IDisposable
         Assert.Equal("", await server.ReadThroughAsync(end: null));
     }
 
+    [Fact]
+    public async Task An_upgraded_connection_delivers_its_last_bytes_to_an_application_that_has_closed_its_half()
+    {
+        (RawPeer client, RawPeer server) = await StartAsync("GET / HTTP/1.1\r\nHost: db\r\nConnection: Upgrade\r\nUpgrade: SPDY/3\r\n\r\n");
+        await server.ReadHeadAsync();
+        await server.SendAsync("HTTP/1.1 101 Go\r\nUpgrade: SPDY/3\r\n\r\n");
+        server.Socket.Shutdown(SocketShutdown.Send);
+        await client.ReadThroughAsync(end: null);
+        string upload = new('x', 5_000_000);
+        Task<string> received = server.ReadAsync(upload.Length);
+
+        await client.SendAsync(upload).InTimeAsync();
+        client.Socket.Shutdown(SocketShutdown.Send);
+
+        Assert.Equal(upload, await received);
+        Assert.Equal("", await server.ReadThroughAsync(end: null));
+    }
+
+    [Fact]
+    public async Task An_application_that_accepts_an_upgrade_and_dies_during_its_body_ends_the_request()
+    {
+        (RawPeer client, RawPeer server) =
+            await StartAsync("PUT / HTTP/1.1\r\nHost: db\r\nConnection: Upgrade\r\nUpgrade: SPDY/3\r\nContent-Length: 20000000\r\n\r\n");
+        await server.ReadHeadAsync();
+        await server.SendAsync("HTTP/1.1 101 Go\r\nUpgrade: SPDY/3\r\n\r\n");
+        server.Dispose();
+
+        await client.SendAsync(new string('x', 20_000_000)).InTimeAsync();
+
+        Assert.StartsWith("HTTP/1.1 503", await client.ReadHeadAsync());
+    }
+
     private async Task<(RawPeer Client, RawPeer Server)> StartAsync(string request)
     {
         _peers.Add(await RawPeer.ConnectAsync(Web.UpstreamPort));

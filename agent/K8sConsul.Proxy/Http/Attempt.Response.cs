@@ -111,6 +111,11 @@ internal sealed partial class Attempt
     {
         if (response.Status == 101)
         {
+            if (!_hasRequestEnded && callee.IsSendClosed)
+            {
+                _outcome = Blame(OutcomeKind.Failed, LocalReply.Reset.Because("the connection ended during an upgrade"));
+            }
+
             return !_hasRequestEnded;
         }
 

@@ -134,7 +134,9 @@ internal sealed class Http1ClientConnection : Http1Stream
 
     public override void Close(Http2Error code)
     {
-        bool isComplete = HasSentEnd && HasWholeResponse && Fault is null;
+        // A reset would discard what the kernel has yet to send of an upgraded connection that both sides have closed in order.
+        bool hasInputEnded = IsSendingUntilClose ? IsInputOver : HasWholeResponse;
+        bool isComplete = HasSentEnd && hasInputEnded && Fault is null;
         if (isComplete && _isReusable && Output.Length == 0 && Output.IsSent)
         {
             _request = null!;
