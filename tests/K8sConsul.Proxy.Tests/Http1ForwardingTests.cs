@@ -336,6 +336,22 @@ public sealed class Http1ForwardingTests : MeshTest, IDisposable
         Assert.StartsWith("HTTP/1.1 503", await client.ReadHeadAsync());
     }
 
+    [Fact]
+    public async Task A_client_that_asks_to_close_may_finish_its_upload_before_it_reads_an_early_response()
+    {
+        Apply(Http, DenyWeb);
+        using RawPeer client = await RawPeer.ConnectAsync(Web.UpstreamPort);
+        await client.SendAsync("PUT / HTTP/1.1\r\nHost: db\r\nConnection: close\r\nContent-Length: 40000000\r\n\r\n");
+        string half = new('x', 20_000_000);
+        await client.SendAsync(half).InTimeAsync();
+        await Eventually.TrueAsync(() => client.Socket.Available > 0, "the response arrives");
+
+        Time.Advance(TimeSpan.FromSeconds(5));
+        await client.SendAsync(half).InTimeAsync();
+
+        Assert.StartsWith("HTTP/1.1 403", await client.ReadHeadAsync());
+    }
+
     private async Task<(RawPeer Client, RawPeer Server)> StartAsync(string request)
     {
         _peers.Add(await RawPeer.ConnectAsync(Web.UpstreamPort));

@@ -40,9 +40,11 @@ internal sealed class Http1ServerConnection(Connection connection, Wire wire, Ht
             if (hasRoom && TryReadRequest(out refusal))
             {
                 await server.HandleAsync(connection, this, _request, wire.Signal, refusal);
-                if (!_closes && !Body.HasEnded)
+
+                // Also before a close, because unread input would turn it into a reset.
+                if (HasSentEnd && !Body.HasEnded)
                 {
-                    _closes = !await TryDiscardBodyAsync();
+                    _closes |= !await TryDiscardBodyAsync();
                 }
 
                 idleSince = wire.Time.GetTimestamp();
