@@ -3,6 +3,7 @@ using System.Text;
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Api.Tokens;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 
 namespace K8sConsul.Server.Authorization;
@@ -97,6 +98,13 @@ public sealed class AclCache(
         try
         {
             using ApiResponse response = await fetch(secret, timeout.Token).ConfigureAwait(false);
+            if (response.Code == RefusalCode.UnreadableRules)
+            {
+                // The servers refuse this token, which is no outage. The rights that it had before must end too.
+                Forget(secret);
+                throw ApiRefusedException.From(response);
+            }
+
             return response.Status switch
             {
                 200 => Store(secret, ResolvedToken.Read(GoJsonParser.Parse(response.Body.Span)), sent),

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Api.Tokens;
+using K8sConsul.Contracts.Client;
 using K8sConsul.State;
 using K8sConsul.State.Acl;
 using K8sConsul.State.Watching;
@@ -68,7 +69,7 @@ public sealed class TokenAuthorizers(AclOptions options, StateStore store, strin
         {
             return Primary is null ? null : await Primary.ResolveAsync(secret, cancellationToken).ConfigureAwait(false);
         }
-        catch (ApiRefusedException) when (secret.Length == 0)
+        catch (ApiRefusedException refused) when (secret.Length == 0 && refused.Code != RefusalCode.UnreadableRules)
         {
             // A datacenter that has not reached its primary yet still serves requests without a token.
             return _default;

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Go;
 using K8sConsul.State;
 using K8sConsul.State.Acl;
@@ -60,7 +61,7 @@ internal sealed class TokenGrants(string ownDatacenter)
 
     private static IReadOnlyList<AclRule> Usable(ParsedPolicy parsed, string owner) =>
         parsed.FirstProblem(PolicyProblemSeverity.Fatal) is { } error
-            ? throw ApiRefusedException.Failed($"{owner}: {error}")
+            ? throw ApiRefusedException.Failed($"{owner}: {error}", RefusalCode.UnreadableRules)
             : parsed.Rules;
 
     private static bool AppliesIn(IReadOnlyList<string> datacenters, string datacenter) =>

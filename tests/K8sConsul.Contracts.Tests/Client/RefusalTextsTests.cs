@@ -18,6 +18,7 @@ public sealed class RefusalTextsTests
     [InlineData(400, "Request decode failed: json: unknown field \"Ports\"", RefusalCode.UnknownField)]
     [InlineData(500, "fields that are new in version 2.0 cannot be stored yet: s1 is older", RefusalCode.UpgradeRequired)]
     [InlineData(500, "service mesh records cannot be stored yet: s1 is older", RefusalCode.UpgradeRequired)]
+    [InlineData(500, "policy \"old\": Failed to parse ACL rules", RefusalCode.UnreadableRules)]
     public void The_text_of_a_refusal_gives_its_code(int status, string text, RefusalCode code)
     {
         Assert.Equal(code, RefusalTexts.CodeOf(status, text));

@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Authorization;
 
@@ -89,6 +90,25 @@ public sealed class TokenCacheTests
         _respond = _ => ApiResponse.EmptyWithStatus(status);
 
         Assert.Equal(status, (await Assert.ThrowsAsync<ApiRefusedException>(async () => await cache.ResolveAsync("s", default))).Status);
+    }
+
+    [Theory]
+    [InlineData("allow")]
+    [InlineData("deny")]
+    [InlineData("extend-cache")]
+    [InlineData("async-cache")]
+    public async Task A_token_with_unreadable_rules_is_refused_under_every_down_policy(string downPolicy)
+    {
+        AclCache cache = Cache(downPolicy);
+        await cache.ResolveAsync("s", default);
+        _respond = static _ => ApiResponse.Refusal(500, "policy \"p\": cannot be parsed", RefusalCode.UnreadableRules);
+        _time.Advance(Ttl);
+
+        // With async-cache, this request only starts the lookup.
+        _ = await Record.ExceptionAsync(async () => await cache.ResolveAsync("s", default));
+
+        var refused = await Assert.ThrowsAsync<ApiRefusedException>(async () => await cache.ResolveAsync("s", default));
+        Assert.Equal(RefusalCode.UnreadableRules, refused.Code);
     }
 
     [Fact]

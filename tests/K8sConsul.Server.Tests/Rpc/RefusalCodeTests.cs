@@ -5,11 +5,13 @@ using K8sConsul.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
+using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Catalog;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.Tests.Support;
+using K8sConsul.State.Acl;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Tests.Rpc;
@@ -95,6 +97,16 @@ public sealed class RefusalCodeTests
             case RefusalCode.UpgradeRequired:
                 var gate = new ReadableLog(log, log.Store, (_, _) => new("s1 is older"));
                 await gate.RequireReadersAsync(FormatVersion.ServiceMesh, default);
+                break;
+            case RefusalCode.UnreadableRules:
+                var token = new TokenRecord
+                {
+                    AccessorId = TokenRecord.AnonymousAccessor,
+                    SecretId = "s",
+                    LegacyType = TokenRecord.ClientType,
+                    LegacyRules = "key {{{",
+                };
+                _ = new TokenGrants("dc2").Of(log.Store.Current, token, "dc2");
                 break;
             default:
                 Assert.Fail($"add the refusal that has the code {code}");

@@ -32,4 +32,7 @@ public enum RefusalCode
 
     /// <summary>The data cannot be stored until all servers are upgraded.</summary>
     UpgradeRequired = 8,
+
+    /// <summary>The token has rules that the servers cannot parse, so they cannot say what it may do.</summary>
+    UnreadableRules = 9,
 }

@@ -40,6 +40,7 @@ public static class RefusalTexts
             500 when Begins(cause, "No peering with the name ") => RefusalCode.UnknownPeer,
             500 when Begins(cause, "Unknown service ") => RefusalCode.UnknownService,
             500 when Begins(cause, "Invalid Auth Method: error decoding config: json: unknown field ") => RefusalCode.UnknownField,
+            500 when Begins(cause, "policy \"") || IsAboutOneToken(cause) => RefusalCode.UnreadableRules,
             500 when IsAboutNewerData(cause) => RefusalCode.UpgradeRequired,
             _ => RefusalCode.None,
         };
@@ -58,6 +59,10 @@ public static class RefusalTexts
 
     private static bool IsAboutNewerData(string text) =>
         Array.Exists(_newerData, subject => Begins(text, subject)) && text.Contains(" cannot be stored yet: ", StringComparison.Ordinal);
+
+    /// <summary>The error in the rules of a legacy token begins with <c>token ACCESSOR: </c>.</summary>
+    private static bool IsAboutOneToken(string text) =>
+        text.Split(": ", 2) is [var subject, _] && subject.Split(' ') is ["token", var accessor] && Guid.TryParse(accessor, out _);
 
     private static bool Begins(string text, string start) => text.StartsWith(start, StringComparison.Ordinal);
 }
