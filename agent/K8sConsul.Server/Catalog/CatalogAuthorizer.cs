@@ -122,9 +122,11 @@ public sealed class CatalogAuthorizer(Authorizer authorizer, ICatalogRecords rec
             Demand(AclResource.Service, proxy.DestinationServiceName);
         }
 
-        if (ClaimsAddress(service) && !authorizer.MayBelow(AclAccess.Write, AclResource.Service, string.Empty))
+        if (AddressClaimOf(service) is { } setting
+            && !authorizer.MayBelow(AclAccess.Write, AclResource.Service, string.Empty)
+            && !IsStored(service))
         {
-            throw AclDenial.Deny("the tagged address \"virtual\" needs 'service:write' on all services");
+            throw AclDenial.Deny($"{setting} needs 'service:write' on all services");
         }
 
         ChangeService(service.Node, service.Id);
@@ -177,14 +179,18 @@ public sealed class CatalogAuthorizer(Authorizer authorizer, ICatalogRecords rec
         }
     }
 
-    /// <summary>
-    /// Transparent proxies send the traffic for this address to the service, whoever owns the address. A record that is stored already
-    /// claims nothing new: agents send it again with each of its checks, under the token of that check.
-    /// </summary>
-    private bool ClaimsAddress(ServiceRecord service) =>
-        service is { MeshName: not null, ClusterAddress.Length: > 0 }
-        && !records.Services(service.Node, service.Id).Any(present =>
-            present.ClusterAddress == service.ClusterAddress && present.IsSame(service with { TaggedAddresses = present.TaggedAddresses }));
+    /// <summary>The setting by which transparent proxies send the traffic for an address to this instance, whoever owns it.</summary>
+    private static string? AddressClaimOf(ServiceRecord service) => service switch
+    {
+        { MeshName: null } => null,
+        { ClusterAddress.Length: > 0 } => "the tagged address \"virtual\"",
+        { Proxy.TransparentProxy.DialedDirectly: true } => "TransparentProxy.DialedDirectly",
+        _ => null,
+    };
+
+    /// <summary>A stored record claims nothing new. Agents send it again with each of its checks, under the token of that check.</summary>
+    private bool IsStored(ServiceRecord service) => records.Services(service.Node, service.Id).Any(present =>
+        present.ClusterAddress == service.ClusterAddress && present.IsSame(service with { TaggedAddresses = present.TaggedAddresses }));
 
     private void SetNode(NodeRecord node)
     {

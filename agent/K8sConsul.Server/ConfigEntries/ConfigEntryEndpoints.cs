@@ -40,6 +40,11 @@ internal sealed class ConfigEntryEndpoints(StateReader reader, ConfigEntryWriter
         }
 
         request.Authorizer.DemandAll(entry.WriteRights());
+        if (entry is ServiceDefaultsEntry defaults)
+        {
+            request.Authorizer.DemandDirectDialing(defaults, reader.Current.ConfigEntry(entry.Kind, entry.Name).Entry);
+        }
+
         if (entry.Validate() is { } error)
         {
             // Consul responds with 500; invalid exports have always been a 400 here.

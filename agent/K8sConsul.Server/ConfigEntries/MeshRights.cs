@@ -33,6 +33,22 @@ internal static class MeshRights
         }
     }
 
+    /// <summary>
+    /// With <c>DialedDirectly</c>, transparent proxies send a service the traffic for any address at which it registers an instance. That
+    /// concerns other services, so the service's own token may keep the setting, but not turn it on.
+    /// </summary>
+    /// <exception cref="ApiRefusedException">403.</exception>
+    public static void DemandDirectDialing(this Authorizer authorizer, ServiceDefaultsEntry entry, ConfigEntry? stored)
+    {
+        if (entry.TransparentProxy.DialedDirectly
+            && stored is not ServiceDefaultsEntry { TransparentProxy.DialedDirectly: true }
+            && !authorizer.May(AclAccess.Write, AclResource.Mesh)
+            && !authorizer.MayBelow(AclAccess.Write, AclResource.Service, string.Empty))
+        {
+            throw AclDenial.Deny("TransparentProxy.DialedDirectly needs 'mesh:write', or 'service:write' on all services");
+        }
+    }
+
     /// <summary>A wildcard intention applies to every service: the right for any reads it, and only the right for all writes it.</summary>
     private static bool Grants(Authorizer authorizer, AclRight right) => right switch
     {

@@ -35,6 +35,29 @@ public sealed class VirtualAddressTests(SecuredAgents agents)
     }
 
     [Fact]
+    public async Task Registering_an_instance_that_is_dialed_directly_needs_write_on_all_services()
+    {
+        JsonObject service = Service("other", "198.51.100.20");
+        service["Proxy"]!["TransparentProxy"] = new JsonObject { ["DialedDirectly"] = true };
+
+        Assert.Equal((403, 403, 409), await RegisterEverywhereAsync(await Server.TokenAsync(WritesOwn + WritesNodes), service));
+        Assert.Equal((200, 200, 200), await RegisterEverywhereAsync(await Server.TokenAsync(WritesAll + WritesNodes), service));
+    }
+
+    [Theory]
+    [InlineData(WritesAll)]
+    [InlineData("mesh = \"write\"")]
+    public async Task A_service_may_keep_direct_dialing_in_its_defaults_but_not_turn_it_on(string moreRules)
+    {
+        string own = await Server.TokenAsync(WritesOwn);
+        var entry = new { Kind = "service-defaults", Name = _name, TransparentProxy = new { DialedDirectly = true } };
+
+        Assert.Equal(403, await Server.StatusAsync(own, "PUT config", entry));
+        Assert.Equal(200, await Server.StatusAsync(await Server.TokenAsync(WritesOwn + moreRules), "PUT config", entry));
+        Assert.Equal(200, await Server.StatusAsync(own, "PUT config", entry));
+    }
+
+    [Fact]
     public async Task A_sidecar_service_cannot_claim_an_address()
     {
         var sidecar = new { TaggedAddresses = Tagged("virtual", "198.51.100.20") };
