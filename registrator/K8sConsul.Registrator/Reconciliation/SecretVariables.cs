@@ -13,7 +13,7 @@ internal static partial class SecretVariables
 
     [GeneratedRegex(
         "(PASSWORD|PASSWD|PASSPHRASE|SECRET|TOKEN|CREDENTIAL|_PASS|_PWD|(API|ACCESS|ACCOUNT|PRIVATE|ROLE|SIGNING|ENCRYPTION)_?KEY)S?(_|$)"
-        + "|^SERVICE_KEY$",
+        + "|^SERVICE_([0-9]+_)?KEY$",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture,
         matchTimeoutMilliseconds: 1000)]
     private static partial Regex SecretWord();

@@ -97,6 +97,7 @@ public sealed class ContainerSetTests
     [InlineData("SERVICE_PASSWORD_POSTGRES", false)]
     [InlineData("SERVICE_ROLE_KEY", false)]
     [InlineData("SERVICE_apikey", false)]
+    [InlineData("SERVICE_80_KEY", false)]
     [InlineData("SERVICE_TOKEN", false)]
     [InlineData("SERVICE_REGION", true)]
     [InlineData("SERVICE_SHARD_KEY", true)]
