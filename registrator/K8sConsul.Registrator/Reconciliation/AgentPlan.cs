@@ -16,6 +16,9 @@ internal static class AgentPlan
         IOwnership ownership = desired.Ownership;
         ILookup<string, AgentService> present = ById(agent);
         ILookup<string, AgentService> former = catalog is null ? present : ById(catalog);
+        ILookup<string, HealthCheck> foreignChecks = agent.Checks.Values
+            .Where(check => present[check.ServiceID].Any(service => ownership.OwnerOf(service) is null))
+            .ToLookup(static check => check.CheckID, StringComparer.OrdinalIgnoreCase);
         Dictionary<string, DesiredService> wanted = new(StringComparer.Ordinal);
         List<AgentWrite> refused = [];
         foreach (IGrouping<string, DesiredService> claims in Claims(desired))
@@ -29,9 +32,14 @@ internal static class AgentPlan
             }
 
             string? holder = present[claims.Key].Concat(former[claims.Key]).Select(ownership.RegistrantOf).FirstOrDefault();
-            DesiredService winner = Array.Find(allowed, static claim => claim.HasGeneratedId)
-                ?? Array.Find(allowed, claim => claim.Owner == holder)
-                ?? allowed[0];
+            DesiredService winner = allowed.MaxBy(claim => (claim.HasGeneratedId, claim.Owner == holder))!;
+            IEnumerable<HealthCheck> replaced = CheckIds(winner.Registration).SelectMany(id => foreignChecks[id]);
+            if (replaced.FirstOrDefault(check => !IsOf(check, winner)) is { } taken)
+            {
+                refused.AddRange(claims.Select(claim => Refuse(claim, $"somebody else has registered the check {taken.CheckID}")));
+                continue;
+            }
+
             wanted.Add(winner.Registration.ID!, winner);
             refused.AddRange(claims
                 .Where(claim => !ReferenceEquals(claim, winner))
@@ -59,6 +67,10 @@ internal static class AgentPlan
 
     private static ILookup<string, AgentService> ById(AgentState agent) =>
         agent.Services.ToLookup(pair => pair.Key, pair => pair.Value, StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>A check's ID does not show its service: <c>service:db:1</c> can belong to <c>db</c> or to <c>db:1</c>.</summary>
+    private static bool IsOf(HealthCheck check, DesiredService service) =>
+        check.ServiceID.Equals(service.Registration.ID, StringComparison.OrdinalIgnoreCase);
 
     private static Refused Refuse(DesiredService service, string reason) => new(service.Registration.ID!, reason, service.Owner);
 

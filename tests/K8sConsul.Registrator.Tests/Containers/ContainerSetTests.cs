@@ -81,6 +81,18 @@ public sealed class ContainerSetTests
     }
 
     [Fact]
+    public void A_chosen_ID_cannot_replace_the_check_of_another_service()
+    {
+        Register("db", []);
+        _agent.AddCheck("service:db:1", "db");
+
+        Reconcile(new ContainerOptions(), Web() with { Environment = ["SERVICE_ID=db:1", "SERVICE_CHECK_TTL=10s"] });
+
+        Assert.Equal(["db"], _agent.State.Services.Keys);
+        Assert.Equal("db", _agent.State.Checks["service:db:1"].ServiceID);
+    }
+
+    [Fact]
     public void A_container_gets_its_generated_ID_back_from_one_that_chose_it_first()
     {
         Container other = Web() with { Id = "c0", Name = "other", Environment = ["SERVICE_ID=host1:web:80"] };
