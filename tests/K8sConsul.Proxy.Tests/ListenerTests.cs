@@ -45,6 +45,23 @@ public sealed class ListenerTests : MeshTest
         Assert.Equal("200 db GET /", await CallAsync(_port));
     }
 
+    [Theory]
+    [InlineData("db", "other-0")]
+    [InlineData("other-0", "db")]
+    public async Task A_false_claim_to_an_address_does_not_block_the_instance_that_runs_there(string owner, string claimant)
+    {
+        await AddServiceAsync(name: owner);
+        Sidecar absent = await AddServiceAsync(name: claimant);
+        absent.Credentials = TestCa.Shared.Credentials(owner);
+        Web.ImplicitUpstreams = 1;
+        Web.Proxy = Web.Proxy with { Mode = "transparent", TransparentProxy = new() { OutboundListenerPort = _port } };
+        Apply("{'Kind':'proxy-defaults','Name':'global','TransparentProxy':{'DialedDirectly':true}}");
+
+        Dialed = new IPEndPoint(IPAddress.Loopback, Ports.Take());
+
+        Assert.Equal($"200 {owner} GET /", await CallAsync(_port));
+    }
+
     [Fact]
     public async Task Permissive_mode_admits_plaintext_to_the_port_of_the_service_until_it_is_strict()
     {

@@ -22,7 +22,34 @@ internal sealed partial class Router(ServiceContext service, IReadOnlyDictionary
     }
 
     /// <summary>Relays to the instance with this address, if it may be dialed directly.</summary>
+    /// <remarks>Any upstream can register the address, so each is tried until one proves its identity there.</remarks>
     public async Task<bool> TryRelayDirectlyAsync(Connection connection, IPAddress address)
+    {
+        (Cluster Cluster, InstanceAddress Instance)[] claims = [.. DirectInstancesAt(address).DistinctBy(static claim => claim.Instance)];
+        foreach ((Cluster cluster, InstanceAddress instance) in claims)
+        {
+            (Link, Greeting) callee;
+            try
+            {
+                callee = await ConnectAsync(connection, cluster, instance);
+            }
+            catch (ConnectException) when (instance != claims[^1].Instance)
+            {
+                cluster.Metrics.ConnectFailures.Inc();
+                continue;
+            }
+
+            await RelayAsync(connection, cluster, callee);
+            return true;
+        }
+
+        return false;
+    }
+
+    public TrafficMetrics TrafficTo(string destination) => _runtime.Metrics.Outbound(service.Config.Service, destination);
+
+    /// <summary>At most one instance of each cluster.</summary>
+    private IEnumerable<(Cluster Cluster, InstanceAddress Instance)> DirectInstancesAt(IPAddress address)
     {
         bool IsDialed(CatalogInstance listed) => address.Equals((listed.Address.EndPoint as IPEndPoint)?.Address);
 
@@ -30,15 +57,10 @@ internal sealed partial class Router(ServiceContext service, IReadOnlyDictionary
         {
             if (cluster.Catalog.FirstOrDefault(IsDialed) is { } instance && (instance.DialedDirectly || cluster.Config.DialedDirectly))
             {
-                await RelayAsync(connection, cluster, await ConnectAsync(connection, cluster, instance.Address));
-                return true;
+                yield return (cluster, instance.Address);
             }
         }
-
-        return false;
     }
-
-    public TrafficMetrics TrafficTo(string destination) => _runtime.Metrics.Outbound(service.Config.Service, destination);
 
     private Cluster[] Resolve(Split split) =>
         _resolved.GetOrAdd(split, static (key, all) => [.. key.Clusters.Select(config => all[config])], clusters);
