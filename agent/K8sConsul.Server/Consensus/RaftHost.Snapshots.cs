@@ -36,7 +36,7 @@ public sealed partial class RaftHost
                 return;
             }
 
-            SnapshotMeta meta = await Task.Run(() => WriteSnapshot(applied), cancellationToken).ConfigureAwait(false);
+            SnapshotMeta meta = await LongWork.RunAsync(() => WriteSnapshot(applied), cancellationToken).ConfigureAwait(false);
             Volatile.Write(ref _lastSnapshotIndex, applied.Last.Index.Value);
             _lastSnapshot = new SnapshotPoint(applied.LogBytes, applied.State.Restores, meta.SizeBytes);
 

@@ -39,7 +39,7 @@ internal sealed class SnapshotEndpoints(
         await gate.EnterReadAsync(request, options, cancellationToken).ConfigureAwait(false);
         ReadFreshness now = options.Consistency == Consistency.Stale ? raft.Freshness : new ReadFreshness(KnownLeader: true, TimeSpan.Zero);
         AppliedPoint point = raft.Applied;
-        SnapshotMeta meta = Describe(point);
+        SnapshotMeta meta = await LongWork.RunAsync(() => Describe(point), cancellationToken).ConfigureAwait(false);
         return new ApiResponse
         {
             ContentType = "application/x-gzip",
@@ -108,8 +108,7 @@ internal sealed class SnapshotEndpoints(
             await request.BodyStream!.CopyToAsync(archive, cancellationToken).ConfigureAwait(false);
             archive.Position = 0;
             await using FileStream state = Create(directory, "state");
-            SnapshotMeta? meta = SnapshotArchive.TryRead(archive, state, StateBytesMax, out string error);
-            if (meta is null)
+            if (await LongWork.RunAsync(() => Unpack(archive, state), cancellationToken).ConfigureAwait(false) is { } error)
             {
                 return ApiResponse.Text(500, error);
             }
@@ -131,12 +130,21 @@ internal sealed class SnapshotEndpoints(
         }
     }
 
+    /// <returns>What is wrong with the archive, or null.</returns>
+    private static string? Unpack(FileStream archive, FileStream state) =>
+        SnapshotArchive.TryRead(archive, state, StateBytesMax, out string error) is null ? error : null;
+
     private async Task<ApiResponse> ReplaceStateAsync(FileStream state, FileStream archive, CancellationToken cancellationToken)
     {
         // This comes first, because the conversion and the version gate may build the state too.
-        await data.RequireRoomForRestoreAsync(StateFootprint.Estimate(state, cancellationToken)).ConfigureAwait(false);
+        long stateBytes = await LongWork.RunAsync(() => StateFootprint.Estimate(state, cancellationToken), cancellationToken)
+            .ConfigureAwait(false);
+        await data.RequireRoomForRestoreAsync(stateBytes).ConfigureAwait(false);
         state.Position = 0;
-        List<string> warnings = [.. import.Convert(state, scratch: archive, cancellationToken)];
+        List<string> warnings =
+        [
+            .. await LongWork.RunAsync(() => import.Convert(state, scratch: archive, cancellationToken), cancellationToken).ConfigureAwait(false),
+        ];
         await RestoreGate.RequireReadersAsync(log, state, cancellationToken).ConfigureAwait(false);
         state.Position = 0;
         long started = time.GetTimestamp();
