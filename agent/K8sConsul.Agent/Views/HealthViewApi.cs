@@ -147,6 +147,7 @@ internal sealed class HealthViewApi(
             new("wait", GoDuration.Format(TimeSpan.FromMilliseconds(Math.Max(left.TotalMilliseconds, 1)))),
         ]),
         Token = request.Token,
+        AcceptsStream = request.AcceptsStream,
         Pretty = request.Pretty,
         Source = request.Source,
         Headers = request.Headers,

@@ -52,11 +52,21 @@ internal sealed class RpcResponses(MemoryBudget budget)
             return;
         }
 
+        ResponseTransfer transfer;
         try
         {
-            using ResponseTransfer transfer = await ResponseTransfer
-                .AdmitAsync(budget, response, method, compresses: false, cancellationToken).ConfigureAwait(false);
+            transfer = await ResponseTransfer.AdmitAsync(budget, response, method, compresses: false, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ApiRefusedException refused)
+        {
+            // A refusal can be sent only before the head. After it, the receiver would take the text for the end of the body.
+            using ApiResponse refusal = refused.ToResponse();
+            await output.WriteAsync(headOf(ApiWire.ToReply(refusal)), cancellationToken).ConfigureAwait(false);
+            return;
+        }
 
+        try
+        {
             // The receiver of a stream must set memory aside for HTTP/2's window, which is more than a body of one piece takes.
             bool isOnePiece = response.TryGetBody(ResponseTransfer.OnePieceBytesMax, out _);
             if (!isOnePiece)
@@ -74,14 +84,13 @@ internal sealed class RpcResponses(MemoryBudget budget)
                 },
                 cancellationToken).ConfigureAwait(false);
         }
-        catch (ApiRefusedException refused)
-        {
-            using ApiResponse refusal = refused.ToResponse();
-            await output.WriteAsync(headOf(ApiWire.ToReply(refusal)), cancellationToken).ConfigureAwait(false);
-        }
         catch (ReaderStalledException stalled)
         {
             throw new RpcException(new Status(StatusCode.Aborted, stalled.Message));
+        }
+        finally
+        {
+            transfer.Dispose();
         }
     }
 }
