@@ -347,7 +347,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         CancellationToken aborted = context.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(aborted, _stopping.Token);
         long? announcedBytes = request.Headers.ContentLength;
-        using RequestBody? body = !route.StreamsBody && HasBody(context) ? new RequestBody(_budget, announcedBytes ?? 0) : null;
+        using RequestBody? body = !route.StreamsBody && HasBody(context) ? new RequestBody(_budget, path, announcedBytes ?? 0) : null;
         bool isBodyRead = false;
         try
         {

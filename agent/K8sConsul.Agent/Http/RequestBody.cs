@@ -8,7 +8,7 @@ namespace K8sConsul.Agent.Http;
 
 /// <summary>The body of an HTTP request. A large one is admitted before it is read, and keeps its lease until it is disposed.</summary>
 /// <param name="announcedBytes">The value of <c>Content-Length</c>; 0 for a chunked body.</param>
-internal sealed class RequestBody(MemoryBudget budget, long announcedBytes) : IDisposable
+internal sealed class RequestBody(MemoryBudget budget, string path, long announcedBytes) : IDisposable
 {
     private PooledBuffer? _buffer;
     private MemoryLease? _lease;
@@ -109,7 +109,9 @@ internal sealed class RequestBody(MemoryBudget budget, long announcedBytes) : ID
         long held = Memory.Length + MemoryBudget.SmallBytesMax;
         budget.Data.Refresh();
         _lease?.Dispose();
-        _lease = await budget.Writes.AcquireAsync(bytes * MemoryBudget.BytesPerBodyByte, held, cancellationToken).ConfigureAwait(false);
+        long needed = bytes * MemoryBudget.BytesPerBodyByte;
+        _lease = budget.TryAdmitEssentialWrite(path, needed)
+            ?? await budget.Writes.AcquireAsync(needed, held, cancellationToken).ConfigureAwait(false);
         _admittedBytes = bytes;
     }
 }

@@ -11,7 +11,7 @@ internal static class MemoryMetrics
         registry.Gauge("memory.heap_limit_bytes", () => budget.Shares.HeapBytes);
         budget.Data.OnRefused = Register(registry, "data", budget.Data.Refresh, () => budget.Shares.DataBytesMax).Increment;
         budget.Reads.OnRefused = Register(registry, "reads", () => budget.Reads.UsedBytes, () => budget.Reads.CapacityBytes).Increment;
-        budget.Writes.OnRefused = Register(registry, "writes", () => budget.Writes.UsedBytes, () => budget.Writes.CapacityBytes).Increment;
+        budget.Writes.OnRefused = Register(registry, "writes", () => budget.BodyBytes, () => budget.Writes.CapacityBytes).Increment;
     }
 
     /// <returns>The counter of refusals.</returns>

@@ -8,12 +8,18 @@ public sealed class MemoryBudget
 {
     /// <summary>
     /// A body or a response of at most this size is not counted, and so never waits and is never refused. The limits on connections bound
-    /// their sum. Deletes, check results, sessions and logins are far smaller.
+    /// their sum. Deletes, check results, sessions and logins are usually far smaller; see <see cref="TryAdmitEssentialWrite"/>.
     /// </summary>
     public const int SmallBytesMax = 64 * 1024;
 
     /// <summary>A body is held as it arrived, decoded, as a log entry, and in the message to each follower.</summary>
     public const int BytesPerBodyByte = 4;
+
+    /// <summary>The beginnings of the paths of the writes that keep a cluster working. Agents send check results as registrations.</summary>
+    private static readonly string[] EssentialPaths =
+        ["/v1/agent/check/update/", "/v1/catalog/register", "/v1/catalog/deregister", "/v1/session/", "/v1/acl/login"];
+
+    private readonly RequestPool _essentialWrites;
 
     public MemoryBudget(IHeap heap, TimeProvider time)
     {
@@ -21,6 +27,7 @@ public sealed class MemoryBudget
         Data = new DataGauge(heap, Shares, BytesOfRequests, time);
         Reads = new RequestPool("large responses", RequestBytesMax, time);
         Writes = new RequestPool("large request bodies", RequestBytesMax, time);
+        _essentialWrites = new RequestPool("essential writes", () => Shares.EssentialWriteBytesMax, time);
     }
 
     public MemoryShares Shares { get; }
@@ -31,8 +38,16 @@ public sealed class MemoryBudget
 
     public RequestPool Writes { get; }
 
+    /// <summary>What all large request bodies hold, including those of essential writes.</summary>
+    public long BodyBytes => Writes.UsedBytes + _essentialWrites.UsedBytes;
+
     /// <summary>A budget for the heap of this process.</summary>
     public static MemoryBudget OfProcess(TimeProvider time) => new(new RuntimeHeap(), time);
+
+    /// <summary>Gives the large body of an essential write memory that other writes cannot take.</summary>
+    /// <returns>Null if the write is not essential, or that memory is in use. The body is then admitted to <see cref="Writes"/>.</returns>
+    public MemoryLease? TryAdmitEssentialWrite(string path, long bytes) =>
+        Array.Exists(EssentialPaths, start => path.StartsWith(start, StringComparison.Ordinal)) ? _essentialWrites.TryAcquire(bytes) : null;
 
     private long RequestBytesMax() => Shares.RequestBytesMax(Data.Bytes);
 
@@ -40,5 +55,5 @@ public sealed class MemoryBudget
     /// Leases are upper bounds, and subtracting too much hides data. Those of reads count in full all the same, so that readers never
     /// cause a write to be refused. Those of writes count half, because a part of a write remains as data.
     /// </summary>
-    private long BytesOfRequests() => Reads.UsedBytes + (Writes.UsedBytes / 2);
+    private long BytesOfRequests() => Reads.UsedBytes + (BodyBytes / 2);
 }

@@ -2,7 +2,8 @@ namespace K8sConsul.Api.Memory;
 
 /// <summary>How an agent divides its heap: 72 % for data, 7 % each for writes and reads in progress, and a reserve of 14 %.</summary>
 /// <remarks>
-/// The reserve is never given out. Consensus uses it for its log cache and its messages, and the garbage collector needs room to work.
+/// Consensus uses the reserve for its log cache and its messages, and the garbage collector needs room to work. Of all requests, only
+/// essential writes get a part of it.
 /// </remarks>
 /// <param name="HeapBytes">The runtime's limit for the heap. In a container, that is three quarters of the container's limit.</param>
 public readonly record struct MemoryShares(long HeapBytes)
@@ -27,6 +28,9 @@ public readonly record struct MemoryShares(long HeapBytes)
 
     /// <summary>The limit for Raft's log cache, and for the entries on their way to one follower. Both are part of the reserve.</summary>
     public long RaftBufferBytesMax => HeapBytes / 32;
+
+    /// <summary>The part of the reserve for the large bodies of check results, deregistrations, sessions and logins.</summary>
+    public long EssentialWriteBytesMax => HeapBytes / 32;
 
     /// <summary>The smallest heap in which a restore may need so many bytes.</summary>
     public static long HeapForRestore(long bytes) => ((bytes * 100) + RestorePercent - 1) / RestorePercent;

@@ -79,6 +79,19 @@ public sealed class RequestPool
         return Conclude(claim, Request(claim), CancellationToken.None);
     }
 
+    /// <summary>Takes memory if it is free. Otherwise it returns null, which does not count as a refusal.</summary>
+    internal MemoryLease? TryAcquire(long bytes)
+    {
+        var claim = new Waiter(bytes, heldBytes: 0);
+        if (Request(claim) == ClaimState.Granted)
+        {
+            return new MemoryLease(this, claim);
+        }
+
+        Release(claim);
+        return null;
+    }
+
     /// <summary>Counts memory of a request that must not be refused.</summary>
     public MemoryLease Charge(long bytes)
     {

@@ -56,9 +56,14 @@ internal static class GrowthRule
     {
         string node = register.Node.Node;
         return state.Node(node) is null
-            || (register.Service is { } service && (IsLarge(entryBytes) || state.Service(node, service.Id) is null))
+            || (register.Service is { } service && AddsService(register, service, entryBytes, state))
             || register.Checks.Any(check => state.Check(node, check.CheckId) is null);
     }
+
+    /// <summary>A service that exists counts only if it changes and is large itself, whatever the size of the results of its checks.</summary>
+    private static bool AddsService(RegisterCommand register, ServiceRecord service, int entryBytes, StateSnapshot state) =>
+        state.Service(register.Node.Node, service.Id) is not { } present
+        || (IsLarge(entryBytes) && !present.IsSame(service) && IsLarge((register with { Checks = [] }).Encode().Length));
 
     private static bool AddsData(TxnOperation operation, int entryBytes, StateSnapshot state) => operation switch
     {

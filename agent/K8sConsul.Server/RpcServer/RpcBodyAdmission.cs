@@ -13,12 +13,15 @@ namespace K8sConsul.Server.RpcServer;
 /// <summary>Admits a forwarded API request by its length, before gRPC reads the message into memory.</summary>
 /// <remarks>
 /// A request that does not fit is refused at once. If it waited, its unread bytes would fill the HTTP/2 window of the connection, which
-/// also carries Raft's messages. <see cref="ApiForwarder"/> waits and sends it again.
+/// other requests share. <see cref="ApiForwarder"/> waits and sends it again.
 /// </remarks>
 internal sealed class RpcBodyAdmission(MemoryBudget budget)
 {
     /// <summary>A gRPC message begins with a flag for compression and its length, in four bytes.</summary>
     private const int PrefixBytes = 5;
+
+    /// <summary>The beginning of an <see cref="ApiCall"/> that has room for its method and for the path of every essential write.</summary>
+    private const int HeadBytes = 128;
 
     public Task InvokeAsync(HttpContext context, RequestDelegate next) =>
         context.Request.Path.Value.AsSpan().EndsWith("Call", StringComparison.OrdinalIgnoreCase) ? AdmitAsync(context, next) : next(context);
@@ -28,6 +31,31 @@ internal sealed class RpcBodyAdmission(MemoryBudget budget)
         Span<byte> prefix = stackalloc byte[PrefixBytes];
         message.Slice(0, Math.Min(message.Length, PrefixBytes)).CopyTo(prefix);
         return BinaryPrimitives.ReadUInt32BigEndian(prefix[1..]);
+    }
+
+    /// <summary>Finds the path of the API request without consuming anything. Protobuf writes the method first, and then the path.</summary>
+    /// <returns>Empty if the message begins otherwise, or its path is long.</returns>
+    private static async ValueTask<string> PeekPathAsync(PipeReader input, CancellationToken cancellationToken)
+    {
+        ReadOnlySequence<byte> arrived = (await input.ReadAtLeastAsync(HeadBytes, cancellationToken).ConfigureAwait(false)).Buffer;
+        byte[] head = arrived.Slice(0, Math.Min(arrived.Length, HeadBytes)).Slice(Math.Min(arrived.Length, PrefixBytes)).ToArray();
+        input.AdvanceTo(arrived.Start);
+        using var fields = new CodedInputStream(head);
+        try
+        {
+            if (WireFormat.GetTagFieldNumber(fields.ReadTag()) != ApiCall.MethodFieldNumber)
+            {
+                return string.Empty;
+            }
+
+            fields.SkipLastField();
+            return WireFormat.GetTagFieldNumber(fields.ReadTag()) == ApiCall.PathFieldNumber ? fields.ReadString() : string.Empty;
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            // The field goes on beyond the head. If the message is malformed, gRPC says so when it reads all of it.
+            return string.Empty;
+        }
     }
 
     /// <summary>Responds as the method would, so that agents of every release pass the status and the reason on.</summary>
@@ -59,7 +87,9 @@ internal sealed class RpcBodyAdmission(MemoryBudget budget)
                 if (length is > MemoryBudget.SmallBytesMax and <= InternalService.MessageBytesMax)
                 {
                     budget.Data.Refresh();
-                    lease = budget.Writes.Acquire(length * MemoryBudget.BytesPerBodyByte);
+                    string path = await PeekPathAsync(input, context.RequestAborted).ConfigureAwait(false);
+                    long needed = length * MemoryBudget.BytesPerBodyByte;
+                    lease = budget.TryAdmitEssentialWrite(path, needed) ?? budget.Writes.Acquire(needed);
                 }
             }
             catch (ApiRefusedException refused)

@@ -24,6 +24,8 @@ public sealed class BudgetedLogTests
         ["a new service"] = (Register("node", "db", "alive"), true),
         ["a new check"] = (Register("node", "web", "ready"), true),
         ["a check's result"] = (Register("node", "web", "alive"), false),
+        ["a check's long result"] = (Register("node", "web", "alive", port: 80, outputLength: 100_000), false),
+        ["a service that becomes large"] = (Register("node", "web", "alive", addressLength: 100_000), true),
         ["a deregistration"] = (new DeregisterCommand("node", "web", ""), false),
         ["a transaction that adds"] = (Txn(Kv(KvVerb.Delete, "key", 0), Kv(KvVerb.Set, "new", 1)), true),
         ["a transaction that deletes"] = (Txn(Kv(KvVerb.Get, "key", 0), Kv(KvVerb.Delete, "key", 0)), false),
@@ -79,11 +81,12 @@ public sealed class BudgetedLogTests
     private static AclSetCommand Token(string authMethod) =>
         new(new TokenRecord { AccessorId = Uuid.Create(), SecretId = Uuid.Create(), AuthMethod = authMethod });
 
-    private static RegisterCommand Register(string node, string service, string check) => new()
+    private static RegisterCommand Register(
+        string node, string service, string check, int port = 0, int addressLength = 0, int outputLength = 0) => new()
     {
         Node = new NodeRecord { Node = node, Address = "10.0.0.1" },
-        Service = new ServiceRecord { Node = node, Id = service, Service = service },
-        Checks = [new CheckRecord { Node = node, CheckId = check, ServiceId = service }],
+        Service = new ServiceRecord { Node = node, Id = service, Service = service, Port = port, Address = new string('a', addressLength) },
+        Checks = [new CheckRecord { Node = node, CheckId = check, ServiceId = service, Output = new string('o', outputLength) }],
     };
 
     private ValueTask<ApplyOutcome> Propose(StateCommand command, byte[] entry)

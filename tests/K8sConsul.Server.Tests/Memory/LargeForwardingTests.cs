@@ -117,6 +117,55 @@ public sealed class LargeForwardingTests
         Assert.Equal((200, "true"), (repeated.Status, Encoding.UTF8.GetString(repeated.Body.Span)));
     }
 
+    [Fact]
+    public async Task A_long_result_of_a_check_is_taken_while_other_writes_hold_all_their_memory()
+    {
+        await using TestServer server = await TestServer.AloneAsync("dc1");
+        var echo = new ApiOperation(
+            "PUT", ApiScope.Leader, Permission.Open, static (request, _) => new(ApiResponse.Bytes(200, null, request.Body.Span)));
+        server.Api.Use(new ApiRouter([new ApiRoute("/v1/catalog/register", echo)]));
+        ApiCall result = ApiWire.ToCall(TestServer.Request("PUT", "/v1/catalog/register", body: _item), toLeader: false);
+        ApiCall longKey = ApiWire.ToCall(TestServer.Request("PUT", "/v1/kv/" + new string('k', 200), body: _item), toLeader: false);
+        using (server.Memory.Writes.Acquire(server.Memory.Writes.CapacityBytes))
+        {
+            Assert.Equal(_item, (await server.Pool.Client(server.Address).CallAsync(result, cancellationToken: Stop)).Body.ToStringUtf8());
+            Assert.Equal(429, (await server.Pool.Client(server.Address).CallAsync(longKey, cancellationToken: Stop)).Status);
+        }
+
+        await Eventually.TrueAsync(() => server.Memory.BodyBytes == 0, "all memory is given back");
+    }
+
+    [Fact]
+    public async Task A_response_that_fails_after_its_head_does_not_end_as_a_complete_one()
+    {
+        await using TestServer server = await TestServer.AloneAsync("dc1");
+        int[] items = [.. Enumerable.Range(0, 10)];
+        server.OnEcho = request => ApiResponse.Json(request, json => RecordJson.WriteList(
+            json, items, static (json, item) => json.String(item < 8 ? _item : throw ApiRefusedException.Failed("broken"))));
+
+        await Assert.ThrowsAsync<RpcException>(
+            () => server.Forwarder.SendAsync(server.Address, Get(), toLeader: false, streamed: false, Stop).AsTask());
+
+        await Eventually.TrueAsync(() => server.Memory.Reads.UsedBytes == 0, "all memory is given back");
+    }
+
+    [Fact]
+    public async Task Large_bodies_do_not_share_a_connection_with_small_requests()
+    {
+        var peer = new ConnectionRecorder();
+        await using RpcHost host = await FakePeers.StartAsync(peer);
+        await using TestServer sender = await TestServer.AloneAsync("dc1");
+
+        foreach (string body in (string[])["x", _item, "y", _item])
+        {
+            ApiRequest request = TestServer.Request("PUT", "/v1/kv/key", body: body);
+            (await sender.Forwarder.SendAsync(host.EndPoint.ToString(), request, toLeader: false, streamed: false, Stop)).Dispose();
+        }
+
+        Assert.NotEqual(peer.Connections[0], peer.Connections[1]);
+        Assert.Equal(peer.Connections[..2], peer.Connections[2..]);
+    }
+
     private static ApiRequest Get(string query = "") => TestServer.Request("GET", "/v1/leader", query);
 
     private static ApiCall Call(string query = "") => ApiWire.ToCall(Get(query), toLeader: false);
@@ -127,6 +176,18 @@ public sealed class LargeForwardingTests
         string[] list = [.. Enumerable.Repeat(_item, items)];
         server.OnEcho = request => ApiResponse.Json(request, json => RecordJson.WriteList(json, list, static (json, item) => json.String(item)));
         return server;
+    }
+
+    private sealed class ConnectionRecorder : Internal.InternalBase
+    {
+        /// <summary>The address and port from which each call came.</summary>
+        public List<string> Connections { get; } = [];
+
+        public override Task<ApiReply> Call(ApiCall request, ServerCallContext context)
+        {
+            Connections.Add(context.Peer);
+            return Task.FromResult(new ApiReply { Status = 200 });
+        }
     }
 
     private sealed class TooLarge : Internal.InternalBase
