@@ -119,13 +119,43 @@ public sealed class MemoryLimitTests : IAsyncDisposable
         Assert.Matches("Consensus has run out of memory|Out of memory", small.Log);
     }
 
+    [Fact]
+    public async Task A_follower_that_cannot_hold_the_leaders_snapshot_beside_its_state_catches_up_after_a_restart()
+    {
+        AgentProcess leader = Start(
+            "leader", 1024, "-server", "-bootstrap", """-hcl=raft_snapshot_interval = "1s" raft_snapshot_threshold = 20 raft_trailing_logs = 10""");
+        await WaitUntilWritableAsync(leader);
+        AgentProcess follower = Start("follower", 128, "-server", "-non-voting-server", "-retry-join=" + leader.LanAddress);
+        await WaitUntilCaughtUpAsync(leader, follower, "joined");
+        Assert.Equal([200], (await PutValuesAsync([leader], "many", count: 800, bytes: 64 * 1024, workers: 1)).Keys);
+        await WaitUntilCaughtUpAsync(leader, follower, "filled");
+        await follower.KillAsync();
+
+        // The first snapshot may have begun before the follower stopped.
+        int snapshots = Snapshots();
+        await Eventually.TrueAsync("the leader drops the log that the follower lacks", async () =>
+        {
+            await PutValuesAsync([leader], "small", count: 30, bytes: 1, workers: 1);
+            return Snapshots() >= snapshots + 2;
+        });
+        follower.Start();
+        Assert.NotEqual(0, await follower.EndAsync());
+        Assert.Contains("Consensus has run out of memory", follower.Log, StringComparison.Ordinal);
+        follower.Start();
+
+        await WaitUntilCaughtUpAsync(leader, follower, "restarted");
+        Assert.Equal(800, await CountAsync(follower, "/v1/kv/many/?keys&stale"));
+
+        int Snapshots() => leader.Log.AsSpan().Count("snapshot complete");
+    }
+
     public async ValueTask DisposeAsync()
     {
         foreach (AgentProcess agent in _agents)
         {
-            if (!agent.IsRunning)
+            if (TestContext.Current.TestState?.Result == TestResult.Failed)
             {
-                TestContext.Current.TestOutputHelper?.WriteLine($"{agent.Name} has exited:\n{agent.Log[^Math.Min(agent.Log.Length, 3000)..]}");
+                TestContext.Current.TestOutputHelper?.WriteLine($"The log of {agent.Name}:\n{agent.Log[^Math.Min(agent.Log.Length, 3000)..]}");
             }
 
             await agent.DisposeAsync();
@@ -141,6 +171,15 @@ public sealed class MemoryLimitTests : IAsyncDisposable
         $"{agent.Name} takes a write",
         async () => (await PutValuesAsync([agent], "probe", count: 1, bytes: 1, workers: 1)).ContainsKey(200),
         () => agent.Log);
+
+    private static async Task WaitUntilCaughtUpAsync(AgentProcess leader, AgentProcess follower, string key)
+    {
+        await leader.PutKeyAsync(key, "x");
+        await Eventually.TrueAsync(
+            $"{follower.Name} has the key {key}",
+            async () => await follower.Http.GetStringAsync($"/v1/kv/{key}?stale&raw", Stop) == "x",
+            () => follower.Log);
+    }
 
     /// <summary>Instances of 1,000 services, each with two tags and one check.</summary>
     private static string Registrations(int firstNode)
