@@ -26,6 +26,7 @@ public sealed class StateReader(
     private static readonly TimeSpan BlockingAgeMax = TimeSpan.FromSeconds(1);
 
     private readonly SharedQueries _shared = new();
+    private readonly ScanQueue _scans = new(time);
 
     public StateSnapshot Current => store.Current;
 
@@ -67,10 +68,19 @@ public sealed class StateReader(
     {
         ReadOptions options = ReadOptions.Parse(request);
         metrics.Query.Increment();
-        return options.MinIndex == 0
-            ? ReadOnce(request, options, read)
-            : await BlockAsync(request, options, read, cancellationToken).ConfigureAwait(false);
+        if (options.MinIndex != 0)
+        {
+            return await BlockAsync(request, options, read, cancellationToken).ConfigureAwait(false);
+        }
+
+        return ScanQueue.IsScan(request)
+            ? await ScanAsync(request, options, read, cancellationToken).ConfigureAwait(false)
+            : ReadOnce(request, options, read);
     }
+
+    private ValueTask<ApiResponse> ScanAsync<T>(
+        ApiRequest request, ReadOptions options, StateRead<T> read, CancellationToken cancellationToken) =>
+        _scans.RunAsync(request, () => ReadOnce(request, options, read), cancellationToken);
 
     private ApiResponse ReadOnce<T>(ApiRequest request, in ReadOptions options, in StateRead<T> read)
     {
