@@ -110,8 +110,13 @@ internal sealed class RequestBody(MemoryBudget budget, string path, long announc
         budget.Data.Refresh();
         _lease?.Dispose();
         long needed = bytes * MemoryBudget.BytesPerBodyByte;
-        _lease = budget.TryAdmitEssentialWrite(path, needed)
-            ?? await budget.Writes.AcquireAsync(needed, held, cancellationToken).ConfigureAwait(false);
+        _lease = budget.TryAdmitEssentialWrite(path, needed);
+        if (_lease is null)
+        {
+            _lease = await budget.Writes.AcquireAsync(needed, held, cancellationToken).ConfigureAwait(false);
+            await budget.Data.MakeRoomAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+
         _admittedBytes = bytes;
     }
 }

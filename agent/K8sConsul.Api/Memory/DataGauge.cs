@@ -31,6 +31,9 @@ public sealed class DataGauge
     /// <summary>The value of <see cref="IHeap.SurvivedBytes"/> at that measurement.</summary>
     private long _survivedBytes;
 
+    /// <summary>The value of <see cref="IHeap.AllocatedBytes"/> after the last full collection that was asked for.</summary>
+    private long _allocatedAfterFull;
+
     /// <summary>The last full collection that was asked for; it may still run.</summary>
     private Task<FullCollection>? _full;
 
@@ -48,6 +51,9 @@ public sealed class DataGauge
 
     /// <summary>The size as last known. See <see cref="Refresh"/>.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
+
+    /// <summary>Less garbage is not worth a collection. So a heap that is full of live objects does not stop all large bodies.</summary>
+    private long GarbageBytesMin => _shares.HeapBytes / 50;
 
     /// <summary>Takes over the result of the last garbage collection, if there was one since the last call.</summary>
     /// <returns>The size.</returns>
@@ -97,6 +103,19 @@ public sealed class DataGauge
             OnRefused?.Invoke();
             throw new ApiRefusedException(429, "Not enough memory: a snapshot or a reader still uses the values that were replaced; try again");
         }
+    }
+
+    /// <summary>Starts a background collection if the heap is near its limit. A large body is not read until it has ended.</summary>
+    /// <remarks>
+    /// Each large write leaves several copies of its value as garbage, even if it is refused. If they took the heap to its limit, the
+    /// runtime would compact it with all threads stopped, which takes longer than followers wait for a heartbeat.
+    /// </remarks>
+    /// <returns>A completed task if there is room.</returns>
+    public Task MakeRoomAsync()
+    {
+        long allocated = _heap.AllocatedBytes;
+        bool isCollectionDue = allocated > _shares.AllocatedBytesMax && allocated > Volatile.Read(ref _allocatedAfterFull) + GarbageBytesMin;
+        return isCollectionDue ? CollectAsync() : Task.CompletedTask;
     }
 
     /// <summary>Checks that a second state of this size fits beside the present one.</summary>
@@ -190,6 +209,7 @@ public sealed class DataGauge
         long started = _time.GetTimestamp();
         await _heap.CollectAsync().ConfigureAwait(false);
         Volatile.Write(ref _collections, _heap.Collections);
+        Volatile.Write(ref _allocatedAfterFull, _heap.AllocatedBytes);
         return new FullCollection(Measure(_heap.SurvivedBytes), _time.GetTimestamp(), _time.GetElapsedTime(started));
     }
 

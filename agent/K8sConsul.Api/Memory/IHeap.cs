@@ -13,4 +13,7 @@ public interface IHeap
 
     /// <summary>Runs a full collection, and completes when it has ended.</summary>
     Task CollectAsync();
+
+    /// <summary>What the objects take at this moment, including garbage.</summary>
+    long AllocatedBytes { get; }
 }

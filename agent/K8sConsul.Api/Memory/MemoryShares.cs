@@ -14,6 +14,7 @@ public readonly record struct MemoryShares(long HeapBytes)
     private const int DataPercent = 72;
     private const int LargeGrowthPercent = 68;
     private const int ReplacementPercent = 76;
+    private const int GarbagePercent = 76;
     private const int RestorePercent = 80;
     private const int RequestsPercent = 7;
 
@@ -22,6 +23,9 @@ public readonly record struct MemoryShares(long HeapBytes)
 
     /// <summary>The limit for the data and the replaced values that a snapshot or a reader still uses.</summary>
     public long ReplacementBytesMax => Percent(ReplacementPercent);
+
+    /// <summary>While the objects and the garbage together take more than this, large bodies wait for a collection.</summary>
+    public long AllocatedBytesMax => Percent(GarbagePercent);
 
     /// <summary>The limit for the present state and a restored one together. Both exist only until the restore is committed.</summary>
     public long RestoreBytesMax => Percent(RestorePercent);

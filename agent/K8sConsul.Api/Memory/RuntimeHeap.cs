@@ -10,6 +10,8 @@ public sealed class RuntimeHeap : IHeap
 
     public int Collections => GC.CollectionCount(0);
 
+    public long AllocatedBytes => GC.GetTotalMemory(forceFullCollection: false);
+
     public long SurvivedBytes
     {
         get

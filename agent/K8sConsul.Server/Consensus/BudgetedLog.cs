@@ -32,14 +32,17 @@ internal sealed class BudgetedLog(Func<StateCommand, byte[], ValueTask<ApplyOutc
     /// <exception cref="ApiRefusedException">503 or 429: the data has filled its share of the memory.</exception>
     public ValueTask<ApplyOutcome> ApplyAsync(StateCommand command)
     {
-        byte[] entry = command.Encode();
-        long bytes = RecordBytes + ((long)entry.Length * (command is KvCommand ? 1 : BytesPerTextByte));
+        // The entry of a key is encoded only once it is admitted, so that a refused value leaves less garbage.
+        byte[]? entry = command is KvCommand ? null : command.Encode();
+        long bytes = RecordBytes + (command is KvCommand { Entry: var kv }
+            ? kv.Value.Length + ((long)kv.Key.Length * BytesPerTextByte)
+            : (long)entry!.Length * BytesPerTextByte);
         if (data.TryGrow(bytes))
         {
-            return propose(command, entry);
+            return propose(command, entry ?? command.Encode());
         }
 
-        if (!_isLeaderWork.Value && GrowthRule.AddsData(command, entry.Length, store.Current))
+        if (!_isLeaderWork.Value && GrowthRule.AddsData(command, entry?.Length ?? 0, store.Current))
         {
             return ApplyWhenAdmittedAsync(data.GrowAsync(bytes), command, entry);
         }
@@ -50,12 +53,12 @@ internal sealed class BudgetedLog(Func<StateCommand, byte[], ValueTask<ApplyOutc
         }
 
         data.Grow(bytes);
-        return propose(command, entry);
+        return propose(command, entry ?? command.Encode());
     }
 
-    private async ValueTask<ApplyOutcome> ApplyWhenAdmittedAsync(ValueTask admission, StateCommand command, byte[] entry)
+    private async ValueTask<ApplyOutcome> ApplyWhenAdmittedAsync(ValueTask admission, StateCommand command, byte[]? entry)
     {
         await admission.ConfigureAwait(false);
-        return await propose(command, entry).ConfigureAwait(false);
+        return await propose(command, entry ?? command.Encode()).ConfigureAwait(false);
     }
 }

@@ -72,6 +72,17 @@ internal sealed class RpcBodyAdmission(MemoryBudget budget)
         context.Response.AppendTrailer("grpc-status", "0");
     }
 
+    private MemoryLease Acquire(long bytes)
+    {
+        if (!budget.Data.MakeRoomAsync().IsCompleted)
+        {
+            budget.Writes.OnRefused?.Invoke();
+            throw new ApiRefusedException(429, "Not enough memory: the garbage of other large request bodies is being collected; try again");
+        }
+
+        return budget.Writes.Acquire(bytes);
+    }
+
     private async Task AdmitAsync(HttpContext context, RequestDelegate next)
     {
         MemoryLease? lease = null;
@@ -89,7 +100,7 @@ internal sealed class RpcBodyAdmission(MemoryBudget budget)
                     budget.Data.Refresh();
                     string path = await PeekPathAsync(input, context.RequestAborted).ConfigureAwait(false);
                     long needed = length * MemoryBudget.BytesPerBodyByte;
-                    lease = budget.TryAdmitEssentialWrite(path, needed) ?? budget.Writes.Acquire(needed);
+                    lease = budget.TryAdmitEssentialWrite(path, needed) ?? Acquire(needed);
                 }
             }
             catch (ApiRefusedException refused)

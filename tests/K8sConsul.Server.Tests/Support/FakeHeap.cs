@@ -9,6 +9,8 @@ internal sealed class FakeHeap(long limitBytes) : IHeap
 
     public int Collections { get; private set; }
 
+    public long AllocatedBytes { get; set; }
+
     public long SurvivedBytes { get; private set; }
 
     /// <summary>What a full collection leaves.</summary>
