@@ -41,6 +41,21 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
+    public async Task Large_bodies_wait_for_a_collection_only_while_garbage_nearly_fills_the_heap()
+    {
+        _heap.AllocatedBytes = 70 * MiB;
+        await _budget.Data.MakeRoomAsync().InTimeAsync();
+        Assert.Equal(0, _heap.FullCollections);
+
+        _heap.AllocatedBytes = 80 * MiB;
+        await _budget.Data.MakeRoomAsync().InTimeAsync();
+        Assert.Equal(1, _heap.FullCollections);
+
+        // The collection freed nothing, so another would not either.
+        Assert.True(_budget.Data.MakeRoomAsync().IsCompleted);
+    }
+
+    [Fact]
     public void Readers_take_nothing_from_writes()
     {
         using MemoryLease readers = _budget.Reads.Acquire(25 * MiB);
