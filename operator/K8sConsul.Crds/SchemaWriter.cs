@@ -186,14 +186,14 @@ internal sealed class SchemaWriter(Comments comments)
             ["required"] = new JsonArray("type", "status"),
             ["properties"] = new JsonObject
             {
-                ["type"] = Text("What is true or not."),
+                ["type"] = Text("The name of the condition."),
                 ["status"] = Text("True, False or Unknown."),
-                ["reason"] = Text("One word for programs."),
-                ["message"] = Text("A sentence for people."),
-                ["lastTransitionTime"] = new JsonObject { ["description"] = "Since when it is so.", ["type"] = "string", ["format"] = "date-time" },
+                ["reason"] = Text("The cause in one word, for scripts."),
+                ["message"] = Text("The cause in a sentence."),
+                ["lastTransitionTime"] = new JsonObject { ["description"] = "When the status changed.", ["type"] = "string", ["format"] = "date-time" },
                 ["observedGeneration"] = new JsonObject
                 {
-                    ["description"] = "The generation of the spec that it tells about.",
+                    ["description"] = "The generation of the spec that the condition describes.",
                     ["type"] = "integer",
                     ["format"] = "int64",
                 },

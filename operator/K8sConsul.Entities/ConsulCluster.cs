@@ -5,12 +5,12 @@ using K8sConsul.Controllers.Api;
 
 namespace K8sConsul.Entities;
 
-/// <summary>A Consul datacenter: servers that keep the data, an agent on every node, and names that DNS answers.</summary>
+/// <summary>A Consul datacenter: servers that store the data, an agent on every node, and DNS for its services.</summary>
 [CustomResource("consulclusters", "consulcluster", ShortNames = ["ccl", "consul"], HasScale = true)]
-[PrinterColumn("Ready", "string", ".status.ready", "Servers that are ready, of those that are wanted")]
-[PrinterColumn("Leader", "string", ".status.leader", "The server that leads")]
+[PrinterColumn("Ready", "string", ".status.ready", "Ready servers and desired servers")]
+[PrinterColumn("Leader", "string", ".status.leader", "The name of the leader")]
 [PrinterColumn("Version", "string", ".status.version", "The version that the leader runs")]
-[PrinterColumn("Phase", "string", ".status.phase", "What is going on")]
+[PrinterColumn("Phase", "string", ".status.phase", "A summary of the state")]
 [PrinterColumn("Age", "date", ".metadata.creationTimestamp", "")]
 [PrinterColumn("Message", "string", ".status.message", "What the operator waits for, or why it stopped", Priority = 1)]
 [Rule("self.spec.datacenter == oldSelf.spec.datacenter", "the datacenter's name cannot change: it is in all data and in every name")]
@@ -40,20 +40,23 @@ public sealed class ConsulCluster : IKubernetesObject<V1ObjectMeta>
     public ConsulClusterStatus? Status { get; set; }
 }
 
-/// <summary>What you want. Everything has a default: an empty spec is a cluster of three servers.</summary>
+/// <summary>The desired state of the cluster. Every field has a default, so an empty spec gives a cluster of three servers.</summary>
 public sealed class ConsulClusterSpec
 {
-    /// <summary>The image of servers, agents and registrator. Left out: the operator's own image, so that an upgrade of the operator upgrades the cluster.</summary>
+    /// <summary>
+    /// The image of the servers, agents and registrators. Default: the operator's own image, so that upgrading the operator upgrades the
+    /// cluster.
+    /// </summary>
     [JsonPropertyName("image")]
     [Length(0, 500)]
     public string? Image { get; set; }
 
-    /// <summary>When nodes pull the image.</summary>
+    /// <summary>The pull policy of the image.</summary>
     [JsonPropertyName("imagePullPolicy")]
     [OneOf("Always", "IfNotPresent", "Never")]
     public string ImagePullPolicy { get; set; } = "IfNotPresent";
 
-    /// <summary>Secrets with which nodes pull the image, such as [{name: my-registry}].</summary>
+    /// <summary>Secrets for pulling the image, such as [{name: my-registry}].</summary>
     [JsonPropertyName("imagePullSecrets")]
     public IList<V1LocalObjectReference>? ImagePullSecrets { get; set; }
 
@@ -63,7 +66,7 @@ public sealed class ConsulClusterSpec
     [Length(1, 63)]
     public string Datacenter { get; set; } = "dc1";
 
-    /// <summary>The domain of all names, so that the service web is web.service.consul. It cannot change later.</summary>
+    /// <summary>The DNS domain of Consul, as in web.service.consul. It cannot change later.</summary>
     [JsonPropertyName("domain")]
     [Pattern("^[A-Za-z0-9_.-]+$")]
     [Length(1, 253)]
@@ -79,20 +82,20 @@ public sealed class ConsulClusterSpec
     [JsonPropertyName("openShift")]
     public bool? OpenShift { get; set; }
 
-    /// <summary>How much servers and agents log.</summary>
+    /// <summary>The log level of servers and agents.</summary>
     [JsonPropertyName("logLevel")]
     [OneOf("trace", "debug", "info", "warn", "error")]
     public string LogLevel { get; set; } = "info";
 
-    /// <summary>Log lines as JSON.</summary>
+    /// <summary>Whether servers and agents write their logs as JSON.</summary>
     [JsonPropertyName("logJson")]
     public bool LogJson { get; set; }
 
-    /// <summary>DNS servers that are asked for names outside of the domain, such as ["10.96.0.10"]. None: such names are refused.</summary>
+    /// <summary>DNS servers for names outside of Consul's domain, such as ["10.96.0.10"]. Default: such queries are refused.</summary>
     [JsonPropertyName("recursors")]
     public IList<string>? Recursors { get; set; }
 
-    /// <summary>Leave the cluster alone: the operator writes nothing but the status until this is false again.</summary>
+    /// <summary>Pauses the operator for this cluster. While this is true, it changes nothing but the status.</summary>
     [JsonPropertyName("paused")]
     public bool Paused { get; set; }
 
@@ -100,35 +103,37 @@ public sealed class ConsulClusterSpec
     [JsonPropertyName("labels")]
     public IDictionary<string, string>? Labels { get; set; }
 
-    /// <summary>The servers: they keep the data and elect a leader among them.</summary>
+    /// <summary>The servers, which store the data and elect a leader.</summary>
     [JsonPropertyName("servers")]
     public ServersSpec Servers { get; set; } = new();
 
-    /// <summary>An agent on every node: it runs the health checks of the node's pods and answers their questions.</summary>
+    /// <summary>The client agents, one on every node. Each runs the health checks of its node's pods and serves the API and DNS.</summary>
     [JsonPropertyName("agents")]
     public AgentsSpec Agents { get; set; } = new();
 
-    /// <summary>Puts annotated pods into the catalog. It runs beside each node's agent.</summary>
+    /// <summary>The registrator, which runs beside each client agent and registers annotated pods in the catalog.</summary>
     [JsonPropertyName("registrator")]
     public RegistratorSpec Registrator { get; set; } = new();
 
-    /// <summary>How agents protect what they tell each other.</summary>
+    /// <summary>Encryption of the gossip protocol between servers and agents.</summary>
     [JsonPropertyName("gossip")]
     public GossipSpec Gossip { get; set; } = new();
 
-    /// <summary>Who may do what. The operator makes the tokens that the cluster itself needs, and one for you that may do everything.</summary>
+    /// <summary>
+    /// Access control with ACL tokens. The operator creates the tokens that the cluster needs, and a management token for you.
+    /// </summary>
     [JsonPropertyName("acl")]
     public AclSpec Acl { get; set; } = new();
 
-    /// <summary>Certificates for servers and agents, with which they prove to each other who they are.</summary>
+    /// <summary>TLS for the API, and for the connections between servers and agents.</summary>
     [JsonPropertyName("tls")]
     public TlsSpec Tls { get; set; } = new();
 
-    /// <summary>How pods resolve names below the domain.</summary>
+    /// <summary>How pods resolve names in Consul's domain.</summary>
     [JsonPropertyName("dns")]
     public DnsSpec Dns { get; set; } = new();
 
-    /// <summary>Joins this datacenter with others. Left out: it is on its own.</summary>
+    /// <summary>Joins this datacenter with others. Default: no federation.</summary>
     [JsonPropertyName("federation")]
     public FederationSpec? Federation { get; set; }
 
@@ -136,7 +141,7 @@ public sealed class ConsulClusterSpec
     [JsonPropertyName("mesh")]
     public MeshSpec? Mesh { get; set; }
 
-    /// <summary>The web page about the cluster.</summary>
+    /// <summary>The web UI.</summary>
     [JsonPropertyName("ui")]
     public UiSpec Ui { get; set; } = new();
 
@@ -144,7 +149,7 @@ public sealed class ConsulClusterSpec
     [JsonPropertyName("metrics")]
     public MetricsSpec Metrics { get; set; } = new();
 
-    /// <summary>Traces of calls, for a collector of OpenTelemetry. Left out: there are none.</summary>
+    /// <summary>Exports traces to an OpenTelemetry collector. Default: no tracing.</summary>
     [JsonPropertyName("tracing")]
     public TracingSpec? Tracing { get; set; }
 }
@@ -152,7 +157,10 @@ public sealed class ConsulClusterSpec
 /// <summary>What servers and agents have in common: how their pods are made.</summary>
 public abstract class PodsSpec
 {
-    /// <summary>Agent configuration that is merged last, with the keys of Consul's configuration files: {performance: {raft_multiplier: 1}}.</summary>
+    /// <summary>
+    /// Additional agent configuration, with the keys of Consul's configuration files, such as {performance: {raft_multiplier: 1}}. It
+    /// takes precedence over the operator's.
+    /// </summary>
     [JsonPropertyName("config")]
     public System.Text.Json.Nodes.JsonObject? Config { get; set; }
 
@@ -160,7 +168,7 @@ public abstract class PodsSpec
     [JsonPropertyName("env")]
     public IDictionary<string, string>? Env { get; set; }
 
-    /// <summary>On which nodes the pods may run: labels that a node must have.</summary>
+    /// <summary>Labels that a node must have to run the pods.</summary>
     [JsonPropertyName("nodeSelector")]
     public IDictionary<string, string>? NodeSelector { get; set; }
 
@@ -194,7 +202,10 @@ public abstract class PodsSpec
 
 public sealed class ServersSpec : PodsSpec
 {
-    /// <summary>How many servers: 3 go on without one of them, 5 without two. An even number tolerates no more than the odd one below it.</summary>
+    /// <summary>
+    /// The number of servers. 3 tolerate the loss of one, and 5 the loss of two. An even number tolerates no more than the odd number
+    /// below it.
+    /// </summary>
     [JsonPropertyName("replicas")]
     [Between(1, 9)]
     public int Replicas { get; set; } = 3;
@@ -203,7 +214,7 @@ public sealed class ServersSpec : PodsSpec
     [JsonPropertyName("storage")]
     public StorageSpec Storage { get; set; } = new();
 
-    /// <summary>Processor time and memory of a server.</summary>
+    /// <summary>CPU and memory of each server.</summary>
     [JsonPropertyName("resources")]
     public V1ResourceRequirements Resources { get; set; } = new()
     {
@@ -211,7 +222,7 @@ public sealed class ServersSpec : PodsSpec
         Limits = new Dictionary<string, ResourceQuantity>(StringComparer.Ordinal) { ["memory"] = new("512Mi") },
     };
 
-    /// <summary>Where the servers run. Left out: on different nodes and zones where there are such.</summary>
+    /// <summary>The affinity of the server pods. Default: they prefer different nodes and zones.</summary>
     [JsonPropertyName("affinity")]
     public V1Affinity? Affinity { get; set; }
 
@@ -219,12 +230,17 @@ public sealed class ServersSpec : PodsSpec
     [JsonPropertyName("topologySpreadConstraints")]
     public IList<V1TopologySpreadConstraint>? TopologySpreadConstraints { get; set; }
 
-    /// <summary>How many servers a drain of nodes may take away at once. Left out: 1 of three and more, and no limit for fewer.</summary>
+    /// <summary>
+    /// How many servers can be evicted at once, as when nodes are drained. Default: 1 for three or more servers, and no limit for fewer.
+    /// </summary>
     [JsonPropertyName("maxUnavailable")]
     [Between(0, 9)]
     public int? MaxUnavailable { get; set; }
 
-    /// <summary>Servers with a number below this keep their present version and configuration: a canary of the others.</summary>
+    /// <summary>
+    /// Servers whose ordinal is below this number keep their version and configuration, so that you can try an update on the others
+    /// first.
+    /// </summary>
     [JsonPropertyName("updatePartition")]
     [Between(0, 9)]
     public int UpdatePartition { get; set; }
@@ -232,15 +248,15 @@ public sealed class ServersSpec : PodsSpec
 
 public sealed class StorageSpec
 {
-    /// <summary>The size of each volume. It can grow, where the storage class allows that, and not shrink.</summary>
+    /// <summary>The size of each volume. It can grow if the StorageClass allows that, and cannot shrink.</summary>
     [JsonPropertyName("size")]
     public ResourceQuantity Size { get; set; } = new("10Gi");
 
-    /// <summary>The StorageClass. Left out: the cluster's default.</summary>
+    /// <summary>The StorageClass of the volumes. Default: the default class of the Kubernetes cluster.</summary>
     [JsonPropertyName("storageClassName")]
     public string? StorageClassName { get; set; }
 
-    /// <summary>What happens to the volumes of servers that are no longer wanted, and of a deleted cluster.</summary>
+    /// <summary>Whether a server's volume is kept or deleted when you scale down or delete the cluster.</summary>
     [JsonPropertyName("retention")]
     [OneOf("Retain", "Delete")]
     public string Retention { get; set; } = "Retain";
@@ -248,23 +264,25 @@ public sealed class StorageSpec
 
 public sealed class AgentsSpec : PodsSpec
 {
-    /// <summary>Whether nodes have agents. Without them pods are not registered, and the servers answer DNS.</summary>
+    /// <summary>Whether to run an agent on every node. Without agents, pods are not registered, and the servers serve DNS.</summary>
     [JsonPropertyName("enabled")]
     public bool Enabled { get; set; } = true;
 
-    /// <summary>Whether port 8500 of each node leads to its agent. The baseline and restricted Pod Security standards forbid that.</summary>
+    /// <summary>
+    /// Whether each agent is exposed at port 8500 of its node. The baseline and restricted Pod Security standards forbid that.
+    /// </summary>
     [JsonPropertyName("hostPort")]
     public bool HostPort { get; set; }
 
-    /// <summary>A folder of the node for the agent's data. Left out: it is gone with the pod.</summary>
+    /// <summary>A directory on the node for the agent's data. Default: the data is deleted with the pod.</summary>
     [JsonPropertyName("dataDirectoryHostPath")]
     public string? DataDirectoryHostPath { get; set; }
 
-    /// <summary>Servers elsewhere, as retry_join takes them. Left out: the servers of this cluster.</summary>
+    /// <summary>Addresses of external servers to join, in the format of retry_join. Default: the servers of this cluster.</summary>
     [JsonPropertyName("join")]
     public IList<string>? Join { get; set; }
 
-    /// <summary>Processor time and memory of an agent.</summary>
+    /// <summary>CPU and memory of each agent.</summary>
     [JsonPropertyName("resources")]
     public V1ResourceRequirements Resources { get; set; } = new()
     {
@@ -275,11 +293,11 @@ public sealed class AgentsSpec : PodsSpec
 
 public sealed class RegistratorSpec
 {
-    /// <summary>Whether annotated pods are registered. It needs the agents.</summary>
+    /// <summary>Whether annotated pods are registered. This needs agents.enabled.</summary>
     [JsonPropertyName("enabled")]
     public bool Enabled { get; set; } = true;
 
-    /// <summary>Further arguments of consul-registrator.</summary>
+    /// <summary>Additional arguments of consul-registrator.</summary>
     [JsonPropertyName("args")]
     public IList<string>? Args { get; set; }
 
@@ -287,7 +305,7 @@ public sealed class RegistratorSpec
     [JsonPropertyName("rules")]
     public IList<RegistrationRuleSpec>? Rules { get; set; }
 
-    /// <summary>Processor time and memory of a registrator.</summary>
+    /// <summary>CPU and memory of each registrator.</summary>
     [JsonPropertyName("resources")]
     public V1ResourceRequirements Resources { get; set; } = new()
     {
@@ -298,35 +316,38 @@ public sealed class RegistratorSpec
 
 public sealed class GossipSpec
 {
-    /// <summary>Whether gossip is encrypted. The operator makes the key, unless secretName names one.</summary>
+    /// <summary>Whether gossip is encrypted. The operator generates the key unless secretName is set.</summary>
     [JsonPropertyName("encryption")]
     public bool Encryption { get; set; } = true;
 
-    /// <summary>A Secret of yours with the key that all agents of the datacenter have.</summary>
+    /// <summary>The name of an existing Secret that holds the gossip key.</summary>
     [JsonPropertyName("secretName")]
     public string? SecretName { get; set; }
 
-    /// <summary>Which entry of that Secret is the key.</summary>
+    /// <summary>The entry of that Secret that holds the key.</summary>
     [JsonPropertyName("secretKey")]
     public string SecretKey { get; set; } = "key";
 }
 
 public sealed class AclSpec
 {
-    /// <summary>Whether requests need a token that grants what they ask for. A running cluster can turn it on, and not off again.</summary>
+    /// <summary>Whether ACLs are enforced. You can turn this on in a running cluster, but not off again.</summary>
     [JsonPropertyName("enabled")]
     public bool Enabled { get; set; }
 
-    /// <summary>What happens to requests that no policy is about.</summary>
+    /// <summary>Whether a request is allowed or denied if no rule applies to it.</summary>
     [JsonPropertyName("defaultPolicy")]
     [OneOf("allow", "deny")]
     public string DefaultPolicy { get; set; } = "deny";
 
-    /// <summary>A Secret of yours with the token that may do everything, a UUID. Left out: the operator makes one, as the entry bootstrap of the Secret that is called as the cluster with -acl behind it.</summary>
+    /// <summary>
+    /// The name of an existing Secret that holds the management token, a UUID. Default: the operator generates one, as the entry
+    /// bootstrap of the Secret NAME-acl.
+    /// </summary>
     [JsonPropertyName("secretName")]
     public string? SecretName { get; set; }
 
-    /// <summary>Which entry of that Secret is the token.</summary>
+    /// <summary>The entry of that Secret that holds the token.</summary>
     [JsonPropertyName("secretKey")]
     public string SecretKey { get; set; } = "token";
 
@@ -345,11 +366,16 @@ public sealed class TlsSpec
     [OneOf("auto", "secret", "off")]
     public string Mode { get; set; } = "off";
 
-    /// <summary>Whether servers refuse connections of agents and servers without a certificate. false: such connections may be plain, and only the port for HTTPS uses the certificates.</summary>
+    /// <summary>
+    /// Whether servers require a certificate from agents and other servers. If false, those connections can be unencrypted, and only the
+    /// HTTPS port uses the certificates.
+    /// </summary>
     [JsonPropertyName("verify")]
     public bool Verify { get; set; } = true;
 
-    /// <summary>Whether HTTPS is the only way to the API: HTTP at port 8500 then answers within the pods of servers and agents alone.</summary>
+    /// <summary>
+    /// Whether other pods must use HTTPS for the API. HTTP at port 8500 then works only inside the pods of servers and agents.
+    /// </summary>
     [JsonPropertyName("httpsOnly")]
     public bool HttpsOnly { get; set; }
 
@@ -380,7 +406,7 @@ public sealed class TlsSpec
 
 public sealed class DnsSpec
 {
-    /// <summary>Whether there is a Service at port 53 that answers names below the domain.</summary>
+    /// <summary>Whether to create a Service that serves Consul's domain at port 53.</summary>
     [JsonPropertyName("enabled")]
     public bool Enabled { get; set; } = true;
 
@@ -389,7 +415,9 @@ public sealed class DnsSpec
     [OneOf("ClusterIP", "NodePort", "LoadBalancer")]
     public string Type { get; set; } = "ClusterIP";
 
-    /// <summary>Its address. A fixed one survives a new cluster, and with it whatever forwards to it.</summary>
+    /// <summary>
+    /// The cluster IP of that Service. With a fixed one, DNS servers that forward to it keep working when the cluster is recreated.
+    /// </summary>
     [JsonPropertyName("clusterIP")]
     public string? ClusterIP { get; set; }
 
@@ -397,7 +425,10 @@ public sealed class DnsSpec
     [JsonPropertyName("annotations")]
     public IDictionary<string, string>? Annotations { get; set; }
 
-    /// <summary>How the cluster's own DNS learns of the domain. manage: the operator adds a block to CoreDNS's Corefile, and removes it with the cluster. instructions: the status says what to add. off: nothing.</summary>
+    /// <summary>
+    /// How the DNS of Kubernetes learns of Consul's domain. manage: the operator adds a block to the Corefile of CoreDNS, and removes it
+    /// with the cluster. instructions: the status says what to add. "off": nothing is done.
+    /// </summary>
     [JsonPropertyName("forwarding")]
     [OneOf("manage", "instructions", "off")]
     public string Forwarding { get; set; } = "instructions";
@@ -405,22 +436,31 @@ public sealed class DnsSpec
 
 public sealed class FederationSpec
 {
-    /// <summary>How servers of other datacenters reach each server of this one. NodePort: at ports of its node. LoadBalancer: at a load balancer of its own. PodIP: at the address of its pod, where the network allows that, as within one Kubernetes.</summary>
+    /// <summary>
+    /// How servers of other datacenters reach each server of this one. NodePort: at ports of its node. LoadBalancer: through a load
+    /// balancer of its own. PodIP: at the address of its pod, which must be routable from there.
+    /// </summary>
     [JsonPropertyName("expose")]
     [OneOf("NodePort", "LoadBalancer", "PodIP")]
     public string Expose { get; set; } = "NodePort";
 
-    /// <summary>Addresses of servers of another datacenter, such as ["192.0.2.10:30802"]; its status.federation.addresses has them. One of the two datacenters needs this, and one address is enough.</summary>
+    /// <summary>
+    /// Addresses of servers in another datacenter, such as ["192.0.2.10:30802"], from its status.federation.addresses. Only one of the
+    /// two datacenters needs this, and one address is enough.
+    /// </summary>
     [JsonPropertyName("join")]
     public IList<string>? Join { get; set; }
 
-    /// <summary>The datacenter that manages policies, roles and tokens for all, where acl.enabled is true; the others copy them. In those acl.secretName names a Secret with the token of that datacenter that may do everything. Left out: this datacenter manages its own.</summary>
+    /// <summary>
+    /// With ACLs: the datacenter from which this one replicates policies, roles and tokens. acl.secretName must then name a Secret with a
+    /// management token of that datacenter. Default: this datacenter manages its own.
+    /// </summary>
     [JsonPropertyName("primaryDatacenter")]
     [Pattern("^[a-z0-9_-]*$")]
     [Length(0, 63)]
     public string? PrimaryDatacenter { get; set; }
 
-    /// <summary>Annotations of the Services, such as those that keep a load balancer inside of your network.</summary>
+    /// <summary>Annotations of the Services, for example to make a load balancer internal.</summary>
     [JsonPropertyName("annotations")]
     public IDictionary<string, string>? Annotations { get; set; }
 }
@@ -442,11 +482,11 @@ public sealed class TracingSpec
 
 public sealed class MetricsSpec
 {
-    /// <summary>Whether servers and agents keep metrics, with annotations that have Prometheus read them.</summary>
+    /// <summary>Whether servers and agents serve Prometheus metrics. Their pods get the annotations for scraping.</summary>
     [JsonPropertyName("enabled")]
     public bool Enabled { get; set; }
 
-    /// <summary>How long a metric that no longer changes is told.</summary>
+    /// <summary>How long a metric is still reported after its last update.</summary>
     [JsonPropertyName("retentionTime")]
     [Pattern("^([0-9]+(ms|s|m|h))+$")]
     public string RetentionTime { get; set; } = "1m";

@@ -3,14 +3,14 @@ using k8s.Models;
 
 namespace K8sConsul.Entities;
 
-/// <summary>How the cluster is.</summary>
+/// <summary>The state of the cluster, as the operator last observed it.</summary>
 public sealed class ConsulClusterStatus
 {
-    /// <summary>The generation of the spec that this status tells about.</summary>
+    /// <summary>The generation of the spec that this status describes.</summary>
     [JsonPropertyName("observedGeneration")]
     public long? ObservedGeneration { get; set; }
 
-    /// <summary>One word for people. Programs read the conditions.</summary>
+    /// <summary>A summary of the state in one word. Scripts should read the conditions instead.</summary>
     [JsonPropertyName("phase")]
     public string Phase { get; set; } = "";
 
@@ -18,15 +18,15 @@ public sealed class ConsulClusterStatus
     [JsonPropertyName("message")]
     public string? Message { get; set; }
 
-    /// <summary>Ready servers of wanted servers, such as 2/3.</summary>
+    /// <summary>The number of ready servers and of desired servers, such as 2/3.</summary>
     [JsonPropertyName("ready")]
     public string Ready { get; set; } = "";
 
-    /// <summary>Servers that exist.</summary>
+    /// <summary>The number of servers that exist.</summary>
     [JsonPropertyName("replicas")]
     public int Replicas { get; set; }
 
-    /// <summary>Servers that are ready.</summary>
+    /// <summary>The number of servers that are ready.</summary>
     [JsonPropertyName("readyReplicas")]
     public int ReadyReplicas { get; set; }
 
@@ -34,7 +34,7 @@ public sealed class ConsulClusterStatus
     [JsonPropertyName("selector")]
     public string Selector { get; set; } = "";
 
-    /// <summary>The server that leads. Left out: there is none.</summary>
+    /// <summary>The name of the leader. It is absent while there is none.</summary>
     [JsonPropertyName("leader")]
     public string? Leader { get; set; }
 
@@ -42,11 +42,14 @@ public sealed class ConsulClusterStatus
     [JsonPropertyName("version")]
     public string? Version { get; set; }
 
-    /// <summary>Whether a first leader was ever elected. From then on a server with an empty disk joins, and never begins a datacenter of its own.</summary>
+    /// <summary>
+    /// Whether the cluster has ever elected a leader. From then on, a server with an empty volume joins the others and never bootstraps a
+    /// new datacenter.
+    /// </summary>
     [JsonPropertyName("bootstrapped")]
     public bool Bootstrapped { get; set; }
 
-    /// <summary>Whether the servers have access control. That is so from the first step of turning it on.</summary>
+    /// <summary>Whether the servers have ACLs. This is true from the first stage of turning them on.</summary>
     [JsonPropertyName("accessControl")]
     public bool? AccessControl { get; set; }
 
@@ -70,23 +73,23 @@ public sealed class ConsulClusterStatus
     [JsonPropertyName("domain")]
     public string? Domain { get; set; }
 
-    /// <summary>How far TLS is turned on. Left out: it is off, and was never on.</summary>
+    /// <summary>The state of TLS. It is absent if TLS has never been on.</summary>
     [JsonPropertyName("tls")]
     public TlsStatus? Tls { get; set; }
 
-    /// <summary>Other datacenters, and how they reach this one. Left out: this one is on its own.</summary>
+    /// <summary>The other datacenters, and the addresses at which they reach this one. It is absent without federation.</summary>
     [JsonPropertyName("federation")]
     public FederationStatus? Federation { get; set; }
 
-    /// <summary>Who takes part in the consensus.</summary>
+    /// <summary>The servers in the Raft configuration.</summary>
     [JsonPropertyName("members")]
     public IList<MemberStatus>? Members { get; set; }
 
-    /// <summary>The change of the servers that is under way. There is never more than one.</summary>
+    /// <summary>The operation on the servers that is in progress. Only one runs at a time.</summary>
     [JsonPropertyName("operation")]
     public OperationStatus? Operation { get; set; }
 
-    /// <summary>How the cluster's DNS is told of the domain, where that is left to you.</summary>
+    /// <summary>With dns.forwarding: instructions, what to add to the DNS of Kubernetes.</summary>
     [JsonPropertyName("dnsInstructions")]
     public string? DnsInstructions { get; set; }
 
@@ -102,7 +105,7 @@ public sealed class MemberStatus
     [JsonPropertyName("name")]
     public string Name { get; set; } = "";
 
-    /// <summary>Its ID, which stays when it moves.</summary>
+    /// <summary>The server's node ID, which stays the same when its pod is replaced.</summary>
     [JsonPropertyName("id")]
     public string Id { get; set; } = "";
 
@@ -110,29 +113,32 @@ public sealed class MemberStatus
     [JsonPropertyName("role")]
     public string Role { get; set; } = "";
 
-    /// <summary>Whether autopilot calls it healthy.</summary>
+    /// <summary>Whether autopilot considers the server healthy.</summary>
     [JsonPropertyName("healthy")]
     public bool Healthy { get; set; }
 }
 
 public sealed class TlsStatus
 {
-    /// <summary>What pods are told: Off, Certificates (they have them), VerifyOutgoing (they connect with TLS), VerifyIncoming (servers refuse other connections).</summary>
+    /// <summary>
+    /// The stage of TLS: Off, Certificates (the pods have them), VerifyOutgoing (they connect with TLS) or VerifyIncoming (servers refuse
+    /// other connections).
+    /// </summary>
     [JsonPropertyName("stage")]
     public string Stage { get; set; } = "";
 
-    /// <summary>When the certificates of servers and agents end. They are renewed when two thirds of their time are over.</summary>
+    /// <summary>When the certificates of servers and agents expire. They are renewed after two thirds of their lifetime.</summary>
     [JsonPropertyName("certificatesExpire")]
     public DateTime? CertificatesExpire { get; set; }
 
-    /// <summary>When the certificate authority ends. It is replaced when two thirds of its time are over.</summary>
+    /// <summary>When the certificate authority expires. It is replaced after two thirds of its lifetime.</summary>
     [JsonPropertyName("authorityExpires")]
     public DateTime? AuthorityExpires { get; set; }
 }
 
 public sealed class FederationStatus
 {
-    /// <summary>Where the servers of this datacenter can be joined: for spec.federation.join of another one.</summary>
+    /// <summary>The addresses of this datacenter's servers, for spec.federation.join of another datacenter.</summary>
     [JsonPropertyName("addresses")]
     public IList<string>? Addresses { get; set; }
 
@@ -143,11 +149,11 @@ public sealed class FederationStatus
 
 public sealed class DatacenterStatus
 {
-    /// <summary>Its name.</summary>
+    /// <summary>The name of the datacenter.</summary>
     [JsonPropertyName("name")]
     public string Name { get; set; } = "";
 
-    /// <summary>Its servers that are alive.</summary>
+    /// <summary>The number of its servers that are alive.</summary>
     [JsonPropertyName("servers")]
     public int Servers { get; set; }
 }
@@ -158,11 +164,11 @@ public sealed class OperationStatus
     [JsonPropertyName("name")]
     public string Name { get; set; } = "";
 
-    /// <summary>What is done now.</summary>
+    /// <summary>The present step of the operation.</summary>
     [JsonPropertyName("step")]
     public string Step { get; set; } = "";
 
-    /// <summary>Since when.</summary>
+    /// <summary>When the operation started.</summary>
     [JsonPropertyName("startedAt")]
     public DateTime? StartedAt { get; set; }
 }

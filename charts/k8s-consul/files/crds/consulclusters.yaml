@@ -30,11 +30,11 @@ spec:
         - name: Ready
           type: string
           jsonPath: .status.ready
-          description: Servers that are ready, of those that are wanted
+          description: Ready servers and desired servers
         - name: Leader
           type: string
           jsonPath: .status.leader
-          description: The server that leads
+          description: The name of the leader
         - name: Version
           type: string
           jsonPath: .status.version
@@ -42,7 +42,7 @@ spec:
         - name: Phase
           type: string
           jsonPath: .status.phase
-          description: What is going on
+          description: A summary of the state
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -54,7 +54,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: 'A Consul datacenter: servers that keep the data, an agent on every node, and names that DNS answers.'
+          description: 'A Consul datacenter: servers that store the data, an agent on every node, and DNS for its services.'
           properties:
             apiVersion:
               type: string
@@ -66,12 +66,12 @@ spec:
               type: object
               properties:
                 image:
-                  description: "The image of servers, agents and registrator. Left out: the operator's own image, so that an upgrade of the operator upgrades the cluster."
+                  description: "The image of the servers, agents and registrators. Default: the operator's own image, so that upgrading the operator upgrades the cluster."
                   type: string
                   minLength: 0
                   maxLength: 500
                 imagePullPolicy:
-                  description: When nodes pull the image.
+                  description: The pull policy of the image.
                   type: string
                   enum:
                     - Always
@@ -79,7 +79,7 @@ spec:
                     - Never
                   default: IfNotPresent
                 imagePullSecrets:
-                  description: 'Secrets with which nodes pull the image, such as [{name: my-registry}].'
+                  description: 'Secrets for pulling the image, such as [{name: my-registry}].'
                   type: array
                   items:
                     type: object
@@ -94,7 +94,7 @@ spec:
                   pattern: ^[a-z0-9_-]+$
                   default: dc1
                 domain:
-                  description: The domain of all names, so that the service web is web.service.consul. It cannot change later.
+                  description: The DNS domain of Consul, as in web.service.consul. It cannot change later.
                   type: string
                   minLength: 1
                   maxLength: 253
@@ -110,7 +110,7 @@ spec:
                   description: Sets no user and group IDs in pods, so that OpenShift can assign them.
                   type: boolean
                 logLevel:
-                  description: How much servers and agents log.
+                  description: The log level of servers and agents.
                   type: string
                   enum:
                     - trace
@@ -120,16 +120,16 @@ spec:
                     - error
                   default: info
                 logJson:
-                  description: Log lines as JSON.
+                  description: Whether servers and agents write their logs as JSON.
                   type: boolean
                   default: false
                 recursors:
-                  description: 'DNS servers that are asked for names outside of the domain, such as ["10.96.0.10"]. None: such names are refused.'
+                  description: "DNS servers for names outside of Consul's domain, such as [\"10.96.0.10\"]. Default: such queries are refused."
                   type: array
                   items:
                     type: string
                 paused:
-                  description: 'Leave the cluster alone: the operator writes nothing but the status until this is false again.'
+                  description: Pauses the operator for this cluster. While this is true, it changes nothing but the status.
                   type: boolean
                   default: false
                 labels:
@@ -138,11 +138,11 @@ spec:
                   additionalProperties:
                     type: string
                 servers:
-                  description: 'The servers: they keep the data and elect a leader among them.'
+                  description: The servers, which store the data and elect a leader.
                   type: object
                   properties:
                     replicas:
-                      description: 'How many servers: 3 go on without one of them, 5 without two. An even number tolerates no more than the odd one below it.'
+                      description: The number of servers. 3 tolerate the loss of one, and 5 the loss of two. An even number tolerates no more than the odd number below it.
                       type: integer
                       format: int32
                       minimum: 1
@@ -153,7 +153,7 @@ spec:
                       type: object
                       properties:
                         size:
-                          description: The size of each volume. It can grow, where the storage class allows that, and not shrink.
+                          description: The size of each volume. It can grow if the StorageClass allows that, and cannot shrink.
                           anyOf:
                             - type: integer
                             - type: string
@@ -161,10 +161,10 @@ spec:
                           x-kubernetes-int-or-string: true
                           default: 10Gi
                         storageClassName:
-                          description: "The StorageClass. Left out: the cluster's default."
+                          description: 'The StorageClass of the volumes. Default: the default class of the Kubernetes cluster.'
                           type: string
                         retention:
-                          description: What happens to the volumes of servers that are no longer wanted, and of a deleted cluster.
+                          description: Whether a server's volume is kept or deleted when you scale down or delete the cluster.
                           type: string
                           enum:
                             - Retain
@@ -172,7 +172,7 @@ spec:
                           default: Retain
                       default: {}
                     resources:
-                      description: Processor time and memory of a server.
+                      description: CPU and memory of each server.
                       type: object
                       properties:
                         limits:
@@ -200,7 +200,7 @@ spec:
                           cpu: 100m
                           memory: 200Mi
                     affinity:
-                      description: 'Where the servers run. Left out: on different nodes and zones where there are such.'
+                      description: 'The affinity of the server pods. Default: they prefer different nodes and zones.'
                       type: object
                       properties:
                         nodeAffinity:
@@ -576,20 +576,20 @@ spec:
                           whenUnsatisfiable:
                             type: string
                     maxUnavailable:
-                      description: 'How many servers a drain of nodes may take away at once. Left out: 1 of three and more, and no limit for fewer.'
+                      description: 'How many servers can be evicted at once, as when nodes are drained. Default: 1 for three or more servers, and no limit for fewer.'
                       type: integer
                       format: int32
                       minimum: 0
                       maximum: 9
                     updatePartition:
-                      description: 'Servers with a number below this keep their present version and configuration: a canary of the others.'
+                      description: Servers whose ordinal is below this number keep their version and configuration, so that you can try an update on the others first.
                       type: integer
                       format: int32
                       minimum: 0
                       maximum: 9
                       default: 0
                     config:
-                      description: "Agent configuration that is merged last, with the keys of Consul's configuration files: {performance: {raft_multiplier: 1}}."
+                      description: "Additional agent configuration, with the keys of Consul's configuration files, such as {performance: {raft_multiplier: 1}}. It takes precedence over the operator's."
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     env:
@@ -598,7 +598,7 @@ spec:
                       additionalProperties:
                         type: string
                     nodeSelector:
-                      description: 'On which nodes the pods may run: labels that a node must have.'
+                      description: Labels that a node must have to run the pods.
                       type: object
                       additionalProperties:
                         type: string
@@ -643,27 +643,27 @@ spec:
                         type: string
                   default: {}
                 agents:
-                  description: "An agent on every node: it runs the health checks of the node's pods and answers their questions."
+                  description: The client agents, one on every node. Each runs the health checks of its node's pods and serves the API and DNS.
                   type: object
                   properties:
                     enabled:
-                      description: Whether nodes have agents. Without them pods are not registered, and the servers answer DNS.
+                      description: Whether to run an agent on every node. Without agents, pods are not registered, and the servers serve DNS.
                       type: boolean
                       default: true
                     hostPort:
-                      description: Whether port 8500 of each node leads to its agent. The baseline and restricted Pod Security standards forbid that.
+                      description: Whether each agent is exposed at port 8500 of its node. The baseline and restricted Pod Security standards forbid that.
                       type: boolean
                       default: false
                     dataDirectoryHostPath:
-                      description: "A folder of the node for the agent's data. Left out: it is gone with the pod."
+                      description: "A directory on the node for the agent's data. Default: the data is deleted with the pod."
                       type: string
                     join:
-                      description: 'Servers elsewhere, as retry_join takes them. Left out: the servers of this cluster.'
+                      description: 'Addresses of external servers to join, in the format of retry_join. Default: the servers of this cluster.'
                       type: array
                       items:
                         type: string
                     resources:
-                      description: Processor time and memory of an agent.
+                      description: CPU and memory of each agent.
                       type: object
                       properties:
                         limits:
@@ -691,7 +691,7 @@ spec:
                           cpu: 50m
                           memory: 64Mi
                     config:
-                      description: "Agent configuration that is merged last, with the keys of Consul's configuration files: {performance: {raft_multiplier: 1}}."
+                      description: "Additional agent configuration, with the keys of Consul's configuration files, such as {performance: {raft_multiplier: 1}}. It takes precedence over the operator's."
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     env:
@@ -700,7 +700,7 @@ spec:
                       additionalProperties:
                         type: string
                     nodeSelector:
-                      description: 'On which nodes the pods may run: labels that a node must have.'
+                      description: Labels that a node must have to run the pods.
                       type: object
                       additionalProperties:
                         type: string
@@ -745,15 +745,15 @@ spec:
                         type: string
                   default: {}
                 registrator:
-                  description: Puts annotated pods into the catalog. It runs beside each node's agent.
+                  description: The registrator, which runs beside each client agent and registers annotated pods in the catalog.
                   type: object
                   properties:
                     enabled:
-                      description: Whether annotated pods are registered. It needs the agents.
+                      description: Whether annotated pods are registered. This needs agents.enabled.
                       type: boolean
                       default: true
                     args:
-                      description: Further arguments of consul-registrator.
+                      description: Additional arguments of consul-registrator.
                       type: array
                       items:
                         type: string
@@ -786,7 +786,7 @@ spec:
                         required:
                           - namespaces
                     resources:
-                      description: Processor time and memory of a registrator.
+                      description: CPU and memory of each registrator.
                       type: object
                       properties:
                         limits:
@@ -815,41 +815,41 @@ spec:
                           memory: 64Mi
                   default: {}
                 gossip:
-                  description: How agents protect what they tell each other.
+                  description: Encryption of the gossip protocol between servers and agents.
                   type: object
                   properties:
                     encryption:
-                      description: Whether gossip is encrypted. The operator makes the key, unless secretName names one.
+                      description: Whether gossip is encrypted. The operator generates the key unless secretName is set.
                       type: boolean
                       default: true
                     secretName:
-                      description: A Secret of yours with the key that all agents of the datacenter have.
+                      description: The name of an existing Secret that holds the gossip key.
                       type: string
                     secretKey:
-                      description: Which entry of that Secret is the key.
+                      description: The entry of that Secret that holds the key.
                       type: string
                       default: key
                   default: {}
                 acl:
-                  description: Who may do what. The operator makes the tokens that the cluster itself needs, and one for you that may do everything.
+                  description: Access control with ACL tokens. The operator creates the tokens that the cluster needs, and a management token for you.
                   type: object
                   properties:
                     enabled:
-                      description: Whether requests need a token that grants what they ask for. A running cluster can turn it on, and not off again.
+                      description: Whether ACLs are enforced. You can turn this on in a running cluster, but not off again.
                       type: boolean
                       default: false
                     defaultPolicy:
-                      description: What happens to requests that no policy is about.
+                      description: Whether a request is allowed or denied if no rule applies to it.
                       type: string
                       enum:
                         - allow
                         - deny
                       default: deny
                     secretName:
-                      description: 'A Secret of yours with the token that may do everything, a UUID. Left out: the operator makes one, as the entry bootstrap of the Secret that is called as the cluster with -acl behind it.'
+                      description: 'The name of an existing Secret that holds the management token, a UUID. Default: the operator generates one, as the entry bootstrap of the Secret NAME-acl.'
                       type: string
                     secretKey:
-                      description: Which entry of that Secret is the token.
+                      description: The entry of that Secret that holds the token.
                       type: string
                       default: token
                     serviceSync:
@@ -864,7 +864,7 @@ spec:
                           pattern: ^[A-Za-z0-9][A-Za-z0-9.-]*$
                   default: {}
                 tls:
-                  description: Certificates for servers and agents, with which they prove to each other who they are.
+                  description: TLS for the API, and for the connections between servers and agents.
                   type: object
                   properties:
                     mode:
@@ -876,11 +876,11 @@ spec:
                         - "off"
                       default: "off"
                     verify:
-                      description: 'Whether servers refuse connections of agents and servers without a certificate. false: such connections may be plain, and only the port for HTTPS uses the certificates.'
+                      description: Whether servers require a certificate from agents and other servers. If false, those connections can be unencrypted, and only the HTTPS port uses the certificates.
                       type: boolean
                       default: true
                     httpsOnly:
-                      description: 'Whether HTTPS is the only way to the API: HTTP at port 8500 then answers within the pods of servers and agents alone.'
+                      description: Whether other pods must use HTTPS for the API. HTTP at port 8500 then works only inside the pods of servers and agents.
                       type: boolean
                       default: false
                     extraDnsNames:
@@ -929,11 +929,11 @@ spec:
                         - secretName
                   default: {}
                 dns:
-                  description: How pods resolve names below the domain.
+                  description: How pods resolve names in Consul's domain.
                   type: object
                   properties:
                     enabled:
-                      description: Whether there is a Service at port 53 that answers names below the domain.
+                      description: Whether to create a Service that serves Consul's domain at port 53.
                       type: boolean
                       default: true
                     type:
@@ -945,7 +945,7 @@ spec:
                         - LoadBalancer
                       default: ClusterIP
                     clusterIP:
-                      description: Its address. A fixed one survives a new cluster, and with it whatever forwards to it.
+                      description: The cluster IP of that Service. With a fixed one, DNS servers that forward to it keep working when the cluster is recreated.
                       type: string
                     annotations:
                       description: Annotations of the Service.
@@ -953,7 +953,7 @@ spec:
                       additionalProperties:
                         type: string
                     forwarding:
-                      description: "How the cluster's own DNS learns of the domain. manage: the operator adds a block to CoreDNS's Corefile, and removes it with the cluster. instructions: the status says what to add. off: nothing."
+                      description: "How the DNS of Kubernetes learns of Consul's domain. manage: the operator adds a block to the Corefile of CoreDNS, and removes it with the cluster. instructions: the status says what to add. \"off\": nothing is done."
                       type: string
                       enum:
                         - manage
@@ -962,11 +962,11 @@ spec:
                       default: instructions
                   default: {}
                 federation:
-                  description: 'Joins this datacenter with others. Left out: it is on its own.'
+                  description: 'Joins this datacenter with others. Default: no federation.'
                   type: object
                   properties:
                     expose:
-                      description: 'How servers of other datacenters reach each server of this one. NodePort: at ports of its node. LoadBalancer: at a load balancer of its own. PodIP: at the address of its pod, where the network allows that, as within one Kubernetes.'
+                      description: 'How servers of other datacenters reach each server of this one. NodePort: at ports of its node. LoadBalancer: through a load balancer of its own. PodIP: at the address of its pod, which must be routable from there.'
                       type: string
                       enum:
                         - NodePort
@@ -974,18 +974,18 @@ spec:
                         - PodIP
                       default: NodePort
                     join:
-                      description: Addresses of servers of another datacenter, such as ["192.0.2.10:30802"]; its status.federation.addresses has them. One of the two datacenters needs this, and one address is enough.
+                      description: Addresses of servers in another datacenter, such as ["192.0.2.10:30802"], from its status.federation.addresses. Only one of the two datacenters needs this, and one address is enough.
                       type: array
                       items:
                         type: string
                     primaryDatacenter:
-                      description: 'The datacenter that manages policies, roles and tokens for all, where acl.enabled is true; the others copy them. In those acl.secretName names a Secret with the token of that datacenter that may do everything. Left out: this datacenter manages its own.'
+                      description: 'With ACLs: the datacenter from which this one replicates policies, roles and tokens. acl.secretName must then name a Secret with a management token of that datacenter. Default: this datacenter manages its own.'
                       type: string
                       minLength: 0
                       maxLength: 63
                       pattern: ^[a-z0-9_-]*$
                     annotations:
-                      description: Annotations of the Services, such as those that keep a load balancer inside of your network.
+                      description: Annotations of the Services, for example to make a load balancer internal.
                       type: object
                       additionalProperties:
                         type: string
@@ -1066,7 +1066,7 @@ spec:
                           cpu: 20m
                           memory: 48Mi
                 ui:
-                  description: The web page about the cluster.
+                  description: The web UI.
                   type: object
                   properties:
                     enabled:
@@ -1079,63 +1079,63 @@ spec:
                   type: object
                   properties:
                     enabled:
-                      description: Whether servers and agents keep metrics, with annotations that have Prometheus read them.
+                      description: Whether servers and agents serve Prometheus metrics. Their pods get the annotations for scraping.
                       type: boolean
                       default: false
                     retentionTime:
-                      description: How long a metric that no longer changes is told.
+                      description: How long a metric is still reported after its last update.
                       type: string
                       pattern: ^([0-9]+(ms|s|m|h))+$
                       default: 1m
                   default: {}
                 tracing:
-                  description: 'Traces of calls, for a collector of OpenTelemetry. Left out: there are none.'
+                  description: 'Exports traces to an OpenTelemetry collector. Default: no tracing.'
                   type: object
                   properties:
                     endpoint:
                       description: Where servers, agents and registrators send their traces by OTLP (gRPC), such as http://collector.monitoring:4317.
                       type: string
                       pattern: ^https?://.+$
-              description: 'What you want. Everything has a default: an empty spec is a cluster of three servers.'
+              description: The desired state of the cluster. Every field has a default, so an empty spec gives a cluster of three servers.
               default: {}
             status:
               type: object
               properties:
                 observedGeneration:
-                  description: The generation of the spec that this status tells about.
+                  description: The generation of the spec that this status describes.
                   type: integer
                   format: int64
                 phase:
-                  description: One word for people. Programs read the conditions.
+                  description: A summary of the state in one word. Scripts should read the conditions instead.
                   type: string
                 message:
                   description: What the operator waits for, or why it stopped.
                   type: string
                 ready:
-                  description: Ready servers of wanted servers, such as 2/3.
+                  description: The number of ready servers and of desired servers, such as 2/3.
                   type: string
                 replicas:
-                  description: Servers that exist.
+                  description: The number of servers that exist.
                   type: integer
                   format: int32
                 readyReplicas:
-                  description: Servers that are ready.
+                  description: The number of servers that are ready.
                   type: integer
                   format: int32
                 selector:
                   description: The servers' pods as a label selector, for the scale sub-resource.
                   type: string
                 leader:
-                  description: 'The server that leads. Left out: there is none.'
+                  description: The name of the leader. It is absent while there is none.
                   type: string
                 version:
                   description: The version that the leader runs.
                   type: string
                 bootstrapped:
-                  description: Whether a first leader was ever elected. From then on a server with an empty disk joins, and never begins a datacenter of its own.
+                  description: Whether the cluster has ever elected a leader. From then on, a server with an empty volume joins the others and never bootstraps a new datacenter.
                   type: boolean
                 accessControl:
-                  description: Whether the servers have access control. That is so from the first step of turning it on.
+                  description: Whether the servers have ACLs. This is true from the first stage of turning them on.
                   type: boolean
                 aclStage:
                   description: 'The stage of ACLs: Off, Servers, Agents or On.'
@@ -1153,26 +1153,26 @@ spec:
                   description: The domain that the cluster was bootstrapped with.
                   type: string
                 tls:
-                  description: 'How far TLS is turned on. Left out: it is off, and was never on.'
+                  description: The state of TLS. It is absent if TLS has never been on.
                   type: object
                   properties:
                     stage:
-                      description: 'What pods are told: Off, Certificates (they have them), VerifyOutgoing (they connect with TLS), VerifyIncoming (servers refuse other connections).'
+                      description: 'The stage of TLS: Off, Certificates (the pods have them), VerifyOutgoing (they connect with TLS) or VerifyIncoming (servers refuse other connections).'
                       type: string
                     certificatesExpire:
-                      description: When the certificates of servers and agents end. They are renewed when two thirds of their time are over.
+                      description: When the certificates of servers and agents expire. They are renewed after two thirds of their lifetime.
                       type: string
                       format: date-time
                     authorityExpires:
-                      description: When the certificate authority ends. It is replaced when two thirds of its time are over.
+                      description: When the certificate authority expires. It is replaced after two thirds of its lifetime.
                       type: string
                       format: date-time
                 federation:
-                  description: 'Other datacenters, and how they reach this one. Left out: this one is on its own.'
+                  description: The other datacenters, and the addresses at which they reach this one. It is absent without federation.
                   type: object
                   properties:
                     addresses:
-                      description: 'Where the servers of this datacenter can be joined: for spec.federation.join of another one.'
+                      description: The addresses of this datacenter's servers, for spec.federation.join of another datacenter.
                       type: array
                       items:
                         type: string
@@ -1183,14 +1183,14 @@ spec:
                         type: object
                         properties:
                           name:
-                            description: Its name.
+                            description: The name of the datacenter.
                             type: string
                           servers:
-                            description: Its servers that are alive.
+                            description: The number of its servers that are alive.
                             type: integer
                             format: int32
                 members:
-                  description: Who takes part in the consensus.
+                  description: The servers in the Raft configuration.
                   type: array
                   items:
                     type: object
@@ -1199,30 +1199,30 @@ spec:
                         description: The server's name, which is its pod's.
                         type: string
                       id:
-                        description: Its ID, which stays when it moves.
+                        description: The server's node ID, which stays the same when its pod is replaced.
                         type: string
                       role:
                         description: leader, voter or non-voter.
                         type: string
                       healthy:
-                        description: Whether autopilot calls it healthy.
+                        description: Whether autopilot considers the server healthy.
                         type: boolean
                 operation:
-                  description: The change of the servers that is under way. There is never more than one.
+                  description: The operation on the servers that is in progress. Only one runs at a time.
                   type: object
                   properties:
                     name:
                       description: Such as ScaleUp, ScaleDown, Restart, ExpandVolumes, RotateGossipKey, RecoverQuorum, ChangeTls.
                       type: string
                     step:
-                      description: What is done now.
+                      description: The present step of the operation.
                       type: string
                     startedAt:
-                      description: Since when.
+                      description: When the operation started.
                       type: string
                       format: date-time
                 dnsInstructions:
-                  description: How the cluster's DNS is told of the domain, where that is left to you.
+                  description: 'With dns.forwarding: instructions, what to add to the DNS of Kubernetes.'
                   type: string
                 conditions:
                   description: Ready, QuorumHealthy, AgentsReady, SpecApplied, Progressing, Degraded, ReconcilePaused, DnsForwarding, Federated, MeshReady.
@@ -1234,29 +1234,29 @@ spec:
                       - status
                     properties:
                       type:
-                        description: What is true or not.
+                        description: The name of the condition.
                         type: string
                       status:
                         description: True, False or Unknown.
                         type: string
                       reason:
-                        description: One word for programs.
+                        description: The cause in one word, for scripts.
                         type: string
                       message:
-                        description: A sentence for people.
+                        description: The cause in a sentence.
                         type: string
                       lastTransitionTime:
-                        description: Since when it is so.
+                        description: When the status changed.
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The generation of the spec that it tells about.
+                        description: The generation of the spec that the condition describes.
                         type: integer
                         format: int64
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
-              description: How the cluster is.
+              description: The state of the cluster, as the operator last observed it.
           x-kubernetes-validations:
             - rule: self.spec.datacenter == oldSelf.spec.datacenter
               message: "the datacenter's name cannot change: it is in all data and in every name"

@@ -81,23 +81,23 @@ spec:
                       - status
                     properties:
                       type:
-                        description: What is true or not.
+                        description: The name of the condition.
                         type: string
                       status:
                         description: True, False or Unknown.
                         type: string
                       reason:
-                        description: One word for programs.
+                        description: The cause in one word, for scripts.
                         type: string
                       message:
-                        description: A sentence for people.
+                        description: The cause in a sentence.
                         type: string
                       lastTransitionTime:
-                        description: Since when it is so.
+                        description: When the status changed.
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: The generation of the spec that it tells about.
+                        description: The generation of the spec that the condition describes.
                         type: integer
                         format: int64
                 lastSyncedTime:
