@@ -15,7 +15,7 @@ cluster:
     namespace: null
 
 crds:
-  # The kinds ConsulCluster, ConsulBackup and ConsulRestore. They outlive the release, and all clusters with them.
+  # ConsulCluster and the other kinds of the group k8sconsul.io. They outlive the release, and all clusters with them.
   install: true
   # ServiceIntentions and the other kinds of consul-k8s. null: as "install", if Helm can see that nobody else has installed them.
   # "helm template" and Argo CD cannot see that, and need true.

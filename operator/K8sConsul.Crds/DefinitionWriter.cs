@@ -12,7 +12,11 @@ namespace K8sConsul.Crds;
 /// <summary>Makes the CustomResourceDefinition of an entity.</summary>
 public static class DefinitionWriter
 {
-    public static IReadOnlyList<Type> Entities { get; } = [typeof(ConsulCluster), typeof(ConsulBackup), typeof(ConsulRestore)];
+    public static IReadOnlyList<Type> Entities { get; } =
+    [
+        typeof(ConsulCluster), typeof(ConsulBackup), typeof(ConsulRestore),
+        typeof(ConsulPolicy), typeof(ConsulRole), typeof(ConsulToken), typeof(ConsulBinding), typeof(ConsulKeys), typeof(ConsulQuery),
+    ];
 
     public static IEnumerable<(string Name, string Yaml)> Files() =>
         Entities.Select(Write).Concat(ResourceKind.All.Select(MeshDefinitionWriter.Write));

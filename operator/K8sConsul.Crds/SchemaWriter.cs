@@ -62,7 +62,7 @@ internal sealed class SchemaWriter(Comments comments)
 
         if (property.GetCustomAttribute<PatternAttribute>() is { } pattern)
         {
-            schema["pattern"] = pattern.Expression;
+            (schema["items"] ?? schema)["pattern"] = pattern.Expression;
         }
 
         if (property.GetCustomAttribute<MapKeyAttribute>() is { } key)

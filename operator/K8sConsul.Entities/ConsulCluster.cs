@@ -125,6 +125,13 @@ public sealed class ConsulClusterSpec
     [JsonPropertyName("acl")]
     public AclSpec Acl { get; set; } = new();
 
+    /// <summary>
+    /// What other namespaces can ask for with ConsulPolicy, ConsulRole, ConsulToken, ConsulBinding, ConsulKeys and ConsulQuery resources.
+    /// A namespace gets the sum of the entries that list it. The cluster's own namespace can ask for everything. Default: no access.
+    /// </summary>
+    [JsonPropertyName("access")]
+    public IList<AccessSpec>? Access { get; set; }
+
     /// <summary>TLS for the API, and for the connections between servers and agents.</summary>
     [JsonPropertyName("tls")]
     public TlsSpec Tls { get; set; } = new();

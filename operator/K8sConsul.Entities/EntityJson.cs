@@ -8,6 +8,13 @@ namespace K8sConsul.Entities;
 [JsonSerializable(typeof(ConsulCluster))]
 [JsonSerializable(typeof(ConsulBackup))]
 [JsonSerializable(typeof(ConsulRestore))]
+[JsonSerializable(typeof(ConsulPolicy))]
+[JsonSerializable(typeof(ConsulRole))]
+[JsonSerializable(typeof(ConsulToken))]
+[JsonSerializable(typeof(ConsulBinding))]
+[JsonSerializable(typeof(ConsulKeys))]
+[JsonSerializable(typeof(ConsulQuery))]
+[JsonSerializable(typeof(ResourceStatus))]
 [JsonSerializable(typeof(MeshResource))]
 [JsonSerializable(typeof(List<SnapshotStatus>))]
 public sealed partial class EntityJson : JsonSerializerContext

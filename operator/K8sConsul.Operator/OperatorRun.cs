@@ -4,6 +4,7 @@ using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Operator.ConfigEntries;
 using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
+using K8sConsul.Operator.SelfService;
 using K8sConsul.Operator.Snapshots;
 using K8sConsul.Tracing;
 using Prometheus;
@@ -60,8 +61,12 @@ public static class OperatorRun
         var election = new LeaderElection(api, api.Namespace, Name, identity, time, loggers.CreateLogger("election"));
         var entries = new ConfigEntryController(
             api, [.. namespaces], () => scopes.SelectMany(scope => scope.Clusters.Objects.Values), time, loggers);
-        Task LeadAsync(CancellationToken leading) =>
-            Task.WhenAll(scopes.Select(scope => scope.RunAsync(options.Image, platform, leading)).Append(entries.RunAsync(leading)));
+        var selfService = new SelfServiceController(
+            api, [.. namespaces], () => scopes.SelectMany(scope => scope.Clusters.Objects.Values), time, loggers);
+        Task LeadAsync(CancellationToken leading) => Task.WhenAll(
+            Task.WhenAll(scopes.Select(scope => scope.RunAsync(options.Image, platform, leading))),
+            entries.RunAsync(leading),
+            selfService.RunAsync(leading));
         bool isOrderly = await election.RunAsync(LeadAsync, ending.Token).ConfigureAwait(false);
         await ending.CancelAsync().ConfigureAwait(false);
         await caching.ConfigureAwait(false);

@@ -22,6 +22,15 @@ metadata:
   - apiGroups: [k8sconsul.io]
     resources: [consulclusters/status, consulbackups/status, consulrestores/status]
     verbs: [patch]
+  - apiGroups: [k8sconsul.io]
+    resources: [consulpolicies, consulroles, consultokens, consulbindings, consulkeys, consulqueries]
+    verbs: [list, watch]
+  - apiGroups: [k8sconsul.io]
+    resources:
+      [consulpolicies/status, consulroles/status, consultokens/status, consulbindings/status, consulkeys/status, consulqueries/status]
+    verbs: [patch]
+  # For the finalizer of deletionPolicy: Delete.
+  - {apiGroups: [k8sconsul.io], resources: [consulkeys], verbs: [patch]}
   - {apiGroups: [apps], resources: [daemonsets, statefulsets], verbs: [get, list, watch, create, patch, delete]}
   - {apiGroups: [batch], resources: [jobs], verbs: [get, list, watch, create, patch, delete]}
   - {apiGroups: [""], resources: [configmaps, secrets, serviceaccounts], verbs: [get, create, patch, delete]}

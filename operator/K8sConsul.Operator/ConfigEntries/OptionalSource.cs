@@ -1,12 +1,14 @@
+using k8s;
+using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Caching;
-using K8sConsul.Entities;
 
 namespace K8sConsul.Operator.ConfigEntries;
 
 /// <summary>A kind whose CRD or RBAC rule may be missing. A list waits until both exist, and logs that once.</summary>
-internal sealed partial class OptionalSource(IResourceSource<MeshResource> source, TimeProvider time, ILogger logger)
-    : IResourceSource<MeshResource>
+internal sealed partial class OptionalSource<T>(IResourceSource<T> source, TimeProvider time, ILogger logger)
+    : IResourceSource<T>
+    where T : class, IKubernetesObject<V1ObjectMeta>
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(30);
 
@@ -18,7 +20,7 @@ internal sealed partial class OptionalSource(IResourceSource<MeshResource> sourc
     /// <summary>Completes when the kind is first found missing.</summary>
     public Task Missing => _missing.Task;
 
-    public async Task<ResourceList<MeshResource>> ListAsync(CancellationToken cancellation)
+    public async Task<ResourceList<T>> ListAsync(CancellationToken cancellation)
     {
         while (true)
         {
@@ -38,7 +40,7 @@ internal sealed partial class OptionalSource(IResourceSource<MeshResource> sourc
         }
     }
 
-    public IAsyncEnumerable<WatchEvent<MeshResource>> WatchAsync(string resourceVersion, CancellationToken cancellation) =>
+    public IAsyncEnumerable<WatchEvent<T>> WatchAsync(string resourceVersion, CancellationToken cancellation) =>
         source.WatchAsync(resourceVersion, cancellation);
 
     [LoggerMessage(161, LogLevel.Information, "not watched until the CRD is installed and readable: {Reason}")]

@@ -20,7 +20,7 @@ internal sealed class ResourceCache
             ILogger logger = loggers.CreateLogger(kind.Plural);
             foreach (string? scope in namespaces.Where(scope => kind.IsNamespaced || scope is null))
             {
-                var source = new OptionalSource(
+                var source = new OptionalSource<MeshResource>(
                     new KubeSource<MeshResource>(api, kind.Api, scope, Selection.All, Random.Shared), time, logger);
                 var informer = new Informer<MeshResource>(source, time, logger) { Changed = OnChanged };
                 _informers.Add((kind, scope, informer));

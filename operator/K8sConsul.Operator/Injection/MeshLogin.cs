@@ -26,16 +26,19 @@ internal static class MeshLogin
 
     public static string AudienceOf(MeshIdentities identities) => "k8sconsul.io/" + identities.Cluster;
 
+    public static AclAuthMethod Method(MeshIdentities identities, JsonNode keySet) =>
+        ServiceAccountMethod(MethodName, Description, AudienceOf(identities), keySet);
+
     /// <param name="keySet">The JWKS with which Kubernetes signs service account tokens.</param>
-    public static AclAuthMethod Method(MeshIdentities identities, JsonNode keySet) => new()
+    public static AclAuthMethod ServiceAccountMethod(string name, string description, string audience, JsonNode keySet) => new()
     {
-        Name = MethodName,
+        Name = name,
         Type = "jwt",
-        Description = Description,
+        Description = description,
         MaxTokenTTL = "1h0m0s",
         Config = new JsonObject
         {
-            ["BoundAudiences"] = new JsonArray(AudienceOf(identities)),
+            ["BoundAudiences"] = new JsonArray(audience),
             [MaxAgeKey] = "1h",
             ["JWTValidationPubKeys"] =
                 new JsonArray([.. keySet["keys"]!.AsArray().Select(key => PemOf(key!))

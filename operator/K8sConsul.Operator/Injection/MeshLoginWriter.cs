@@ -13,7 +13,7 @@ internal sealed class MeshLoginWriter(KubeApi api, IConsulGateway consul)
 {
     public async Task EnsureAsync(string server, MeshIdentities identities, CancellationToken cancellation)
     {
-        AclAuthMethod method = MeshLogin.Method(identities, await KeySetAsync(cancellation));
+        AclAuthMethod method = MeshLogin.Method(identities, await KeySetAsync(api, cancellation));
         await EnsureMethodAsync(consul, server, method, cancellation);
 
         // New rules first, so that no valid login fails in between.
@@ -47,7 +47,7 @@ internal sealed class MeshLoginWriter(KubeApi api, IConsulGateway consul)
         IConsulGateway consul, string server, AclAuthMethod method, CancellationToken cancellationToken)
     {
         AclAuthMethod? stored = await consul.SendAsync(server, AclApi.AuthMethod(method.Name), cancellationToken);
-        if (stored is { Description: not MeshLogin.Description })
+        if (stored is not null && stored.Description != method.Description)
         {
             throw new ReconcileException("NameConflict", $"the auth method {method.Name} exists and is not the operator's: delete it");
         }
@@ -72,7 +72,7 @@ internal sealed class MeshLoginWriter(KubeApi api, IConsulGateway consul)
         }
     }
 
-    private async Task<JsonNode> KeySetAsync(CancellationToken cancellation)
+    public static async Task<JsonNode> KeySetAsync(KubeApi api, CancellationToken cancellation)
     {
         try
         {

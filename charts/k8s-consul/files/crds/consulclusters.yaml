@@ -863,6 +863,88 @@ spec:
                           maxLength: 253
                           pattern: ^[A-Za-z0-9][A-Za-z0-9.-]*$
                   default: {}
+                access:
+                  description: "What other namespaces can ask for with ConsulPolicy, ConsulRole, ConsulToken, ConsulBinding, ConsulKeys and ConsulQuery resources. A namespace gets the sum of the entries that list it. The cluster's own namespace can ask for everything. Default: no access."
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      namespaces:
+                        description: The namespaces that get this access. A name can contain one *, which matches any text.
+                        type: array
+                        items:
+                          type: string
+                          pattern: ^([^*]+|[^*]*[*][^*]*)$
+                      read:
+                        description: What they can read. In these names, $NAMESPACE stands for the namespace, and one * matches any text.
+                        type: object
+                        properties:
+                          nodes:
+                            description: Names of nodes in the catalog. To discover a service, a token must be able to read the nodes of its instances.
+                            type: array
+                            items:
+                              type: string
+                              pattern: ^([^*]+|[^*]*[*][^*]*)$
+                          agents:
+                            description: Names of agents, for their metrics, configuration and logs.
+                            type: array
+                            items:
+                              type: string
+                              pattern: ^([^*]+|[^*]*[*][^*]*)$
+                          keyPrefixes:
+                            description: Key prefixes, such as $NAMESPACE/. Each ends with a slash and has no *. The empty prefix covers all keys.
+                            type: array
+                            items:
+                              type: string
+                              pattern: ^([^*]*/)?$
+                          services:
+                            description: Names of services, with their sidecar proxies and intentions. Write access includes a service's mesh certificate.
+                            type: array
+                            items:
+                              type: string
+                              pattern: ^([^*]+|[^*]*[*][^*]*)$
+                          queries:
+                            description: Names of prepared queries.
+                            type: array
+                            items:
+                              type: string
+                              pattern: ^([^*]+|[^*]*[*][^*]*)$
+                          sessions:
+                            description: Names of nodes, for their sessions. Locks need write access, which also allows ending the sessions of others.
+                            type: array
+                            items:
+                              type: string
+                              pattern: ^([^*]+|[^*]*[*][^*]*)$
+                      write:
+                        description: What they can read and write. In these names, $NAMESPACE stands for the namespace, and one * matches any text.
+                        type: object
+                        properties:
+                          keyPrefixes:
+                            description: Key prefixes, such as $NAMESPACE/. Each ends with a slash and has no *. The empty prefix covers all keys.
+                            type: array
+                            items:
+                              type: string
+                              pattern: ^([^*]*/)?$
+                          services:
+                            description: Names of services, with their sidecar proxies and intentions. Write access includes a service's mesh certificate.
+                            type: array
+                            items:
+                              type: string
+                              pattern: ^([^*]+|[^*]*[*][^*]*)$
+                          queries:
+                            description: Names of prepared queries.
+                            type: array
+                            items:
+                              type: string
+                              pattern: ^([^*]+|[^*]*[*][^*]*)$
+                          sessions:
+                            description: Names of nodes, for their sessions. Locks need write access, which also allows ending the sessions of others.
+                            type: array
+                            items:
+                              type: string
+                              pattern: ^([^*]+|[^*]*[*][^*]*)$
+                    required:
+                      - namespaces
                 tls:
                   description: TLS for the API, and for the connections between servers and agents.
                   type: object

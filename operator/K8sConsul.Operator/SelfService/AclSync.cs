@@ -1,0 +1,185 @@
+using K8sConsul.Contracts.Api;
+using K8sConsul.Contracts.Model;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Entities;
+
+namespace K8sConsul.Operator.SelfService;
+
+/// <summary>Brings policies and roles in line with their resources, and then the tokens and bindings that refer to them.</summary>
+/// <remarks>
+/// A refused resource keeps its object, without any rights. So does every resource that refers to a refused or missing one, because
+/// the part that is missing may have held a deny rule.
+/// </remarks>
+internal sealed class AclSync(SyncContext context)
+{
+    /// <summary>The IDs of the policies that can be linked.</summary>
+    private readonly Dictionary<ObjectKey, string> _policies = [];
+
+    /// <summary>The roles that can be linked.</summary>
+    private readonly Dictionary<ObjectKey, (string Id, Rights Rights)> _roles = [];
+
+    public async Task RunAsync()
+    {
+        List<AclPolicy> policies = await context.SendAsync(AclApi.Policies(context.Primary));
+        List<AclRole> roles = await context.SendAsync(AclApi.Roles(context.Primary));
+        await SyncPoliciesAsync(policies.ToDictionary(policy => policy.Name, StringComparer.OrdinalIgnoreCase));
+
+        Dictionary<string, AclRole> rolesByName = roles.ToDictionary(role => role.Name, StringComparer.OrdinalIgnoreCase);
+        foreach ((Declared declared, ConsulRole role) in context.All<ConsulRole>())
+        {
+            await context.TryAsync(declared, () => SyncRoleAsync(declared, role.Spec, rolesByName));
+        }
+
+        // A binding has a role of its own, so that tokens from earlier logins follow its changes and lose their rights with it.
+        foreach ((Declared declared, ConsulBinding binding) in context.All<ConsulBinding>())
+        {
+            Rights rights = RightsOf(declared, binding.Spec);
+            await context.TryAsync(declared, () => WriteRoleAsync(declared, description: null, rights, rolesByName));
+        }
+
+        await new TokenSync(context).RunAsync(RightsOf);
+        await new LoginSync(context).RunAsync();
+
+        foreach (AclRole role in roles.Where(role => context.IsAbandoned(OwnerMark.Parse(role.Description))))
+        {
+            await context.SendAsync(AclApi.DeleteRole(role.ID));
+        }
+
+        foreach (AclPolicy policy in policies.Where(policy => context.IsAbandoned(OwnerMark.Parse(policy.Description))))
+        {
+            await context.SendAsync(AclApi.DeletePolicy(policy.ID));
+        }
+    }
+
+    private static void RequireOwn(OwnerMark mark, string name, string? storedDescription)
+    {
+        if (storedDescription is not null && !mark.HasSameResource(OwnerMark.Parse(storedDescription)))
+        {
+            throw new ReconcileException(
+                Reasons.NameConflict, $"\"{name}\" exists in Consul and does not belong to this resource: delete or rename one of them");
+        }
+    }
+
+    private static T[] Resolve<T>(Declared user, string kind, IList<string>? names, Dictionary<ObjectKey, T> usable) =>
+    [
+        .. (names ?? []).Select(name => usable.TryGetValue(new ObjectKey(user.Key.Namespace, name), out T? found)
+            ? found
+            : throw new ReconcileException(Reasons.Waiting, $"the {kind} {name} is missing, is not synced, or belongs to another cluster")),
+    ];
+
+    private async Task SyncPoliciesAsync(Dictionary<string, AclPolicy> stored)
+    {
+        Dictionary<string, string> rulesByHash = [];
+        foreach ((Declared declared, ConsulPolicy policy) in context.All<ConsulPolicy>())
+        {
+            await context.TryAsync(declared, () => SyncPolicyAsync(declared, policy.Spec, stored, rulesByHash));
+        }
+
+        context.Memory.PolicyRules = rulesByHash;
+    }
+
+    private async Task SyncPolicyAsync(
+        Declared declared, ConsulPolicySpec spec, Dictionary<string, AclPolicy> policies, Dictionary<string, string> rulesByHash)
+    {
+        bool isAccepted = declared.Passes(() => AclAdmission.Check(spec, context.GrantOf(declared)));
+        OwnerMark mark = context.MarkOf(declared);
+        string name = mark.ObjectName(context.Layout.Primary is not null);
+        AclPolicy? stored = policies.GetValueOrDefault(name);
+        RequireOwn(mark, name, stored?.Description);
+        if (stored is null && !isAccepted)
+        {
+            return;
+        }
+
+        var wanted = new AclPolicy
+        {
+            ID = stored?.ID ?? "",
+            Name = name,
+            Description = mark.AppendTo(spec.Description),
+            Rules = isAccepted ? spec.Rules : "",
+            Datacenters = isAccepted ? spec.Datacenters?.ToList() : null,
+        };
+        if (stored is null)
+        {
+            stored = await context.SendAsync(AclApi.CreatePolicy(wanted));
+        }
+
+        // Before the update: if that fails for a moment, the tokens keep this policy.
+        if (isAccepted)
+        {
+            _policies[declared.Key] = wanted.ID = stored.ID;
+        }
+
+        if (stored.Description != wanted.Description || !(stored.Datacenters ?? []).SequenceEqual(wanted.Datacenters ?? [])
+            || await RulesOfAsync(stored) != wanted.Rules)
+        {
+            stored = await context.SendAsync(AclApi.UpdatePolicy(wanted));
+        }
+
+        rulesByHash[Convert.ToHexString(stored.Hash ?? [])] = wanted.Rules;
+        declared.Observed = new AclObjectStatus { Name = name, Id = stored.ID };
+    }
+
+    private async Task<string?> RulesOfAsync(AclPolicy policy) =>
+        policy.Rules
+        ?? (policy.Hash is { Length: > 0 } hash ? context.Memory.PolicyRules.GetValueOrDefault(Convert.ToHexString(hash)) : null)
+        ?? (await context.SendAsync(AclApi.Policy(policy.ID, context.Primary))).Rules;
+
+    private async Task SyncRoleAsync(Declared declared, RightsSpec spec, Dictionary<string, AclRole> roles)
+    {
+        Rights rights = RightsOf(declared, spec);
+        if (await WriteRoleAsync(declared, spec.Description, rights, roles) is not { } role)
+        {
+            return;
+        }
+
+        declared.Observed = new AclObjectStatus { Name = role.Name, Id = role.ID };
+        if (declared.Failure is null)
+        {
+            _roles[declared.Key] = (role.ID, rights);
+        }
+    }
+
+    /// <returns>Null if the resource is refused and has no role.</returns>
+    private async Task<AclRole?> WriteRoleAsync(Declared declared, string? description, Rights rights, Dictionary<string, AclRole> roles)
+    {
+        OwnerMark mark = context.MarkOf(declared);
+        var wanted = new AclRole { Name = mark.ObjectName(context.Layout.Primary is not null), Description = mark.AppendTo(description) };
+        AclRole? stored = roles.GetValueOrDefault(wanted.Name);
+        RequireOwn(mark, wanted.Name, stored?.Description);
+        if (stored is null)
+        {
+            return declared.Failure is null ? await context.SendAsync(AclApi.CreateRole(rights.CopyTo(wanted))) : null;
+        }
+
+        if (stored.Description != wanted.Description || !rights.AreThoseOf(stored))
+        {
+            wanted.ID = stored.ID;
+            await rights.UpdateAsync(stored, given => context.SendAsync(AclApi.UpdateRole(given.CopyTo(wanted))));
+        }
+
+        return stored;
+    }
+
+    private Rights RightsOf(Declared declared, RightsSpec spec) => NoneIfRefused(declared, () =>
+    {
+        AclAdmission.Check(spec, context.GrantOf(declared));
+        return Rights.Of(
+            spec,
+            Resolve(declared, nameof(ConsulPolicy), spec.Policies, _policies),
+            Resolve(declared, nameof(ConsulRole), (spec as ConsulTokenSpec)?.Roles, _roles).Select(role => role.Id),
+            context.Cluster.Spec.Datacenter);
+    });
+
+    private Rights RightsOf(Declared declared, ConsulBindingSpec spec) => NoneIfRefused(declared, () =>
+    {
+        AclAdmission.Check(spec, context.GrantOf(declared));
+        return Rights.Union(Resolve(declared, nameof(ConsulRole), spec.Roles, _roles).Select(role => role.Rights));
+    });
+
+    private static Rights NoneIfRefused(Declared declared, Func<Rights> resolve)
+    {
+        Rights rights = Rights.None;
+        return declared.Passes(() => rights = resolve()) ? rights : Rights.None;
+    }
+}

@@ -1,0 +1,98 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using System.Text.Unicode;
+using k8s;
+using k8s.Models;
+using K8sConsul.Contracts.Api;
+using K8sConsul.Contracts.Model;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Entities;
+
+namespace K8sConsul.Operator.SelfService;
+
+/// <summary>Copies the keys below a prefix into a ConfigMap.</summary>
+internal sealed class KeyMirror(SyncContext context)
+{
+    public async Task WriteAsync(Declared declared, ConsulKeys resource)
+    {
+        await declared.SetFinalizerAsync(KeySync.Finalizer, isWanted: false, context.CancellationToken);
+        string prefix = resource.Spec.Prefix;
+
+        // The UI creates a key that ends with a slash for each folder.
+        ILookup<bool, string> hasEntry = (await context.SendAsync(KvApi.Keys(prefix)))
+            .Where(key => !key.EndsWith('/')).ToLookup(key => KeyRules.EntryOf(key[prefix.Length..]) is not null);
+        V1ConfigMap wanted = await ReadAsync(prefix, [.. hasEntry[true]]);
+        wanted.Metadata = NamedObjects.OwnedBy(resource, resource.Spec.ConfigMapName ?? resource.Metadata.Name);
+        await StoreAsync(resource, wanted);
+
+        if (hasEntry[false].FirstOrDefault() is { } unmapped)
+        {
+            declared.Fail(
+                "UnmappedKeys",
+                $"{hasEntry[false].Count()} keys are left out because no entry can have their name, such as \"{unmapped}\"");
+        }
+
+        declared.Observed = new ConsulKeysStatus { Count = wanted.Data.Count + wanted.BinaryData.Count };
+    }
+
+    private static JsonObject DataOf(V1ConfigMap map, string field)
+    {
+        string json = KubernetesJson.Serialize(new V1ConfigMap { Data = map.Data, BinaryData = map.BinaryData });
+        return JsonNode.Parse(json)![field]?.AsObject() ?? [];
+    }
+
+    private async Task<V1ConfigMap> ReadAsync(string prefix, string[] keys)
+    {
+        var map = new V1ConfigMap { Data = new Dictionary<string, string>(), BinaryData = new Dictionary<string, byte[]>() };
+        long bytes = 0;
+        await foreach (KvPair pair in KeyTransactions.ReadAsync(context, keys))
+        {
+            bytes += KeyRules.SizeOf(pair.Key, pair.Value);
+            KeyRules.RequireSize(keys.Length, bytes);
+            (string entry, byte[] value) = (KeyRules.EntryOf(pair.Key[prefix.Length..])!, pair.Value ?? []);
+            if (Utf8.IsValid(value))
+            {
+                map.Data[entry] = Encoding.UTF8.GetString(value);
+            }
+            else
+            {
+                map.BinaryData[entry] = value;
+            }
+        }
+
+        return map;
+    }
+
+    private async Task StoreAsync(ConsulKeys resource, V1ConfigMap wanted)
+    {
+        (NamedObjects objects, CancellationToken cancellationToken) = (context.Memory.Objects, context.CancellationToken);
+        (string inNamespace, string name) = ObjectKey.Of(wanted);
+        V1ConfigMap? stored = await objects.GetAsync(resource, KubeResources.ConfigMaps, name, cancellationToken);
+        if (stored is null)
+        {
+            await objects.WriteAsync(resource, api => api.CreateAsync(KubeResources.ConfigMaps, wanted, cancellationToken));
+            return;
+        }
+
+        if (!NamedObjects.IsOwnedBy(stored, resource))
+        {
+            throw NamedObjects.Conflict(stored);
+        }
+
+        var patch = new JsonObject();
+        foreach (string field in (string[])["data", "binaryData"])
+        {
+            if (MergePatch.Between(DataOf(stored, field), DataOf(wanted, field)) is { Count: > 0 } changes)
+            {
+                patch[field] = changes;
+            }
+        }
+
+        if (patch.Count > 0)
+        {
+            patch["metadata"] = new JsonObject { ["resourceVersion"] = stored.Metadata.ResourceVersion };
+            await objects.WriteAsync(
+                resource, api => api.MergeAsync(KubeResources.ConfigMaps, inNamespace, name, patch, cancellationToken));
+        }
+    }
+}

@@ -1,0 +1,126 @@
+using System.Collections.Concurrent;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Controllers.Reconciliation;
+using K8sConsul.Entities;
+using K8sConsul.Operator.ConfigEntries;
+using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Objects;
+using K8sConsul.Operator.Reconcilers;
+
+namespace K8sConsul.Operator.SelfService;
+
+/// <summary>Reconciles all resources of a cluster together, because they refer to each other.</summary>
+internal sealed class SelfServiceReconciler(
+    KubeApi api, IConsulGateway consul, IReadOnlyList<IWatchedKind> kinds, TimeProvider time, ILogger logger)
+{
+    private readonly ClusterReader _reader = new(api, consul, time);
+    private readonly ConcurrentDictionary<ObjectKey, ClusterMemory> _memories = [];
+    private readonly EventRecorder _events = new(api, OperatorRun.Name, time, logger);
+
+    private StatusReporter Status => field ??= new StatusReporter(_events, time, logger);
+
+    /// <returns>The number of the cluster's resources, and of those that are not synced.</returns>
+    public async Task<(int All, int Unsynced)> ReconcileAsync(
+        ConsulCluster cluster, ConsulCluster[] clusters, CancellationToken cancellationToken)
+    {
+        IWatchedKind[] listed = [.. kinds.Where(kind => kind.IsListed)];
+        if (listed.Length == 0)
+        {
+            return (0, 0);
+        }
+
+        Declared[] own =
+        [
+            .. listed.SelectMany(kind => kind.Snapshot())
+                .Where(declared => ClusterChoice.Of(declared.Resource, clusters) == cluster)
+                .OrderBy(declared => (declared.Resource.Metadata.CreationTimestamp, declared.Key)),
+        ];
+        try
+        {
+            await SyncAsync(cluster, own, listed, cancellationToken);
+        }
+        catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
+        {
+            // An outage does not undo what was written.
+            foreach (Declared pending in own.Where(declared => declared.Observed is null && !StatusReporter.WasSynced(declared.Resource)))
+            {
+                pending.Fail(SyncResult.ConsulError, failure.Message);
+            }
+
+            await ReportAsync(own, cluster, cancellationToken);
+            throw;
+        }
+
+        await ReportAsync(own, cluster, cancellationToken);
+        return (own.Length, own.Count(declared => declared.Failure is not null));
+    }
+
+    /// <summary>Reports the resources that belong to no cluster, and lets their deletion finish.</summary>
+    public async Task ReconcileUnassignedAsync(ConsulCluster[] clusters, CancellationToken cancellationToken)
+    {
+        foreach (Declared declared in kinds.SelectMany(kind => kind.Snapshot()))
+        {
+            if (ClusterChoice.Of(declared.Resource, clusters) is not null)
+            {
+                continue;
+            }
+
+            SyncResult why = ClusterChoice.WhyNone(declared.Resource, clusters);
+            declared.Fail(why.Reason, why.Message);
+            await Status.ReportAsync(declared, cluster: null, cancellationToken);
+            if (declared is { IsDeleting: true, Resource: ConsulKeys })
+            {
+                await declared.SetFinalizerAsync(KeySync.Finalizer, isWanted: false, cancellationToken);
+            }
+        }
+    }
+
+    public void Forget(ObjectKey cluster) => _memories.TryRemove(cluster, out _);
+
+    private async Task SyncAsync(ConsulCluster cluster, Declared[] own, IWatchedKind[] listed, CancellationToken cancellationToken)
+    {
+        // Not cached: the management token must not go to an address that has since become another pod's.
+        ClusterState state = await _reader.ReadAsync(cluster, Platform.Default, cancellationToken);
+        if (state.Consul is null && own.Length == 0)
+        {
+            // The status of the cluster reports that, and no resource is waiting.
+            return;
+        }
+
+        string server = state.Consul?.Address ?? throw new ConsulException(
+            $"the ConsulCluster {ObjectKey.Of(cluster)} {(state.Observed.IsDenied ? "rejects the operator's token" : "has no leader")}");
+        ClusterMemory memory = _memories.GetOrAdd(ObjectKey.Of(cluster), _ => new ClusterMemory(new NamedObjects(api, time)));
+        memory.Objects.ForgetOldest(own);
+        var context = new SyncContext(state, server, consul, own, listed, cancellationToken) { Api = api, Memory = memory };
+
+        if (state.Token.Length > 0 && AclReconciler.ServerOf(state) is not null)
+        {
+            await new AclSync(context).RunAsync();
+        }
+        else
+        {
+            foreach (Declared declared in own.Where(declared => declared.Resource is not (ConsulKeys or ConsulQuery)))
+            {
+                declared.Fail("AclsDisabled", $"this needs spec.acl.enabled in effect on all servers of {ObjectKey.Of(cluster)}");
+            }
+        }
+
+        await new QuerySync(context).RunAsync();
+        await new KeySync(context).RunAsync();
+        if (context.Strangers.FirstOrDefault() is { } stranger)
+        {
+            string message = $"Consul has objects of {context.Strangers.Count} resources from another ConsulCluster, such as the "
+                + $"{stranger.Kind} {stranger.Resource}. Apply those resources, or delete the objects in Consul";
+            await _events.RecordAsync(cluster, "UnownedObjects", message, isWarning: true, cancellationToken);
+        }
+    }
+
+    private async Task ReportAsync(Declared[] resources, ConsulCluster cluster, CancellationToken cancellationToken)
+    {
+        foreach (Declared declared in resources)
+        {
+            await Status.ReportAsync(declared, cluster, cancellationToken);
+        }
+    }
+}

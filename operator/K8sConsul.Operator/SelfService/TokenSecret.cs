@@ -1,0 +1,94 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json.Nodes;
+using k8s.Models;
+using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Objects;
+
+namespace K8sConsul.Operator.SelfService;
+
+/// <summary>What the Secret of a ConsulToken records. The Secret is the source of the token, and Consul follows it.</summary>
+/// <param name="PreviousAccessor">The token from before the last rotation.</param>
+internal sealed record TokenSecret(string Token, DateTime IssuedAt, string? PreviousAccessor = null)
+{
+    private const string TokenEntry = "token";
+    private const string IssuedAnnotation = "k8sconsul.io/issued-at";
+    private const string PreviousAnnotation = "k8sconsul.io/previous-accessor";
+    private const string TimeFormat = "yyyy-MM-dd'T'HH:mm:ss'Z'";
+
+    /// <summary>A hash of the token. Users can edit the Secret, so they must not be able to name another token's accessor there.</summary>
+    public string Accessor => new Guid(SHA256.HashData(Encoding.UTF8.GetBytes(Token)).AsSpan(0, 16)).ToString();
+
+    public static TokenSecret Issue(DateTime now) => new(
+        new Guid(RandomNumberGenerator.GetBytes(16)).ToString(), now.AddTicks(-(now.Ticks % TimeSpan.TicksPerSecond)));
+
+    /// <returns>Null if the Secret has no usable token.</returns>
+    public static TokenSecret? Read(V1Secret? secret)
+    {
+        if (secret is null || !Guid.TryParseExact(secret.Entry(TokenEntry), "D", out Guid token))
+        {
+            return null;
+        }
+
+        bool hasTime = DateTime.TryParseExact(
+            secret.Metadata.Annotation(IssuedAnnotation),
+            TimeFormat,
+            CultureInfo.InvariantCulture,
+            DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal,
+            out DateTime issuedAt);
+        return new TokenSecret(
+            token.ToString(),
+            hasTime ? issuedAt : secret.Metadata.CreationTimestamp.GetValueOrDefault(),
+            secret.Metadata.Annotation(PreviousAnnotation));
+    }
+
+    public V1Secret ToSecret(V1ObjectMeta metadata, ClientSettings client)
+    {
+        metadata.Annotations = Annotations().Where(one => one.Value is not null).ToDictionary(one => one.Name, one => one.Value!);
+        return new V1Secret
+        {
+            Metadata = metadata,
+            Data = Secrets.Data([.. Entries(client).Where(one => one.Value is not null).Select(one => (one.Name, one.Value!))]),
+        };
+    }
+
+    public bool IsIn(V1Secret secret, ClientSettings client) =>
+        Entries(client).All(one => secret.Entry(one.Name) == one.Value)
+        && Annotations().All(one => secret.Metadata.Annotation(one.Name) == one.Value);
+
+    /// <summary>A merge patch, which fails if the Secret has changed since it was read.</summary>
+    public JsonObject PatchFor(V1Secret secret, ClientSettings client)
+    {
+        var annotations = new JsonObject();
+        foreach ((string name, string? value) in Annotations())
+        {
+            annotations[name] = value;
+        }
+
+        var data = new JsonObject();
+        foreach ((string name, string? value) in Entries(client))
+        {
+            data[name] = value is null ? null : Convert.ToBase64String(Encoding.UTF8.GetBytes(value));
+        }
+
+        var metadata = new JsonObject { ["resourceVersion"] = secret.Metadata.ResourceVersion, ["annotations"] = annotations };
+        return new JsonObject { ["metadata"] = metadata, ["data"] = data };
+    }
+
+    /// <summary>Keeps the token out of logs and messages.</summary>
+    public override string ToString() => Accessor;
+
+    private (string Name, string? Value)[] Entries(ClientSettings client) =>
+    [
+        (TokenEntry, Token), ("CONSUL_HTTP_TOKEN", Token), ("CONSUL_HTTP_ADDR", client.Address),
+        (ClusterCertificates.CaBundleEntry, client.TrustedCas),
+    ];
+
+    private (string Name, string? Value)[] Annotations() =>
+        [(IssuedAnnotation, IssuedAt.ToString(TimeFormat, CultureInfo.InvariantCulture)), (PreviousAnnotation, PreviousAccessor)];
+}
+
+/// <summary>How a pod reaches the cluster's API.</summary>
+/// <param name="TrustedCas">In PEM; null without TLS.</param>
+internal sealed record ClientSettings(string Address, string? TrustedCas);
