@@ -97,6 +97,38 @@ public sealed class IntentionTests
             Compile("{'Action':'allow','HTTP':{" + rule + "}},{'Action':'allow'}").For("web").Decide(request).Allowed;
     }
 
+    /// <summary>CVE-2024-10005. A rule is an action and a regular expression, and the default is allow.</summary>
+    [Theory]
+    [InlineData("deny /admin", "//admin /admin;x /.;/admin /%2fadmin /;x/admin /%5Cadmin /admin%3bx /.%2fadmin /;a%2fb/admin", false)]
+    [InlineData("deny /admin", "/a%2fadmin /a;admin /%2561dmin /admin%3f /a//admin /admin%20 /;admin", true)]
+    [InlineData("deny /a/b/", "/a//b/ /a;x/b/;y /a%2Fb%2F /a/b/.; /a/b//", false)]
+    [InlineData("deny /a%2Fb", "//a%2Fb /a%2Fb;x", false)]
+    [InlineData("deny /a;b", "//a;b /a%3Bb", false)]
+    [InlineData("deny /caf%C3%A9/x:drop", "/caf%C3%A9%2fx%3Adrop", false)]
+    [InlineData("allow /admin/open,deny /admin.*,allow /.*", "//admin/open /;x/admin/open //other", true)]
+    [InlineData("allow /admin/open,deny /admin.*,allow /.*", "//admin/shut", false)]
+    [InlineData("deny /admin,allow /projects/[^/]+,deny /.*", "/projects/a%2Fb /projects/a;v=1", true)]
+    [InlineData("allow /public,deny /.*", "//public /public;x", false)]
+    public void A_deny_also_matches_the_path_as_servers_read_it(string rules, string paths, bool allowed)
+    {
+        foreach (string condition in new[] { "'PathRegex':'REGEX'", "'Header':{'Name':':path','Regex':'REGEX'}" })
+        {
+            IEnumerable<string> permissions = rules.Split(',').Select(rule => rule.Split(' '))
+                .Select(rule => "{'Action':'" + rule[0] + "','HTTP':{" + condition.Replace("REGEX", rule[1]) + "}}");
+            SourceRules compiled = Compile(string.Join(',', permissions)).For("web");
+            Assert.All(paths.Split(' '), path => Assert.Equal(
+                allowed, compiled.Decide(new DescribedRequest("GET", RequestTarget.Normalize(path, options: null), [])).Allowed));
+        }
+    }
+
+    [Theory]
+    [InlineData("{'Action':'deny','HTTP':{'PathPrefix':'/'}},{'Action':'allow','HTTP':{'PathExact':'/a'}}", true)]
+    [InlineData("{'Action':'allow','HTTP':{'PathExact':'/a'}},{'Action':'deny','HTTP':{'PathPrefix':'/'}}", false)]
+    [InlineData("{'Action':'deny','HTTP':{'PathPrefix':'/','Methods':'PUT'}}", false)]
+    [InlineData("{'Action':'allow','JWT':{'Providers':{'Name':'p'}}}", true)]
+    public void Permissions_that_leave_nothing_allowed_are_recognized(string permissions, bool expected) =>
+        Assert.Equal(expected, Compile(permissions).For("web").PermissionsDenyEverything);
+
     /// <summary>CVE-2024-10006.</summary>
     [Theory]
     [InlineData("deny", "'Exact':'root'", "role=user role=root", true)]
@@ -124,9 +156,10 @@ public sealed class IntentionTests
     [Fact]
     public void Deciding_does_not_allocate()
     {
-        IntentionSet set = Compile("{'Action':'allow','HTTP':{'PathRegex':'/a.*','Methods':'GET','Header':{'Name':'a','Prefix':'1'}}}");
+        IntentionSet set = Compile("{'Action':'deny','HTTP':{'PathExact':'/b'}},"
+            + "{'Action':'allow','HTTP':{'PathRegex':'/a.*','Methods':'GET','Header':{'Name':'a','Prefix':'1'}}}");
         DescribedRequest request = Request("GET /ab a=12");
-        Assert.Equal(0, set.For("web").Decide(request).PermissionIndex);
+        Assert.Equal(1, set.For("web").Decide(request).PermissionIndex);
         Assert.Equal("/ab?c=%20", RequestTarget.Normalize("/ab?c=%20", options: null).Value);
         long before = GC.GetAllocatedBytesForCurrentThread();
         _ = RequestTarget.Normalize("/ab?c=%20", options: null);

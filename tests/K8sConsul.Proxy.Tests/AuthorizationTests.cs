@@ -36,8 +36,13 @@ public sealed class AuthorizationTests : MeshTest
             string raw = "/" + string.Concat(random.GetItems(pieces, random.Next(1, 7)));
             var target = RequestTarget.Normalize(raw, options);
             bool hidesParent = Regex.IsMatch(target.Path, @"(?i)(/|%2f|%5c)\.\.($|/|%2f|%5c|;|%3b)");
+
+            // Before "admin" come only empty and "." segments. Servers cut off their parameters before or after they decode.
+            string sent = target.Path.ToString();
+            bool isAdmin = Regex.IsMatch(Regex.Replace(sent, ";[^/]*", ""), @"(?i)^((/|%2f|%5c)\.?)*(/|%2f|%5c)admin")
+                || Regex.IsMatch(Regex.Replace(sent, "(?i)%2f|%5c", "/"), @"(?i)^(/\.?((;|%3b)[^/]*)?)*/admin");
             string expected = target.Action == TargetAction.Reject ? "400 invalid request target"
-                : hidesParent || target.Value.StartsWith("/admin", StringComparison.Ordinal) ? "403 RBAC: access denied"
+                : hidesParent || isAdmin ? "403 RBAC: access denied"
                 : $"200 db GET {target.Value}";
             string response = await SendRawAsync(direct, $"GET {raw}");
             Assert.Equal((raw, expected), (raw, response));

@@ -24,6 +24,12 @@ public sealed partial record HttpMatch
     /// <summary>Whether the result depends on the request's path.</summary>
     public bool TestsPath() =>
         PathExact.Length > 0 || PathPrefix.Length > 0 || PathRegex.Length > 0 || Header.Any(static header => header.Name == ":path");
+
+    /// <summary>Recognizes only the usual ways to match every request.</summary>
+    internal bool MatchesEverything() =>
+        this is { PathExact: "", PathPrefix: "" or "/", PathRegex: "" or ".*" or "/.*", Methods.Count: 0 }
+        && Header.Count == 0
+        && QueryParam.Count == 0;
 }
 
 [MeshRecord]

@@ -36,16 +36,20 @@ public sealed class HttpMatcher
     public HttpMatch Conditions => _match;
 
     public bool Matches<TRequest>(TRequest request)
+        where TRequest : IHttpRequestView, allows ref struct => Matches(request, request.Path);
+
+    /// <param name="path">Is matched in place of the request's own.</param>
+    internal bool Matches<TRequest>(TRequest request, ReadOnlySpan<char> path)
         where TRequest : IHttpRequestView, allows ref struct
     {
-        if (!IsValid || !MatchesMethod(request.Method) || !MatchesPath(request.Path))
+        if (!IsValid || !MatchesMethod(request.Method) || !MatchesPath(path))
         {
             return false;
         }
 
         foreach ((HeaderMatch rule, TextMatcher value) in _headers)
         {
-            if (!MatchesHeader(request, rule, value))
+            if (!MatchesHeader(request, path, rule, value))
             {
                 return false;
             }
@@ -109,13 +113,13 @@ public sealed class HttpMatcher
         IgnoreCase = rule.IgnoreCase,
     };
 
-    private bool MatchesHeader<TRequest>(TRequest request, HeaderMatch rule, TextMatcher value)
+    private bool MatchesHeader<TRequest>(TRequest request, ReadOnlySpan<char> path, HeaderMatch rule, TextMatcher value)
         where TRequest : IHttpRequestView, allows ref struct
     {
         bool? matches = rule.Name switch
         {
             ":method" => value.Matches(request.Method),
-            ":path" => value.Matches(request.Query.IsEmpty ? request.Path : $"{request.Path}?{request.Query}"),
+            ":path" => value.Matches(request.Query.IsEmpty ? path : $"{path}?{request.Query}"),
             _ => request.Header(rule.Name == ":authority" ? "Host" : rule.Name) is { } text
                 ? value.Matches(text) || (_denies && !rule.Invert && MatchesOneValue(text, value))
                 : null,

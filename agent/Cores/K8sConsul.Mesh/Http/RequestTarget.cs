@@ -38,26 +38,12 @@ public readonly record struct RequestTarget(TargetAction Action, string Value)
 
         var target = new RequestTarget(TargetAction.Forward, rawTarget);
         ReadOnlySpan<char> path = target.Path;
-        bool isPlain = !path.ContainsAny('%', '\\')
-            && !path.Contains("/.", StringComparison.Ordinal)
-            && !path.Contains("//", StringComparison.Ordinal);
-        return isPlain ? target : Rewrite(path.ToString(), rawTarget.AsSpan(path.Length), options ?? Defaults);
+        return IsPlain(path) ? target : Rewrite(path.ToString(), rawTarget.AsSpan(path.Length), options ?? Defaults);
     }
 
-    /// <summary>
-    /// Whether an application may find a <c>..</c> segment in the path, although normalization left it. Common servers decode an escaped
-    /// slash or cut off a segment's <c>;parameters</c> before they resolve dot segments. A plain path causes no allocation.
-    /// </summary>
-    internal static bool HidesParentSegment(ReadOnlySpan<char> path)
-    {
-        if (!path.Contains("..", StringComparison.Ordinal) && !path.Contains("%2E", StringComparison.OrdinalIgnoreCase))
-        {
-            return false;
-        }
-
-        string decoded = Uri.UnescapeDataString(path);
-        return decoded.Split('/', '\\').Any(static segment => segment is ".." or ['.', '.', ';', ..]);
-    }
+    /// <summary>Whether the path has nothing that normalization could change.</summary>
+    internal static bool IsPlain(ReadOnlySpan<char> path) =>
+        !path.ContainsAny('%', '\\') && !path.Contains("/.", StringComparison.Ordinal) && !path.Contains("//", StringComparison.Ordinal);
 
     /// <summary>A fragment is refused because applications cut it off, and would see another path than the matcher.</summary>
     internal static bool IsOriginForm(ReadOnlySpan<char> target) =>

@@ -10,10 +10,8 @@ public static class OpenPermissions
     /// <param name="hasWildcardDeny">Whether the intentions of the destination deny callers that they do not name.</param>
     public static IEnumerable<Intention> Find(ServiceIntentionsEntry entry, bool hasWildcardDeny) =>
         from intention in entry.ToIntentions()
-        where intention.Permissions.Count > 0 && !intention.Permissions.Any(MatchesEverything)
+        where intention.Permissions.Count > 0
+        where intention.Permissions.All(static permission => permission.Http?.MatchesEverything() == false)
         where hasWildcardDeny || intention.Permissions.Any(static permission => permission.Action == Intention.Allow)
         select intention;
-
-    private static bool MatchesEverything(IntentionPermission permission) => permission.Http
-        is null or { PathExact: "", PathPrefix: "" or "/", PathRegex: "" or ".*" or "/.*", Methods.Count: 0, Header.Count: 0 };
 }

@@ -14,6 +14,9 @@ public sealed class SourceRules
     /// <summary>For a path that the application may resolve to another one than the rules saw. Null unless a rule tests the path.</summary>
     private readonly IntentionDecision? _ambiguousPath;
 
+    /// <summary>The position of the first permission that denies by the path, or <see cref="int.MaxValue"/>.</summary>
+    private readonly int _firstPathDeny = int.MaxValue;
+
     internal SourceRules(Intention? intention, bool defaultAllow)
     {
         string byDefault = $"the default is {(defaultAllow ? Intention.Allow : Intention.Deny)}";
@@ -31,6 +34,10 @@ public sealed class SourceRules
             if (intention.Permissions.Any(static permission => permission.Http?.TestsPath() == true))
             {
                 _ambiguousPath = Decision(allowed: false, $"intention {intention} has path rules, and the path hides a \"..\" segment");
+                _firstPathDeny = intention.Permissions.Index()
+                    .Where(static permission => !MayAllow(permission.Item) && permission.Item.Http?.TestsPath() == true)
+                    .Select(static permission => permission.Index)
+                    .FirstOrDefault(int.MaxValue);
             }
         }
 
@@ -43,24 +50,63 @@ public sealed class SourceRules
     /// <summary>Whether <see cref="Decide"/> depends on the request.</summary>
     public bool HasPermissions => _rules is not null;
 
+    /// <summary>Whether there are permissions, and none that allows can be reached, nor a default of allow.</summary>
+    public bool PermissionsDenyEverything => HasPermissions
+        && Connection.Intention!.Permissions.FirstOrDefault(static rule => MayAllow(rule) || rule.Http?.MatchesEverything() != false) switch
+        {
+            null => !_otherwise.Allowed,
+            var first => !MayAllow(first),
+        };
+
     public IntentionDecision Decide<TRequest>(TRequest request)
         where TRequest : IHttpRequestView, allows ref struct
     {
-        if (_ambiguousPath is not null && RequestTarget.HidesParentSegment(request.Path))
+        if (_ambiguousPath is not null && PathReadings.HidesParentSegment(request.Path))
         {
             return _ambiguousPath;
         }
 
-        foreach ((HttpMatcher matcher, IntentionDecision decision) in _rules?.Value ?? [])
+        Rule[] rules = _rules?.Value ?? [];
+        int position = FirstMatch(rules, request, request.Path);
+        IntentionDecision decision = position < rules.Length ? rules[position].Decision : _otherwise;
+        return decision.Allowed && _firstPathDeny < position ? FindEvadedDeny(rules.AsSpan(0, position), request) ?? decision : decision;
+    }
+
+    /// <summary>Finds a deny that the request passed only because of how its path is spelled, such as <c>//admin</c>.</summary>
+    /// <param name="passed">
+    /// The rules before the one that allows. Later ones do not count: a final deny for all paths would otherwise refuse
+    /// <c>/projects/a%2Fb</c> although <c>/projects/[^/]+</c> is allowed.
+    /// </param>
+    private static IntentionDecision? FindEvadedDeny<TRequest>(ReadOnlySpan<Rule> passed, TRequest request)
+        where TRequest : IHttpRequestView, allows ref struct
+    {
+        foreach (string path in PathReadings.Of(request.Path))
         {
-            if (!matcher.IsValid || matcher.Matches(request))
+            int position = FirstMatch(passed, request, path);
+            if (position < passed.Length && passed[position].Decision is { Allowed: false } denial)
             {
-                return decision;
+                return denial with { Reason = denial.Reason + " the path as an application may read it" };
             }
         }
 
-        return _otherwise;
+        return null;
     }
+
+    /// <returns>The number of rules if none matches.</returns>
+    private static int FirstMatch<TRequest>(ReadOnlySpan<Rule> rules, TRequest request, ReadOnlySpan<char> path)
+        where TRequest : IHttpRequestView, allows ref struct
+    {
+        int position = 0;
+        while (position < rules.Length && rules[position].Matcher.IsValid && !rules[position].Matcher.Matches(request, path))
+        {
+            position++;
+        }
+
+        return position;
+    }
+
+    private static bool MayAllow(IntentionPermission permission) =>
+        permission is { Action: Intention.Allow, Jwt: null or { Providers.Count: 0 } };
 
     private static Rule Compile(Intention intention, int index)
     {
