@@ -63,7 +63,8 @@ public sealed class CentralConfig(IConfigEntries entries)
         UpstreamConfig general = defaults.UpstreamConfig?.Defaults ?? new();
         UpstreamConfig specific =
             defaults.UpstreamConfig?.Overrides.FirstOrDefault(o => o.Name == upstream.DestinationName && o.Peer.Length == 0) ?? new();
-        ConfigMap config = new ConfigMap().Set("protocol", Last(_global.Protocol, DefaultsOf(upstream.DestinationName).Protocol));
+        ConfigMap config = new ConfigMap()
+            .Set(ConfigKeys.Protocol, Last(_global.Protocol, DefaultsOf(upstream.DestinationName).Protocol));
         string gatewayMode = Last(
             _global.MeshGateway.Mode,
             defaults.MeshGateway.Mode,
@@ -96,29 +97,29 @@ public sealed class CentralConfig(IConfigEntries entries)
     private ServiceDefaultsEntry DefaultsOf(string service) => entries.ServiceDefaults(service) ?? new();
 
     private ConfigMap ConfigOf(ServiceDefaultsEntry defaults) => new ConfigMap(_global.Config)
-        .Set("protocol", defaults.Protocol)
-        .Set("max_inbound_connections", NonZero(defaults.MaxInboundConnections))
-        .Set("local_connect_timeout_ms", NonZero(defaults.LocalConnectTimeoutMs))
-        .Set("local_request_timeout_ms", NonZero(defaults.LocalRequestTimeoutMs))
-        .Set("balance_inbound_connections", defaults.BalanceInboundConnections)
-        .Set("max_request_headers_kb", defaults.MaxRequestHeadersKb);
+        .Set(ConfigKeys.Protocol, defaults.Protocol)
+        .Set(ConfigKeys.MaxInboundConnections, NonZero(defaults.MaxInboundConnections))
+        .Set(ConfigKeys.LocalConnectTimeout, NonZero(defaults.LocalConnectTimeoutMs))
+        .Set(ConfigKeys.LocalRequestTimeout, NonZero(defaults.LocalRequestTimeoutMs))
+        .Set(ConfigKeys.BalanceInboundConnections, defaults.BalanceInboundConnections)
+        .Set(ConfigKeys.MaxRequestHeadersKb, defaults.MaxRequestHeadersKb);
 
     private static ConfigMap Apply(ConfigMap config, UpstreamConfig upstream) => config
-        .Set("protocol", upstream.Protocol)
-        .Set("connect_timeout_ms", NonZero(upstream.ConnectTimeoutMs))
-        .Set("balance_outbound_connections", upstream.BalanceOutboundConnections)
-        .Set("envoy_listener_json", upstream.EnvoyListenerJson)
-        .Set("envoy_cluster_json", upstream.EnvoyClusterJson)
-        .Set("limits", upstream.Limits is not { } limits ? null : new ConfigMap()
-            .Set("max_connections", limits.MaxConnections)
-            .Set("max_pending_requests", limits.MaxPendingRequests)
-            .Set("max_concurrent_requests", limits.MaxConcurrentRequests))
-        .Set("passive_health_check", upstream.PassiveHealthCheck is not { } check ? null : new ConfigMap()
-            .Set("interval", NonZero(check.Interval.Ticks * TimeSpan.NanosecondsPerTick))
-            .Set("max_failures", NonZero(check.MaxFailures))
-            .Set("enforcing_consecutive_5xx", check.EnforcingConsecutive5xx)
-            .Set("max_ejection_percent", check.MaxEjectionPercent)
-            .Set("base_ejection_time", check.BaseEjectionTime?.Ticks * TimeSpan.NanosecondsPerTick));
+        .Set(ConfigKeys.Protocol, upstream.Protocol)
+        .Set(ConfigKeys.ConnectTimeout, NonZero(upstream.ConnectTimeoutMs))
+        .Set(ConfigKeys.BalanceOutboundConnections, upstream.BalanceOutboundConnections)
+        .Set(ConfigKeys.EnvoyListenerJson, upstream.EnvoyListenerJson)
+        .Set(ConfigKeys.EnvoyClusterJson, upstream.EnvoyClusterJson)
+        .Set(ConfigKeys.Limits, upstream.Limits is not { } limits ? null : new ConfigMap()
+            .Set(ConfigKeys.MaxConnections, limits.MaxConnections)
+            .Set(ConfigKeys.MaxPendingRequests, limits.MaxPendingRequests)
+            .Set(ConfigKeys.MaxConcurrentRequests, limits.MaxConcurrentRequests))
+        .Set(ConfigKeys.PassiveHealthCheck, upstream.PassiveHealthCheck is not { } check ? null : new ConfigMap()
+            .Set(ConfigKeys.Interval, NonZero(check.Interval.Ticks * TimeSpan.NanosecondsPerTick))
+            .Set(ConfigKeys.MaxFailures, NonZero(check.MaxFailures))
+            .Set(ConfigKeys.EnforcingConsecutive5xx, check.EnforcingConsecutive5xx)
+            .Set(ConfigKeys.MaxEjectionPercent, check.MaxEjectionPercent)
+            .Set(ConfigKeys.BaseEjectionTime, check.BaseEjectionTime?.Ticks * TimeSpan.NanosecondsPerTick));
 
     private static TransparentProxyRecord? Inherit(TransparentProxyRecord? own, TransparentProxyConfig central) =>
         central is { OutboundListenerPort: 0, DialedDirectly: false } ? own : new()

@@ -10,7 +10,7 @@ public static class EscapeHatches
     public static IReadOnlyList<string> Inbound { get; } = ["envoy_public_listener_json", "envoy_local_cluster_json"];
 
     /// <summary>Those of an upstream.</summary>
-    public static IReadOnlyList<string> Outbound { get; } = ["envoy_listener_json", "envoy_cluster_json"];
+    public static IReadOnlyList<string> Outbound { get; } = [ConfigKeys.EnvoyListenerJson, ConfigKeys.EnvoyClusterJson];
 
     /// <returns>The first of <paramref name="keys"/> that has a value, or null.</returns>
     public static string? Find(IEnumerable<string> keys, IReadOnlyDictionary<string, object?> config) => keys.FirstOrDefault(key =>

@@ -2,7 +2,8 @@ namespace K8sConsul.Mesh;
 
 /// <summary>
 /// The keys in the free-form <c>Config</c> of a proxy or an upstream that have a meaning. The central configuration is merged into a
-/// registration under these keys, and <see cref="ProxySettings"/> and <see cref="UpstreamSettings"/> read them.
+/// registration under these keys, and <see cref="ProxySettings"/> and <see cref="UpstreamSettings"/> read them. The two keys for
+/// balancing connections are only merged: they tune Envoy's worker threads.
 /// </summary>
 public static class ConfigKeys
 {
@@ -17,8 +18,12 @@ public static class ConfigKeys
     public const string HandshakeTimeout = "handshake_timeout_ms";
     public const string MaxInboundConnections = "max_inbound_connections";
     public const string MaxRequestHeadersKb = "max_request_headers_kb";
+    public const string BalanceInboundConnections = "balance_inbound_connections";
 
     public const string ConnectTimeout = "connect_timeout_ms";
+    public const string BalanceOutboundConnections = "balance_outbound_connections";
+    public const string EnvoyListenerJson = "envoy_listener_json";
+    public const string EnvoyClusterJson = "envoy_cluster_json";
     public const string Multiplex = "multiplex";
     public const string Limits = "limits";
     public const string MaxConnections = "max_connections";
