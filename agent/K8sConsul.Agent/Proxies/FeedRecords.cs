@@ -6,24 +6,13 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Proxies;
 
-/// <summary>Converts a registration to the records of a <see cref="ProxyFeed"/>.</summary>
+/// <summary>Converts parts of a registration to the records of a <see cref="ProxyFeed"/>.</summary>
 internal static class FeedRecords
 {
-    public static FeedService Of(ServiceRecord service) => new()
-    {
-        Id = service.Id,
-        Kind = service.Kind,
-        Service = service.Service,
-        Address = service.Address,
-        Port = service.Port,
-        Tags = service.Tags,
-        Meta = service.Meta?.ToDictionary(StringComparer.Ordinal) ?? [],
-        Proxy = Of(service.Proxy ?? ProxyRecord.Empty),
-    };
-
     public static UpstreamDefinition Of(UpstreamRecord upstream) => new()
     {
         DestinationType = upstream.DestinationType,
+        DestinationNamespace = upstream.DestinationNamespace,
         DestinationName = upstream.DestinationName,
         Datacenter = upstream.Datacenter,
         LocalBindAddress = upstream.LocalBindAddress,
@@ -34,46 +23,7 @@ internal static class FeedRecords
         MeshGateway = new() { Mode = upstream.MeshGateway.Mode },
     };
 
-    private static FeedProxy Of(ProxyRecord proxy) => new()
-    {
-        DestinationServiceName = proxy.DestinationServiceName,
-        DestinationServiceId = proxy.DestinationServiceId,
-        LocalServiceAddress = proxy.LocalServiceAddress,
-        LocalServicePort = proxy.LocalServicePort,
-        LocalServiceSocketPath = proxy.LocalServiceSocketPath,
-        Mode = proxy.Mode,
-        MutualTlsMode = proxy.MutualTlsMode,
-        Config = ConfigOf(proxy.ConfigJson),
-        Upstreams = [.. proxy.Upstreams.Select(Of)],
-        MeshGateway = new() { Mode = proxy.MeshGateway.Mode },
-        TransparentProxy = Of(proxy.TransparentProxy ?? TransparentProxyRecord.Empty),
-        Expose = new() { Checks = proxy.Expose.Checks, Paths = [.. proxy.Expose.Paths.Select(Of)] },
-        AccessLogs = Of(proxy.AccessLogs ?? AccessLogsRecord.Empty),
-    };
-
-    private static TransparentProxyConfig Of(TransparentProxyRecord settings) =>
-        new() { OutboundListenerPort = settings.OutboundListenerPort, DialedDirectly = settings.DialedDirectly };
-
-    private static ExposePath Of(ExposePathRecord path) => new()
-    {
-        ListenerPort = path.ListenerPort,
-        Path = path.Path,
-        LocalPathPort = path.LocalPathPort,
-        Protocol = path.Protocol,
-        ParsedFromCheck = path.ParsedFromCheck,
-    };
-
-    private static AccessLogsConfig Of(AccessLogsRecord logs) => new()
-    {
-        Enabled = logs.Enabled,
-        DisableListenerLogs = logs.DisableListenerLogs,
-        Type = logs.Type,
-        Path = logs.Path,
-        JsonFormat = logs.JsonFormat,
-        TextFormat = logs.TextFormat,
-    };
-
-    private static IReadOnlyDictionary<string, object?> ConfigOf(string json)
+    public static IReadOnlyDictionary<string, object?> ConfigOf(string json)
     {
         try
         {

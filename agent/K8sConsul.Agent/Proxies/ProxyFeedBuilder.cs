@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
+using K8sConsul.Agent.Api;
 using K8sConsul.Api;
+using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
 using K8sConsul.Server.MeshCatalog;
@@ -13,21 +15,24 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
 {
     private const int HashBytes = 12;
 
+    /// <inheritdoc cref="ProxyFeed.InheritsMutualTlsMode"/>
+    public bool InheritsMutualTlsMode { get; init; }
+
+    /// <summary>Makes the feed's JSON.</summary>
     /// <param name="proxy">With central configuration merged.</param>
     /// <param name="merge">Applies central configuration to an implicit upstream.</param>
     /// <exception cref="ApiRefusedException">The inputs are incomplete, or a <c>Config</c> cannot be read.</exception>
-    public ProxyFeed Build(ServiceRecord proxy, Func<UpstreamRecord, UpstreamRecord> merge)
+    public (string Hash, GoJsonValue Json) Build(ServiceRecord proxy, Func<UpstreamRecord, UpstreamRecord> merge)
     {
-        FeedService service = FeedRecords.Of(proxy);
         IReadOnlyList<ConfigEntry> intentions = inputs.Intentions.Entries;
-        if (DenialFor(service) is { } denial)
+        if (DenialFor(proxy) is { } denial)
         {
             // The permissive mode would admit plaintext without looking at the intentions.
             intentions = [denial];
-            service = service with { Proxy = service.Proxy with { MutualTlsMode = "strict" } };
+            proxy = proxy with { Proxy = proxy.Proxy! with { MutualTlsMode = "strict" } };
         }
 
-        IReadOnlyList<UpstreamDefinition> registered = service.Proxy.Upstreams;
+        UpstreamDefinition[] registered = [.. proxy.Proxy?.Upstreams.Select(FeedRecords.Of) ?? []];
         IEnumerable<UpstreamDefinition> implied = inputs.Upstreams
             .Where(input => input.IsImplicit && !registered.Any(own => IsLocalService(own) && own.DestinationName == input.Service))
             .Select(input => FeedRecords.Of(merge(new UpstreamRecord { DestinationType = "service", DestinationName = input.Service })));
@@ -37,7 +42,7 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
             Datacenter = datacenter,
             TrustDomain = trustDomain,
             DefaultAllow = inputs.Intentions.AllowsByDefault,
-            Service = service,
+            InheritsMutualTlsMode = InheritsMutualTlsMode,
             Entries =
             [
                 .. intentions,
@@ -46,7 +51,26 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
             ],
             Upstreams = [.. registered.Concat(implied).Select(u => Compile(u, byName.GetValueOrDefault(u.DestinationName)))],
         };
-        return feed with { Hash = Convert.ToHexStringLower(SHA256.HashData(MeshJson.Serialize(feed)), 0, HashBytes) };
+        return WithRegistration(feed, proxy);
+    }
+
+    /// <summary>Serializes the feed. Its <c>Service</c> is the whole registration, as the agent's API shows it.</summary>
+    private (string Hash, GoJsonValue Json) WithRegistration(ProxyFeed feed, ServiceRecord proxy)
+    {
+        // Anti-entropy adds the virtual IP to the tagged addresses later, which is no reason to reconfigure.
+        using var registration = new PooledBuffer();
+        LocalJson.WriteService(new GoJsonWriter(registration, pretty: false), proxy with { TaggedAddresses = [] }, datacenter);
+        byte[] rest = MeshJson.Serialize(feed);
+        byte[] content = [.. rest, .. registration.Span];
+        string hash = Convert.ToHexStringLower(SHA256.HashData(content), 0, HashBytes);
+
+        KeyValuePair<string, GoJsonValue>[] members =
+        [
+            new(nameof(ProxyFeed.Hash), GoJsonValue.Of(hash)),
+            new(nameof(ProxyFeed.Service), GoJsonParser.Parse(registration.Span)),
+            .. GoJsonParser.Parse(rest).Members.Where(static member => member.Key != nameof(ProxyFeed.Service)),
+        ];
+        return (hash, GoJsonValue.Of(members));
     }
 
     /// <summary>An imported listener whose certificates come from SDS would otherwise serve plain text.</summary>
@@ -56,9 +80,9 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
             (entry.Tls.Sds ?? listener.Tls?.Sds) is null && listener.Services.All(static service => service.Tls?.Sds is null))],
     };
 
-    private ServiceIntentionsEntry? DenialFor(FeedService service) => service is { Kind: "connect-proxy", Proxy: var proxy }
+    private ServiceIntentionsEntry? DenialFor(ServiceRecord service) => service is { Kind: "connect-proxy", Proxy: { } proxy }
         ? UnenforcedSettings.DenialFor(proxy.DestinationServiceName, inputs.Entries)
-            ?? UnenforcedSettings.DenialForProxy(proxy.DestinationServiceName, proxy.Config)
+            ?? UnenforcedSettings.DenialForProxy(proxy.DestinationServiceName, FeedRecords.ConfigOf(proxy.ConfigJson))
         : null;
 
     private bool IsLocalService(UpstreamDefinition upstream) =>

@@ -103,12 +103,13 @@ internal sealed class ServiceConfigEndpoints(
         ProxyQuery query = QueryOf(service, registered) with { Format = format };
         ProxyInputs inputs = await source.ReadAsync(request, query, known: null, cancellationToken).ConfigureAwait(false);
         CentralConfig? central = agent.Config.Mesh.MergesCentralConfig ? new CentralConfig(inputs.Entries) : null;
-        ProxyFeed feed = new ProxyFeedBuilder(inputs, request.Source.Datacenter, trustDomain).Build(
+        var builder = new ProxyFeedBuilder(inputs, request.Source.Datacenter, trustDomain)
+        {
+            InheritsMutualTlsMode = string.IsNullOrEmpty(registered.Proxy?.MutualTlsMode),
+        };
+        (string hash, GoJsonValue feed) = builder.Build(
             WithExposedChecks(central?.Merge(registered) ?? registered), upstream => central?.Merge(registered, upstream) ?? upstream);
-        return new Result(
-            feed.Hash,
-            json => json.Value(GoJsonParser.Parse(MeshJson.Serialize(feed))),
-            stop => source.ReadAsync(request, query, inputs, stop));
+        return new Result(hash, json => json.Value(feed), stop => source.ReadAsync(request, query, inputs, stop));
     }
 
     private ProxyQuery QueryOf(string service, ServiceRecord registered)

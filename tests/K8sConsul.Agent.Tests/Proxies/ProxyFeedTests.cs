@@ -1,8 +1,10 @@
+using System.Text;
 using System.Text.Json.Nodes;
 using K8sConsul.Agent.Tests.Acl;
 using K8sConsul.Agent.Tests.Dns;
 using K8sConsul.Agent.Tests.Telemetry;
 using K8sConsul.Dns;
+using K8sConsul.Mesh;
 
 namespace K8sConsul.Agent.Tests.Proxies;
 
@@ -91,20 +93,43 @@ public sealed class ProxyFeedTests(MeshAgents agents) : IClassFixture<MeshAgents
               "Upstreams": [
                 { "DestinationName": "{{_db}}", "Datacenter": "dc2", "LocalBindAddress": "127.0.0.6", "LocalBindPort": 5,
                   "Config": { "multiplex": false }, "MeshGateway": { "Mode": "none" } },
-                { "DestinationType": "prepared_query", "DestinationName": "q", "LocalBindSocketPath": "/s", "LocalBindSocketMode": "600",
-                  "MeshGateway": { "Mode": "none" } }] }
+                { "DestinationType": "prepared_query", "DestinationName": "q",
+                  "LocalBindSocketPath": "/s", "LocalBindSocketMode": "600" }] }
             """)!;
         await RegisterAsync(agent, _web, proxy);
 
         JsonNode feed = await agent.JsonAsync(Config);
-        JsonNode service = await agent.JsonAsync($"GET agent/service/{_web}-sidecar-proxy");
+        JsonObject service = (await agent.JsonAsync($"GET agent/service/{_web}-sidecar-proxy")).AsObject();
+        service.Remove("ContentHash");
+        service.Remove("TaggedAddresses");
 
-        foreach (string member in new[] { "ID", "Kind", "Service", "Address", "Port", "Tags", "Meta", "Proxy" })
+        Assert.True(JsonNode.DeepEquals(service, feed["Service"]), $"{service} != {feed["Service"]}");
+        Assert.All(
+            service["Proxy"]!["Upstreams"]!.AsArray().Zip(feed["Upstreams"]!.AsArray().Select(static sent => sent!["Upstream"])),
+            static pair => Assert.True(JsonNode.DeepEquals(pair.First, pair.Second), $"{pair.First} != {pair.Second}"));
+
+        // The proxy's typed view loses none of the settings.
+        ProxyFeed typed = MeshJson.Parse<ProxyFeed>(Encoding.UTF8.GetBytes(feed.ToJsonString()));
+        Assert.True(JsonNode.DeepEquals(service["Proxy"], JsonNode.Parse(MeshJson.Serialize(typed.Service.Proxy))));
+        Assert.False(typed.InheritsMutualTlsMode);
+    }
+
+    [Fact]
+    public async Task The_hash_covers_members_that_no_proxy_reads()
+    {
+        OurAgent agent = agents["server"];
+        JsonNode[] feeds = [await FeedAsync(weight: 2), await FeedAsync(weight: 3)];
+
+        Assert.NotEqual(feeds[0].Text("Hash"), feeds[1].Text("Hash"));
+        Assert.Equal(3, (int)feeds[1]["Service"]!["Weights"]!["Passing"]!);
+        Assert.True((bool)feeds[1]["InheritsMutualTLSMode"]!);
+
+        async Task<JsonNode> FeedAsync(int weight)
         {
-            Assert.True(JsonNode.DeepEquals(service[member], feed["Service"]![member]), $"{service[member]} != {feed["Service"]![member]}");
+            var sidecar = new { Port = 1, Weights = new { Passing = weight, Warning = 1 }, Check = new { TTL = "1h" } };
+            await agent.JsonAsync("PUT agent/service/register", new { Name = _web, Connect = new { SidecarService = sidecar } });
+            return await agent.JsonAsync(Config);
         }
-
-        Assert.True(JsonNode.DeepEquals(service["Proxy"]!["Upstreams"]![0], feed["Upstreams"]![0]!["Upstream"]));
     }
 
     [Theory]

@@ -24,6 +24,10 @@ public sealed partial record ProxyFeed
 
     public FeedService Service { get; init; } = new();
 
+    /// <summary>The registration leaves <see cref="FeedProxy.MutualTlsMode"/> to the central configuration. Absent before 2.1.</summary>
+    [MeshField("InheritsMutualTLSMode")]
+    public bool InheritsMutualTlsMode { get; init; }
+
     /// <summary>The intentions that apply to the service, the <c>mesh</c> entry, and a gateway's own entry.</summary>
     [MeshField(KeepEmpty = true)]
     public IReadOnlyList<ConfigEntry> Entries { get; init; } = [];
@@ -33,7 +37,7 @@ public sealed partial record ProxyFeed
     public IReadOnlyList<FeedUpstream> Upstreams { get; init; } = [];
 }
 
-/// <summary>The proxy's registration.</summary>
+/// <summary>The proxy's registration. The JSON has all members of <c>/v1/agent/service/:id</c>, also those that no proxy reads.</summary>
 [MeshRecord]
 public sealed partial record FeedService
 {
@@ -116,6 +120,8 @@ public sealed partial record UpstreamDefinition
     [MeshField(Always = true)]
     public string DestinationType { get; init; } = string.Empty;
 
+    public string DestinationNamespace { get; init; } = string.Empty;
+
     public string DestinationName { get; init; } = string.Empty;
 
     public string DestinationPeer { get; init; } = string.Empty;
@@ -134,6 +140,7 @@ public sealed partial record UpstreamDefinition
     /// <summary>As users wrote it. <see cref="UpstreamSettings"/> reads it.</summary>
     public IReadOnlyDictionary<string, object?> Config { get; init; } = ReadOnlyDictionary<string, object?>.Empty;
 
+    [MeshField(Always = true)]
     public MeshGatewayConfig MeshGateway { get; init; } = new();
 }
 
