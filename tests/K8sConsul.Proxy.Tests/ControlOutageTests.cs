@@ -56,6 +56,31 @@ public sealed class ControlOutageTests : MeshTest
         }
     }
 
+    [Theory]
+    [InlineData("permissive", true, "strict", "strict", "strict")]
+    [InlineData("strict", true, "strict", "permissive", "permissive")]
+    [InlineData("strict", false, "", "permissive", "strict")]
+    [InlineData("permissive", false, "", "", "permissive")]
+    public void Without_its_registration_a_proxy_admits_plain_text_only_if_it_would_with_it(
+        string mode, bool inherits, string first, string last, string expected)
+    {
+        ProxyFeed combined = FeedFollower.Combine(Feed(mode) with { InheritsMutualTlsMode = inherits }, Feed(first), Feed(last));
+
+        Assert.Equal(expected, combined.Service.Proxy.MutualTlsMode);
+
+        static ProxyFeed Feed(string value) => new() { Service = new() { Proxy = new() { MutualTlsMode = value } } };
+    }
+
+    [Fact]
+    public void Losing_the_registration_keeps_the_deny_for_a_setting_that_cannot_be_enforced()
+    {
+        var proxy = new FeedProxy { Config = new Dictionary<string, object?> { ["envoy_public_listener_json"] = "{}" } };
+        var registered = new ProxyFeed { Service = new() { Proxy = proxy }, Entries = Entries(DenyWeb) };
+        var open = new ProxyFeed { DefaultAllow = true };
+
+        Assert.Equal(registered.Entries, FeedFollower.Combine(registered, open, open).Entries);
+    }
+
     [Fact]
     public async Task New_connections_reach_the_agent_while_its_name_does_not_resolve()
     {

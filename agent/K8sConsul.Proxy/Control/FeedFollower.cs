@@ -26,13 +26,22 @@ internal sealed class FeedFollower(ProxySource source, AgentSession session)
     /// <remarks>
     /// A feed that is read by name lacks the settings of the registration, which override the central ones. A central setting is
     /// therefore adopted only once it differs from <paramref name="first"/>, so that losing the registration changes nothing by itself.
+    /// <c>MutualTLSMode</c> decides access, so it has a stricter rule. An inherited mode always follows the central one, which may have
+    /// changed while the agent was away. Any other mode never becomes permissive.
     /// </remarks>
     public static ProxyFeed Combine(ProxyFeed registered, ProxyFeed first, ProxyFeed last)
     {
         FeedProxy proxy = registered.Service.Proxy;
-        if (last.Service.Proxy.MutualTlsMode != first.Service.Proxy.MutualTlsMode)
+        if (EscapeHatches.Find(EscapeHatches.Inbound, proxy.Config) is not null)
         {
-            proxy = proxy with { MutualTlsMode = last.Service.Proxy.MutualTlsMode };
+            // The agent has replaced the intentions with a deny for all callers. The feed by name may lack it.
+            return registered;
+        }
+
+        string mode = last.Service.Proxy.MutualTlsMode;
+        if (registered.InheritsMutualTlsMode || (mode != first.Service.Proxy.MutualTlsMode && mode != "permissive"))
+        {
+            proxy = proxy with { MutualTlsMode = mode };
         }
 
         if (!Equals(ProtocolOf(last), ProtocolOf(first)))
