@@ -141,7 +141,7 @@ public sealed class ProxyHost : IAsyncDisposable
     private string? CheckAccess(string path, Connection connection)
     {
         IEnumerable<ListenerConfig> listeners = _services.SelectMany(static service => service.Plane.Config?.Listeners ?? []);
-        return AdminAccess.Check(path, connection.Remote, _options.AdminAddress!, listeners, _options.Probes);
+        return AdminAccess.Check(path, connection.Remote, _options.AdminAddress!, listeners, _options.Probes, _options.MergedMetrics);
     }
 
     private async Task<StatusResponse> StatusAsync(CancellationToken cancellationToken)

@@ -48,6 +48,16 @@ public sealed class AdminTests : MeshTest
         Assert.Equal(allowed, AdminAccess.Check("/drain", local, local, [], [Probe.Parse(probe)]) is null);
     }
 
+    [Theory]
+    [InlineData("http://127.0.0.1:19000/status?a", false)]
+    [InlineData("http://127.0.0.1:19000/ready", true)]
+    [InlineData("http://127.0.0.1:8080/status", true)]
+    public void Merged_metrics_do_not_open_the_admin_port(string url, bool allowed)
+    {
+        var local = new IPEndPoint(IPAddress.Loopback, 19000);
+        Assert.Equal(allowed, AdminAccess.Check("/status", local, local, [], [], new Uri(url)) is null);
+    }
+
     [Fact]
     public async Task The_status_shows_routes_instances_ejections_and_the_certificate()
     {

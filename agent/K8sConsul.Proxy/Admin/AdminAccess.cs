@@ -7,6 +7,7 @@ namespace K8sConsul.Proxy.Admin;
 internal static class AdminAccess
 {
     /// <param name="listeners">Those of all services of the process.</param>
+    /// <param name="mergedMetrics">The URL whose response the metrics port passes on.</param>
     /// <returns>Why the request is refused; null if it is allowed.</returns>
     /// <remarks>
     /// What the proxy forwards to an application comes from loopback too, and cannot be told from a local request. So a path is closed
@@ -14,11 +15,21 @@ internal static class AdminAccess
     /// host's connections, and connects from the address that they dialed.
     /// </remarks>
     public static string? Check(
-        string path, IPEndPoint? remote, IPEndPoint admin, IEnumerable<ListenerConfig> listeners, IEnumerable<Probe> probes)
+        string path,
+        IPEndPoint? remote,
+        IPEndPoint admin,
+        IEnumerable<ListenerConfig> listeners,
+        IEnumerable<Probe> probes,
+        Uri? mergedMetrics = null)
     {
         if (remote is null || !IPAddress.IsLoopback(remote.Address))
         {
             return "allowed only from loopback";
+        }
+
+        if (mergedMetrics is not null && mergedMetrics.Port == admin.Port && mergedMetrics.AbsolutePath == path)
+        {
+            return "allowed only from loopback, but -merge-metrics-url leads to the admin port";
         }
 
         EndPoint? opening = listeners.FirstOrDefault(listener => listener switch
