@@ -54,6 +54,9 @@ internal sealed class ClientFlags
 
     public QueryOptions Query => _stale?.Value == true ? new QueryOptions { AllowStale = true } : QueryOptions.None;
 
+    /// <summary>Empty for the agent's own.</summary>
+    public string Datacenter => _datacenter?.Value ?? string.Empty;
+
     /// <summary>Flags go before the environment; an empty address counts as not given.</summary>
     public ConsulClientOptions ToOptions(Terminal terminal)
     {
@@ -71,7 +74,7 @@ internal sealed class ClientFlags
             ClientCertFile = Or(_clientCert.Value, environment.ClientCertFile),
             ClientKeyFile = Or(_clientKey.Value, environment.ClientKeyFile),
             TlsServerName = _tlsServerName.Value ?? environment.TlsServerName,
-            Datacenter = _datacenter?.Value ?? string.Empty,
+            Datacenter = Datacenter,
             Namespace = _namespace?.Value ?? environment.Namespace,
             UseEnvironmentProxy = environment.HasProxy,
         };

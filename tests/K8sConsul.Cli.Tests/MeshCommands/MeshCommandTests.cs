@@ -1,6 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using K8sConsul.Cli.Tests.Transcripts;
 
 namespace K8sConsul.Cli.Tests.MeshCommands;
 
@@ -8,6 +10,7 @@ namespace K8sConsul.Cli.Tests.MeshCommands;
 [Tier(Tier.Ci)]
 public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClassFixture<CurrentCommandTests.Server>
 {
+    private AgentProcess _agent = server.Agent;
     private int _port = server.Agent.HttpPort;
 
     [Fact]
@@ -150,6 +153,59 @@ public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClass
     }
 
     [Fact]
+    public async Task Troubleshoot_tells_what_stops_all_calls_from_what_stops_none()
+    {
+        const string Command = "troubleshoot upstream till stock";
+        await RegisterAsync("till", """{"Upstreams":[{"DestinationName":"stock","LocalBindPort":1}]}""");
+        await RegisterAsync("stock", """{"Config":{"envoy_public_listener_json":"{}"}}""");
+        await ExpectAsync(Command, 1, "to fix: a sidecar of stock denies all callers");
+
+        await RegisterAsync("stock", "{}");
+        await WriteAsync("""kind = "service-defaults" name = "stock" protocol = "http" """);
+        await WriteAsync("""kind = "service-defaults" name = "canary" protocol = "http" """);
+        await WriteAsync("""kind = "service-splitter" name = "stock" splits = [{ weight = 100 }, { weight = 0, service = "canary" }]""");
+        await ExpectAsync(Command, 0, "Calls can work. First thing to check: canary in dc1: no such service");
+
+        await WriteAsync("""
+            kind = "service-intentions"
+            name = "stock"
+            sources {
+              name = "till"
+              permissions { action = "deny" http { path_prefix = "/" } }
+              permissions { action = "allow" http { path_prefix = "/public" } }
+            }
+            """);
+        await ExpectAsync(Command, 1, "to fix: till may not call stock: .* allows no request");
+    }
+
+    [Fact]
+    public async Task Troubleshoot_draws_no_conclusion_from_a_part_of_the_catalog()
+    {
+        string folder = Directory.CreateTempSubdirectory("k8sconsul-").FullName;
+        const string Acl = """-hcl=acl { enabled = true default_policy = "allow" }""";
+        await using (var agent = new AgentProcess("n1", folder, "-dev", Acl) { Executable = Runs.OurProgram })
+        {
+            await agent.StartWithLeaderAsync();
+            _agent = agent;
+            _port = agent.HttpPort;
+            string root = "-token=" + SecretOf(await ExpectAsync("acl bootstrap", 0, "SecretID"));
+            await ExpectAsync($"acl policy create {root} -name part -rules -", 0, "part", """node "hidden" { policy = "deny" }""");
+            string part = "-token=" + SecretOf(await ExpectAsync($"acl token create {root} -policy-name part", 0, "SecretID"));
+            await RegisterAsync("web", """{"Mode":"transparent"}""");
+            await RegisterAsync("api", "{}", node: "hidden");
+            await ExpectAsync($"troubleshoot upstream {part} web api", 2, "the token cannot see all instances of api");
+
+            await RegisterAsync("api", "{}", "critical");
+            await ExpectAsync($"troubleshoot upstream {root} web api", 0, "1 of 2 instances healthy");
+            await ExpectAsync($"troubleshoot upstream {part} web api", 2, "the token cannot see all instances of api");
+        }
+
+        Directory.Delete(folder, recursive: true);
+
+        static string SecretOf(string output) => Regex.Match(output, @"SecretID: +(\S+)").Groups[1].Value;
+    }
+
+    [Fact]
     public async Task Troubleshoot_knows_transparent_proxies_and_gateways()
     {
         await RegisterAsync("clear", """{"Mode":"transparent"}""");
@@ -189,7 +245,7 @@ public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClass
     private Task<string> WriteAsync(string entry) => ExpectAsync("config write -", 0, "written", entry);
 
     /// <summary>Registers an instance in the catalog, as a sidecar of the service if it has a <paramref name="proxy"/>.</summary>
-    private async Task RegisterAsync(string name, string? proxy, string status = "passing", string kind = "")
+    private async Task RegisterAsync(string name, string? proxy, string status = "passing", string kind = "", string node = "elsewhere")
     {
         var service = new JsonObject { ["ID"] = name, ["Service"] = name, ["Port"] = 1, ["Kind"] = kind };
         if (proxy is not null)
@@ -202,8 +258,8 @@ public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClass
 
         var check = new { CheckID = name, Name = "ttl", ServiceID = name, Status = status };
         using var body = new StringContent(
-            JsonSerializer.Serialize(new { Node = "elsewhere", Address = "127.0.0.1", Service = service, Check = check }));
-        using HttpResponseMessage response = await server.Agent.Http.PutAsync("/v1/catalog/register", body);
+            JsonSerializer.Serialize(new { Node = node, Address = "127.0.0.1", Service = service, Check = check }));
+        using HttpResponseMessage response = await _agent.Http.PutAsync("/v1/catalog/register", body);
         Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
     }
 

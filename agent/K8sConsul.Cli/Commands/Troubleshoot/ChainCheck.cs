@@ -11,10 +11,10 @@ internal sealed class ChainCheck(MeshReader reader, string source, DiscoveryChai
 
     /// <summary>For each resolver, its target and then its failover targets.</summary>
     private readonly string[][] _alternatives =
-    [
-        .. chain.Nodes.Values.Select(static node => node.Resolver).OfType<ChainResolver>()
-            .Select(static resolver => (string[])[resolver.Target, .. resolver.Failover?.Targets ?? []]),
-    ];
+        [.. chain.Nodes.Values.Select(static node => node.Resolver).OfType<ChainResolver>().Select(TargetsOf)];
+
+    /// <summary>Those of <see cref="_alternatives"/> that get requests. A split with a weight of zero gets none.</summary>
+    private readonly string[][] _used = [.. ResolversWithTraffic(chain, chain.StartNode).Select(TargetsOf)];
 
     /// <param name="isImplicit">A transparent proxy also needs an intention for the name that it dials, wherever that is routed.</param>
     public IEnumerable<Finding> Run(bool isImplicit)
@@ -26,16 +26,21 @@ internal sealed class ChainCheck(MeshReader reader, string source, DiscoveryChai
         var health = targets.ToDictionary(static target => target.Id, CheckInstances, StringComparer.Ordinal);
         foreach (ChainTarget target in targets)
         {
-            bool hasAlternative = _alternatives.Where(ids => ids.Contains(target.Id, StringComparer.Ordinal)).All(ids => ids.Any(Works));
+            bool hasAlternative = _used.Where(ids => ids.Contains(target.Id, StringComparer.Ordinal)).All(ids => ids.Any(Works));
             yield return hasAlternative ? AtMostWarning(health[target.Id]) : health[target.Id];
         }
 
         foreach (IGrouping<string, ChainTarget> service in targets.GroupBy(static target => target.Service, StringComparer.Ordinal))
         {
             string[] protocols = [.. service.SelectMany(ProtocolsOf).Distinct(StringComparer.Ordinal)];
-            bool isCalled = service.Any(target => _alternatives.Any(ids => (Array.Find(ids, Works) ?? ids[0]) == target.Id));
+            bool isCalled = service.Any(target => _used.Any(ids => (Array.Find(ids, Works) ?? ids[0]) == target.Id));
             Finding intention = CheckIntention(service.Key, protocols);
             yield return isCalled ? intention : AtMostWarning(intention);
+            if (CheckEscapeHatches(service) is { } hatch)
+            {
+                yield return isCalled ? hatch : AtMostWarning(hatch);
+            }
+
             if (protocols.Length > 0)
             {
                 yield return CheckProtocol(service.Key, protocols);
@@ -48,6 +53,18 @@ internal sealed class ChainCheck(MeshReader reader, string source, DiscoveryChai
         }
 
         bool Works(string id) => health[id].Severity != Severity.Failure;
+    }
+
+    private static string[] TargetsOf(ChainResolver resolver) => [resolver.Target, .. resolver.Failover?.Targets ?? []];
+
+    private static IEnumerable<ChainResolver> ResolversWithTraffic(DiscoveryChain chain, string name)
+    {
+        ChainNode node = chain.Nodes[name];
+        IEnumerable<string> next = node.Routes.Select(static route => route.NextNode)
+            .Concat(node.Splits.Where(static split => split.Weight > 0).Select(static split => split.NextNode));
+        return node.Resolver is { } resolver
+            ? [resolver]
+            : next.Distinct(StringComparer.Ordinal).SelectMany(child => ResolversWithTraffic(chain, child));
     }
 
     private static Finding AtMostWarning(Finding finding) =>
@@ -86,7 +103,7 @@ internal sealed class ChainCheck(MeshReader reader, string source, DiscoveryChai
         {
             instances = _instances[target.Id] = reader.Instances(target.Service, target.Datacenter, filter);
         }
-        catch (ConsulException failure) when (failure.StatusCode != 0)
+        catch (ConsulException failure) when (failure.StatusCode is not (0 or 403))
         {
             return new(Severity.Failure, Subject, $"{name}: the instances cannot be read", failure.Body.Trim());
         }
@@ -102,11 +119,32 @@ internal sealed class ChainCheck(MeshReader reader, string source, DiscoveryChai
         let config = MeshReader.ToConfig(instance.Service.Proxy.Config)
         select ProxySettings.Read(config, isSidecar: true, warnings: []).Protocol ?? ServiceProtocols.Tcp;
 
+    /// <summary>A sidecar with one of these settings denies all callers, whatever the intentions say.</summary>
+    /// <returns>Null if no sidecar of the service has one.</returns>
+    private Finding? CheckEscapeHatches(IGrouping<string, ChainTarget> service)
+    {
+        string?[] keys =
+        [
+            .. from target in service
+               from instance in _instances.GetValueOrDefault(target.Id) ?? []
+               select EscapeHatches.Find(EscapeHatches.Inbound, MeshReader.ToConfig(instance.Service.Proxy.Config)),
+        ];
+        if (Array.Find(keys, static found => found is not null) is not { } key)
+        {
+            return null;
+        }
+
+        return new Finding(
+            Array.TrueForAll(keys, static found => found is not null) ? Severity.Failure : Severity.Warning,
+            "sidecar",
+            $"a sidecar of {service.Key} denies all callers, because it cannot enforce {key}",
+            "Remove that key from the sidecar's Config, or from proxy-defaults.");
+    }
+
     private Finding CheckIntention(string service, string[] protocols)
     {
         const string Subject = "intention";
-        IntentionSet intentions = reader.Intentions(source, service);
-        SourceRules rules = intentions.For(source);
+        SourceRules rules = reader.Intentions(source, service).For(source);
         IntentionDecision decision = rules.Connection;
         if (decision.Allowed)
         {
@@ -125,10 +163,10 @@ internal sealed class ChainCheck(MeshReader reader, string source, DiscoveryChai
             return new(Severity.Failure, Subject, denied, $"Remove the protocol tcp from the Config of the sidecars of {service}.");
         }
 
-        if (!intentions.AllowsByDefault && !decision.Intention!.Permissions.Any(static rule => rule.Action == Intention.Allow))
+        if (rules.PermissionsDenyEverything)
         {
-            string text = $"{source} may not call {service}: intention {decision.Intention} only denies, and the default is deny";
-            return new(Severity.Failure, Subject, text, "Add a permission that allows the other requests.");
+            string text = $"{source} may not call {service}: intention {decision.Intention} allows no request";
+            return new(Severity.Failure, Subject, text, "Add a permission that allows, before any that denies every path.");
         }
 
         return new(

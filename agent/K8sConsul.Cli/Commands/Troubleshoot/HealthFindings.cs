@@ -17,7 +17,6 @@ internal static class HealthFindings
         {
             InstanceAbsence.NoSuchService => "Register the service, or correct its name. `consul catalog services` lists the names.",
             InstanceAbsence.EmptySubset => "Correct the filter in the service-resolver, or the tags and metadata of the sidecars.",
-            InstanceAbsence.NotVisible => "Run this command with a token that has these rights. The caller's proxy needs them too.",
             _ => "Add `connect { sidecar_service {} }` to the registration, or the annotation connect-inject to the pod.",
         };
         return new Finding(Severity.Failure, subject, $"{name}: {text}", fix);

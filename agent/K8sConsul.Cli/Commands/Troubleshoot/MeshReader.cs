@@ -8,25 +8,29 @@ using K8sConsul.Mesh.Serialization;
 namespace K8sConsul.Cli.Commands.Troubleshoot;
 
 /// <summary>The reads of <c>troubleshoot upstream</c>. Each can throw <see cref="ConsulException"/>.</summary>
-internal sealed class MeshReader(ConsulClient client, QueryOptions options)
+/// <remarks>A read also throws if ACLs hide a part of its result, because a conclusion from the rest could be wrong.</remarks>
+/// <param name="callerDatacenter">Empty for the agent's.</param>
+internal sealed class MeshReader(ConsulClient client, QueryOptions options, string callerDatacenter)
 {
     /// <summary>The sidecars of a service, and its instances that need none.</summary>
     public List<ServiceEntry> Instances(string service, string datacenter = "", string filter = "") =>
-        client.Send(ProxyApi.MergedInstances(service, options with { Datacenter = datacenter, Filter = filter })).Value;
+        ReadAll(service, ProxyApi.MergedInstances(service, options with { Datacenter = datacenter, Filter = filter }));
 
     /// <summary>Asks the agent in the way that a proxy does.</summary>
     /// <returns>A value of <see cref="InstanceAbsence"/>.</returns>
     public string Absence(string service, string datacenter, string filter = "")
     {
-        ConsulRequest<byte[]> request = ProxyApi.Health([(service, datacenter, filter, 0)], TimeSpan.FromSeconds(30));
+        string place = datacenter.Length > 0 ? datacenter : callerDatacenter;
+        ConsulRequest<byte[]> request = ProxyApi.Health([(service, place, filter, 0)], TimeSpan.FromSeconds(30));
         object? results = MeshJson.ParseTree(client.Send(ProxyApi.WithAbsences(request, [InstanceAbsence.None])).Value);
-        return results is IReadOnlyList<object?> and [IReadOnlyDictionary<string, object?> result]
+        string reason = results is IReadOnlyList<object?> and [IReadOnlyDictionary<string, object?> result]
             && result.GetValueOrDefault("Absence") is string absence
             ? absence
             : InstanceAbsence.None;
+        return reason == InstanceAbsence.NotVisible ? throw Hidden(service) : reason;
     }
 
-    public List<ServiceEntry> Gateways(string name) => client.Send(HealthApi.Service(name, options: options)).Value
+    public List<ServiceEntry> Gateways(string name) => ReadAll(name, HealthApi.Service(name, options: options))
         .FindAll(static entry => entry.Service.Kind == ConfigEntryKinds.IngressGateway);
 
     public IngressGatewayEntry GatewayEntry(string name) =>
@@ -51,6 +55,15 @@ internal sealed class MeshReader(ConsulClient client, QueryOptions options)
 
     public static Dictionary<string, object?> ToConfig(Dictionary<string, JsonElement>? config) =>
         (config ?? []).ToDictionary(static pair => pair.Key, static pair => MeshJson.ToTree(pair.Value), StringComparer.Ordinal);
+
+    private List<ServiceEntry> ReadAll(string service, ConsulRequest<List<ServiceEntry>> request)
+    {
+        (List<ServiceEntry> instances, QueryMeta meta) = client.Send(request);
+        return meta.IsFilteredByAcls ? throw Hidden(service) : instances;
+    }
+
+    private static ConsulException Hidden(string service) =>
+        new($"the token cannot see all instances of {service}; it needs service:read on the service and its sidecars, and node:read");
 
     private static T Decode<T>(JsonElement json)
         where T : IMeshRecord<T> => MeshTree.Decode<T>(MeshJson.ToTree(json));

@@ -30,7 +30,7 @@ internal sealed class TroubleshootUpstreamCommand(Terminal terminal) : MeshComma
         List<Finding> findings = [];
         try
         {
-            var reader = new MeshReader(client, Http.Query);
+            var reader = new MeshReader(client, Http.Query, Http.Datacenter);
             var caller = new CallerCheck(reader, arguments[0], arguments[1]);
             findings.AddRange(caller.Run());
             findings.AddRange(new ChainCheck(reader, arguments[0], reader.Chain(caller.Definition)).Run(caller.IsImplicit));

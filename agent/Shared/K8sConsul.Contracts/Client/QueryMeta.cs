@@ -16,6 +16,9 @@ public sealed record QueryMeta
 
     public bool KnownLeader { get; init; }
 
+    /// <summary>Whether results were left out because the token may not read them. A request without a token is never told.</summary>
+    public bool IsFilteredByAcls { get; init; }
+
     internal static QueryMeta Of(HeaderList headers)
     {
         return new QueryMeta
@@ -24,6 +27,7 @@ public sealed record QueryMeta
             LastContact = TimeSpan.FromMilliseconds(Number(headers, "X-Consul-LastContact")),
             Age = TimeSpan.FromSeconds(Number(headers, "Age")),
             KnownLeader = string.Equals(headers.Find("X-Consul-KnownLeader"), "true", StringComparison.Ordinal),
+            IsFilteredByAcls = string.Equals(headers.Find("X-Consul-Results-Filtered-By-ACLs"), "true", StringComparison.Ordinal),
         };
     }
 
