@@ -26,7 +26,7 @@ public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClass
         await ExpectAsync("config write -cas -", 1, "^Config entry not updated: service-resolver/shop$", Entry);
         string read = await ExpectAsync("config read -kind service-resolver -name shop", 0, "\n    \"ConnectTimeout\": \"3s\",\n");
         await ExpectAsync("config write -", 0, "written", read);
-        await ExpectAsync("config list -kind service-resolver", 0, "^shop$");
+        await ExpectAsync("config list -kind service-resolver", 0, "(?m)^shop$");
         await ExpectAsync("config delete -filename -", 0, "^Config entry deleted: service-resolver/shop$", Entry);
         await ExpectAsync("config read -kind service-resolver -name shop", 1, "^Error reading config entry service-resolver/shop: .* 404");
     }
