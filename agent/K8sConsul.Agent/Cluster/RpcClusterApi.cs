@@ -11,14 +11,15 @@ using K8sConsul.Grpc;
 using K8sConsul.Metrics;
 using K8sConsul.Server;
 using K8sConsul.Server.Rpc;
+using K8sConsul.Server.Subscriptions.Wire;
 using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Cluster;
 
 /// <summary>
 /// Sends a client agent's requests to the servers that gossip knows. The first server in the list gets all requests, and a server that
-/// fails or has old data moves to the end. Each client has its own order, and returns to it from time to time, so that clients spread
-/// over the servers.
+/// fails or has old data moves to the end. Each client has its own preferred server, and returns to it once it is fit, so that clients
+/// spread over the servers.
 /// </summary>
 internal sealed class RpcClusterApi : IClusterApi, IAgentPart
 {
@@ -40,10 +41,11 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     private readonly TimeProvider _time;
 
     private readonly ServerOrder _order = new((ulong)Random.Shared.NextInt64());
-    private readonly ITimer _rebalancing;
+    private readonly CancellationTokenSource _stopping = new();
     private readonly Counter _calls;
     private readonly Counter _failures;
     private readonly Counter _exceeded;
+    private Task _rebalancing = Task.CompletedTask;
     private volatile ServerList _alive = new(MemberList.Empty, LastForeign: null, []);
 
     public RpcClusterApi(AgentContext agent, GossipPool lan)
@@ -55,7 +57,6 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         _forwarder = new ApiForwarder(_pool, agent.Memory, _time);
         Router = new ApiRouter(ServerModules.RoutesForClients(ServerSettings.Routes(agent)));
         _rateLimiter = new RateLimiter(_time);
-        _rebalancing = _time.CreateTimer(_ => Rebalance(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         MetricsRegistry metrics = agent.Telemetry.Registry;
         _calls = metrics.Counter("client.rpc", isHot: true);
         _failures = metrics.Counter("client.rpc.failed");
@@ -154,23 +155,66 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     /// <summary>Starts the rebalancing. A connection is opened by the first request that needs it.</summary>
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        Rebalance();
+        _rebalancing = RebalanceAsync(_stopping.Token);
         return Task.CompletedTask;
     }
 
     public async Task StopAsync()
     {
-        await _rebalancing.DisposeAsync().ConfigureAwait(false);
-        _pool.Dispose();
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        try
+        {
+            await _rebalancing.ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            // That is how the loop ends.
+        }
+        finally
+        {
+            _pool.Dispose();
+        }
     }
 
-    private void Rebalance()
+    private async Task RebalanceAsync(CancellationToken cancellationToken)
     {
-        // An idle agent may not have put a server that has returned into its order yet.
-        _ = Servers();
-        _order.Rebalance();
-        double seconds = Math.Max(RebalanceIntervalMin.TotalSeconds, (double)_lan.Members.Count / RebalancesPerSecondMax);
-        _rebalancing.Change(TimeSpan.FromSeconds(seconds * (1 + Random.Shared.NextDouble())), Timeout.InfiniteTimeSpan);
+        while (true)
+        {
+            double seconds = Math.Max(RebalanceIntervalMin.TotalSeconds, (double)_lan.Members.Count / RebalancesPerSecondMax);
+            TimeSpan pause = TimeSpan.FromSeconds(seconds * (1 + Random.Shared.NextDouble()));
+            await Task.Delay(pause, _time, cancellationToken).ConfigureAwait(false);
+
+            // An idle agent may not have put a server that has returned into its order yet.
+            _ = Servers();
+            await _order.RebalanceAsync(server => IsFitAsync(server, cancellationToken)).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<bool> IsFitAsync(string server, CancellationToken cancellationToken)
+    {
+        var subscriber = new Subscriber.SubscriberClient(Channel(server));
+        Status? problem = await ServerProbe.FindProblemAsync(subscriber, _time, cancellationToken).ConfigureAwait(false);
+        return problem is { StatusCode: StatusCode.Unimplemented }
+            ? await NamesLeaderAsync(server, cancellationToken).ConfigureAwait(false)
+            : problem is null;
+    }
+
+    /// <summary>The test for a server without streaming. If it is behind, it passes the requests that need fresh data on.</summary>
+    private async Task<bool> NamesLeaderAsync(string server, CancellationToken cancellationToken)
+    {
+        var request = new ApiRequest { Method = "GET", Path = "/v1/status/leader", Query = ApiQuery.Empty, Source = _agent.Source };
+        try
+        {
+            using ApiResponse response = await _forwarder
+                .SendAsync(server, request, toLeader: false, streamed: false, cancellationToken, ServerProbe.Timeout).ConfigureAwait(false);
+
+            // The body is an address in quotes, which is empty without a leader.
+            return response.Status == 200 && response.Body.Span.Contains((byte)':');
+        }
+        catch (RpcException)
+        {
+            return false;
+        }
     }
 
     /// <summary>

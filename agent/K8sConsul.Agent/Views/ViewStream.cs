@@ -1,7 +1,7 @@
 using Grpc.Core;
+using K8sConsul.Agent.Cluster;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.Server.Subscriptions.Wire;
-using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Views;
@@ -176,23 +176,16 @@ internal sealed partial class ViewStream(
         }
     }
 
-    /// <summary>Opens a stream without subscriptions, so that a working stream is never given up for a server that is no use.</summary>
+    /// <summary>A working stream is never given up for a server that is no use.</summary>
     private async Task<bool> TakesStreamsAsync(string server, CancellationToken cancellationToken)
     {
-        using var deadline = new Deadline(OpenTimeout, time, cancellationToken);
-        try
+        if (await ServerProbe.FindProblemAsync(connect(server), time, cancellationToken).ConfigureAwait(false) is not { } problem)
         {
-            using AsyncDuplexStreamingCall<SubscribeRequest, SubscribeResponse> call =
-                connect(server).Subscribe(cancellationToken: deadline.Token);
-            await call.RequestStream.WriteAsync(new SubscribeRequest(), deadline.Token).ConfigureAwait(false);
-            return await call.ResponseStream.MoveNext(deadline.Token).ConfigureAwait(false) && call.ResponseStream.Current.KnownLeader;
+            return true;
         }
-        catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
-        {
-            // A write to a server that dies fails with an exception of HTTP, not of gRPC.
-            LogEnded(LogLevel.Debug, server, failure.Message);
-            return false;
-        }
+
+        LogEnded(LogLevel.Debug, server, problem.Detail);
+        return false;
     }
 
     /// <summary>A status that results from a broken connection carries its exception.</summary>

@@ -38,14 +38,36 @@ public sealed class ServerOrder(ulong seed)
     }
 
     /// <summary>
-    /// Returns to the order that this agent prefers, so that servers that have restarted or failed get their share again. The order is a
-    /// rendezvous hash, so only as many agents move as the balance needs.
+    /// Moves to the server that this agent prefers among those that are fit, so that servers that have restarted or failed get their
+    /// share again. The preference is a rendezvous hash, so only as many agents move as the balance needs.
     /// </summary>
-    public void Rebalance()
+    /// <param name="isFit">Tests a server. It is called only for those that the agent prefers to its present one.</param>
+    public async Task RebalanceAsync(Func<string, Task<bool>> isFit)
+    {
+        string[] preferred;
+        lock (_gate)
+        {
+            preferred = [.. _servers.OrderBy(Mix).TakeWhile(server => server != _servers[0])];
+        }
+
+        foreach (string candidate in preferred)
+        {
+            if (await isFit(candidate).ConfigureAwait(false))
+            {
+                MoveToFront(candidate);
+                return;
+            }
+        }
+    }
+
+    private void MoveToFront(string address)
     {
         lock (_gate)
         {
-            _servers = [.. _servers.OrderBy(Mix)];
+            if (_servers.Contains(address))
+            {
+                _servers = [address, .. _servers.Where(server => server != address)];
+            }
         }
     }
 
