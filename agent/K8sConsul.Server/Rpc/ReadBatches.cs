@@ -64,9 +64,9 @@ internal static class ReadBatches
                     }
                 }
             }
-            catch (OperationCanceledException) when (deadline.Token.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+            catch (Exception) when (!cancellationToken.IsCancellationRequested)
             {
-                // A read has no effect, so its sender can repeat it.
+                // A read has no effect, so its sender repeats it. If it fails again, that call reports the error to its caller alone.
             }
 
             return new ApiReply { Status = NotAnswered };

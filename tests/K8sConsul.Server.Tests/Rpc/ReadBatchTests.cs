@@ -47,6 +47,14 @@ public sealed class ReadBatchTests
     }
 
     [Fact]
+    public async Task A_read_that_throws_does_not_fail_the_others()
+    {
+        var batch = new ApiCalls { Calls = { Call("broken"), Call("a") } };
+        ApiReplies answer = await ReadBatches.AnswerAsync(batch, HandleAsync, _time, TestContext.Current.CancellationToken);
+        Assert.Equal([ReadBatches.NotAnswered, 200], answer.Replies.Select(reply => reply.Status));
+    }
+
+    [Fact]
     public async Task A_large_value_is_read_on_its_own_and_pauses_the_batches()
     {
         _network.SetResult();
@@ -92,6 +100,11 @@ public sealed class ReadBatchTests
 
     private static async ValueTask<ApiResponse> HandleAsync(ApiRequest request, CancellationToken cancellationToken)
     {
+        if (request.Path == "/v1/kv/broken")
+        {
+            throw new InvalidOperationException("a fault in the handler");
+        }
+
         if (request.Path == "/v1/kv/slow")
         {
             await new TaskCompletionSource().Task.WaitAsync(cancellationToken);
