@@ -11,6 +11,9 @@ public sealed record ApiOperation(string Method, ApiScope Scope, Permission Perm
     /// </summary>
     public Func<string, string?>? ValidateArgument { get; init; }
 
+    /// <summary>Whether the response depends on the caller's token. An open operation whose handler consults it must say so.</summary>
+    public bool UsesToken { get; init; } = Permission != Permission.Open;
+
     /// <summary>Checks the permission and runs the handler. <see cref="ApiRequest.Authorizer"/> must already be set.</summary>
     /// <exception cref="ApiRefusedException">403: the token does not grant the permission.</exception>
     public ValueTask<ApiResponse> RunAsync(ApiRequest request, CancellationToken cancellationToken)

@@ -76,7 +76,9 @@ internal sealed class AclModule : IServerModule<AclModule>
         Replicated("bootstrap", bind.Put(ApiScope.Leader, Permission.Open, static m => m._system.BootstrapAsync)),
         Local("replication", bind.Get(ApiScope.Server, Permission.Open, static m => m._system.ReplicationAsync)),
         Local("rules/translate", bind.Post(ApiScope.Server, Read, static m => m._system.TranslateAsync)),
-        new("/v1/internal/acl/authorize", bind.Post(ApiScope.Server, Permission.Open, static m => m._system.AuthorizeAsync))
+        new(
+            "/v1/internal/acl/authorize",
+            bind.Post(ApiScope.Server, Permission.Open, static m => m._system.AuthorizeAsync) with { UsesToken = true })
         {
             NeedsAcls = true,
         },

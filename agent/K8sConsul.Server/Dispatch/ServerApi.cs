@@ -208,7 +208,7 @@ public sealed class ServerApi(
         }
 
         bool isBlockingRead = operation.Scope == ApiScope.Read && request.MayBlock;
-        return isBlockingRead || (authorizers.IsEnabled && operation.Permission != Permission.Open);
+        return isBlockingRead || (authorizers.IsEnabled && operation.UsesToken);
     }
 
     /// <summary>Runs a blocking query. If the local state stops following the cluster, the wait ends and the read is made at once.</summary>

@@ -132,13 +132,13 @@ internal sealed class TestServer : IAsyncDisposable
         return server;
     }
 
-    public static async Task<List<TestServer>> ClusterAsync(int servers = 3, TestDisks? disks = null)
+    public static async Task<List<TestServer>> ClusterAsync(int servers = 3, TestDisks? disks = null, AclOptions? acl = null)
     {
         var addresses = new ConcurrentDictionary<string, string>();
         var cluster = new List<TestServer>();
         for (int i = 1; i <= servers; i++)
         {
-            cluster.Add(await StartAsync($"s{i}", addresses, disks: disks));
+            cluster.Add(await StartAsync($"s{i}", addresses, acl: acl, disks: disks));
         }
 
         var configuration = new RaftConfiguration(cluster.Select(s => new RaftServer(s.Id, s.Address)));
