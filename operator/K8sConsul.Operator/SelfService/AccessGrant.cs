@@ -114,8 +114,14 @@ public sealed class AccessGrant(ConsulCluster cluster, string inNamespace)
 
         // Write access includes the service's certificate, so a wildcard must not reach the identities of other namespaces.
         return !WritesIdentity(rule) || !pattern.Contains(Wildcard, StringComparison.Ordinal)
-            || (!rule.IsPrefix && MeshIdentities.Of(cluster).NamespaceOf(service.Name) == inNamespace);
+            || (!rule.IsPrefix && OwnsService(service.Name));
     }
+
+    /// <summary>The catalog ignores case, so no spelling of the servers' service or of another service's proxy belongs here.</summary>
+    private bool OwnsService(string name) =>
+        !name.Equals(MeshIdentities.ServersService, StringComparison.OrdinalIgnoreCase)
+        && !name.EndsWith(MeshIdentities.ProxySuffix, StringComparison.OrdinalIgnoreCase)
+        && MeshIdentities.Of(cluster).NamespaceOf(name) == inNamespace;
 
     private bool WritesIdentity(AclRule rule) =>
         rule is { Resource: AclResource.Service or AclResource.Intention, Access: AclAccess.Write }

@@ -25,6 +25,23 @@ public sealed class ResourceRuleTests
 
     [Theory]
     [InlineData("web", null)]
+    [InlineData("web-sidecar-proxy", null)]
+    [InlineData("consul", "Forbidden")]
+    [InlineData("Consul", "Forbidden")]
+    [InlineData("ledger", "Forbidden")]
+    [InlineData("ledger-Sidecar-Proxy", "Forbidden")]
+    public void A_wildcard_gives_the_default_namespace_of_the_mesh_no_reserved_name(string service, string? reason)
+    {
+        ConsulCluster cluster = Cluster("consul");
+        cluster.Spec.Mesh!.DefaultNamespace = "shop";
+        cluster.Spec.Mesh.Identities = [new() { Namespace = "bank", Services = ["ledger"] }];
+        cluster.Spec.Access![0].Write!.Services = ["*"];
+        var policy = new ConsulPolicySpec { Rules = $$"""service "{{service}}" { policy = "write" }""" };
+        Assert.Equal(reason, ReasonOf(() => AclAdmission.Check(policy, new AccessGrant(cluster, "shop"))));
+    }
+
+    [Theory]
+    [InlineData("web", null)]
     [InlineData("", "InvalidSpec")]
     [InlineData("my account", "InvalidSpec")]
     [InlineData("\"web\"", "InvalidSpec")]
