@@ -1,4 +1,6 @@
+using K8sConsul.Acl;
 using K8sConsul.Contracts.Api;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
@@ -113,11 +115,31 @@ internal sealed class AclSync(SyncContext context)
         if (stored.Description != wanted.Description || !(stored.Datacenters ?? []).SequenceEqual(wanted.Datacenters ?? [])
             || await RulesOfAsync(stored) != wanted.Rules)
         {
-            stored = await context.SendAsync(AclApi.UpdatePolicy(wanted));
+            stored = await UpdatePolicyAsync(declared, stored, wanted);
         }
 
         rulesByHash[Convert.ToHexString(stored.Hash ?? [])] = wanted.Rules;
         declared.Observed = new AclObjectStatus { Name = name, Id = stored.ID };
+    }
+
+    private async Task<AclPolicy> UpdatePolicyAsync(Declared declared, AclPolicy stored, AclPolicy wanted)
+    {
+        try
+        {
+            return await context.SendAsync(AclApi.UpdatePolicy(wanted));
+        }
+        catch (ConsulException refused) when (SyncContext.IsRefusal(refused))
+        {
+            // An older server may refuse rules that are valid here. They must not preserve what a grant took away.
+            if (!RuleText.Read(await RulesOfAsync(stored) ?? "").Rules.All(context.GrantOf(declared).Allows))
+            {
+                _policies.Remove(declared.Key);
+                var empty = new AclPolicy { ID = wanted.ID, Name = wanted.Name, Description = wanted.Description, Rules = "" };
+                await context.SendAsync(AclApi.UpdatePolicy(empty));
+            }
+
+            throw;
+        }
     }
 
     private async Task<string?> RulesOfAsync(AclPolicy policy) =>

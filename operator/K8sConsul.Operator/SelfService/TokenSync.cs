@@ -81,7 +81,6 @@ internal sealed class TokenSync(SyncContext context)
             return;
         }
 
-        TimeSpan rotateAfter = RotationOf(resource.Spec);
         string name = resource.Spec.SecretName ?? resource.Metadata.Name;
         V1Secret? secret = await context.Memory.Objects.GetAsync(resource, KubeResources.Secrets, name, context.CancellationToken);
         if (secret is not null && !NamedObjects.IsOwnedBy(secret, resource))
@@ -91,7 +90,11 @@ internal sealed class TokenSync(SyncContext context)
         }
 
         TokenSecret current = TokenSecret.Read(secret) ?? TokenSecret.Issue(context.Now);
-        if (context.Now - current.IssuedAt >= rotateAfter)
+        current = context.Now - current.IssuedAt < Overlap ? current : current with { PreviousAccessor = null };
+
+        // Before the steps that can fail each time, or a leaked token would outlive its Secret, and each failed rotation would add a token.
+        await DeleteAsync(stored.Where(token => token.AccessorID != current.Accessor && token.AccessorID != current.PreviousAccessor));
+        if (context.Now - current.IssuedAt >= RotationOf(resource.Spec))
         {
             // Running pods read the Secret, so in a rotation the token comes first.
             current = TokenSecret.Issue(context.Now) with { PreviousAccessor = current.Accessor };
@@ -100,12 +103,10 @@ internal sealed class TokenSync(SyncContext context)
         }
         else
         {
-            current = context.Now - current.IssuedAt < Overlap ? current : current with { PreviousAccessor = null };
             await WriteSecretAsync(resource, name, secret, current);
             await EnsureTokenAsync();
         }
 
-        await DeleteAsync(stored.Where(token => token.AccessorID != current.Accessor && token.AccessorID != current.PreviousAccessor));
         await DeleteFormerSecretAsync(resource, name);
         declared.Observed = new ConsulTokenStatus { AccessorId = current.Accessor, SecretName = name, IssuedAt = current.IssuedAt };
 
