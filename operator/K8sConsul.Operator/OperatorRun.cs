@@ -62,7 +62,10 @@ public static class OperatorRun
         var entries = new ConfigEntryController(
             api, [.. namespaces], () => scopes.SelectMany(scope => scope.Clusters.Objects.Values), time, loggers);
         var selfService = new SelfServiceController(
-            api, [.. namespaces], () => scopes.SelectMany(scope => scope.Clusters.Objects.Values), time, loggers);
+            api, [.. namespaces], () => scopes.SelectMany(scope => scope.Clusters.Objects.Values), time, loggers)
+        {
+            ListedScopes = () => namespaces.Where((_, index) => scopes[index].Clusters.Synced.IsCompleted),
+        };
         Task LeadAsync(CancellationToken leading) => Task.WhenAll(
             Task.WhenAll(scopes.Select(scope => scope.RunAsync(options.Image, platform, leading))),
             entries.RunAsync(leading),

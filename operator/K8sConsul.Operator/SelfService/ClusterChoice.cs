@@ -11,6 +11,12 @@ public static class ClusterChoice
     public static ConsulCluster? Of(IConsulResource resource, IEnumerable<ConsulCluster> clusters) =>
         Candidates(resource, clusters) is [var only] ? only : null;
 
+    /// <summary>Whether the resource's cluster may exist unseen, because it is not listed yet or another operator watches it.</summary>
+    /// <param name="resource">Its status names the cluster.</param>
+    /// <param name="listedScopes">The namespaces whose clusters are completely listed. Null stands for all.</param>
+    public static bool IsOutOfSight(IConsulResource resource, IEnumerable<string?> listedScopes) =>
+        resource.Status?.Cluster?.Split('/') is [var inNamespace, _] && !listedScopes.Any(scope => scope is null || scope == inNamespace);
+
     public static SyncResult WhyNone(IConsulResource resource, IEnumerable<ConsulCluster> clusters)
     {
         if (Candidates(resource, clusters) is { Length: > 0 } several)

@@ -32,6 +32,9 @@ public sealed partial class SelfServiceController(
     /// <summary>The generation of each managed cluster at the last survey.</summary>
     private HashSet<(string Uid, long? Generation)> _surveyed = [];
 
+    /// <summary>The namespaces whose clusters are completely listed. Null stands for all.</summary>
+    public Func<IEnumerable<string?>> ListedScopes { get; init; } = () => [null];
+
     /// <summary>Runs while this replica holds the Lease.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -110,7 +113,10 @@ public sealed partial class SelfServiceController(
         ConsulCluster[] managed = [.. Managed()];
         Enqueue(queue, managed.Where(cluster => !_surveyed.Contains((cluster.Metadata.Uid, cluster.Metadata.Generation))));
         _surveyed = [.. managed.Select(cluster => (cluster.Metadata.Uid, cluster.Metadata.Generation))];
-        await reconciler.ReconcileUnassignedAsync([.. clusters()], cancellationToken);
+
+        // The scopes come first, so that the clusters of each are among those that are read next.
+        string?[] listedScopes = [.. ListedScopes()];
+        await reconciler.ReconcileUnassignedAsync([.. clusters()], listedScopes, cancellationToken);
         return ResyncInterval;
     }
 

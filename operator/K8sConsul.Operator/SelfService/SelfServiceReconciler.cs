@@ -57,11 +57,11 @@ internal sealed class SelfServiceReconciler(
     }
 
     /// <summary>Reports the resources that belong to no cluster, and lets their deletion finish.</summary>
-    public async Task ReconcileUnassignedAsync(ConsulCluster[] clusters, CancellationToken cancellationToken)
+    public async Task ReconcileUnassignedAsync(ConsulCluster[] clusters, string?[] listedScopes, CancellationToken cancellationToken)
     {
         foreach (Declared declared in kinds.SelectMany(kind => kind.Snapshot()))
         {
-            if (ClusterChoice.Of(declared.Resource, clusters) is not null)
+            if (ClusterChoice.Of(declared.Resource, clusters) is not null || ClusterChoice.IsOutOfSight(declared.Resource, listedScopes))
             {
                 continue;
             }
