@@ -78,7 +78,7 @@ internal sealed class SyncContext(
     }
 
     /// <summary>Runs the writes for one resource. Whatever one resource causes, the others go on.</summary>
-    /// <exception cref="ConsulException">Consul does not respond or has no leader, which ends the reconcile.</exception>
+    /// <exception cref="ConsulException">Consul does not respond, is busy or has no leader, which ends the reconcile.</exception>
     public async Task TryAsync(Declared declared, Func<Task> write)
     {
         try
@@ -100,8 +100,9 @@ internal sealed class SyncContext(
         }
     }
 
-    /// <summary>Whether Consul objects to this request, as opposed to being unavailable.</summary>
-    public static bool IsRefusal(ConsulException failure) => failure.StatusCode != 0 && failure.Code != RefusalCode.NoLeader;
+    /// <summary>Whether Consul objects to this request, as opposed to being unavailable or busy.</summary>
+    public static bool IsRefusal(ConsulException failure) =>
+        failure.StatusCode is not (0 or 429) && failure.Code != RefusalCode.NoLeader;
 }
 
 /// <summary>What saves requests between the reconciles of one cluster. Losing it changes no result.</summary>
