@@ -64,7 +64,11 @@ public sealed class AdminTests : MeshTest
         const string Router = """
             {'Kind':'service-router','Name':'db','Routes':[{'Match':{'HTTP':{'PathPrefix':'/old'}},'Destination':{'Service':'gone'}}]}
             """;
-        Sidecar failing = await AddServiceAsync(context => Task.FromResult(context.Response.StatusCode = 500));
+        Sidecar failing = await AddServiceAsync(context =>
+        {
+            context.Response.StatusCode = 500;
+            return Task.CompletedTask;
+        });
         Sidecar critical = await AddServiceAsync();
         critical.IsHealthy = false;
         Apply(Http, Router);

@@ -4,7 +4,6 @@ using K8sConsul.Api;
 using K8sConsul.Api.Memory;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
-using Microsoft.AspNetCore.Http;
 
 namespace K8sConsul.Server.RpcServer;
 

@@ -112,7 +112,8 @@ internal sealed class AclSync(SyncContext context)
             _policies[declared.Key] = wanted.ID = stored.ID;
         }
 
-        if (stored.Description != wanted.Description || !(stored.Datacenters ?? []).SequenceEqual(wanted.Datacenters ?? [])
+        if (stored.Description != wanted.Description
+            || !(stored.Datacenters ?? []).SequenceEqual(wanted.Datacenters ?? [], StringComparer.Ordinal)
             || await RulesOfAsync(stored) != wanted.Rules)
         {
             stored = await UpdatePolicyAsync(declared, stored, wanted);

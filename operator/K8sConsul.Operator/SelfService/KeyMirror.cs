@@ -43,7 +43,11 @@ internal sealed class KeyMirror(SyncContext context)
 
     private async Task<V1ConfigMap> ReadAsync(string prefix, string[] keys)
     {
-        var map = new V1ConfigMap { Data = new Dictionary<string, string>(), BinaryData = new Dictionary<string, byte[]>() };
+        var map = new V1ConfigMap
+        {
+            Data = new Dictionary<string, string>(StringComparer.Ordinal),
+            BinaryData = new Dictionary<string, byte[]>(StringComparer.Ordinal),
+        };
         long bytes = 0;
         await foreach (KvPair pair in KeyTransactions.ReadAsync(context, keys))
         {

@@ -71,8 +71,8 @@ internal sealed class QuerySync(SyncContext context)
                 Tags = service.Tags?.ToList(),
                 OnlyPassing = service.OnlyPassing,
                 IgnoreCheckIDs = [.. service.IgnoreCheckIds ?? [], mark.ToString()],
-                NodeMeta = service.NodeMeta?.ToDictionary(),
-                ServiceMeta = service.ServiceMeta?.ToDictionary(),
+                NodeMeta = service.NodeMeta?.ToDictionary(StringComparer.Ordinal),
+                ServiceMeta = service.ServiceMeta?.ToDictionary(StringComparer.Ordinal),
                 Near = service.Near ?? "",
                 Connect = service.Connect,
                 Failover = new PreparedQueryFailover

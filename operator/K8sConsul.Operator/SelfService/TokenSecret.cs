@@ -45,7 +45,9 @@ internal sealed record TokenSecret(string Token, DateTime IssuedAt, string? Prev
 
     public V1Secret ToSecret(V1ObjectMeta metadata, ClientSettings client)
     {
-        metadata.Annotations = Annotations().Where(one => one.Value is not null).ToDictionary(one => one.Name, one => one.Value!);
+        metadata.Annotations = Annotations()
+            .Where(one => one.Value is not null)
+            .ToDictionary(one => one.Name, one => one.Value!, StringComparer.Ordinal);
         return new V1Secret
         {
             Metadata = metadata,

@@ -26,7 +26,8 @@ internal sealed record Contestant(string Name, string Program)
 
     private static string VersionOf(string program)
     {
-        using Process process = Process.Start(new ProcessStartInfo(program, "version") { RedirectStandardOutput = true })!;
+        var start = new ProcessStartInfo(program, "version") { RedirectStandardOutput = true, UseShellExecute = false };
+        using Process process = Process.Start(start)!;
         string output = process.StandardOutput.ReadToEnd();
         process.WaitForExit();
         return output;

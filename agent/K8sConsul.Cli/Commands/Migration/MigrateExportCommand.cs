@@ -1,6 +1,5 @@
 using K8sConsul.Cli.Commands.Snapshots;
 using K8sConsul.Go;
-using K8sConsul.State.Migration;
 
 namespace K8sConsul.Cli.Commands.Migration;
 
