@@ -30,6 +30,12 @@ internal sealed class ProxyRuntime : IAsyncDisposable
 
     public Func<Socket, IPEndPoint?> OriginalDestination { get; init; } = Transport.OriginalDestination.Of;
 
+    /// <summary>For each listener: the connections of outsiders that have not sent a request yet.</summary>
+    public int UnusedConnectionsMax { get; init; } = 2048;
+
+    /// <summary>For each listener: the proxy's own responses that wait for their callers to read.</summary>
+    public int WaitingRepliesMax { get; init; } = 4096;
+
     public Stream Output { get; init; } = Stream.Null;
 
     public Stream ErrorOutput { get; init; } = Stream.Null;

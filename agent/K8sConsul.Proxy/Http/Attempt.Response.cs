@@ -15,6 +15,7 @@ internal sealed partial class Attempt
     private MessageHead? _heldResponse;
     private long? _heldSince;
     private bool _waitsForCallerToRead;
+    private long? _unreadSince;
 
     private bool ForwardResponse()
     {
@@ -24,7 +25,24 @@ internal sealed partial class Attempt
             hasMoved |= ForwardResponseBody();
         }
 
+        if (_outcome is null && HasUnreadTimeoutPassed())
+        {
+            _outcome = Abandoned(LocalReply.CallerStalled.Because("the caller does not read the response"));
+        }
+
         return hasMoved;
+    }
+
+    private bool HasUnreadTimeoutPassed()
+    {
+        if (!_waitsForCallerToRead || exchange.BytesSent > 0 || !exchange.Connection.IsFromOutsider)
+        {
+            _unreadSince = null;
+            return false;
+        }
+
+        _unreadSince ??= exchange.Time.GetTimestamp();
+        return exchange.Alarm.HasPassed(_unreadSince.Value, HttpServer.UnreadTimeout);
     }
 
     private bool ForwardHead()

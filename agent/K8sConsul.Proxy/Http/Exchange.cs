@@ -225,18 +225,36 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
         head.HasBody = body.Length > 0;
         AddDetails(head.Headers, reply, toOutsider);
         SendHead(head);
-        for (int sent = 0; head.HasBody && !caller.IsSendClosed; await signal.WaitAsync())
+        if (!head.HasBody || TrySendRest(body) || !connection.Listener.TryBeginReplyWait())
         {
-            sent += caller.SendBody(body.AsSpan(sent));
-            BytesSent = sent;
-            if (sent == body.Length)
-            {
-                EndResponse(trailers: null);
-                return;
-            }
-
-            caller.Flush();
+            return;
         }
+
+        try
+        {
+            long since = runtime.Time.GetTimestamp();
+            while (!TrySendRest(body) && !caller.IsSendClosed && !Alarm.HasPassed(since, HttpServer.ReplyTimeout))
+            {
+                caller.Flush();
+                await signal.WaitAsync();
+            }
+        }
+        finally
+        {
+            connection.Listener.EndReplyWait();
+        }
+    }
+
+    /// <returns>Whether the response has ended.</returns>
+    private bool TrySendRest(byte[] body)
+    {
+        BytesSent += caller.SendBody(body.AsSpan((int)BytesSent));
+        if (BytesSent == body.Length)
+        {
+            EndResponse(trailers: null);
+        }
+
+        return HasResponseEnded;
     }
 
     private void AddDetails(HeaderList headers, LocalReply reply, bool toOutsider)

@@ -15,8 +15,23 @@ internal sealed class HttpServer(ProxyRuntime runtime)
     /// <summary>From the first byte of a request's head to its last.</summary>
     public static readonly TimeSpan HeadTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>For an outsider's connection, until its first request begins.</summary>
+    public static readonly TimeSpan FirstRequestTimeout = TimeSpan.FromSeconds(60);
+
+    /// <summary>For the caller to take the body of one of the proxy's own responses.</summary>
+    public static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// For an outsider to take the first byte of a response's body. A download that has begun may pause for as long as its route allows.
+    /// </summary>
+    public static readonly TimeSpan UnreadTimeout = TimeSpan.FromMinutes(5);
+
     /// <summary>The start of the HTTP/2 preface. No HTTP/1 method has this name (RFC 9113 §3.4).</summary>
     private static ReadOnlySpan<byte> Http2Start => "PRI "u8;
+
+    /// <summary>How long a connection may stay without a request.</summary>
+    public static TimeSpan IdleTimeoutOf(Connection connection, bool isUnused) =>
+        isUnused && connection.IsFromOutsider ? FirstRequestTimeout : IdleTimeout;
 
     /// <summary>Serves HTTP/1 or HTTP/2, whichever the client sends, until the connection ends.</summary>
     public async Task ServeAsync(Connection connection)
@@ -28,7 +43,7 @@ internal sealed class HttpServer(ProxyRuntime runtime)
         InputBuffer input = wire.Input;
         for (input.Fill(); input.Length < Http2Start.Length && Http2Start.StartsWith(input.Data); input.Fill())
         {
-            if (input.HasEnded || wire.Alarm.HasPassed(openedAt, IdleTimeout))
+            if (input.HasEnded || wire.Alarm.HasPassed(openedAt, IdleTimeoutOf(connection, isUnused: true)))
             {
                 return;
             }
@@ -46,6 +61,7 @@ internal sealed class HttpServer(ProxyRuntime runtime)
     /// <param name="refusal">Set if the request could not be parsed.</param>
     public async Task HandleAsync(Connection connection, HttpStream caller, MessageHead request, Signal signal, LocalReply? refusal)
     {
+        connection.Listener.Unused.Remove(connection);
         var handler = (HttpListenerHandler)connection.Listener.Handler;
         using var exchange = new Exchange(connection, caller, request, signal, runtime);
         try

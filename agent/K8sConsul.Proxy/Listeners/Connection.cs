@@ -39,6 +39,11 @@ internal sealed class Connection(Listener listener, Link link)
     /// <summary>Authorized requests in progress. Guarded by <see cref="ReviewLock"/>.</summary>
     public HashSet<Exchange> Requests => field ??= [];
 
+    public bool IsFromOutsider => listener.Handler is HttpListenerHandler { ServesOutsiders: true };
+
+    /// <summary>Its place among the listener's <see cref="UnusedConnections"/>; null if it is not counted there.</summary>
+    public LinkedListNode<Connection>? UnusedEntry { get; set; }
+
     public CancellationToken Aborted => _abort.Token;
 
     public CancellationToken Draining => _drain.Token;

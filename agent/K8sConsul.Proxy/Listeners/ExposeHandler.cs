@@ -11,7 +11,11 @@ internal class ExposeHandler(ExposeListenerConfig config, Application applicatio
 {
     public override bool ServesOutsiders => true;
 
-    public override Task ServeAsync(Connection connection) => runtime.Http.ServeAsync(connection);
+    public override Task ServeAsync(Connection connection)
+    {
+        connection.Listener.Unused.Add(connection);
+        return runtime.Http.ServeAsync(connection);
+    }
 
     public override async ValueTask<LocalReply?> HandleAsync(Exchange exchange) =>
         RequestRules.Normalize(exchange.Request, options: null)

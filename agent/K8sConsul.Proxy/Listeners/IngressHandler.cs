@@ -15,6 +15,11 @@ internal sealed class IngressHandler(IngressListenerConfig config, Router router
 
     public override async Task ServeAsync(Connection connection)
     {
+        if (config.Protocol != Protocol.Tcp || config.Tls is not null)
+        {
+            connection.Listener.Unused.Add(connection);
+        }
+
         if (config.Tls is { } policy
             && !await MeshTls.AcceptAnonymousAsync(connection.Link, config.Protocol, policy, service.Credentials, service.Runtime.Time))
         {
@@ -25,8 +30,12 @@ internal sealed class IngressHandler(IngressListenerConfig config, Router router
         if (config.Protocol != Protocol.Tcp)
         {
             await service.Runtime.Http.ServeAsync(connection);
+            return;
         }
-        else if (config.Hosts is [var only, ..])
+
+        // A TCP connection has no request to wait for.
+        connection.Listener.Unused.Remove(connection);
+        if (config.Hosts is [var only, ..])
         {
             await router.ServeAsync(connection, only.Upstream with { Protocol = Protocol.Tcp });
         }

@@ -20,6 +20,7 @@ internal sealed class Listener : IAsyncDisposable
     private volatile ListenerHandler _handler;
     private volatile bool _closed;
     private int _tunnelCount;
+    private int _waitingReplies;
 
     /// <exception cref="IOException">The address cannot be bound.</exception>
     public Listener(EndPoint address, ListenerHandler handler, ProxyRuntime runtime, UnixFileMode? mode = null)
@@ -27,11 +28,14 @@ internal sealed class Listener : IAsyncDisposable
         _address = address;
         _handler = handler;
         _runtime = runtime;
+        Unused = new UnusedConnections(runtime.UnusedConnectionsMax);
         _socket = ListenSocket.Open(address, mode);
         _accepting = Task.Run(AcceptAsync);
     }
 
     public ListenerHandler Handler => _handler;
+
+    public UnusedConnections Unused { get; }
 
     /// <summary>Completes when the listener is closed and its last connection has ended.</summary>
     public Task Drained => _drained.Task;
@@ -68,6 +72,21 @@ internal sealed class Listener : IAsyncDisposable
             Interlocked.Decrement(ref _tunnelCount);
         }
     }
+
+    /// <summary>Counts one of the proxy's own responses that waits for its caller, until <see cref="EndReplyWait"/>.</summary>
+    /// <returns>False if too many wait already. It is then not counted.</returns>
+    public bool TryBeginReplyWait()
+    {
+        if (Interlocked.Increment(ref _waitingReplies) <= _runtime.WaitingRepliesMax)
+        {
+            return true;
+        }
+
+        EndReplyWait();
+        return false;
+    }
+
+    public void EndReplyWait() => Interlocked.Decrement(ref _waitingReplies);
 
     public void Update(ListenerHandler handler)
     {
@@ -172,6 +191,11 @@ internal sealed class Listener : IAsyncDisposable
 
     private void Remove(Connection? connection)
     {
+        if (connection is not null)
+        {
+            Unused.Remove(connection);
+        }
+
         lock (_lock)
         {
             if (connection is not null && _connections.Remove(connection) && _closed && _connections.Count == 0)

@@ -10,6 +10,7 @@ internal enum Http2Type : byte
     Settings = 4,
     Ping = 6,
     GoAway = 7,
+    WindowUpdate = 8,
     Continuation = 9,
 }
 

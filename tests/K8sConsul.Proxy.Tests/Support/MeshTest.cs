@@ -18,9 +18,16 @@ public abstract class MeshTest : IAsyncDisposable
     private readonly List<Sidecar> _sidecars = [];
     private readonly List<TestServer> _servers = [];
 
-    protected MeshTest()
+    /// <param name="outsiderBound">Replaces the bounds on unused connections and waiting replies, so that a test reaches them.</param>
+    protected MeshTest(int outsiderBound = 1024)
     {
-        Runtime = new ProxyRuntime(Log, Time) { OriginalDestination = _ => Dialed, Output = Output };
+        Runtime = new ProxyRuntime(Log, Time)
+        {
+            OriginalDestination = _ => Dialed,
+            Output = Output,
+            UnusedConnectionsMax = outsiderBound,
+            WaitingRepliesMax = outsiderBound,
+        };
         Web = AddSidecar("web", 0);
         Client = new HttpClient(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false })
         {

@@ -51,7 +51,7 @@ internal sealed class Http1ServerConnection(Connection connection, Wire wire, Ht
                 isFirst = false;
                 wire.Signal.Wake();
             }
-            else if ((hasRoom && IsOver(isFirst)) || wire.Alarm.HasPassed(idleSince, HttpServer.IdleTimeout))
+            else if ((hasRoom && IsOver(isFirst)) || wire.Alarm.HasPassed(idleSince, HttpServer.IdleTimeoutOf(connection, isFirst)))
             {
                 break;
             }

@@ -150,7 +150,8 @@ internal sealed class Http2ServerConnection : Http2Connection
     }
 
     /// <summary>While streams are open, this only makes sure that the loop looks again.</summary>
-    private bool IsIdle() => Wire.Alarm.HasPassed(Streams.Count > 0 ? Wire.Time.GetTimestamp() : _usedAt, HttpServer.IdleTimeout);
+    private bool IsIdle() => Wire.Alarm.HasPassed(
+        Streams.Count > 0 ? Wire.Time.GetTimestamp() : _usedAt, HttpServer.IdleTimeoutOf(_connection, isUnused: _lastAccepted == 0));
 
     /// <summary>The first GOAWAY refuses no request, but the client starts no more (RFC 9113 §6.8).</summary>
     private void Drain(long since)

@@ -1,0 +1,126 @@
+using System.Net;
+using System.Net.Sockets;
+using K8sConsul.Proxy.Http;
+using K8sConsul.Proxy.Tests.Support;
+
+namespace K8sConsul.Proxy.Tests;
+
+/// <summary>What the clients of an ingress gateway can hold, and what they learn.</summary>
+[Tier(Tier.Ci)]
+public sealed class OutsiderTests : MeshTest, IDisposable
+{
+    private const int Bound = 2;
+
+    private static readonly byte[] _getWithoutRoute = [0x82, 0x86, 0x84, 1, 2, .. "no"u8];
+
+    private readonly TcpListener _application = RawPeer.Listen();
+    private readonly int _port = Ports.Take();
+
+    public OutsiderTests()
+        : base(Bound)
+    {
+        AddSidecar("db", ((IPEndPoint)_application.LocalEndpoint).Port);
+        Web.Kind = "ingress-gateway";
+        Apply(Http, $$"""
+            {'Kind':'ingress-gateway','Name':'web',
+            'Listeners':[{'Port':{{_port}},'Protocol':'http','Services':[{'Name':'db','Hosts':['db']}]}]}
+            """);
+    }
+
+    public void Dispose() => _application.Dispose();
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("\r\n")]
+    [InlineData("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\u0004\0\0\0\0\0")]
+    public async Task A_connection_without_a_first_request_is_closed_long_before_a_used_one(string start)
+    {
+        await using NetworkStream used = await ConnectAsync(_port);
+        Assert.Equal("404 no route", await SendRawAsync(used, host: "no"));
+        using RawPeer silent = await RawPeer.ConnectAsync(_port);
+        await silent.SendAsync(start);
+
+        await AdvanceUntilAsync(silent.ReadThroughAsync(end: null), HttpServer.FirstRequestTimeout);
+
+        Assert.Equal("404 no route", await SendRawAsync(used, host: "no"));
+    }
+
+    [Fact]
+    public async Task Above_the_bound_the_oldest_connection_without_a_request_is_closed()
+    {
+        await using NetworkStream used = await ConnectAsync(_port);
+        Assert.Equal("404 no route", await SendRawAsync(used, host: "no"));
+        using RawPeer oldest = await RawPeer.ConnectAsync(_port);
+        await using NetworkStream second = await ConnectAsync(_port);
+        await using NetworkStream newest = await ConnectAsync(_port);
+
+        await Assert.ThrowsAnyAsync<IOException>(oldest.ReadHeadAsync);
+
+        Assert.Equal("404 no route", await SendRawAsync(used, host: "no"));
+        Assert.Equal("404 no route", await SendRawAsync(second, host: "no"));
+        Assert.Equal("404 no route", await SendRawAsync(newest, host: "no"));
+    }
+
+    [Fact]
+    public async Task Local_replies_that_are_not_read_are_bounded_in_number_and_time()
+    {
+        using Http2Peer client = await ConnectWithoutWindowAsync();
+        for (int i = 0; i <= Bound; i++)
+        {
+            await client.SendAsync(Http2Type.Headers, Http2Peer.EndOfStreamAndHeaders, (2 * i) + 1, _getWithoutRoute);
+        }
+
+        Assert.Equal(5, (await client.ReceiveAsync(Http2Type.ResetStream)).StreamId);
+        await client.SendAsync(Http2Type.WindowUpdate, 0, 1, [0, 0, 1, 0]);
+        Assert.Equal("no route"u8.ToArray(), (await client.ReceiveAsync(Http2Type.Data)).Payload);
+        Time.Advance(HttpServer.ReplyTimeout);
+        Assert.Equal(3, (await client.ReceiveAsync(Http2Type.ResetStream)).StreamId);
+    }
+
+    [Fact]
+    public async Task A_response_that_is_never_read_is_broken_off_but_a_paused_download_is_not()
+    {
+        const string Response = "HTTP/1.1 201 Created\r\nContent-Length: 2\r\n\r\nab";
+        using Http2Peer client = await ConnectWithoutWindowAsync();
+        await client.GetAsync(1);
+        using RawPeer first = await RawPeer.AcceptAsync(_application);
+        await client.GetAsync(3);
+        using RawPeer second = await RawPeer.AcceptAsync(_application);
+        await first.SendAsync(Response);
+        await client.SendAsync(Http2Type.WindowUpdate, 0, 1, [0, 0, 0, 1]);
+        Assert.Equal("a"u8.ToArray(), (await client.ReceiveAsync(Http2Type.Data)).Payload);
+        await second.SendAsync(Response);
+        await Eventually.TrueAsync("both responses have left the called proxy", async () =>
+            (await MetricsAsync()).Split('\n').Any(line => line.Contains("code='201'") && line.EndsWith(" 2", StringComparison.Ordinal)));
+        await client.ReceiveAsync(Http2Type.Headers);
+
+        // The gateway's pings would time out on a clock that jumps, but a response that it has received whole stays valid.
+        Task<Support.Http2Frame> reset = client.ReceiveAsync(Http2Type.ResetStream);
+        await AdvanceUntilAsync(reset, HttpServer.UnreadTimeout);
+
+        Assert.Equal(3, (await reset).StreamId);
+        await client.SendAsync(Http2Type.WindowUpdate, 0, 1, [0, 0, 0, 1]);
+        Assert.Equal("b"u8.ToArray(), (await client.ReceiveAsync(Http2Type.Data)).Payload);
+    }
+
+    private async Task<Http2Peer> ConnectWithoutWindowAsync()
+    {
+        Http2Peer client = await Http2Peer.ClientAsync(await ConnectAsync(_port));
+        await client.SendAsync(Http2Type.Settings, 0, 0, [0, 4, 0, 0, 0, 0]);
+        return client;
+    }
+
+    /// <summary>The clock stays below the timeout of an idle connection, so that one cannot be what completes the task.</summary>
+    private async Task AdvanceUntilAsync(Task task, TimeSpan timeout)
+    {
+        DateTimeOffset end = Time.GetUtcNow() + (HttpServer.IdleTimeout * 0.9);
+        await Eventually.TrueAsync(
+            () =>
+            {
+                Time.Advance(Time.GetUtcNow() < end ? timeout / 100 : TimeSpan.Zero);
+                return task.IsCompleted;
+            },
+            "the timeout passes");
+        await task;
+    }
+}
