@@ -1,7 +1,9 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Net.WebSockets;
 using K8sConsul.Proxy.Http;
+using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Tests.Support;
 using Microsoft.AspNetCore.Http;
 
@@ -158,6 +160,7 @@ public sealed class Http2ForwardingTests : MeshTest
     [InlineData("ping")]
     [InlineData("empty data")]
     [InlineData("pings between data for a closed stream")]
+    [InlineData("pings between single bytes of data")]
     [InlineData("malformed requests")]
     public async Task A_flood_ends_its_own_connection_to_a_gateway(string flood)
     {
@@ -176,6 +179,8 @@ public sealed class Http2ForwardingTests : MeshTest
             "empty data" => Http2Peer.Encode(Http2Type.Data, 0, 1, []),
             "pings between data for a closed stream" =>
                 [.. Http2Peer.Encode(Http2Type.Data, 1, 1, [0]), .. Http2Peer.Encode(Http2Type.Ping, 0, 0, new byte[8])],
+            "pings between single bytes of data" =>
+                [.. Http2Peer.Encode(Http2Type.Data, 0, 1, [0]), .. Http2Peer.Encode(Http2Type.Ping, 0, 0, new byte[8])],
             _ => Http2Peer.Encode(Http2Type.Headers, 5, stream, [0x82]),
         };
 
@@ -202,6 +207,35 @@ public sealed class Http2ForwardingTests : MeshTest
         }
 
         Assert.Equal((byte)Http2Error.RefusedStream, (await client.ReceiveAsync(Http2Type.ResetStream)).Payload[3]);
+    }
+
+    [Theory]
+    [InlineData(true, "resets", true)]
+    [InlineData(false, "resets", false)]
+    [InlineData(false, "settings", true)]
+    public async Task Our_ALPN_name_only_lets_an_allowed_service_cancel_its_requests(bool isDenied, string flood, bool isEnded)
+    {
+        Sidecar db = await AddServiceAsync();
+        Apply(isDenied ? [Http, DenyWeb] : [Http]);
+        SslStream tls = await ConnectTlsAsync(db.Port, Web.Credentials, MeshTls.ExtendedProtocol);
+        await tls.ReadExactlyAsync(new byte[1]).InTimeAsync();
+        using Http2Peer client = await Http2Peer.ClientAsync(tls);
+        byte[] Frames(int stream) => flood == "settings"
+            ? Http2Peer.Encode(Http2Type.Settings, 0, 0, [])
+            : [.. Http2Peer.Encode(Http2Type.Headers, 5, stream, _get),
+                .. Http2Peer.Encode(Http2Type.ResetStream, 0, stream, [0, 0, 0, 8])];
+
+        await client.SendAsync([.. Enumerable.Range(0, 2500).SelectMany(i => Frames((2 * i) + 1))]).InTimeAsync();
+
+        if (isEnded)
+        {
+            Assert.Equal((byte)Http2Error.EnhanceYourCalm, (await client.ReceiveAsync(Http2Type.GoAway)).Payload[7]);
+        }
+        else
+        {
+            await client.SendAsync(Http2Type.Ping, 0, 0, new byte[8]);
+            Assert.Equal(8, (await client.ReceiveAsync(Http2Type.Ping)).Payload.Length);
+        }
     }
 
     private static StringContent Message() => new("message") { Headers = { ContentType = new("application/grpc") } };

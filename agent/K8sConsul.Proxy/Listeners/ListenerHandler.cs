@@ -23,6 +23,9 @@ internal abstract class HttpListenerHandler : ListenerHandler
     /// <summary>Its client is the proxy's own application, which is not suspected of flooding.</summary>
     public virtual bool ServesLocalApplication => false;
 
+    /// <inheritdoc cref="FloodGuard.IsRelay"/>
+    public virtual bool IsRelay(Connection connection) => false;
+
     /// <returns>What the proxy itself must respond; null if a response was forwarded.</returns>
     public abstract ValueTask<LocalReply?> HandleAsync(Exchange exchange);
 

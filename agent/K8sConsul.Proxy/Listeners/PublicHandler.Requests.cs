@@ -57,6 +57,11 @@ internal sealed partial class PublicHandler
     public override TrafficMetrics TrafficOf(Connection connection) =>
         connection.Caller?.Metrics ?? _runtime.Metrics.Inbound(string.Empty, _name);
 
+    /// <summary>The ALPN name alone proves nothing, because every holder of a certificate can offer it.</summary>
+    public override bool IsRelay(Connection connection) => connection.Caller is { IsOwnProxy: true } caller && !DeniesAll(caller);
+
+    private bool DeniesAll(Caller caller) => config.Intentions.For(caller.Service) is { HasPermissions: false, Connection.Allowed: false };
+
     private LocalReply? CheckSize(HeaderList headers) => headers.Bytes > config.HeaderKilobytesMax * 1024L
         ? LocalReply.HeadersTooLarge.Because("the headers exceed max_request_headers_kb")
         : null;
@@ -81,8 +86,7 @@ internal sealed partial class PublicHandler
             }
         }
 
-        if (config.Protocol == Protocol.Tcp
-            || config.Intentions.For(caller.Service) is { HasPermissions: false, Connection.Allowed: false })
+        if (config.Protocol == Protocol.Tcp || DeniesAll(caller))
         {
             connection.Drain();
         }

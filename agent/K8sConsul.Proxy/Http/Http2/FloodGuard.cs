@@ -1,6 +1,6 @@
 namespace K8sConsul.Proxy.Http;
 
-/// <summary>Ends the connection of a client outside the mesh that sends much which costs work and gets nothing done.</summary>
+/// <summary>Ends the connection of a client that sends much which costs work and gets nothing done.</summary>
 /// <remarks>
 /// Each budget refills with time and with useful traffic, so a busy client that pings or cancels now and then stays within it.
 /// </remarks>
@@ -12,10 +12,20 @@ internal sealed class FloodGuard(TimeProvider time)
     /// <summary>For the headers and trailers of all open streams. HPACK lets a block of 30 bytes expand to the limit of a stream.</summary>
     private const int HeaderBytesMax = 8 * 1024 * 1024;
 
+    /// <summary>What the 256 streams of one of our proxies can have.</summary>
+    private const int RelayedHeaderBytesMax = 32 * 1024 * 1024;
+
+    /// <summary>This much received data pays for one frame without content.</summary>
+    private const int BytesPerCredit = 1024;
+
     private int _headerBytes;
+    private int _uncreditedBytes;
     private long _refilledAt = time.GetTimestamp();
     private int _frames = Budget;
     private int _streams = Budget;
+
+    /// <summary>The client is one of our proxies that intentions let through, and carries the requests of many callers.</summary>
+    public bool IsRelay { get; set; }
 
     /// <summary>A frame that carries no part of a message, such as PING, SETTINGS or empty DATA.</summary>
     public void ChargeFrame() => Charge(ref _frames, "too many frames without content");
@@ -23,8 +33,25 @@ internal sealed class FloodGuard(TimeProvider time)
     /// <summary>A stream that was reset before its response, by the client ("rapid reset") or because of it.</summary>
     public void ChargeStream() => Charge(ref _streams, "too many streams were reset");
 
-    /// <summary>Data was sent or received. Each frame may cause two window updates and a ping.</summary>
+    /// <summary>Data was sent. Each frame may cause two window updates and a ping.</summary>
     public void CreditData() => _frames = Math.Min(Budget, _frames + 4);
+
+    /// <summary>Counts bytes and not frames, because a client can send as many small frames as it likes.</summary>
+    public void CreditReceived(int bytes)
+    {
+        _uncreditedBytes += bytes;
+        _frames = Math.Min(Budget, _frames + (_uncreditedBytes / BytesPerCredit));
+        _uncreditedBytes %= BytesPerCredit;
+    }
+
+    /// <summary>Each caller of a relay may cancel its request, and that must not end the requests of the others.</summary>
+    public void CreditRequest()
+    {
+        if (IsRelay)
+        {
+            CreditResponse();
+        }
+    }
 
     public void CreditResponse()
     {
@@ -37,7 +64,7 @@ internal sealed class FloodGuard(TimeProvider time)
     public bool TryHold(Http2Stream stream, HeaderList? fields)
     {
         int bytes = fields?.Bytes ?? 0;
-        if (_headerBytes + bytes > HeaderBytesMax)
+        if (_headerBytes + bytes > (IsRelay ? RelayedHeaderBytesMax : HeaderBytesMax))
         {
             return false;
         }

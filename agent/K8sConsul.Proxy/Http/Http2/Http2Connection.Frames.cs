@@ -176,7 +176,7 @@ internal abstract partial class Http2Connection
         }
         else if (stream is not null)
         {
-            Guard?.CreditData();
+            Guard?.CreditReceived(data.Length);
         }
 
         if (stream is not null)

@@ -33,16 +33,15 @@ internal sealed class Http2ServerConnection : Http2Connection
         _connection = connection;
         _server = server;
         _openedAt = _usedAt = wire.Time.GetTimestamp();
-
-        // Our proxies carry the requests of many clients, each of which may cancel its own.
-        bool isTrusted = connection.Caller is { IsOwnProxy: true }
-            || connection.Listener.Handler is HttpListenerHandler { ServesLocalApplication: true };
-        Guard = isTrusted ? null : new FloodGuard(wire.Time);
+        bool isTrusted = connection.Listener.Handler is HttpListenerHandler { ServesLocalApplication: true };
+        Guard = isTrusted ? null : new FloodGuard(wire.Time) { IsRelay = IsRelay };
     }
 
     protected override HeadLimits Limits => _connection.Caller is { IsOwnProxy: true } ? HeadLimits.Relayed : HeadLimits.Request;
 
-    protected override int BlockBytesMax => Guard is null ? 4 * 1024 * 1024 : 256 * 1024;
+    protected override int BlockBytesMax => Guard is { IsRelay: false } ? 256 * 1024 : 4 * 1024 * 1024;
+
+    private bool IsRelay => _connection.Listener.Handler is HttpListenerHandler handler && handler.IsRelay(_connection);
 
     public Task RunAsync()
     {
@@ -81,6 +80,10 @@ internal sealed class Http2ServerConnection : Http2Connection
     {
         LastStreamId = streamId;
         ThrowIfOverrun();
+
+        // Intentions may have changed since the last request.
+        Guard?.IsRelay = IsRelay;
+        Guard?.CreditRequest();
         var stream = new Http2Stream(this, new Signal(), isServer: true);
         if (IsClosing || Streams.Count >= StreamsMax || Guard?.TryHold(stream, fields) == false)
         {
