@@ -62,10 +62,10 @@ internal sealed class HttpServer(ProxyRuntime runtime)
     public async Task HandleAsync(Connection connection, HttpStream caller, MessageHead request, Signal signal, LocalReply? refusal)
     {
         connection.Listener.Unused.Remove(connection);
-        var handler = (HttpListenerHandler)connection.Listener.Handler;
-        using var exchange = new Exchange(connection, caller, request, signal, runtime);
+        var exchange = new Exchange(connection, caller, request, signal, runtime);
         try
         {
+            var handler = (HttpListenerHandler)connection.Listener.Handler;
             LocalReply? reply = refusal ?? await handler.HandleAsync(exchange);
             if (reply is not null)
             {
@@ -76,9 +76,25 @@ internal sealed class HttpServer(ProxyRuntime runtime)
         {
             runtime.ReportBug(failure);
         }
+        finally
+        {
+            End(exchange);
+        }
     }
 
     /// <summary>Reports a connection that is closed for breaking the protocol.</summary>
     public void ReportInvalid(Connection connection, string cause) =>
         runtime.Failures.Report(((HttpListenerHandler)connection.Listener.Handler).TrafficOf(connection), ProxyErrors.RequestError, cause);
+
+    private void End(Exchange exchange)
+    {
+        try
+        {
+            exchange.Dispose();
+        }
+        catch (Exception failure)
+        {
+            runtime.ReportBug(failure);
+        }
+    }
 }
