@@ -103,6 +103,19 @@ public sealed class OutsiderTests : MeshTest, IDisposable
         Assert.Equal("b"u8.ToArray(), (await client.ReceiveAsync(Http2Type.Data)).Payload);
     }
 
+    [Fact]
+    public async Task No_part_of_a_response_has_Proxy_Status()
+    {
+        const string Response = "HTTP/1.1 103 Hints\r\n@\r\nHTTP/1.1 200 OK\r\n@Transfer-Encoding: chunked\r\n\r\n0\r\n@Sum: 1\r\n\r\n";
+        using RawPeer client = await RawPeer.ConnectAsync(_port);
+        await client.SendAsync("GET / HTTP/1.1\r\nHost: db\r\n\r\n");
+        using RawPeer server = await RawPeer.AcceptAsync(_application);
+
+        await server.SendAsync(Response.Replace("@", "Proxy-Status: inner\r\n", StringComparison.Ordinal));
+
+        Assert.Equal(Response.Replace("@", "", StringComparison.Ordinal), await client.ReadThroughAsync("Sum: 1\r\n\r\n"));
+    }
+
     private async Task<Http2Peer> ConnectWithoutWindowAsync()
     {
         Http2Peer client = await Http2Peer.ClientAsync(await ConnectAsync(_port));

@@ -65,7 +65,7 @@ internal sealed partial class Attempt
 
             if (head.IsInterim)
             {
-                _caller.SendHead(head);
+                exchange.RespondInterim(head);
                 return true;
             }
 

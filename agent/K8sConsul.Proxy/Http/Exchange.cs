@@ -139,15 +139,17 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
         }
     }
 
+    public void RespondInterim(MessageHead response)
+    {
+        HideProxyStatus(response.Headers);
+        caller.SendHead(response);
+    }
+
     /// <summary>Forwards the final head of the callee's response.</summary>
     public void Respond(MessageHead response)
     {
         RequestRules.Modify(response.Headers, ResponseHeaders);
-        if (connection.Listener.Handler is HttpListenerHandler { ServesOutsiders: true })
-        {
-            response.Headers.Remove(LocalReply.ProxyStatusHeader);
-        }
-
+        HideProxyStatus(response.Headers);
         Body.StopKeeping();
         SendHead(response);
     }
@@ -156,6 +158,7 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
     {
         GrpcStatus = GrpcStatusOf(trailers) ?? GrpcStatus;
         HasResponseEnded = true;
+        HideProxyStatus(trailers);
         caller.SendEnd(trailers);
     }
 
@@ -199,6 +202,14 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
             _alarm?.Dispose();
             Body.Release();
             caller.Close(_resetCode);
+        }
+    }
+
+    private void HideProxyStatus(HeaderList? fields)
+    {
+        if (connection.IsFromOutsider)
+        {
+            fields?.Remove(LocalReply.ProxyStatusHeader);
         }
     }
 
