@@ -40,6 +40,29 @@ public sealed class HttpStreamFailureTests : IAsyncLifetime
         Assert.Single(log.Lines, line => line.Contains("Internal error") && line.Contains("cannot close"));
     }
 
+    [Theory]
+    [InlineData(SocketError.ConnectionReset, false)]
+    [InlineData(SocketError.Shutdown, true)]
+    public void A_response_that_ends_with_its_connection_is_incomplete_if_a_write_received_a_reset(SocketError error, bool isComplete)
+    {
+        using var link = new ScriptedLink(_link, new UnwritableStream([.. "HTTP/1.1 200 OK\r\n\r\n"u8], error));
+        var callee = Http1ClientConnection.Create(new PeerLink(link), new Http1Pool(TimeSpan.FromHours(1), _time), now: 0);
+        callee.SendHead(_request);
+        callee.Flush();
+
+        Assert.Equal(200, callee.TakeResponse()?.Status);
+        Assert.Equal(isComplete ? BodyState.Ended : BodyState.Broken, callee.Peek(out _));
+        callee.Close(Http2Error.Cancel);
+    }
+
+    private sealed class ScriptedLink(Link carrier, Stream stream) : Link(carrier, stream);
+
+    private sealed class UnwritableStream(byte[] input, SocketError error) : MemoryStream(input)
+    {
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+            ValueTask.FromException(new SocketException((int)error));
+    }
+
     private sealed class SilentHandler : HttpListenerHandler
     {
         public override Task ServeAsync(Connection connection) => Task.CompletedTask;

@@ -70,6 +70,28 @@ internal sealed class OutputQueue(Link link, IWakeable owner) : IThreadPoolWorkI
         }
     }
 
+    /// <summary>Decides what <see cref="MayHideReset"/> leaves open, after a read has found the end of the input.</summary>
+    /// <returns>Null while a write that is about to end may have received a reset. The owner is woken when it has ended.</returns>
+    public bool? HidesReset()
+    {
+        lock (_lock)
+        {
+            if (!_isSending)
+            {
+                return _hasTakenError;
+            }
+
+            // A write can wait for long on a connection that is still open, but such a connection was not reset.
+            if (TcpInfo.Of(link.Socket) is not { IsClosed: true })
+            {
+                return false;
+            }
+
+            _isOwnerWaiting = true;
+            return null;
+        }
+    }
+
     /// <summary>Queues bytes until the next flush. It never wakes the owner, so the caller may hold a lock.</summary>
     public void Write(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second = default)
     {

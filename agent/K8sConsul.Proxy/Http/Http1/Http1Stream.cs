@@ -64,15 +64,14 @@ internal abstract class Http1Stream(InputBuffer input, OutputQueue output) : Htt
                 return BodyState.Data;
             }
 
-            if (Body.HasEnded || (Body.Framing == Framing.UntilClose && input is { HasEnded: true, Failure: null }))
+            if (Body.HasEnded)
             {
                 return BodyState.Ended;
             }
 
             if (input.HasEnded)
             {
-                FailAsTruncated();
-                break;
+                return StateAtEndOfInput();
             }
 
             if (!input.FillMore())
@@ -165,6 +164,19 @@ internal abstract class Http1Stream(InputBuffer input, OutputQueue output) : Htt
 
     protected void Fail(HttpSyntaxException failure) =>
         _fault = new StreamFault(failure.Status == 431 ? FaultKind.TooLarge : FaultKind.Malformed, failure.Message);
+
+    /// <summary>Only an orderly close ends a body, and only one that has no other framing.</summary>
+    private BodyState StateAtEndOfInput()
+    {
+        bool? isTruncated = Body.Framing == Framing.UntilClose && input.Failure is null ? output.HidesReset() : true;
+        if (isTruncated == true)
+        {
+            FailAsTruncated();
+            return BodyState.Broken;
+        }
+
+        return isTruncated is null ? BodyState.Waiting : BodyState.Ended;
+    }
 
     private void FailAsTruncated() => _fault ??= new StreamFault(FaultKind.Closed, "the connection ended before the body was complete");
 }
