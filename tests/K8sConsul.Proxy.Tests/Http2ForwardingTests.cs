@@ -238,6 +238,26 @@ public sealed class Http2ForwardingTests : MeshTest
         }
     }
 
+    [Fact]
+    public async Task A_large_first_request_waits_for_the_application_s_limit_and_fails_alone()
+    {
+        using TcpListener application = RawPeer.Listen();
+        AddSidecar("db", ((IPEndPoint)application.LocalEndpoint).Port);
+        Apply(Grpc);
+        Task<HttpResponseMessage> large = Client.GetAsync("/" + new string('x', 20_000));
+        await using var stream = new NetworkStream(await application.AcceptSocketAsync().InTimeAsync(), ownsSocket: true);
+        await stream.ReadExactlyAsync(new byte[24]).InTimeAsync();
+        using var server = new Http2Peer(stream);
+        Task<HttpResponseMessage> small = Client.GetAsync("/");
+        Assert.InRange((await server.ReceiveAsync(Http2Type.Headers)).Payload.Length, 1, 1000);
+
+        await server.SendAsync(Http2Type.Settings, 0, 0, [0, 6, 0, 0, 0x20, 0]);
+        await server.SendAsync(Http2Type.Headers, Http2Peer.EndOfStreamAndHeaders, 1, [0x88]);
+
+        Assert.Equal(HttpStatusCode.RequestHeaderFieldsTooLarge, (await large).StatusCode);
+        Assert.Equal(HttpStatusCode.OK, (await small).StatusCode);
+    }
+
     private static StringContent Message() => new("message") { Headers = { ContentType = new("application/grpc") } };
 
     private static async Task<Http2Peer> AcceptAsync(TcpListener listener) =>

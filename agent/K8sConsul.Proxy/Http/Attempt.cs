@@ -49,7 +49,7 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
             var attempt = new Attempt(exchange, callee, retry);
             try
             {
-                attempt.Start();
+                exchange.HasPassedHalfClose = false;
                 while (attempt.Step())
                 {
                     await exchange.Signal.WaitAsync();
@@ -89,17 +89,20 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
 
     private static Outcome Abandoned(LocalReply reply) => new(OutcomeKind.Abandoned, reply, BlamesCallee: null);
 
-    private void Start()
+    /// <returns>False if the request must wait.</returns>
+    private bool TryStart()
     {
-        exchange.HasPassedHalfClose = false;
+        if (!callee.KnowsLimitFor(_request))
+        {
+            return false;
+        }
+
         if (callee.Obstacle(_request) is { } obstacle)
         {
             _outcome = Abandoned(LocalReply.Invalid(_request.TransferCodings is null ? LocalReply.HeadersTooLarge.Status : 501, obstacle));
+            return true;
         }
-    }
 
-    private bool TrySendHead()
-    {
         if (callee.HasRoomForRequest)
         {
             exchange.Body.Rewind();
@@ -120,7 +123,7 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
             OnInterruption(interruption);
         }
 
-        if (_outcome is null && !_hasSentHead && !TrySendHead())
+        if (_outcome is null && !_hasSentHead && !TryStart())
         {
             return true;
         }

@@ -70,6 +70,9 @@ internal abstract class HttpStream
 
     public abstract void Consume(int count);
 
+    /// <summary>Whether enough is known of the callee to ask for an <see cref="Obstacle"/>. If not, the exchange is woken later.</summary>
+    public virtual bool KnowsLimitFor(MessageHead request) => true;
+
     /// <summary>Why this protocol or peer cannot take the head; null if it can.</summary>
     public abstract string? Obstacle(MessageHead head);
 

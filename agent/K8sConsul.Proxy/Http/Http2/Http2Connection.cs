@@ -28,7 +28,7 @@ internal abstract partial class Http2Connection(Wire wire, bool isExtended)
 
     private readonly ByteBuffer _block = new();
 
-    /// <summary>The streams that wait for room in the output or in the connection's send window.</summary>
+    /// <summary>The streams that wait for room in the output or in the connection's send window, or for the peer's settings.</summary>
     private readonly List<Http2Stream> _blocked = [];
     private int _sendWindow = InitialWindowBytes;
     private int _wideStreams;
@@ -161,6 +161,21 @@ internal abstract partial class Http2Connection(Wire wire, bool isExtended)
         lock (Gate)
         {
             return End is not null || HasRoom(stream);
+        }
+    }
+
+    /// <returns>False while the peer's settings may still arrive. The stream is then woken when that may have changed.</returns>
+    public bool KnowsPeerSettings(Http2Stream stream)
+    {
+        lock (Gate)
+        {
+            if (HasPeerSettings || End is not null)
+            {
+                return true;
+            }
+
+            Block(stream);
+            return false;
         }
     }
 

@@ -13,6 +13,9 @@ internal sealed partial class Http2Stream(Http2Connection connection, Signal sig
     private const int FieldOverheadBytes = 32;
     private const int PseudoHeaderBytes = 160;
 
+    /// <summary>A request up to this size does not wait for the peer's settings. It is half of gRPC's default limit.</summary>
+    private const int SmallHeadBytesMax = 4096;
+
     private MessageHead? _request;
     private long _sendWindow;
     private bool _hasSentEnd;
@@ -69,6 +72,10 @@ internal sealed partial class Http2Stream(Http2Connection connection, Signal sig
         return _sendWindow <= int.MaxValue;
     }
 
+    /// <summary>Our proxies announce no limit, and refuse a large request alone.</summary>
+    public override bool KnowsLimitFor(MessageHead request) =>
+        connection.IsOwnProxy || SizeOf(request) <= SmallHeadBytesMax || connection.KnowsPeerSettings(this);
+
     /// <summary>Some servers end the whole connection for a request above their limit, and with it the requests of others.</summary>
     public override string? Obstacle(MessageHead head)
     {
@@ -77,8 +84,7 @@ internal sealed partial class Http2Stream(Http2Connection connection, Signal sig
             return "HTTP/2 has no transfer codings";
         }
 
-        long bytes = head.Target.Length + head.Headers.Bytes + (head.Headers.Count * FieldOverheadBytes) + PseudoHeaderBytes;
-        return !isServer && bytes > connection.PeerHeaderBytesMax ? "the headers exceed the limit of the application" : null;
+        return !isServer && SizeOf(head) > connection.PeerHeaderBytesMax ? "the headers exceed the limit of the application" : null;
     }
 
     public override void SendHead(MessageHead head)
@@ -199,6 +205,9 @@ internal sealed partial class Http2Stream(Http2Connection connection, Signal sig
             connection.Wake();
         }
     }
+
+    private static long SizeOf(MessageHead head) =>
+        head.Target.Length + head.Headers.Bytes + (head.Headers.Count * FieldOverheadBytes) + PseudoHeaderBytes;
 
     /// <summary>The HTTP/1.1 form of a WebSocket request needs a key, which that of HTTP/2 lacks.</summary>
     private static void AddWebSocketKey(MessageHead request) =>
