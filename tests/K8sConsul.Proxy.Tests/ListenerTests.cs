@@ -113,6 +113,20 @@ public sealed class ListenerTests : MeshTest
     }
 
     [Theory]
+    [InlineData("envoy_public_listener_json")]
+    [InlineData("Envoy_Local_Cluster_JSON")]
+    public async Task A_setting_that_makes_the_agent_deny_all_callers_is_logged_with_that_effect(string key)
+    {
+        (await AddServiceAsync()).Config[key] = "{}";
+
+        Apply(Http, "{'Kind':'service-intentions','Name':'db','Sources':[{'Name':'*','Action':'deny'}]}");
+
+        string warning = Assert.Single(Log.Lines, line => line.Contains(key, StringComparison.OrdinalIgnoreCase));
+        Assert.Contains("denies all callers", warning);
+        Assert.Contains("remove that key", warning);
+    }
+
+    [Theory]
     [InlineData("envoy_statsd_url", "udp://x", "envoy_statsd_url is not supported")]
     [InlineData("local_request_timeout_ms", "soon", "local_request_timeout_ms has an invalid value")]
     [InlineData("envoy_prometheus_bind_addr", "nowhere", "missing port")]

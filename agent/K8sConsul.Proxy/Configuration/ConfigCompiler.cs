@@ -32,7 +32,7 @@ internal sealed class ConfigCompiler
         _feed = feed;
         _proxy = feed.Service.Proxy;
         _mesh = feed.Entries.OfType<MeshEntry>().FirstOrDefault() ?? new();
-        _settings = ProxySettings.Read(_proxy.Config, isSidecar: feed.Service.Kind == "connect-proxy", _warnings);
+        _settings = ReadSettings();
         _routes = new RouteCompiler(feed, _warnings);
         _bindHost = _settings.BindAddress ?? (IsBindable(feed.Service.Address) ? feed.Service.Address : string.Empty);
         _protocol = ConfigValues.ProtocolOf(_settings.Protocol);
@@ -71,6 +71,20 @@ internal sealed class ConfigCompiler
             AccessLog = _proxy.AccessLogs.Enabled ? new AccessLogConfig(_proxy.AccessLogs, _warnings) : null,
             Warnings = [.. _warnings.Distinct(StringComparer.Ordinal)],
         };
+    }
+
+    /// <summary>For a key that the proxy cannot enforce, the agent replaces the intentions by a denial. An agent of 2.0 does not.</summary>
+    private ProxySettings ReadSettings()
+    {
+        bool isSidecar = _feed.Service.Kind == "connect-proxy";
+        IntentionSource[] sources = [.. _feed.Entries.OfType<ServiceIntentionsEntry>().SelectMany(static entry => entry.Sources)];
+        bool deniesAll = isSidecar && sources is [{ Name: MeshNames.Wildcard, Action: Intention.Deny }];
+        string[] causes = [.. EscapeHatches.Inbound.Where(key => deniesAll && EscapeHatches.Find([key], _proxy.Config) is not null)];
+        _warnings.AddRange(causes.Select(static key =>
+            $"this proxy denies all callers even while it is ready, because it cannot enforce {key}; "
+            + "remove that key from the Config of its registration and of proxy-defaults"));
+        var others = _proxy.Config.Where(pair => !causes.Contains(pair.Key, StringComparer.OrdinalIgnoreCase)).ToDictionary();
+        return ProxySettings.Read(others, isSidecar, _warnings);
     }
 
     private string AddSidecar()
