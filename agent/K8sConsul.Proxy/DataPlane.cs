@@ -25,6 +25,9 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
 
     public ProxyConfig? Config => _service?.Config;
 
+    /// <inheritdoc cref="ListenerSet.SocketCount"/>
+    public int SocketCount => _listeners.SocketCount;
+
     /// <summary>What keeps the proxy from serving; null when it is ready.</summary>
     public string? NotReady()
     {

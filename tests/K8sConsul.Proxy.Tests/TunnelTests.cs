@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.NetworkInformation;
 using System.Net.Security;
 using System.Net.Sockets;
 using K8sConsul.Proxy.Security;
@@ -128,10 +127,8 @@ public sealed class TunnelTests : MeshTest
         return bytes;
     }
 
-    private static Task HasConnectionsAsync(Sidecar sidecar, int count) => Eventually.TrueAsync(
-        () => count == IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpConnections()
-            .Count(connection => connection.LocalEndPoint.Port == sidecar.Port && connection.State == TcpState.Established),
-        $"the sidecar has {count} connections");
+    private static Task HasConnectionsAsync(Sidecar sidecar, int count) =>
+        Eventually.TrueAsync(() => sidecar.Plane.SocketCount == count, $"the sidecar has {count} connections");
 
     private static async Task TransferAsync(NetworkStream from, NetworkStream to, int length, Task mayRead)
     {

@@ -43,6 +43,9 @@ internal sealed class Listener : IAsyncDisposable
     /// <summary>The streams of a tunnel count in its place.</summary>
     public int ConnectionCount => _connections.Count - _tunnelCount;
 
+    /// <summary>A tunnel counts once, however many streams it has.</summary>
+    public int SocketCount => Connections().DistinctBy(static connection => connection.Link.Socket).Count();
+
     /// <summary>Serves each stream of a tunnel like an accepted connection.</summary>
     /// <param name="isCurrent">Whether the tunnel's handshake still vouches for more streams than its first.</param>
     public async Task ServeTunnelAsync(Connection carrier, Func<bool> isCurrent, Func<Connection, Task> serve)

@@ -21,6 +21,18 @@ internal sealed class ListenerSet(ProxyRuntime runtime) : IAsyncDisposable
     /// <summary>Why a listener for traffic is not open; null if all are.</summary>
     public string? Error { get; private set; }
 
+    /// <summary>The accepted sockets that are open.</summary>
+    public int SocketCount
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _open.Values.Sum(static listener => listener.SocketCount);
+            }
+        }
+    }
+
     public void Update((ListenerConfig Config, ListenerHandler Handler)[] wanted)
     {
         lock (_lock)
