@@ -13,7 +13,7 @@ internal abstract partial class Http2Connection(Wire wire, bool isExtended)
     /// <summary>The protocol's default, for streams and for the connection.</summary>
     public const int InitialWindowBytes = 65_535;
 
-    /// <summary>This many streams at a time may have a wide window. With 1,024 streams, a connection buffers at most 92 MiB.</summary>
+    /// <summary>This many streams at a time may have a wide window. With 1,024 streams, a connection buffers at most 84 MiB.</summary>
     private const int WideStreamsMax = 64;
 
     /// <summary>New requests wait above this. It is far above what bodies queue, so a request does not compete with uploads.</summary>

@@ -8,7 +8,7 @@ internal sealed partial class Http2Stream
     /// <summary>
     /// The window of a stream that carries a large body. It bounds what a paused transfer holds, and the bytes per round trip.
     /// </summary>
-    private const int WideWindowBytes = 512 * 1024;
+    private const int WideWindowBytes = 384 * 1024;
 
     /// <summary>More interim responses than this are dropped while the caller does not take them.</summary>
     private const int InterimResponsesMax = 8;
