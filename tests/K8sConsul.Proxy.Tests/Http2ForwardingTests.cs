@@ -258,6 +258,33 @@ public sealed class Http2ForwardingTests : MeshTest
         Assert.Equal(HttpStatusCode.OK, (await small).StatusCode);
     }
 
+    [Theory]
+    [InlineData("reset", true, 3)]
+    [InlineData("connect-failure", true, 1)]
+    [InlineData("reset", false, 1)]
+    public async Task A_route_that_retries_resets_retries_those_behind_a_sidecar(string condition, bool crashes, int attempts)
+    {
+        int seen = 0;
+        await AddServiceAsync(context =>
+        {
+            Interlocked.Increment(ref seen);
+            context.Response.StatusCode = 503;
+            context.Response.Headers[LocalReply.ResetHeader] = "1";
+            if (crashes)
+            {
+                context.Abort();
+            }
+
+            return Task.CompletedTask;
+        });
+        Apply(Http, RouteAll($"'NumRetries':2,'RetryOn':['{condition}']"));
+
+        using HttpResponseMessage response = await SkipPausesAsync(Client.GetAsync("/"));
+
+        Assert.Equal((HttpStatusCode.ServiceUnavailable, attempts), (response.StatusCode, seen));
+        Assert.False(response.Headers.Contains(LocalReply.ResetHeader));
+    }
+
     private static StringContent Message() => new("message") { Headers = { ContentType = new("application/grpc") } };
 
     private static async Task<Http2Peer> AcceptAsync(TcpListener listener) =>

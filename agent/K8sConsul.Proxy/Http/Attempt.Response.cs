@@ -99,7 +99,8 @@ internal sealed partial class Attempt
             return Unprocessed(exchange, LocalReply.Unreachable.Because("the proxy cannot reach its application" + details));
         }
 
-        if (retry.Count > 0 && exchange.Body.CanReplay && !_caller.IsHalfClosed && retry.On(response))
+        bool wasReset = response.Headers.Remove(LocalReply.ResetHeader) && callee.IsOwnProxy;
+        if (retry.Count > 0 && exchange.Body.CanReplay && !_caller.IsHalfClosed && (retry.On(response) || (wasReset && retry.OnReset)))
         {
             bool isFailure = Outcomes.IsFailure(response.Status, Exchange.GrpcStatusOf(response.Headers));
             return new Outcome(OutcomeKind.Discarded, LocalReply.Reset, isFailure);

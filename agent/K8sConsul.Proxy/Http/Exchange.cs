@@ -294,6 +294,12 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
         {
             headers.Add(LocalReply.UnprocessedHeader, "1");
         }
+
+        // A proxy of 2.0 would pass this header on to its application.
+        if (reply.Error == LocalReply.Reset.Error && connection.Caller is { TakesExtensions: true })
+        {
+            headers.Add(LocalReply.ResetHeader, "1");
+        }
     }
 }
 

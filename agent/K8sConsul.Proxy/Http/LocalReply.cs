@@ -12,6 +12,9 @@ internal sealed record LocalReply(int Status, int GrpcStatus, string Text, strin
     /// <summary>Tells a calling proxy that the application has not received the request. Never taken from an application.</summary>
     public const string UnprocessedHeader = "x-consul-unprocessed";
 
+    /// <summary>Tells a calling proxy that the application closed its connection without a response. Never taken from one.</summary>
+    public const string ResetHeader = "x-consul-reset";
+
     public const string ProxyStatusHeader = "Proxy-Status";
 
     private const int DetailsCharactersMax = 400;
