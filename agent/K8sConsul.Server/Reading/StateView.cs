@@ -74,7 +74,7 @@ public sealed class StateView(StateSnapshot state, Authorizer authorizer)
     public IReadOnlyList<(string Name, IReadOnlyList<string> Tags)> ServicesWithTags()
     {
         List<(string Name, IReadOnlyList<string> Tags)> seen = [.. state.ServicesWithTags().Where(service => SeesService(service.Name))];
-        IsFilteredByAcls |= seen.Count < state.ServiceCount;
+        MarkFiltered(seen.Count < state.ServiceCount);
         return seen;
     }
 
@@ -185,7 +185,7 @@ public sealed class StateView(StateSnapshot state, Authorizer authorizer)
     private (ulong Index, IReadOnlyList<T> Rows) Only<T>((ulong Index, IReadOnlyList<T> Rows) found, Func<T, bool> sees)
     {
         List<T> seen = [.. found.Rows.Where(sees)];
-        IsFilteredByAcls |= seen.Count < found.Rows.Count;
+        MarkFiltered(seen.Count < found.Rows.Count);
         return (found.Index, seen);
     }
 
@@ -198,7 +198,7 @@ public sealed class StateView(StateSnapshot state, Authorizer authorizer)
         }
 
         RadixRange<T> seen = found.Only(sees, out bool hasOthers);
-        IsFilteredByAcls |= hasOthers;
+        MarkFiltered(hasOthers);
         return seen;
     }
 
@@ -207,5 +207,14 @@ public sealed class StateView(StateSnapshot state, Authorizer authorizer)
     {
         IsFilteredByAcls = true;
         return null;
+    }
+
+    /// <summary>Never writes false, because requests that share a result render it at the same time.</summary>
+    private void MarkFiltered(bool isFiltered)
+    {
+        if (isFiltered)
+        {
+            IsFilteredByAcls = true;
+        }
     }
 }
