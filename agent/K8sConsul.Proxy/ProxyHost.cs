@@ -205,6 +205,10 @@ public sealed class ProxyHost : IAsyncDisposable
         _endpoints.ForEach(static endpoint => endpoint.Drain());
         await WaitAtMostAsync(
             Task.WhenAll([DrainAsync(inboundOnly: false), .. _endpoints.Select(static e => e.Drained)]), _options.DrainTimeout);
+        if (_services.Sum(static service => service.Plane.SocketCount) is > 0 and int count)
+        {
+            _runtime.Logger.DrainTimedOut(count);
+        }
     }
 
     private Task DrainAsync(bool inboundOnly)

@@ -116,6 +116,14 @@ public sealed class OutsiderTests : MeshTest, IDisposable
         Assert.Equal(Response.Replace("@", "", StringComparison.Ordinal), await client.ReadThroughAsync("Sum: 1\r\n\r\n"));
     }
 
+    [Fact]
+    public async Task Only_the_log_names_a_host_that_has_no_service()
+    {
+        Assert.Equal("404 no route", await CallAsync(_port, host: "shop.example"));
+
+        Assert.Single(Log.Lines, line => line.Contains("no service has the host shop.example"));
+    }
+
     private async Task<Http2Peer> ConnectWithoutWindowAsync()
     {
         Http2Peer client = await Http2Peer.ClientAsync(await ConnectAsync(_port));

@@ -28,6 +28,22 @@ public sealed class ProxyHostTests : MeshTest
     private int _leaderRequests;
 
     [Fact]
+    public async Task Connections_that_outlast_the_drain_are_logged()
+    {
+        Stream open = Stream.Null;
+
+        await RunAsync(await OptionsAsync() with { DrainTimeout = TimeSpan.Zero }, async () =>
+        {
+            await ReadyAsync();
+            open = await ConnectAsync(Web.UpstreamPort);
+            Assert.Equal("200 db GET /", await SendRawAsync(open));
+        });
+
+        await open.DisposeAsync();
+        Assert.Single(Log.Lines, line => line.Contains("The drain timeout has passed"));
+    }
+
+    [Fact]
     public async Task It_waits_for_its_registration_and_keeps_serving_when_the_agent_forgets_it()
     {
         _failWith = 404;

@@ -11,6 +11,8 @@ namespace K8sConsul.Proxy.Listeners;
 /// <summary>A listener of an ingress gateway: outside traffic enters the mesh under the gateway's identity.</summary>
 internal sealed class IngressHandler(IngressListenerConfig config, Router router, ServiceContext service) : HttpListenerHandler
 {
+    private const int LoggedHostCharactersMax = 255;
+
     public override bool ServesOutsiders => true;
 
     public override async Task ServeAsync(Connection connection)
@@ -53,7 +55,8 @@ internal sealed class IngressHandler(IngressListenerConfig config, Router router
         if (Array.Find(config.Hosts, candidate => candidate.Matches(name) || candidate.Matches(host)) is not { } match)
         {
             exchange.Observe(service, TrafficOf(exchange.Connection));
-            return new(exchange.Normalize(service.Config.Normalization) ?? LocalReply.NoRoute.Because("no service has this host"));
+            string cause = $"no service has the host {host[..Math.Min(host.Length, LoggedHostCharactersMax)]}";
+            return new(exchange.Normalize(service.Config.Normalization) ?? LocalReply.NoRoute.Because(cause));
         }
 
         // One line, because applications that read only the first one would get the value that the client has chosen.

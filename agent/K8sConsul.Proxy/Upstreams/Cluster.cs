@@ -65,12 +65,13 @@ internal sealed class Cluster(ClusterConfig config, ServiceContext service)
         }
     }
 
-    public void Report(Instance instance, bool failed)
+    /// <param name="cause">Of a failure; null if it was the status of a response.</param>
+    public void Report(Instance instance, bool failed, string? cause = null)
     {
         if (Balancer.Report(instance, failed))
         {
             Metrics.Ejections.Inc();
-            service.Runtime.Logger.Ejected(config.Query.Name, instance.Address.EndPoint);
+            service.Runtime.Logger.Ejected(config.Query.Name, instance.Address.EndPoint, cause ?? "the response had an error status");
         }
     }
 

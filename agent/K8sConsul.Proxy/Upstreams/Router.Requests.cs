@@ -91,7 +91,7 @@ internal sealed partial class Router
                 await Attempt.SendAsync(exchange, instance.Pool, instance.Address.EndPoint, VersionFor(cluster, exchange.Request), allowed);
             if (outcome.BlamesCallee is { } failed)
             {
-                cluster.Report(instance, failed);
+                cluster.Report(instance, failed, outcome.Reply?.Cause);
             }
 
             bool isUnprocessed = outcome.Kind == OutcomeKind.Unprocessed;

@@ -88,7 +88,7 @@ internal sealed partial class Router(ServiceContext service, IReadOnlyDictionary
             {
                 lastFailure = failure;
                 cluster.Metrics.ConnectFailures.Inc();
-                cluster.Report(instance, failed: true);
+                cluster.Report(instance, failed: true, failure.Message);
                 continue;
             }
 
