@@ -96,7 +96,10 @@ public sealed class ProxyFeedTests(MeshAgents agents) : IClassFixture<MeshAgents
                 { "DestinationType": "prepared_query", "DestinationName": "q",
                   "LocalBindSocketPath": "/s", "LocalBindSocketMode": "600" }] }
             """)!;
-        await RegisterAsync(agent, _web, proxy);
+
+        // A service's own token may not turn on direct dialing.
+        var sidecar = new { Address = "127.0.0.2", Proxy = proxy, Check = new { TTL = "1h", Status = "passing" } };
+        await agent.JsonAsync("PUT agent/service/register", new { Name = _web, Connect = new { SidecarService = sidecar } });
 
         JsonNode feed = await agent.JsonAsync(Config);
         JsonObject service = (await agent.JsonAsync($"GET agent/service/{_web}-sidecar-proxy")).AsObject();

@@ -43,8 +43,10 @@ public sealed class SharedQueryTests
         Authorizer all = Reading(AclRule.All(AclResource.Key, AclAccess.Read));
         Authorizer some = Reading(AclRule.One(AclResource.Key, "k/open", AclAccess.Read));
         Authorizer[] tokens = [all, some, all, some];
-        Task<ApiResponse>[] watchers = [.. tokens.Select(token => WatchAsync(Request("index=2", token)))];
         Put("k/secret");
+        Task<ApiResponse>[] watchers = [.. tokens.Select(token => WatchAsync(Request("index=3", token)))];
+        Assert.Equal(2, _reader.SharedQueryCount);
+        Put("k/open");
 
         ApiResponse[] responses = await Task.WhenAll(watchers).InTimeAsync();
         Assert.Equal(

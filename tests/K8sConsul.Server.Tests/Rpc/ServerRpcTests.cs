@@ -331,7 +331,12 @@ public sealed class ServerRpcTests : IAsyncLifetime
         using AsyncDuplexStreamingCall<RaftBatch, RaftAccepted> call = pool.Client(server.Address).RaftBatches(headers);
         RpcException cut = await Assert.ThrowsAsync<RpcException>(async () =>
         {
-            await call.RequestStream.WriteAsync(new RaftBatch { Messages = { ByteString.CopyFrom(bytes.WrittenSpan) } }).InTimeAsync();
+            // A stream without a peer is refused at once, and a write would race with that.
+            if (peer is not null)
+            {
+                await call.RequestStream.WriteAsync(new RaftBatch { Messages = { ByteString.CopyFrom(bytes.WrittenSpan) } }).InTimeAsync();
+            }
+
             while (await call.ResponseStream.MoveNext().InTimeAsync())
             {
                 // It takes batches, before it has seen one.
