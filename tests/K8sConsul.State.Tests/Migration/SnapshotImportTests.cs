@@ -66,6 +66,24 @@ public sealed class SnapshotImportTests
         Assert.Equal(once, Convert(once));
     }
 
+    [Fact]
+    public void Each_key_that_is_not_UTF_8_is_a_loss_and_replaces_no_other()
+    {
+        byte[][] keys = ["a/\uFFFD"u8.ToArray(), [.. "a/"u8, 0xFE], [.. "a/"u8, 0xFF], [.. "a/% "u8, 0xC3]];
+        StateRecord[] records =
+            [.. keys.Select(static key => StateRecord.Of(CommandType.Kv, new Fields { ["Key"] = key, ["Value"] = key }))];
+
+        var reader = new SnapshotReader();
+        reader.Feed(Convert(Concatenate(RecordStream.Join(_header, records))));
+
+        const string Cause = "left out, because its name is not valid UTF-8; copy its value to a key with a valid name";
+        string[] names = ["a/%25%20%C3", "a/%FE", "a/%FF"];
+        Assert.Equal(names.Select(static name => $"Loss: percent-encoded key \"{name}\": {Cause}"), _findings.Lines);
+        Assert.Equal(4, new Inventory(records).Ids.Count());
+        var restored = new Inventory(RecordStream.Split(SnapshotWriter.Write(reader.Finish())).Select(static record => record.Copy()));
+        Assert.Equal("a/\uFFFD", restored[Assert.Single(restored.Ids, static id => id.Kind == ItemId.Key)].Text("Value"));
+    }
+
     /// <summary>Measuring the record from its start for each piece would take billions of steps.</summary>
     [Fact]
     public void A_record_of_many_values_is_read_from_many_pieces()

@@ -73,7 +73,7 @@ public sealed class Inventory
         {
             case CommandType.Kv:
                 // With their indexes: clients hold them for check-and-set.
-                _items[new ItemId(ItemId.Key, record.Decode().Text("Key"))] = record.Body;
+                _items[ItemId.OfKey(record.Decode())] = record.Body;
                 break;
             case CommandType.Register:
                 (ItemId id, Fields part) = ItemId.OfRegistration(record.Decode()).Last();

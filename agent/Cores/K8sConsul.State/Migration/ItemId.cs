@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Unicode;
 using K8sConsul.Go;
 using K8sConsul.State.Commands;
 
@@ -14,6 +15,7 @@ public readonly record struct ItemId(string Kind, string Name, string Node = "")
     public const string Service = "service";
     public const string Check = "check";
     public const string Key = "key";
+    public const string BinaryKey = "percent-encoded key";
     public const string Session = "session";
     public const string Query = "prepared query";
     public const string Token = "ACL token";
@@ -52,6 +54,11 @@ public readonly record struct ItemId(string Kind, string Name, string Node = "")
         _ => null,
     };
 
+    /// <summary>Consul allows any bytes in a key. One that is not UTF-8 is named as in a URL, so that no two keys share an ID.</summary>
+    public static ItemId OfKey(Fields entry) => entry["Key"] is byte[] key && !Utf8.IsValid(key)
+        ? new ItemId(BinaryKey, string.Concat(key.Select(PercentEncode)))
+        : new ItemId(Key, entry.Text("Key"));
+
     public static ItemId OfEntry(Fields entry) => new(ConfigEntry, $"{entry.Text("Kind")}/{entry.Text("Name")}");
 
     public static ItemId OfSource(Fields entry, Fields source) =>
@@ -89,4 +96,8 @@ public readonly record struct ItemId(string Kind, string Name, string Node = "")
         Service or Check => $"{Kind} {GoText.Quote(Name)} on node {GoText.Quote(Node)}",
         _ => Name.Length == 0 ? Kind : $"{Kind} {GoText.Quote(Name)}",
     };
+
+    private static string PercentEncode(byte value) => char.IsAsciiLetterOrDigit((char)value) || "/-._~"u8.Contains(value)
+        ? char.ToString((char)value)
+        : "%" + Convert.ToHexString([value]);
 }

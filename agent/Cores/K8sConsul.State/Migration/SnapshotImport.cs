@@ -1,3 +1,4 @@
+using System.Text.Unicode;
 using K8sConsul.Go;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Snapshots;
@@ -130,6 +131,13 @@ public sealed class SnapshotImport
 
         switch (record.Type)
         {
+            case CommandType.Kv when fields["Key"] is byte[] key && !Utf8.IsValid(key):
+                // Decoding would rename the key, and it could then replace another one.
+                _findings.Add(
+                    Severity.Loss,
+                    ItemId.OfKey(fields),
+                    "left out, because its name is not valid UTF-8; copy its value to a key with a valid name");
+                return null;
             case CommandType.Register:
                 return KeepsRegistration(fields) ? record : null;
             case CommandType.Session when fields.Has("Checks"):

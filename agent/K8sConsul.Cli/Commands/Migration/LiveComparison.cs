@@ -30,6 +30,10 @@ internal sealed class LiveComparison(DatacenterClient source, DatacenterClient t
         HashSet<string> namesAtTarget = new(atTarget.Ids.Where(IsMesh).Select(static id => id.Name), StringComparer.OrdinalIgnoreCase);
         bool WasMerged(ItemId id) => !to.IsK8sConsul && IsMesh(id) && !atTarget.Contains(id) && namesAtTarget.Contains(id.Name);
 
+        // Consul's API shows U+FFFD for each byte of a key that is not UTF-8. Such keys are losses, and the snapshot has their real names.
+        bool IsBinaryKey(ItemId id) =>
+            id.Kind == ItemId.Key && id.Name.Contains('\uFFFD', StringComparison.Ordinal) && !original.Contains(id);
+
         // Lists hide what the token may not read, so two empty lists would otherwise match.
         bool MustBeListed(ItemId id) => id.Kind switch
         {
@@ -47,7 +51,7 @@ internal sealed class LiveComparison(DatacenterClient source, DatacenterClient t
                 .Where(id => MustBeListed(id) && !atSource.Contains(id) && !_lost.Contains(id))
                 .Select(static id => $"Not in the source's API, or not readable with this token: {id}"),
             .. atSource.NotIn(atTarget)
-                .Where(difference => !_lost.Contains(difference.Id) && !WasMerged(difference.Id))
+                .Where(difference => !_lost.Contains(difference.Id) && !WasMerged(difference.Id) && !IsBinaryKey(difference.Id))
                 .Select(static difference => $"Differs in the target's API: {difference.Id}: {difference.What}"),
         ];
         if (withMesh)
