@@ -162,20 +162,27 @@ public sealed partial class LeaderLoop(RaftHost raft, MemberReconciler reconcile
     private bool IsEndOfTerm(ConsensusException failure, CancellationToken cancellationToken) =>
         cancellationToken.IsCancellationRequested || failure.Failure == ConsensusFailure.Stopping || !raft.View.IsLeader;
 
+    /// <summary>Returns only the count: a state that is kept until the next round would keep deleted data in memory.</summary>
+    private int WatchRestores(WatchSet watches)
+    {
+        StateSnapshot state = raft.State;
+        state.WatchRestore(watches);
+        return state.Restores;
+    }
+
     private async Task ReconcileAsync(CancellationToken cancellationToken)
     {
         while (true)
         {
             using var restore = new WatchSet();
-            StateSnapshot state = raft.State;
-            state.WatchRestore(restore);
+            int restores = WatchRestores(restore);
             long started = time.GetTimestamp();
             await raft.BarrierAsync().ConfigureAwait(false);
             metrics.Barrier.Since(started);
             started = time.GetTimestamp();
             await reconciler.ReconcileAllAsync(cancellationToken).ConfigureAwait(false);
             metrics.Reconcile.Since(started);
-            if (state.Restores != _announcedRestores)
+            if (restores != _announcedRestores)
             {
                 // After the reconcile, which frees the names that the snapshot has under former node IDs.
                 await AnnounceAsync(cancellationToken).ConfigureAwait(false);

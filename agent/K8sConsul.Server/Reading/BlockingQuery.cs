@@ -1,3 +1,4 @@
+using System.Runtime;
 using K8sConsul.Api;
 using K8sConsul.Server.Consensus;
 using K8sConsul.State;
@@ -6,11 +7,21 @@ using K8sConsul.State.Watching;
 namespace K8sConsul.Server.Reading;
 
 /// <summary>The latest evaluation of a blocking query, for all requests that wait for it. Thread-safe.</summary>
+/// <remarks>
+/// An evaluation refers to a whole version of the state, including data that has been deleted since. So it is kept only while
+/// that version is current or in use. If it has been collected when it is needed again, the query runs again.
+/// </remarks>
 internal sealed class BlockingQuery<T>(StateStore store, Func<ReadFreshness> freshness, TimeProvider time) : IDisposable
 {
     // Held while the query runs, so that the other requests get its result instead of computing their own.
     private readonly Lock _gate = new();
-    private volatile Evaluation<T>? _last;
+    private volatile WeakReference<Evaluation<T>>? _last;
+    private WatchSet? _watches;
+
+    /// <summary>Keeps the last evaluation alive for as long as its state is, without keeping the state alive.</summary>
+    private DependentHandle _retention;
+
+    private Evaluation<T>? Last => _last is { } weak && weak.TryGetTarget(out Evaluation<T>? last) ? last : null;
 
     /// <summary>Returns a result that is at least as new as the state at the time of the call.</summary>
     public Evaluation<T> Current(ApiRequest request, StateQuery<T> query)
@@ -18,32 +29,37 @@ internal sealed class BlockingQuery<T>(StateStore store, Func<ReadFreshness> fre
         StateSnapshot wanted = store.Current;
         lock (_gate)
         {
-            bool isNewEnough = _last?.State is { } state && state.AppliedIndex >= wanted.AppliedIndex && !store.IsAbandoned(state);
-            return isNewEnough ? _last! : Evaluate(request, query);
+            return Last is { State: var state } last && state.AppliedIndex >= wanted.AppliedIndex && !store.IsAbandoned(state)
+                ? last
+                : Evaluate(request, query);
         }
     }
 
-    /// <summary>Returns a result that has the change which woke <paramref name="outdated"/>.</summary>
-    public Evaluation<T> After(Evaluation<T> outdated, ApiRequest request, StateQuery<T> query)
+    /// <summary>Returns a result that has the change which fired <paramref name="outdated"/>.</summary>
+    public Evaluation<T> After(WatchSet outdated, ApiRequest request, StateQuery<T> query)
     {
         // All requests wake together, and only the first has anything to do.
-        if (_last is { } last && !ReferenceEquals(last.Watches, outdated.Watches))
+        if (Last is { } last && !ReferenceEquals(last.Watches, outdated))
         {
             return last;
         }
 
         lock (_gate)
         {
-            return ReferenceEquals(_last!.Watches, outdated.Watches) ? Evaluate(request, query) : _last;
+            return Last is { } newer && !ReferenceEquals(newer.Watches, outdated) ? newer : Evaluate(request, query);
         }
     }
 
-    public void Dispose() => _last?.Watches.Dispose();
+    public void Dispose()
+    {
+        _watches?.Dispose();
+        _retention.Dispose();
+    }
 
     private Evaluation<T> Evaluate(ApiRequest request, StateQuery<T> query)
     {
         // Watches that have not fired still cover the result, and earlier requests are waiting on them.
-        WatchSet? kept = _last?.Watches is { Signalled.IsCompleted: false } pending ? pending : null;
+        WatchSet? kept = _watches is { Signalled.IsCompleted: false } pending ? pending : null;
         WatchSet? added = kept is null ? new WatchSet() : null;
         try
         {
@@ -57,11 +73,15 @@ internal sealed class BlockingQuery<T>(StateStore store, Func<ReadFreshness> fre
             (ulong index, T found, StateView view) = StateReader.RunQuery(state, request, query, added);
             if (added is not null)
             {
-                _last?.Watches.Dispose();
+                _watches?.Dispose();
+                _watches = added;
             }
 
-            _last = new Evaluation<T>(view, index, found, kept ?? added!) { StartedAt = startedAt, Age = age };
-            return _last;
+            var result = new Evaluation<T>(view, index, found, kept ?? added!) { StartedAt = startedAt, Age = age };
+            _retention.Dispose();
+            _retention = new DependentHandle(state, result);
+            _last = new WeakReference<Evaluation<T>>(result);
+            return result;
         }
         catch
         {

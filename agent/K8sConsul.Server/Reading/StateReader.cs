@@ -107,7 +107,7 @@ public sealed class StateReader(
         try
         {
             bool knownAbsent = false;
-            Evaluation<T> result = query.Current(request, read.Query);
+            Evaluation<T>? result = query.Current(request, read.Query);
             while (true)
             {
                 TimeSpan left = deadlineIn - time.GetElapsedTime(started);
@@ -118,17 +118,22 @@ public sealed class StateReader(
                 }
 
                 knownAbsent = absent;
-                Task changed = result.Watches.Signalled;
+                WatchSet watches = result.Watches;
+                int restores = result.State.Restores;
+
+                // The result would keep its version of the state in memory during the wait, with all that is deleted meanwhile.
+                result = null;
+                Task changed = watches.Signalled;
                 await changed.WaitAsync(left, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 cancellationToken.ThrowIfCancellationRequested();
 
                 // A restore may have lowered the index. The client must learn that, so a restore ends the wait.
-                if (store.IsAbandoned(result.State))
+                if (store.Current.Restores != restores)
                 {
                     return ReadOnce(request, options, read);
                 }
 
-                result = changed.IsCompleted ? query.After(result, request, read.Query) : query.Current(request, read.Query);
+                result = changed.IsCompleted ? query.After(watches, request, read.Query) : query.Current(request, read.Query);
             }
         }
         finally

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using K8sConsul.Acl;
 using K8sConsul.Api;
@@ -102,6 +103,30 @@ public sealed class SharedQueryTests
 
         _log.Replace(new StateStore().Current);
         Assert.Equal(string.Empty, Text(await waiting.InTimeAsync()));
+    }
+
+    [Fact]
+    public async Task A_waiting_request_does_not_keep_deleted_data_in_memory()
+    {
+        WeakReference value = PutUnrelatedValue();
+        Task<ApiResponse> first = WatchAsync(Request("index=3"));
+        GC.Collect();
+        Task<ApiResponse> second = WatchAsync(Request("index=3"));
+        Assert.Equal(1, _runs);
+
+        _log.Apply(new KvCommand(KvVerb.Delete, new KvRecord { Key = "other" }));
+        GC.Collect();
+        Assert.False(value.IsAlive);
+
+        Put("k/new");
+        Assert.All(await Task.WhenAll(first, second).InTimeAsync(), static response => Assert.Equal("k/new k/open", Text(response)));
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private WeakReference PutUnrelatedValue()
+    {
+        Put("other");
+        return new WeakReference(_reader.Current.KvGet("other").Entry);
     }
 
     private static string Text(ApiResponse response) => Encoding.UTF8.GetString(response.Body.Span);
