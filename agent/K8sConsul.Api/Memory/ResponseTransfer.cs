@@ -53,6 +53,12 @@ public sealed class ResponseTransfer : IDisposable
         return new ResponseTransfer(response, budget.Reads, lease, compresses);
     }
 
+    /// <summary>The refusal of a response that a receiver or a sender can only handle in one piece.</summary>
+    public static ApiRefusedException TooLarge(int bytesMax) => new(
+        503,
+        $"The response exceeds the {MemoryText.Mebibytes(bytesMax)} that can be passed on in one piece. Ask for less, or ask a "
+        + "server. Agents from version 2.1 on pass on responses of any size, unless they are cached");
+
     /// <summary>Reads the whole body into memory, for a receiver that cannot take pieces. The response is disposed.</summary>
     /// <returns>The same response with a complete body, or the refusal if the body is too large or there is no memory for it.</returns>
     public static async ValueTask<ApiResponse> CollectAsync(
@@ -86,10 +92,7 @@ public sealed class ResponseTransfer : IDisposable
             long length = (long)body!.Length + piece.Length;
             if (length > bytesMax)
             {
-                throw new ApiRefusedException(
-                    503,
-                    $"The response exceeds the {MemoryText.Mebibytes(bytesMax)} that can be passed on in one piece. Ask for less, or ask a "
-                    + "server. Agents from version 2.1 on pass on responses of any size, unless they are cached");
+                throw TooLarge(bytesMax);
             }
 
             if (length > leasedFor)

@@ -11,7 +11,7 @@ namespace K8sConsul.Server.RpcServer;
 internal sealed class RpcResponses(MemoryBudget budget)
 {
     /// <summary>The body of the largest message that a released agent takes, less some room for the headers.</summary>
-    private const int WholeBodyBytesMax = InternalService.MessageBytesMax - (64 * 1024);
+    public const int WholeBodyBytesMax = InternalService.MessageBytesMax - (64 * 1024);
 
     /// <summary>The last message is flushed with the end of the call, which saves a system call.</summary>
     private static readonly WriteOptions Unflushed = new(WriteFlags.BufferHint);

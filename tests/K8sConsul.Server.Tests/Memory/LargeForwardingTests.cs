@@ -1,4 +1,5 @@
 using System.Text;
+using Google.Protobuf;
 using Grpc.Core;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
@@ -99,6 +100,21 @@ public sealed class LargeForwardingTests
     }
 
     [Fact]
+    public async Task A_response_that_exceeds_a_message_of_a_released_server_is_refused_with_advice()
+    {
+        var released = new Oversized();
+        await using RpcHost first = await FakePeers.StartAsync(released);
+        await using RpcHost second = await FakePeers.StartAsync(released);
+        await using TestServer here = await TestServer.AloneAsync("dc1");
+        here.OtherDatacenters["dc2"] = [first.EndPoint.ToString(), second.EndPoint.ToString()];
+
+        (int status, string text) = await here.CallAsync("GET", "/v1/leader", "dc=dc2");
+
+        Assert.Equal((503, 1), (status, released.Calls));
+        Assert.StartsWith("The response exceeds the 34 MiB that can be passed on in one piece. Ask", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_large_body_is_refused_unread_while_the_server_lacks_memory_and_is_sent_again()
     {
         await using TestServer server = await TestServer.AloneAsync("dc1");
@@ -187,6 +203,17 @@ public sealed class LargeForwardingTests
         {
             Connections.Add(context.Peer);
             return Task.FromResult(new ApiReply { Status = 200 });
+        }
+    }
+
+    private sealed class Oversized : Internal.InternalBase
+    {
+        public int Calls { get; private set; }
+
+        public override Task<ApiReply> Call(ApiCall request, ServerCallContext context)
+        {
+            Calls++;
+            return Task.FromResult(new ApiReply { Status = 200, Body = UnsafeByteOperations.UnsafeWrap(new byte[40_000_000]) });
         }
     }
 
