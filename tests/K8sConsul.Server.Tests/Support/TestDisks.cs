@@ -16,7 +16,7 @@ internal sealed class TestDisks : IDisposable
     public Task<RaftStorage> OpenAsync(string server)
     {
         var disk = new FailingFileSystem();
-        _disks.Add(new ServerId(server), disk);
+        _disks[new ServerId(server)] = disk;
         var options = new WriteAheadLogOptions { SegmentBytes = SegmentBytes, FullDiskPause = TimeSpan.FromMilliseconds(5) };
         return RaftStorage.OpenAsync(disk, Path.Combine(_directory.Path, server), options);
     }
