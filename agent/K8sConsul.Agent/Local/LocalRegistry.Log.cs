@@ -42,4 +42,10 @@ public sealed partial class LocalRegistry
 
     [LoggerMessage(EventId = 6012, Level = LogLevel.Warning, Message = "Failed to restore: id={Id} error=\"{Error}\"")]
     private static partial void LogNotRestored(ILogger logger, string id, string error);
+
+    [LoggerMessage(
+        EventId = 6013,
+        Level = LogLevel.Warning,
+        Message = "proxy denies all callers, because it cannot enforce a key of its Config: service={Service} key={Key}")]
+    private static partial void LogProxyDeniesCallers(ILogger logger, string service, string key);
 }

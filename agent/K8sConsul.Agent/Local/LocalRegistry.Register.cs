@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Checks;
 using K8sConsul.Agent.Local.Definitions;
+using K8sConsul.Agent.Proxies;
 using K8sConsul.Go;
 using K8sConsul.State.Records;
 
@@ -54,6 +55,11 @@ public sealed partial class LocalRegistry
         finally
         {
             _gate.Resume();
+        }
+
+        if (FeedRecords.FindInboundOverride(service.Record) is { } key)
+        {
+            LogProxyDeniesCallers(_logger, service.Id, key);
         }
 
         return null;

@@ -23,6 +23,22 @@ internal static class FeedRecords
         MeshGateway = new() { Mode = upstream.MeshGateway.Mode },
     };
 
+    /// <returns>The key of a sidecar's own <c>Config</c> for which it denies all callers, or null.</returns>
+    public static string? FindInboundOverride(ServiceRecord service)
+    {
+        try
+        {
+            return service is { Kind: "connect-proxy", Proxy: { } proxy }
+                ? EscapeHatches.Find(EscapeHatches.Inbound, ConfigOf(proxy.ConfigJson))
+                : null;
+        }
+        catch (ApiRefusedException)
+        {
+            // The proxy gets this error when it asks for its configuration, and then does not start.
+            return null;
+        }
+    }
+
     public static IReadOnlyDictionary<string, object?> ConfigOf(string json)
     {
         try

@@ -86,6 +86,23 @@ public sealed class LocalRegistryTests : IDisposable
         Assert.Equal(_state.Current.Checks.Keys, _runner.Running.Order(StringComparer.Ordinal));
     }
 
+    [Theory]
+    [InlineData("""{"Envoy_Public_Listener_JSON":"{}"}""", "envoy_public_listener_json")]
+    [InlineData("""{"envoy_local_cluster_json":"{}"}""", "envoy_local_cluster_json")]
+    [InlineData("""{"envoy_public_listener_json":""}""", null)]
+    [InlineData("""{"envoy_statsd_url":"x"}""", null)]
+    public void A_proxy_that_denies_all_callers_is_registered_with_a_warning(string config, string? key)
+    {
+        var proxy = new ProxyRecord { DestinationServiceName = "db", ConfigJson = config };
+        Register(new ServiceDefinition(Record("side") with { Kind = "connect-proxy", Port = 1, Proxy = proxy }));
+
+        Assert.Equal(
+            key is null
+                ? null
+                : $"[Warning] proxy denies all callers, because it cannot enforce a key of its Config: service=side key={key}",
+            _logger.Lines.SingleOrDefault(static line => line.StartsWith("[Warning]", StringComparison.Ordinal)));
+    }
+
     /// <summary>A service without checks counts as healthy, so that a check that says nothing must not be left out.</summary>
     [Fact]
     public void A_service_with_an_empty_check_is_refused()
