@@ -42,7 +42,9 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
     private readonly CancellationTokenSource _stopping = new();
     private readonly Lock _gate = new();
     private readonly Dictionary<string, CacheEntry> _entries = new(StringComparer.Ordinal);
+    private readonly LeaderContact _contact;
     private volatile CacheOptions _options;
+    private Task _checkingContact = Task.CompletedTask;
 
     /// <param name="cluster">Answers what is not in the cache.</param>
     /// <param name="tokens">An entry is served only while its token has the rights that it was fetched with.</param>
@@ -67,6 +69,7 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
         _time = time;
         _jitter = jitter;
         _logger = logger;
+        _contact = new LeaderContact(cluster, time);
     }
 
     public string Name => "cache";
@@ -103,7 +106,11 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
     }
 
     /// <summary>Entries are made by the first questions.</summary>
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        _checkingContact = _contact.RunAsync(SourceOfAnyEntry, _stopping.Token);
+        return Task.CompletedTask;
+    }
 
     public Task StopAsync() => DisposeAsync().AsTask();
 
@@ -116,8 +123,16 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
             entries = [.. _entries.Values];
         }
 
-        await Task.WhenAll(entries.Select(static entry => entry.Fetching)).ConfigureAwait(false);
+        await Task.WhenAll(entries.Select(static entry => entry.Fetching).Append(_checkingContact)).ConfigureAwait(false);
         _stopping.Dispose();
+    }
+
+    private ApiSource? SourceOfAnyEntry()
+    {
+        lock (_gate)
+        {
+            return _entries.Values.FirstOrDefault()?.Question.Source;
+        }
     }
 
     private static bool IsKept(string path)
@@ -145,7 +160,8 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
         CachedRead read = isKept
             ? await ReadKeptAsync(request, options, cancellationToken).ConfigureAwait(false)
             : await ReadAgedAsync(request, CacheControl.Parse(request), cancellationToken).ConfigureAwait(false);
-        ApiResponse response = read.Answer.ToResponse(options.Consistency == Consistency.Stale ? "stale" : "leader");
+        ApiResponse response = read.Answer.ToResponse(
+            options.Consistency == Consistency.Stale ? "stale" : "leader", unconfirmedAge: isKept ? read.Age : TimeSpan.Zero);
         if (!read.Answer.IsGood)
         {
             return response;
@@ -245,7 +261,11 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
                 _entries.Remove(oldest);
             }
 
-            entry = new CacheEntry(CacheKey.ToFetch(request, index: 0, wait: default), _time, _stopping.Token) { Rights = rights };
+            entry = new CacheEntry(CacheKey.ToFetch(request, index: 0, wait: default), _time, _stopping.Token)
+            {
+                Rights = rights,
+                Contact = _contact,
+            };
             _entries.Add(key, entry);
             _metrics.Entries.Set(_entries.Count);
             if (isKept)

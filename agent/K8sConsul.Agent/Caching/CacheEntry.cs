@@ -37,6 +37,9 @@ internal sealed class CacheEntry
     /// <summary>The token, and its rights before the first fetch.</summary>
     public (TrackedToken Token, Authorizer? Authorizer) Rights { get; init; }
 
+    /// <summary>Tells when a waiting fetch would not learn of a change.</summary>
+    public LeaderContact? Contact { get; init; }
+
     /// <summary>Nobody wants further answers.</summary>
     public CancellationToken Ended { get; }
 
@@ -54,7 +57,7 @@ internal sealed class CacheEntry
         {
             _value = answer;
             _fetched = _time.GetTimestamp();
-            _contactLost = answer.IsFromServerWithoutLeader ? _fetched : null;
+            _contactLost = null;
             _isFetching = false;
             next = TakeNext();
         }
@@ -112,13 +115,13 @@ internal sealed class CacheEntry
         }
     }
 
-    /// <summary>The answer as it is, with the time since it was fetched.</summary>
+    /// <summary>The answer as it is, with the age of its data.</summary>
     public (CachedAnswer? Answer, TimeSpan Age) Peek()
     {
         Interlocked.Exchange(ref _read, _time.GetTimestamp());
         lock (_gate)
         {
-            return (_value, _time.GetElapsedTime(_fetched));
+            return (_value, AgeSinceFetch());
         }
     }
 
@@ -195,8 +198,18 @@ internal sealed class CacheEntry
     /// <summary>Nothing while the cluster would tell of a change at once.</summary>
     private TimeSpan AgeNow()
     {
-        return _contactLost is { } lost ? _time.GetElapsedTime(lost) : TimeSpan.Zero;
+        if (_value is { IsFromServerWithoutLeader: true })
+        {
+            return AgeSinceFetch();
+        }
+
+        TimeSpan sinceFailure = _contactLost is { } lost ? _time.GetElapsedTime(lost) : TimeSpan.Zero;
+        TimeSpan silence = Contact?.Silence ?? TimeSpan.Zero;
+        return TimeSpan.FromTicks(Math.Max(sinceFailure.Ticks, Math.Min(silence.Ticks, AgeSinceFetch().Ticks)));
     }
+
+    /// <summary>Includes the age that the data already had at the server.</summary>
+    private TimeSpan AgeSinceFetch() => (_value?.AgeAtServer ?? TimeSpan.Zero) + _time.GetElapsedTime(_fetched);
 
     private static TaskCompletionSource<CachedAnswer?> NewNext()
     {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using K8sConsul.Agent.Cluster;
 using K8sConsul.Api;
 using K8sConsul.Contracts.Client;
 
@@ -10,6 +11,7 @@ internal sealed class CachedAnswer
     private const string ConsistencyHeader = "X-Consul-Effective-Consistency";
     private const string IndexHeader = "X-Consul-Index";
     private const string KnownLeaderHeader = "X-Consul-Knownleader";
+    private const string LastContactHeader = "X-Consul-Lastcontact";
 
     private readonly RefusalCode _code;
     private readonly string? _contentType;
@@ -36,6 +38,9 @@ internal sealed class CachedAnswer
     /// <summary>The server had no leader, so the cluster may change without that server noticing.</summary>
     public bool IsFromServerWithoutLeader => Array.Exists(_headers, static header => header is { Key: KnownLeaderHeader, Value: "false" });
 
+    /// <summary>The age that the data had when the server sent it.</summary>
+    public TimeSpan AgeAtServer { get; private init; }
+
     public bool IsGood => Status == 200;
 
     /// <summary>Takes the bytes; the answer itself is disposed.</summary>
@@ -43,7 +48,10 @@ internal sealed class CachedAnswer
     {
         using (answer)
         {
-            return new CachedAnswer(answer.Status, answer.Code, answer.ContentType, [.. answer.Headers], answer.Body.ToArray());
+            return new CachedAnswer(answer.Status, answer.Code, answer.ContentType, [.. answer.Headers], answer.Body.ToArray())
+            {
+                AgeAtServer = ResponseAge.Of(answer),
+            };
         }
     }
 
@@ -56,12 +64,20 @@ internal sealed class CachedAnswer
     public bool HasSameBody(CachedAnswer? other) => other is not null && _body.AsSpan().SequenceEqual(other._body);
 
     /// <param name="consistency">What the caller asked for, which is not what the cache asked for.</param>
-    public ApiResponse ToResponse(string consistency)
+    /// <param name="unconfirmedAge">The age of the data if the agent has lost contact with a leader; otherwise zero.</param>
+    public ApiResponse ToResponse(string consistency, TimeSpan unconfirmedAge)
     {
+        bool hasLostContact = unconfirmedAge > TimeSpan.Zero;
         var response = new ApiResponse { Status = Status, Code = _code, ContentType = _contentType, FixedBody = _body };
         foreach ((string name, string value) in _headers)
         {
-            response.WithHeader(name, name == ConsistencyHeader ? consistency : value);
+            response.WithHeader(name, name switch
+            {
+                ConsistencyHeader => consistency,
+                KnownLeaderHeader when hasLostContact => "false",
+                LastContactHeader when hasLostContact => ((long)unconfirmedAge.TotalMilliseconds).ToString(CultureInfo.InvariantCulture),
+                _ => value,
+            });
         }
 
         return response;

@@ -6,9 +6,9 @@ namespace K8sConsul.Agent.Cluster;
 /// <summary>Reads the age of a response's data from its headers, which is all that a forwarded or cached response has.</summary>
 internal static class ResponseAge
 {
-    /// <summary>The age of the server's state, plus the time for which the agent's cache has not been refreshed.</summary>
+    /// <summary>The <c>Age</c> of a cached response includes the age of the server's state, but has only whole seconds.</summary>
     public static TimeSpan Of(ApiResponse response) =>
-        TimeSpan.FromMilliseconds(Number(response, "X-Consul-Lastcontact")) + TimeSpan.FromSeconds(Number(response, "Age"));
+        TimeSpan.FromMilliseconds(Math.Max(Number(response, "X-Consul-Lastcontact"), 1000 * Number(response, "Age")));
 
     private static long Number(ApiResponse response, string header)
     {

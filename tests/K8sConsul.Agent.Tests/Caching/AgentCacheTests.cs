@@ -58,11 +58,47 @@ public sealed class AgentCacheTests : IAsyncDisposable
         ScriptedCluster.Call fetch = await _cluster.NextAsync();
         Assert.EndsWith("wait=10000ms", fetch.Text, StringComparison.Ordinal);
         _time.Advance(TimeSpan.FromSeconds(8));
-        Assert.Equal("200 a HIT age=8 index=7 leader", await Ask(Path));
+        Assert.Equal("200 a HIT age=23 index=7 leader", await Ask(Path));
+
+        fetch.Answer.SetResult(ApiResponse.Text(200, "a").WithMeta(meta with { LastContact = TimeSpan.FromSeconds(23) }));
+        fetch = await _cluster.NextAsync();
+        Assert.Equal("200 a HIT age=23 index=7 leader", await Ask(Path));
 
         fetch.Reply(7, "a");
         Assert.EndsWith("wait=600000ms", (await _cluster.NextAsync()).Text, StringComparison.Ordinal);
         Assert.Equal("200 a HIT age=0 index=7 leader", await Ask(Path));
+    }
+
+    [Theory]
+    [InlineData(null, "false 12000 12")]
+    [InlineData("\"\"", "false 12000 12")]
+    [InlineData("\"127.0.0.1:8300\"", "true 0 0")]
+    public async Task An_entry_ages_while_its_server_is_silent_or_names_no_leader(string? leader, string expected)
+    {
+        await KeepAsync("a", 7);
+        await _cluster.NextAsync();
+        await _cache!.StartAsync(CancellationToken.None);
+        _time.Advance(TimeSpan.FromSeconds(5));
+        ScriptedCluster.Call check = await _cluster.NextAsync();
+        Assert.Equal("/v1/status/leader", check.Request.Path);
+        if (leader is not null)
+        {
+            check.Answer.SetResult(ApiResponse.Text(200, leader));
+            await ArmedAsync();
+        }
+
+        _time.Advance(TimeSpan.FromSeconds(7));
+        var request = new ApiRequest
+        {
+            Method = "GET",
+            Path = "/v1/health/service/web",
+            Query = ApiQuery.Parse("cached")!,
+            Source = check.Request.Source,
+        };
+        using ApiResponse response = await _cache.InvokeAsync(request, CancellationToken.None);
+
+        var headers = response.Headers.ToDictionary(StringComparer.Ordinal);
+        Assert.Equal(expected, $"{headers["X-Consul-Knownleader"]} {headers["X-Consul-Lastcontact"]} {headers["Age"]}");
     }
 
     /// <summary>The cluster may be quicker than the first who asks gets to look.</summary>
