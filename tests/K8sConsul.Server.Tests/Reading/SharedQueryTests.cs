@@ -49,6 +49,9 @@ public sealed class SharedQueryTests
         Assert.Equal(2, _reader.SharedQueryCount);
         Put("k/open");
 
+        // A hidden key does not raise the index of a list.
+        Put("k/open");
+
         ApiResponse[] responses = await Task.WhenAll(watchers).InTimeAsync();
         Assert.Equal(
             [("k/open k/secret", false), ("k/open", true), ("k/open k/secret", false), ("k/open", true)],
