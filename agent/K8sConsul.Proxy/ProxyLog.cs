@@ -48,8 +48,8 @@ internal static partial class ProxyLog
     [LoggerMessage(9814, LogLevel.Debug, "Connection lost: error={Error}")]
     public static partial void ConnectionLost(this ILogger logger, string error);
 
-    [LoggerMessage(9815, LogLevel.Warning, "Instance ejected: service={Service} address={Address} last_error={Error}")]
-    public static partial void Ejected(this ILogger logger, string service, EndPoint address, string error);
+    [LoggerMessage(9815, LogLevel.Warning, "Instance ejected: service={Service} address={Address} seconds={Seconds} last_error={Error}")]
+    public static partial void Ejected(this ILogger logger, string service, EndPoint address, double seconds, string error);
 
     [LoggerMessage(9816, LogLevel.Error, "Cannot write the access log: error={Error}")]
     public static partial void AccessLogFailed(this ILogger logger, string error);

@@ -45,7 +45,7 @@ public sealed class Http2ForwardingTests : MeshTest
         }
 
         Assert.Equal(calls, seen);
-        Assert.Equal(calls == 5, Log.Lines.Any(line => line.Contains("last_error=the response had an error status")));
+        Assert.Equal(calls == 5, Log.Lines.Any(line => line.Contains("seconds=30 last_error=the response had an error status")));
         Assert.Contains(
             $"direction='outbound',source='web',destination='db',code='200',grpc_status='{status}'}} {calls}", await MetricsAsync());
     }

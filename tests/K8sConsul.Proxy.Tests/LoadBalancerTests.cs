@@ -37,7 +37,7 @@ public sealed class LoadBalancerTests
     {
         LoadBalancer<Backend> balancer = Create(new() { FailuresMax = 1, EjectedPercentMax = maximum, EnforcingPercent = enforcing });
 
-        Assert.Equal(ejected, new[] { _light, _heavy }.Count(backend => balancer.Report(backend, failed: true)));
+        Assert.Equal(ejected, new[] { _light, _heavy }.Count(backend => balancer.Report(backend, failed: true) is not null));
         Assert.NotNull(balancer.Pick(config: null, hash: null, excluded: null, includeEjected: true));
     }
 

@@ -68,10 +68,11 @@ internal sealed class Cluster(ClusterConfig config, ServiceContext service)
     /// <param name="cause">Of a failure; null if it was the status of a response.</param>
     public void Report(Instance instance, bool failed, string? cause = null)
     {
-        if (Balancer.Report(instance, failed))
+        if (Balancer.Report(instance, failed) is { } duration)
         {
             Metrics.Ejections.Inc();
-            service.Runtime.Logger.Ejected(config.Query.Name, instance.Address.EndPoint, cause ?? "the response had an error status");
+            service.Runtime.Logger.Ejected(
+                config.Query.Name, instance.Address.EndPoint, duration.TotalSeconds, cause ?? "the response had an error status");
         }
     }
 

@@ -71,13 +71,19 @@ internal sealed class LoadBalancer<T>(OutlierPolicy outliers, TimeProvider time,
         }
     }
 
-    /// <returns>Whether this result ejected the backend.</returns>
-    public bool Report(T backend, bool failed)
+    /// <returns>For how long this result has ejected the backend; null if it has not.</returns>
+    public TimeSpan? Report(T backend, bool failed)
     {
         lock (_lock)
         {
             backend.ConsecutiveFailures = failed ? backend.ConsecutiveFailures + 1 : 0;
-            return backend.ConsecutiveFailures >= outliers.FailuresMax && TryEject(backend, Now);
+            if (backend.ConsecutiveFailures < outliers.FailuresMax)
+            {
+                return null;
+            }
+
+            TimeSpan now = Now;
+            return TryEject(backend, now) ? backend.EjectedUntil - now : null;
         }
     }
 
