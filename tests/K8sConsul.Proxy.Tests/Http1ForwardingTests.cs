@@ -45,6 +45,22 @@ public sealed class Http1ForwardingTests : MeshTest, IDisposable
         Assert.Equal(Response, await client.ReadThroughAsync("Sum: 1\r\n\r\n"));
     }
 
+    [Theory]
+    [InlineData("GET /100%?secret", "a % without two hexadecimal digits")]
+    [InlineData("GET /a%00?secret", "the path has %00")]
+    [InlineData("GET /a#secret", "has a # or")]
+    [InlineData("OPTIONS *", "is not a path")]
+    public async Task An_invalid_target_is_explained_but_not_quoted(string line, string reason)
+    {
+        using RawPeer client = await RawPeer.ConnectAsync(Web.UpstreamPort);
+
+        await client.SendAsync($"{line} HTTP/1.1\r\nHost: db\r\n\r\n");
+
+        string head = await client.ReadHeadAsync();
+        Assert.Contains(reason, head);
+        Assert.DoesNotContain("secret", head);
+    }
+
     [Fact]
     public async Task A_request_that_the_application_has_read_is_not_repeated_when_it_dies()
     {
@@ -249,7 +265,8 @@ public sealed class Http1ForwardingTests : MeshTest, IDisposable
         {
             await inside.SendAsync(Get);
             Assert.Matches(
-                "Proxy-Status: \"web\"; error=destination_unavailable.*connection_refused", await inside.ReadThroughAsync("connect error"));
+                "Proxy-Status: \"web\"; error=destination_unavailable.*details=\"[^\"]*its application: [^\"]*refused[^\"]*\"\r\n",
+                await inside.ReadThroughAsync("connect error"));
         }
 
         await outside.SendAsync(Get);

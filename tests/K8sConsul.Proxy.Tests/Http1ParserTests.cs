@@ -44,6 +44,23 @@ public sealed class Http1ParserTests
         Assert.Equal(Http1Parser.NotHttp, refusal.Message);
     }
 
+    [Theory]
+    [InlineData("Bad Name: secret", "the header name that begins with Bad%20 has an invalid character")]
+    [InlineData("Authorization secret:1", "the header name that begins with Authorization%20 has an invalid character")]
+    [InlineData("A: 1| secret: 2", "the header name that begins with %20 has an invalid character")]
+    [InlineData("Key: secret\0", "the value of the header Key has a CR, LF or NUL")]
+    [InlineData("secret", "a header line has no name or no colon")]
+    public void An_invalid_header_is_named_without_its_value(string lines, string expected)
+    {
+        var refusal = Assert.Throws<HttpSyntaxException>(() => Http1Parser.ParseRequest(Bytes($"GET / HTTP/1.1|Host: a|{lines}||")));
+
+        Assert.Equal(expected, refusal.Message);
+    }
+
+    [Fact]
+    public void A_long_name_is_cut_in_an_error() =>
+        Assert.Equal(new string('a', 64) + "...", HttpSyntax.Excerpt(Bytes(new string('a', 65))));
+
     [Fact]
     public void A_head_may_arrive_byte_by_byte()
     {

@@ -286,6 +286,12 @@ public sealed class Http2ForwardingTests : MeshTest
         Assert.False(response.Headers.Contains(LocalReply.ResetHeader));
     }
 
+    [Theory]
+    [InlineData(2u, "INTERNAL_ERROR (2)")]
+    [InlineData(13u, "HTTP_1_1_REQUIRED (13)")]
+    [InlineData(14u, "the unknown code 14")]
+    public void The_code_of_a_reset_has_a_name(uint code, string name) => Assert.Equal(name, Http2ErrorNames.Of((Http2Error)code));
+
     private static StringContent Message() => new("message") { Headers = { ContentType = new("application/grpc") } };
 
     private static async Task<Http2Peer> AcceptAsync(TcpListener listener) =>

@@ -95,7 +95,9 @@ internal sealed partial class Attempt
     {
         if (response.Headers.Remove(LocalReply.UnprocessedHeader) && callee.IsOwnProxy)
         {
-            string details = response.Headers.Text(LocalReply.ProxyStatusHeader) is { } status ? $": {status}" : string.Empty;
+            string details = response.Headers.Text(LocalReply.ProxyStatusHeader) is { } status
+                ? $": {LocalReply.DetailsOf(status)}"
+                : string.Empty;
             return Unprocessed(exchange, LocalReply.Unreachable.Because("the proxy cannot reach its application" + details));
         }
 

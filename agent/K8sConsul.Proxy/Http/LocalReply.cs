@@ -60,6 +60,30 @@ internal sealed record LocalReply(int Status, int GrpcStatus, string Text, strin
 
     public LocalReply Because(string cause) => this with { Cause = cause };
 
+    /// <summary>The details in a value that <see cref="ProxyStatus"/> has written, as plain text.</summary>
+    public static string DetailsOf(string proxyStatus)
+    {
+        const string Marker = "\"; details=\"";
+        int start = proxyStatus.IndexOf(Marker, StringComparison.Ordinal);
+        if (start < 0)
+        {
+            return "no details";
+        }
+
+        var details = new StringBuilder();
+        for (int i = start + Marker.Length; i < proxyStatus.Length - 1 && details.Length < DetailsCharactersMax; i++)
+        {
+            if (proxyStatus[i] == '\\')
+            {
+                i++;
+            }
+
+            details.Append(proxyStatus[i]);
+        }
+
+        return details.ToString();
+    }
+
     /// <summary>A member of <c>Proxy-Status</c> (RFC 9209).</summary>
     public string ProxyStatus(TrafficMetrics traffic) =>
         $"{Quote(traffic.Proxy)}; error={Error}; next-hop={Quote(traffic.Destination)}; details={Quote(Cause ?? Text)}";

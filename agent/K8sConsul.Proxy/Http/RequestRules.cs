@@ -17,7 +17,7 @@ internal static class RequestRules
         var target = RequestTarget.Normalize(request.Target, options);
         if (target.Action == TargetAction.Reject || request.Method == "CONNECT")
         {
-            return LocalReply.BadTarget;
+            return LocalReply.BadTarget.Because(ExplainRejection(request, options));
         }
 
         request.Target = target.Value;
@@ -45,7 +45,7 @@ internal static class RequestRules
             bool hasUnderscore = underscoreAction is "REJECT_REQUEST" or "DROP_HEADER" && name.Contains((byte)'_');
             if (hasUnderscore && underscoreAction == "REJECT_REQUEST")
             {
-                return LocalReply.BadHeader;
+                return LocalReply.BadHeader.Because($"the header name {HttpSyntax.Excerpt(name)} contains an underscore");
             }
 
             if (hasUnderscore || HasName(name, ClientCertHeader))
@@ -82,7 +82,9 @@ internal static class RequestRules
 
         // With /api rewritten to /v1/, the request /api../admin would leave /v1/.
         bool escapes = $"{new RequestView(request).Path}/".Contains("/../", StringComparison.Ordinal);
-        return escapes || RequestTarget.Normalize(request.Target, _syntaxOnly).Action != TargetAction.Forward ? LocalReply.BadTarget : null;
+        return escapes || IsRejected(request.Target, _syntaxOnly)
+            ? LocalReply.BadTarget.Because("the route's PrefixRewrite makes the path invalid")
+            : null;
     }
 
     public static void Modify(HeaderList headers, HeaderModifiers[] all)
@@ -104,6 +106,35 @@ internal static class RequestRules
                 headers.Set(name, value);
             }
         }
+    }
+
+    private static bool IsRejected(string target, RequestNormalization? options) =>
+        RequestTarget.Normalize(target, options).Action == TargetAction.Reject;
+
+    /// <summary>Finds the first stage of normalization that rejects the target. The target is not quoted: it may hold secrets.</summary>
+    private static string ExplainRejection(MessageHead request, RequestNormalization? options)
+    {
+        if (request.Method == "CONNECT")
+        {
+            return "CONNECT is not supported";
+        }
+
+        if (!request.Target.StartsWith('/'))
+        {
+            return "the request target is not a path";
+        }
+
+        if (IsRejected(request.Target, _syntaxOnly))
+        {
+            return "the request target has a # or a character that is not visible ASCII";
+        }
+
+        if (options?.InsecureDisablePathNormalization != true && IsRejected(request.Target, null))
+        {
+            return "the path has %00, or a % without two hexadecimal digits";
+        }
+
+        return "the path has an escaped slash that PathWithEscapedSlashesAction rejects";
     }
 
     /// <summary>Other offers are dropped. After an upgrade to <c>h2c</c>, for example, requests would pass without intentions.</summary>

@@ -146,7 +146,7 @@ internal static class Http1Parser
             ReadOnlySpan<byte> value = HttpSyntax.Trim(line[(colon + 1)..]);
             if (!HttpSyntax.IsToken(name) || !HttpSyntax.IsValue(value))
             {
-                throw new HttpSyntaxException("a header line is invalid");
+                throw new HttpSyntaxException(HttpSyntax.ExplainInvalidField(name));
             }
 
             if (fields.Count == limits.Fields)

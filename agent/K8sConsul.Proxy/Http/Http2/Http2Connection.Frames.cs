@@ -246,7 +246,7 @@ internal abstract partial class Http2Connection
 
         stream.OnReset(code == Http2Error.RefusedStream
             ? new StreamFault(FaultKind.Refused, "the stream was refused")
-            : new StreamFault(FaultKind.Reset, $"the stream was reset with the code {(uint)code}", code));
+            : new StreamFault(FaultKind.Reset, $"the stream was reset with {Http2ErrorNames.Of(code)}", code));
         WakeLater(stream);
     }
 

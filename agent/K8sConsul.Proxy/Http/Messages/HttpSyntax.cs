@@ -4,7 +4,7 @@ using System.Text;
 
 namespace K8sConsul.Proxy.Http;
 
-/// <summary>A peer has sent something that is not HTTP, or that exceeds a limit. The text never quotes the input.</summary>
+/// <summary>A peer has sent something that is not HTTP, or that exceeds a limit. The text quotes at most a header's name.</summary>
 /// <param name="status">What a server responds with.</param>
 internal sealed class HttpSyntaxException(string message, int status = 400) : IOException(message)
 {
@@ -14,6 +14,8 @@ internal sealed class HttpSyntaxException(string message, int status = 400) : IO
 /// <summary>The rules of RFC 9110 that all versions share.</summary>
 internal static class HttpSyntax
 {
+    private const int ExcerptBytesMax = 64;
+
     private static readonly SearchValues<byte> _tokenBytes =
         SearchValues.Create("!#$%&'*+-.^_`|~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"u8);
 
@@ -26,6 +28,41 @@ internal static class HttpSyntax
 
     /// <summary>Other control characters are invalid too, but end no line, and may be kept (RFC 9110 §5.5).</summary>
     public static bool IsValue(ReadOnlySpan<byte> text) => !text.ContainsAny((byte)'\r', (byte)'\n', (byte)0);
+
+    /// <summary>The start of a header's name for an error text, with each byte that is not visible ASCII as a percent escape.</summary>
+    public static string Excerpt(ReadOnlySpan<byte> name)
+    {
+        var text = new StringBuilder();
+        foreach (byte next in name[..Math.Min(name.Length, ExcerptBytesMax)])
+        {
+            if (next is > (byte)' ' and <= (byte)'~')
+            {
+                text.Append((char)next);
+            }
+            else
+            {
+                text.Append(CultureInfo.InvariantCulture, $"%{next:X2}");
+            }
+        }
+
+        return name.Length > ExcerptBytesMax ? $"{text}..." : text.ToString();
+    }
+
+    /// <summary>
+    /// Says why a field with this name is invalid. The name is cut after its first invalid byte, because on a line that lacks its
+    /// colon, or that continues another line, the rest is a value.
+    /// </summary>
+    public static string ExplainInvalidField(ReadOnlySpan<byte> name)
+    {
+        if (name.IsEmpty)
+        {
+            return "a header line has no name or no colon";
+        }
+
+        return name.IndexOfAnyExcept(_tokenBytes) is >= 0 and int invalid
+            ? $"the header name that begins with {Excerpt(name[..(invalid + 1)])} has an invalid character"
+            : $"the value of the header {Excerpt(name)} has a CR, LF or NUL";
+    }
 
     public static bool IsHost(ReadOnlySpan<byte> text) => !text.ContainsAnyExcept(_hostBytes);
 
