@@ -142,7 +142,7 @@ public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClass
         await ExpectAsync("intention create -replace front back", 0, "Created");
         await ExpectAsync(Command, 0, "First thing to check: front sends tcp, but a sidecar of back expects grpc");
         await WriteAsync("""kind = "service-defaults" name = "back" protocol = "grpc" """);
-        await ExpectAsync(Command, 0, "(?s)^(ok [^\n]*\n){6}\nNothing to fix");
+        await ExpectAsync(Command, 0, "(?s)^(ok [^\n]*\n){6}\nNothing to fix in the catalog.\nNot checked: .*Proxy-Status");
 
         const string Resolver = """kind = "service-resolver" name = "back" default_subset = "v2" """
             + """subsets { v1 {} v2 { filter = "Service.Port == 2" } } """;

@@ -7,6 +7,11 @@ namespace K8sConsul.Cli.Commands.Troubleshoot;
 
 internal sealed class TroubleshootUpstreamCommand(Terminal terminal) : MeshCommand(terminal, ClientFlagSets.Server)
 {
+    private const string NotChecked = """
+        Not checked: whether the application and the sidecars answer. If calls fail, read the response's
+        Proxy-Status header and the logs of both proxies, and run `consul connect proxy status` beside each.
+        """;
+
     protected override int FailureCode => 2;
 
     protected override string UsageText => """
@@ -45,8 +50,8 @@ internal sealed class TroubleshootUpstreamCommand(Terminal terminal) : MeshComma
         Finding worst = findings.MaxBy(static finding => finding.Severity)!;
         Print(string.Empty, worst.Severity switch
         {
-            Severity.Ok => "Nothing to fix. If calls fail, run `consul connect proxy status` beside each proxy.",
-            Severity.Warning => $"Calls can work. First thing to check: {worst.Text}\n{worst.Fix}",
+            Severity.Ok => $"Nothing to fix in the catalog.\n{NotChecked}",
+            Severity.Warning => $"Calls can work. First thing to check: {worst.Text}\n{worst.Fix}\n{NotChecked}",
             _ => $"First thing to fix: {worst.Text}\n{worst.Fix}",
         });
         return worst.Severity == Severity.Failure ? ExitCode.Failure : ExitCode.Success;
