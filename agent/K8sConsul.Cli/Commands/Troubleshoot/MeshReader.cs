@@ -16,18 +16,23 @@ internal sealed class MeshReader(ConsulClient client, QueryOptions options, stri
     public List<ServiceEntry> Instances(string service, string datacenter = "", string filter = "") =>
         ReadAll(service, ProxyApi.MergedInstances(service, options with { Datacenter = datacenter, Filter = filter }));
 
-    /// <summary>Asks the agent in the way that a proxy does.</summary>
+    /// <summary>Finds out why <see cref="Instances"/> is empty, by widening the query until it has results.</summary>
     /// <returns>A value of <see cref="InstanceAbsence"/>.</returns>
     public string Absence(string service, string datacenter, string filter = "")
     {
         string place = datacenter.Length > 0 ? datacenter : callerDatacenter;
-        ConsulRequest<byte[]> request = ProxyApi.Health([(service, place, filter, 0)], TimeSpan.FromSeconds(30));
-        object? results = MeshJson.ParseTree(client.Send(ProxyApi.WithAbsences(request, [InstanceAbsence.None])).Value);
-        string reason = results is IReadOnlyList<object?> and [IReadOnlyDictionary<string, object?> result]
-            && result.GetValueOrDefault("Absence") is string absence
-            ? absence
-            : InstanceAbsence.None;
-        return reason == InstanceAbsence.NotVisible ? throw Hidden(service) : reason;
+        if (IsHidden(service, place, filter))
+        {
+            throw Hidden(service);
+        }
+
+        if (filter.Length > 0 && Instances(service, place).Count > 0)
+        {
+            return InstanceAbsence.EmptySubset;
+        }
+
+        List<ServiceEntry> plain = ReadAll(service, HealthApi.Service(service, options: options with { Datacenter = place }));
+        return plain.Count > 0 ? InstanceAbsence.NoSidecar : InstanceAbsence.NoSuchService;
     }
 
     public List<ServiceEntry> Gateways(string name) => ReadAll(name, HealthApi.Service(name, options: options))
@@ -55,6 +60,16 @@ internal sealed class MeshReader(ConsulClient client, QueryOptions options, stri
 
     public static Dictionary<string, object?> ToConfig(Dictionary<string, JsonElement>? config) =>
         (config ?? []).ToDictionary(static pair => pair.Key, static pair => MeshJson.ToTree(pair.Value), StringComparer.Ordinal);
+
+    /// <summary>Asks the agent in the way that a proxy does, which also works for a caller without a token.</summary>
+    /// <remarks>The agent's other reasons come from its views, which may not have the latest registration yet.</remarks>
+    private bool IsHidden(string service, string datacenter, string filter)
+    {
+        ConsulRequest<byte[]> request = ProxyApi.Health([(service, datacenter, filter, 0)], TimeSpan.FromSeconds(30));
+        object? results = MeshJson.ParseTree(client.Send(ProxyApi.WithAbsences(request, [InstanceAbsence.None])).Value);
+        return results is IReadOnlyList<object?> and [IReadOnlyDictionary<string, object?> result]
+            && result.GetValueOrDefault("Absence") is InstanceAbsence.NotVisible;
+    }
 
     private List<ServiceEntry> ReadAll(string service, ConsulRequest<List<ServiceEntry>> request)
     {
