@@ -12,6 +12,7 @@ internal sealed class OneServerScenario(BenchmarkOptions options) : Scenario
     private const int ValueBytes = 100;
     private const int ManyInstances = 100;
     private const int DnsInstances = 10;
+    private const int WakeUps = 5;
     private const string ReadPath = "/v1/kv/read/00000000";
 
     private static readonly Row Write = Row.Rate("kv-write-1-server");
@@ -90,8 +91,10 @@ internal sealed class OneServerScenario(BenchmarkOptions options) : Scenario
         server.Put(Watched, "before");
         using ClosedLoop watchers = ClosedLoop.Http(server.HttpPort, options.Watchers);
 
-        // The first time is for both programs' caches, pools and compilers.
-        for (int time = 0; time < 2; time++)
+        // The first time is for both programs' caches, pools and compilers. One wake-up alone may or may not include a garbage collection.
+        var times = new List<double>();
+        var cpuTimes = new List<double>();
+        for (int time = 0; time <= WakeUps; time++)
         {
             string index = IndexOf(server, Watched);
             watchers.SendAll(Requests.Get($"{Watched}?index={index}&wait=120s"));
@@ -103,10 +106,13 @@ internal sealed class OneServerScenario(BenchmarkOptions options) : Scenario
             double elapsedMs = Stopwatch.GetElapsedTime(started).TotalMilliseconds;
             if (time > 0)
             {
-                sink.Add(WakeTime, elapsedMs);
-                sink.Add(WakeCpu, server.Usage.CpuMs - before.CpuMs);
+                times.Add(elapsedMs);
+                cpuTimes.Add(server.Usage.CpuMs - before.CpuMs);
             }
         }
+
+        sink.Add(WakeTime, times.Order().ElementAt(WakeUps / 2));
+        sink.Add(WakeCpu, cpuTimes.Order().ElementAt(WakeUps / 2));
     }
 
     private static string IndexOf(AgentProcess server, string path)
