@@ -182,6 +182,7 @@ public sealed class CatalogAuthorizer(Authorizer authorizer, ICatalogRecords rec
     /// <summary>The setting by which transparent proxies send the traffic for an address to this instance, whoever owns it.</summary>
     private static string? AddressClaimOf(ServiceRecord service) => service switch
     {
+        { Kind: "terminating-gateway", Proxy.TransparentProxy.DialedDirectly: true } => "TransparentProxy.DialedDirectly",
         { MeshName: null } => null,
         { ClusterAddress.Length: > 0 } => "the tagged address \"virtual\"",
         { Proxy.TransparentProxy.DialedDirectly: true } => "TransparentProxy.DialedDirectly",

@@ -44,6 +44,17 @@ public sealed class VirtualAddressTests(SecuredAgents agents)
         Assert.Equal((200, 200, 200), await RegisterEverywhereAsync(await Server.TokenAsync(WritesAll + WritesNodes), service));
     }
 
+    [Fact]
+    public async Task A_terminating_gateway_cannot_turn_on_direct_dialing()
+    {
+        var proxy = new { TransparentProxy = new { DialedDirectly = true } };
+        var gateway = new { Kind = "terminating-gateway", Service = _name, Address = "198.51.100.20", Port = 1, Proxy = proxy };
+        var registration = new { Node = _name, Address = "127.0.0.1", Service = gateway };
+
+        Assert.Equal(403, await Server.StatusAsync(await Server.TokenAsync(WritesOwn + WritesNodes), "PUT catalog/register", registration));
+        Assert.Equal(200, await Server.StatusAsync(await Server.TokenAsync(WritesAll + WritesNodes), "PUT catalog/register", registration));
+    }
+
     [Theory]
     [InlineData(WritesAll)]
     [InlineData("mesh = \"write\"")]
