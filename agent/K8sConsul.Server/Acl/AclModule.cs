@@ -90,7 +90,7 @@ internal sealed class AclModule : IServerModule<AclModule>
     [
         Token("tokens", bind.Get(ApiScope.Read, Read, static m => m._tokens.ListAsync)),
         Local("token", bind.Put(ApiScope.Leader, Write, static m => m._tokens.CreateAsync)),
-        Token("token/self", bind.Get(ApiScope.Read, Permission.Open, static m => m._tokens.ReadSelfAsync)),
+        Token("token/self", bind.Get(ApiScope.Read, Permission.Open, static m => m._tokens.ReadSelfAsync) with { UsesToken = true }),
         Token(
             "token/",
             bind.Get(ApiScope.Read, Read, static m => m._tokens.ReadAsync),
@@ -105,7 +105,7 @@ internal sealed class AclModule : IServerModule<AclModule>
         Replicated("update", bind.Put(ApiScope.Leader, Write, static m => m._legacyTokens.UpdateAsync)),
         Replicated("destroy/", bind.Put(ApiScope.Leader, Write, static m => m._legacyTokens.DestroyAsync)),
         Replicated("clone/", bind.Put(ApiScope.Leader, Write, static m => m._legacyTokens.CloneAsync)),
-        Local("info/", bind.Get(ApiScope.Read, Permission.Open, static m => m._legacyTokens.InfoAsync)),
+        Local("info/", bind.Get(ApiScope.Read, Permission.Open, static m => m._legacyTokens.InfoAsync) with { UsesToken = true }),
         Local("list", bind.Get(ApiScope.Read, Write, static m => m._legacyTokens.ListAsync)),
         new("/v1/acl/rules/translate/", bind.Get(ApiScope.Read, Read, static m => m._legacyTokens.TranslateAsync))
         {

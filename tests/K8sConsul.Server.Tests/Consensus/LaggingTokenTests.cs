@@ -39,6 +39,12 @@ public sealed class LaggingTokenTests
         }
     }
 
+    [Theory]
+    [InlineData("/v1/acl/token/self")]
+    [InlineData("/v1/acl/info/")]
+    public void An_open_route_that_confirms_a_token_declares_that_it_uses_it(string path) =>
+        Assert.True(ServerModules.RoutesForClients(new RouteSettings()).Single(route => route.Path == path).Find("GET")!.UsesToken);
+
     /// <summary>The product's operation, with a handler that tells which server has run it.</summary>
     private static ApiRoute Naming(TestServer server, string method, string path)
     {
