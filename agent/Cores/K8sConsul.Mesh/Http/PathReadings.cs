@@ -20,7 +20,7 @@ internal static class PathReadings
         return Decode(path.ToString()).Split('/').Any(static segment => segment is ".." or ['.', '.', ';', ..]);
     }
 
-    /// <summary>At most five paths, without the given one. A plain path causes no allocation.</summary>
+    /// <summary>A few paths, without the given one. A plain path causes no allocation.</summary>
     /// <param name="path">It must not hide a <c>..</c> segment.</param>
     public static string[] Of(ReadOnlySpan<char> path)
     {
@@ -29,12 +29,34 @@ internal static class PathReadings
             return [];
         }
 
-        // Servers take different subsets of the steps, and in either order.
+        // The digits of an escape mean the same in either case, and a rule may use either.
         string given = path.ToString();
-        string decoded = Decode(given);
-        string cut = CutParameters(given);
-        string[] readings = [given, decoded, cut, Decode(cut), CutParameters(decoded)];
-        return [.. readings.Select(DropEmptySegments).Except([given], StringComparer.Ordinal)];
+        string[] spellings = [given, ChangeEscapes(given, char.ToUpperInvariant), ChangeEscapes(given, char.ToLowerInvariant)];
+        return [.. spellings.Distinct(StringComparer.Ordinal).SelectMany(Read).Except([given], StringComparer.Ordinal)];
+    }
+
+    private static IEnumerable<string> Read(string path)
+    {
+        // Servers take different subsets of the steps, and in either order.
+        string decoded = Decode(path);
+        string cut = CutParameters(path);
+        string[] readings = [path, decoded, cut, Decode(cut), CutParameters(decoded)];
+        return readings.Select(DropEmptySegments);
+    }
+
+    private static string ChangeEscapes(string path, Func<char, char> change)
+    {
+        char[] changed = path.ToCharArray();
+        for (int i = 0; i + 2 < changed.Length; i++)
+        {
+            if (changed[i] == '%')
+            {
+                changed[i + 1] = change(changed[i + 1]);
+                changed[i + 2] = change(changed[i + 2]);
+            }
+        }
+
+        return new string(changed);
     }
 
     /// <summary>Keeps the escapes of characters that a path cannot contain, because rules spell those as escapes too.</summary>
