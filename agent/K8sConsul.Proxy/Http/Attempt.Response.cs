@@ -101,7 +101,7 @@ internal sealed partial class Attempt
             return Unprocessed(exchange, LocalReply.Unreachable.Because("the proxy cannot reach its application" + details));
         }
 
-        bool wasReset = response.Headers.Remove(LocalReply.ResetHeader) && callee.IsOwnProxy;
+        bool wasReset = response.Headers.Remove(LocalReply.ResetHeader) && callee.TakesExtensions;
         if (retry.Count > 0 && exchange.Body.CanReplay && !_caller.IsHalfClosed && (retry.On(response) || (wasReset && retry.OnReset)))
         {
             bool isFailure = Outcomes.IsFailure(response.Status, Exchange.GrpcStatusOf(response.Headers));

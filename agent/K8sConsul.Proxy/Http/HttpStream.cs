@@ -62,6 +62,9 @@ internal abstract class HttpStream
     /// <summary>Whether the callee is one of our proxies, of any release.</summary>
     public virtual bool IsOwnProxy => false;
 
+    /// <summary>The peer is a proxy of release 2.1 or later, which never passes on our own headers from its application.</summary>
+    public virtual bool TakesExtensions => false;
+
     /// <summary>Returns the callee's next response head, interim or final; null if none has arrived.</summary>
     public virtual MessageHead? TakeResponse() => throw new NotSupportedException();
 

@@ -24,9 +24,12 @@ internal sealed class Http1ClientConnection : Http1Stream
         _pool = pool;
         _owner = owner;
         IsOwnProxy = peer.IsOwnProxy;
+        TakesExtensions = peer.TakesExtensions;
     }
 
     public override bool IsOwnProxy { get; }
+
+    public override bool TakesExtensions { get; }
 
     public override bool IsSendClosed => Output.HasFailed || (HasWholeResponse && IsInputOver);
 

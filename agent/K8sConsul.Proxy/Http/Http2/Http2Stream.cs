@@ -46,6 +46,8 @@ internal sealed partial class Http2Stream(Http2Connection connection, Signal sig
 
     public override bool IsOwnProxy => connection.IsOwnProxy;
 
+    public override bool TakesExtensions => connection.IsExtended;
+
     public override bool HasRoomForRequest => connection.HasRoomForRequest(this);
 
     public override bool HasRoom
