@@ -75,10 +75,14 @@ public sealed class ControlOutageTests : MeshTest
     public void Losing_the_registration_keeps_the_deny_for_a_setting_that_cannot_be_enforced()
     {
         var proxy = new FeedProxy { Config = new Dictionary<string, object?> { ["envoy_public_listener_json"] = "{}" } };
-        var registered = new ProxyFeed { Service = new() { Proxy = proxy }, Entries = Entries(DenyWeb) };
+        var registered = new ProxyFeed { Service = new() { Proxy = proxy }, Entries = Entries(DenyWeb.Replace("web", "*")) };
         var open = new ProxyFeed { DefaultAllow = true };
 
         Assert.Equal(registered.Entries, FeedFollower.Combine(registered, open, open).Entries);
+
+        // An agent of release 2.0 sends no such deny, so its proxy must go on following the intentions.
+        ProxyFeed denying = open with { Entries = Entries(DenyWeb) };
+        Assert.Equal(denying.Entries, FeedFollower.Combine(registered with { Entries = [] }, open, denying).Entries);
     }
 
     [Fact]

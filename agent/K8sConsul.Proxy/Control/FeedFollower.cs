@@ -32,7 +32,7 @@ internal sealed class FeedFollower(ProxySource source, AgentSession session)
     public static ProxyFeed Combine(ProxyFeed registered, ProxyFeed first, ProxyFeed last)
     {
         FeedProxy proxy = registered.Service.Proxy;
-        if (EscapeHatches.Find(EscapeHatches.Inbound, proxy.Config) is not null)
+        if (EscapeHatches.Find(EscapeHatches.Inbound, proxy.Config) is not null && DeniesAll(registered))
         {
             // The agent has replaced the intentions with a deny for all callers. The feed by name may lack it.
             return registered;
@@ -87,6 +87,10 @@ internal sealed class FeedFollower(ProxySource source, AgentSession session)
         failure is { StatusCode: 400 or 404 } or { Code: RefusalCode.PermissionDenied };
 
     private static bool DecidesAccess(ConfigEntry entry) => entry is ServiceIntentionsEntry or MeshEntry;
+
+    private static bool DeniesAll(ProxyFeed feed) =>
+        feed.Entries.OfType<ServiceIntentionsEntry>().SelectMany(static entry => entry.Sources).ToArray()
+            is [{ Name: MeshNames.Wildcard, Action: Intention.Deny }];
 
     private static object? ProtocolOf(ProxyFeed feed) => feed.Service.Proxy.Config.GetValueOrDefault(ConfigKeys.Protocol);
 
