@@ -159,6 +159,12 @@ internal static class ProxyParserTargets
         bool isEmpty = framing == Framing.None || (framing == Framing.Length && head.ContentLength == 0);
         Require.That(decoder.Framing == (isEmpty ? Framing.None : framing), "the next hop finds another framing");
         Require.That(decoder.Framing != Framing.Length || next.ContentLength == head.ContentLength, "the next hop finds another length");
+        for (int i = 0; i < head.Headers.Count; i++)
+        {
+            bool endsLine = head.Headers.NameAt(i).ContainsAny("\r\n\0: "u8) || head.Headers.ValueAt(i).ContainsAny("\r\n\0"u8);
+            Require.That(!endsLine, "a header adds another for the next hop");
+        }
+
         return next;
     }
 

@@ -97,10 +97,15 @@ async function startMesh([api, rpc, lan, webSidecar]) {
 async function observe(service, port, id, request) {
     reports.delete(id);
     const client = await Promise.race([service.send(port, id, request), pause(60_000, "no end", { ref: false })]);
-    if (mode === "load") {
-        return JSON.stringify([client.heads?.at(-1)?.[0].slice(0, 12) ?? client.head?.[0], client.complete, client.body]);
+    if (client === "no end") {
+        throw new Error(`the request ${id} did not end`);
     }
-    if (service.reports && client !== "no end") {
+    if (mode === "load") {
+        const status = client.heads?.at(-1)?.[0].slice(0, 12) ?? client.head?.[0];
+        const grpcStatus = [...client.head ?? [], ...client.trailers ?? []].find((line) => /^grpc-status/.test(line));
+        return JSON.stringify([status, grpcStatus, client.reset, client.complete, client.body]);
+    }
+    if (service.reports) {
         await until(`the server saw ${id}: ${JSON.stringify(client)}`, () => reports.has(id));
     }
     return JSON.stringify({ client, server: reports.get(id) });
