@@ -19,6 +19,7 @@ public sealed class ErrorTextTests
         ("TlsDialer.cs", "EOF"),
         ("SigningProtocol.cs", "no application protocol"), // OpenSSL
         ("GrpcFailure.cs", "reset the stream"), // .NET's HTTP/2
+        ("ApiForwarder.cs", "exceeds the maximum configured message size"), // gRPC
         ("ConnectException.cs", "connection_timeout"), // an error type of RFC 9209
         ("KvApi.cs", "true"), // the body of a successful write
     ];

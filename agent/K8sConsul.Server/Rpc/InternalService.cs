@@ -11,6 +11,9 @@ public static class InternalService
     /// <summary>Largest message either side takes: the largest Raft message behind an almost full batch. API bodies are bounded far below by their routes.</summary>
     public const int MessageBytesMax = RaftLimits.MessageBytesMax + RaftBatchBytes + 1024;
 
+    /// <summary>The body of the largest message that a released agent takes, less some room for the headers.</summary>
+    public const int WholeBodyBytesMax = MessageBytesMax - (64 * 1024);
+
     /// <summary>Metadata in which a Raft peer names itself when it opens its stream.</summary>
     public const string PeerIdKey = "k8sconsul-peer-id";
 }

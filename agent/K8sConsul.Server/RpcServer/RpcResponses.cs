@@ -10,9 +10,6 @@ namespace K8sConsul.Server.RpcServer;
 /// <summary>Sends API responses to other agents, within the memory budget.</summary>
 internal sealed class RpcResponses(MemoryBudget budget)
 {
-    /// <summary>The body of the largest message that a released agent takes, less some room for the headers.</summary>
-    public const int WholeBodyBytesMax = InternalService.MessageBytesMax - (64 * 1024);
-
     /// <summary>The last message is flushed with the end of the call, which saves a system call.</summary>
     private static readonly WriteOptions Unflushed = new(WriteFlags.BufferHint);
 
@@ -24,7 +21,8 @@ internal sealed class RpcResponses(MemoryBudget budget)
             return ApiWire.ToReply(response);
         }
 
-        ApiResponse whole = await ResponseTransfer.CollectAsync(budget, response, method, WholeBodyBytesMax, context.CancellationToken)
+        ApiResponse whole = await ResponseTransfer
+            .CollectAsync(budget, response, method, InternalService.WholeBodyBytesMax, context.CancellationToken)
             .ConfigureAwait(false);
 
         // The message is written after the handler has returned, and needs the body and its lease until then.
