@@ -37,7 +37,7 @@ public sealed class SpecChangeTests
         ("dns.enabled", "false"),
     ];
 
-    /// <summary>Fields whose change is staged or refused, or reaches only new pods of the mesh. Each has a test of its own.</summary>
+    /// <summary>Fields whose change is staged or refused, or reaches only new pods of the mesh or other resources. Each has a test of its own.</summary>
     private static readonly string[] StagedFields =
     [
         "datacenter", "domain", "paused", "servers.updatePartition", "dns.clusterIP", "tls.verify",
@@ -47,6 +47,7 @@ public sealed class SpecChangeTests
         "clusterDomain", "tls.mode", "tls.extraDnsNames", "tls.extraIpAddresses", "tls.serverSecretName", "tls.agentSecretName",
         "tls.caCert.secretName", "tls.caCert.secretKey", "tls.caKey.secretName", "tls.caKey.secretKey",
         "mesh.enabled", "mesh.identities", "mesh.namespaces", "mesh.defaultNamespace", "mesh.transparentProxy", "mesh.resources",
+        "access",
     ];
 
     [Fact]
