@@ -97,6 +97,17 @@ public sealed class IntentionTests
             Compile("{'Action':'allow','HTTP':{" + rule + "}},{'Action':'allow'}").For("web").Decide(request).Allowed;
     }
 
+    [Theory]
+    [InlineData("/caf%C3%A9/x", true)]
+    [InlineData("/admin", false)]
+    [InlineData("/caf%C3%A9/..%2fadmin", false)]
+    public void An_inverted_deny_lets_the_path_that_it_names_pass(string path, bool allowed)
+    {
+        SourceRules rules = Compile("{'Action':'deny','HTTP':{'Header':{'Name':':path','Prefix':'/caf%C3%A9','Invert':true}}}").For("web");
+
+        Assert.Equal(allowed, rules.Decide(new DescribedRequest("GET", RequestTarget.Normalize(path, options: null), [])).Allowed);
+    }
+
     /// <summary>CVE-2024-10005. A rule is an action and a regular expression, and the default is allow.</summary>
     [Theory]
     [InlineData("deny /admin", "//admin /admin;x /.;/admin /%2fadmin /;x/admin /%5Cadmin /admin%3bx /.%2fadmin /;a%2fb/admin", false)]

@@ -119,6 +119,9 @@ public sealed class HttpMatcher
         bool? matches = rule.Name switch
         {
             ":method" => value.Matches(request.Method),
+
+            // An inverted deny lists what is allowed, so it sees only the path as it was sent, like an allow.
+            ":path" when rule.Invert => value.Matches(request.Query.IsEmpty ? request.Path : $"{request.Path}?{request.Query}"),
             ":path" => value.Matches(request.Query.IsEmpty ? path : $"{path}?{request.Query}"),
             _ => request.Header(rule.Name == ":authority" ? "Host" : rule.Name) is { } text
                 ? value.Matches(text) || (_denies && !rule.Invert && MatchesOneValue(text, value))
