@@ -1,0 +1,84 @@
+namespace K8sConsul.Mesh;
+
+/// <summary>
+/// All that one API gateway serves. The operator builds it from the objects of the Gateway API, and a gateway on a machine from config
+/// entries. Attachment, permissions and precedence are already decided.
+/// </summary>
+/// <remarks>Operators and gateways of different releases work together, so members are only added, and must be optional.</remarks>
+[MeshRecord]
+public sealed partial record GatewayModel
+{
+    public IReadOnlyList<GatewayListener> Listeners { get; init; } = [];
+
+    public IReadOnlyList<GatewayBackend> Backends { get; init; } = [];
+
+    public IReadOnlyList<GatewayCertificate> Certificates { get; init; } = [];
+}
+
+/// <summary>Listeners can share a port if they have the same protocol. The one with the most specific host name takes a request.</summary>
+[MeshRecord]
+public sealed partial record GatewayListener
+{
+    public const string Http = "http";
+    public const string Tcp = "tcp";
+
+    public string Name { get; init; } = string.Empty;
+
+    /// <summary>The port that clients dial, which is also the default port of a redirect.</summary>
+    public int Port { get; init; }
+
+    /// <summary>The port that the gateway binds, if a Kubernetes Service maps <see cref="Port"/> to another one.</summary>
+    public int BindPort { get; init; }
+
+    /// <summary><see cref="Http"/>, which includes HTTP/2 and gRPC, or <see cref="Tcp"/>.</summary>
+    public string Protocol { get; init; } = string.Empty;
+
+    /// <summary>A name, or <c>*.</c> and a suffix of one or more labels. Empty matches every host.</summary>
+    public string Hostname { get; init; } = string.Empty;
+
+    /// <summary>Null for plain text.</summary>
+    public GatewayListenerTls? Tls { get; init; }
+
+    /// <summary>A TCP listener has at most one, with one rule.</summary>
+    public IReadOnlyList<GatewayHost> Hosts { get; init; } = [];
+}
+
+[MeshRecord]
+public sealed partial record GatewayListenerTls
+{
+    /// <summary>Names from <see cref="GatewayModel.Certificates"/>. Without a usable one, every handshake fails.</summary>
+    public IReadOnlyList<string> Certificates { get; init; } = [];
+
+    public DirectionalTlsConfig Policy { get; init; } = new();
+}
+
+/// <summary>The rules for one host name.</summary>
+/// <remarks>
+/// A request tries the hosts that match it from the most specific one (an exact name, longer wildcards, shorter ones, the empty name), and
+/// takes the first rule that matches.
+/// </remarks>
+[MeshRecord]
+public sealed partial record GatewayHost
+{
+    /// <inheritdoc cref="GatewayListener.Hostname"/>
+    public string Hostname { get; init; } = string.Empty;
+
+    /// <summary>In the order of <see cref="GatewayPrecedence"/>.</summary>
+    public IReadOnlyList<GatewayRule> Rules { get; init; } = [];
+}
+
+/// <summary>A certificate chain and its key. The model does not contain them, so it is no secret.</summary>
+[MeshRecord]
+public sealed partial record GatewayCertificate
+{
+    public string Name { get; init; } = string.Empty;
+
+    /// <summary>On Kubernetes: changes whenever the certificate in the gateway's Secret does.</summary>
+    public string Digest { get; init; } = string.Empty;
+
+    /// <summary>On a machine: a PEM file, which the gateway reads again when it changes.</summary>
+    public string CertificateFile { get; init; } = string.Empty;
+
+    /// <inheritdoc cref="CertificateFile"/>
+    public string PrivateKeyFile { get; init; } = string.Empty;
+}

@@ -1,0 +1,104 @@
+namespace K8sConsul.Mesh;
+
+/// <summary>One match and what happens to its requests. A route's rule with several matches becomes several of these.</summary>
+[MeshRecord]
+public sealed partial record GatewayRule
+{
+    /// <summary>The route that it comes from, for logs and the status page.</summary>
+    public string Route { get; init; } = string.Empty;
+
+    /// <summary>Its <see cref="HttpMatch.PathPrefix"/> matches whole segments: <c>/a</c> matches <c>/a/b</c>, but not <c>/ab</c>.</summary>
+    public HttpMatch Match { get; init; } = new();
+
+    /// <summary>Unless it is empty, the gateway responds with status 500, and logs this reason.</summary>
+    public string Error { get; init; } = string.Empty;
+
+    public GatewayRedirect? Redirect { get; init; }
+
+    public GatewayFilters Filters { get; init; } = new();
+
+    /// <summary>Without a redirect and without a weight above zero, the gateway responds with status 500.</summary>
+    public IReadOnlyList<GatewayTarget> Targets { get; init; } = [];
+
+    /// <summary>Covers all attempts. Zero is no timeout.</summary>
+    [MeshField(AsText = true)]
+    public TimeSpan RequestTimeout { get; init; }
+
+    /// <summary>Covers one attempt. Zero is no timeout.</summary>
+    [MeshField(AsText = true)]
+    public TimeSpan BackendTimeout { get; init; }
+
+    [MeshField(AsText = true)]
+    public TimeSpan IdleTimeout { get; init; }
+
+    public GatewayRetry? Retry { get; init; }
+}
+
+/// <summary>A backend's share of a rule's requests.</summary>
+[MeshRecord]
+public sealed partial record GatewayTarget
+{
+    /// <summary>A name from <see cref="GatewayModel.Backends"/>. Empty if there is an <see cref="Error"/>.</summary>
+    public string Backend { get; init; } = string.Empty;
+
+    /// <summary>Relative to the rule's other targets. Zero gets no requests.</summary>
+    public int Weight { get; init; }
+
+    /// <inheritdoc cref="GatewayRule.Error"/>
+    public string Error { get; init; } = string.Empty;
+
+    /// <summary>They apply after those of the rule.</summary>
+    public GatewayFilters Filters { get; init; } = new();
+}
+
+[MeshRecord]
+public sealed partial record GatewayFilters
+{
+    public HeaderModifiers? RequestHeaders { get; init; }
+
+    public HeaderModifiers? ResponseHeaders { get; init; }
+
+    /// <summary>Replaces the <c>Host</c> header, unless it is empty.</summary>
+    public string Hostname { get; init; } = string.Empty;
+
+    public GatewayPathChange? Path { get; init; }
+}
+
+[MeshRecord]
+public sealed partial record GatewayPathChange
+{
+    /// <summary>Only the prefix that the rule has matched is replaced, and not the whole path.</summary>
+    public bool ReplacesPrefix { get; init; }
+
+    public string Value { get; init; } = string.Empty;
+}
+
+/// <summary>Each empty part is taken from the request.</summary>
+[MeshRecord]
+public sealed partial record GatewayRedirect
+{
+    public int Status { get; init; }
+
+    public string Scheme { get; init; } = string.Empty;
+
+    public string Hostname { get; init; } = string.Empty;
+
+    /// <summary>Zero is the usual port of <see cref="Scheme"/> if that is set, and otherwise the listener's.</summary>
+    public int Port { get; init; }
+
+    public GatewayPathChange? Path { get; init; }
+}
+
+/// <summary>The fields mean the same as in a <see cref="ServiceRouteDestination"/>.</summary>
+[MeshRecord]
+public sealed partial record GatewayRetry
+{
+    public int NumRetries { get; init; }
+
+    [Values(typeof(RetryOnConditions))]
+    public IReadOnlyList<string> RetryOn { get; init; } = [];
+
+    public IReadOnlyList<int> RetryOnStatusCodes { get; init; } = [];
+
+    public bool RetryOnConnectFailure { get; init; }
+}
