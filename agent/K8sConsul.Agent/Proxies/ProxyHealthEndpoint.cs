@@ -58,7 +58,7 @@ internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluste
     /// <returns>Null if it had no result yet.</returns>
     private async Task<Outcome?> WatchAsync(ApiRequest request, ApiQuery target, int position, string? knownAbsence, CancellationToken stop)
     {
-        var instances = new HealthRead(Connect, target["service"], target["dc"], target["filter"]);
+        var instances = new HealthRead(target.Has("plain") ? Plain : Connect, target["service"], target["dc"], target["filter"]);
         try
         {
             for (bool hasWaited = false; ; hasWaited = true)
@@ -98,10 +98,15 @@ internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluste
             return InstanceAbsence.NotVisible;
         }
 
-        List<(HealthRead Read, string IfListed)> wider = [(new(Plain, first.Service, first.Datacenter), InstanceAbsence.NoSidecar)];
+        List<(HealthRead Read, string IfListed)> wider = [];
         if (first.Filter.Length > 0)
         {
-            wider.Insert(0, (new(Connect, first.Service, first.Datacenter), InstanceAbsence.EmptySubset));
+            wider.Add((first with { Filter = string.Empty, Index = 0 }, InstanceAbsence.EmptySubset));
+        }
+
+        if (first.Route == Connect)
+        {
+            wider.Add((new(Plain, first.Service, first.Datacenter), InstanceAbsence.NoSidecar));
         }
 
         foreach ((HealthRead read, string ifListed) in wider)
@@ -150,9 +155,9 @@ internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluste
     private static ApiQuery Parse(string text) =>
         ApiQuery.Parse(text) is { } target
         && target["service"].Length > 0
-        && target.Parameters.All(static parameter => parameter.Key is "service" or "dc" or "filter" or "index")
+        && target.Parameters.All(static parameter => parameter.Key is "service" or "dc" or "filter" or "index" or "plain")
             ? target
-            : throw ApiRefusedException.BadRequest("A target must be a query string with service, and optionally dc, filter and index");
+            : throw ApiRefusedException.BadRequest("A target must be a query string with service, and optionally dc, filter, index and plain");
 
     /// <param name="Index">The read waits for a later index. With zero it returns at once.</param>
     private sealed record HealthRead(string Route, string Service, string Datacenter, string Filter = "", ulong Index = 0)

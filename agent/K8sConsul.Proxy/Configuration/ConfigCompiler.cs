@@ -11,7 +11,7 @@ namespace K8sConsul.Proxy.Configuration;
 
 /// <summary>Compiles the agent's feed into a <see cref="ProxyConfig"/>.</summary>
 /// <remarks>An invalid listener is left out with a warning. Refusing the whole feed would also hold back its intentions.</remarks>
-internal sealed class ConfigCompiler
+internal sealed partial class ConfigCompiler
 {
     /// <summary>With more implicit upstreams, watching them all from every pod would exhaust the agent's views.</summary>
     private const int EagerQueriesMax = 32;

@@ -62,6 +62,9 @@ internal sealed record ClusterConfig(InstanceQuery Query, Protocol Protocol, str
     /// <summary>Narrows the instances for calls to a Kubernetes Service; null for other calls.</summary>
     public Selection? Selection { get; init; }
 
+    /// <summary>Null for mutual TLS. Only gateways set it.</summary>
+    public OutsideTransport? Outside { get; init; }
+
     public bool OnlyPassing { get; init; }
 
     /// <summary>From the central configuration. An instance can also say so in its registration.</summary>
@@ -78,7 +81,11 @@ internal sealed record ClusterConfig(InstanceQuery Query, Protocol Protocol, str
     public OutlierPolicy Outliers { get; init; } = new();
 }
 
-internal sealed record InstanceQuery(string Name, string Datacenter, string Filter = "", bool IsPreparedQuery = false);
+internal sealed record InstanceQuery(string Name, string Datacenter, string Filter = "", bool IsPreparedQuery = false)
+{
+    /// <summary>Lists the service's own instances in place of their sidecars.</summary>
+    public bool IsPlain { get; init; }
+}
 
 /// <summary>Consul's <c>passive_health_check</c>.</summary>
 internal sealed record OutlierPolicy

@@ -65,9 +65,8 @@ internal sealed class InstanceWatcher : IAsyncDisposable
                     return;
                 }
 
-                ConsulRequest<byte[]> request = ProxyApi.Health(
-                    due.Select(static target => (target.Query.Name, target.Query.Datacenter, target.Query.Filter, target.Index)),
-                    due.Length < all.Length ? _pollInterval : _session.WaitTime);
+                ConsulRequest<byte[]> request = ProxyApi.HealthOf(
+                    due.Select(static target => target.ToRequest()), due.Length < all.Length ? _pollInterval : _session.WaitTime);
                 request = ProxyApi.WithAbsences(request, due.Select(static target => target.Absence));
                 using var results = JsonDocument.Parse((await client.SendAsync(request, cancellationToken)).Value);
                 foreach (JsonElement result in results.RootElement.EnumerateArray())
@@ -135,5 +134,14 @@ internal sealed class InstanceWatcher : IAsyncDisposable
         public string? Error { get; set; }
 
         public long FailedAt { get; set; }
+
+        public ProxyHealthTarget ToRequest() => new()
+        {
+            Service = query.Name,
+            Datacenter = query.Datacenter,
+            Filter = query.Filter,
+            Index = Index,
+            IsPlain = query.IsPlain,
+        };
     }
 }

@@ -12,7 +12,7 @@ namespace K8sConsul.Proxy.Listeners;
 internal sealed class Application
 {
     /// <summary>Below the keep-alive timeout of common servers, whose closing would race with the next request.</summary>
-    private static readonly TimeSpan _idleTimeout = TimeSpan.FromMilliseconds(800);
+    public static readonly TimeSpan IdleTimeout = TimeSpan.FromMilliseconds(800);
 
     private readonly ApplicationConfig _config;
     private readonly ProxyRuntime _runtime;
@@ -22,7 +22,7 @@ internal sealed class Application
     {
         _config = config;
         _runtime = runtime;
-        _pool = new ConnectionPool(ConnectHttpAsync, _idleTimeout, runtime);
+        _pool = new ConnectionPool(ConnectHttpAsync, IdleTimeout, runtime);
     }
 
     /// <exception cref="ConnectException">The application does not accept the connection.</exception>

@@ -3,6 +3,7 @@ using System.Net.Security;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Http;
+using K8sConsul.Proxy.Listeners;
 using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Transport;
@@ -72,10 +73,10 @@ internal sealed class Instance : Backend
         Address = address;
 
         // Over a WAN, the fixed window of a stream would limit its throughput.
-        Tunnels = cluster.UsesTunnels && address.Datacenter == service.Credentials.Datacenter
+        Tunnels = cluster is { UsesTunnels: true, Outside: null } && address.Datacenter == service.Credentials.Datacenter
             ? new TunnelPool(address, cluster, service)
             : null;
-        Pool = new ConnectionPool(ConnectHttpAsync, _idleTimeout, service.Runtime);
+        Pool = new ConnectionPool(ConnectHttpAsync, cluster.Outside is null ? _idleTimeout : Application.IdleTimeout, service.Runtime);
     }
 
     public InstanceAddress Address { get; }
@@ -109,7 +110,8 @@ internal sealed class Instance : Backend
 
         try
         {
-            return await MeshTls.ConnectAsync(Address, _cluster, offerHttp2 ? Offer.Http2 : Offer.Http1, _service, cancellationToken);
+            Offer offer = offerHttp2 ? Offer.Http2 : Offer.Http1;
+            return await InstanceDialer.ConnectAsync(Address, _cluster, offer, _service, cancellationToken);
         }
         catch (ConnectException failure) when (failure.TimedOut)
         {

@@ -74,7 +74,7 @@ internal sealed partial class Router
 
     private static VersionChoice VersionFor(Cluster cluster, MessageHead request) => cluster.Config.Protocol switch
     {
-        Protocol.Http => VersionChoice.ByPeer,
+        Protocol.Http => cluster.Config.Outside is null ? VersionChoice.ByPeer : VersionChoice.Http1,
         Protocol.Http2 => VersionChoice.Http2,
         _ => request.Version == MessageVersion.Http2 ? VersionChoice.Http2 : VersionChoice.Http1,
     };

@@ -146,7 +146,7 @@ internal sealed partial class Router(ServiceContext service, IReadOnlyDictionary
     }
 
     private Task<(Link, Greeting)> ConnectAsync(Connection connection, Cluster cluster, InstanceAddress instance) =>
-        MeshTls.ConnectAsync(instance, cluster.Config, Offer.Opaque, service, connection.Aborted);
+        InstanceDialer.ConnectAsync(instance, cluster.Config, Offer.Opaque, service, connection.Aborted);
 
     private async Task RelayAsync(Connection connection, Cluster cluster, (Link Link, Greeting Greeting) callee)
     {

@@ -1,7 +1,6 @@
 using System.Globalization;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
-using K8sConsul.Go;
 
 namespace K8sConsul.Contracts.Api;
 
@@ -26,11 +25,18 @@ public static class ProxyApi
     public static ConsulRequest<byte[]> Health(
         IEnumerable<(string Service, string Datacenter, string Filter, ulong Index)> targets, TimeSpan wait)
     {
+        IEnumerable<ProxyHealthTarget> converted = targets.Select(static it =>
+            new ProxyHealthTarget { Service = it.Service, Datacenter = it.Datacenter, Filter = it.Filter, Index = it.Index });
+        return HealthOf(converted, wait);
+    }
+
+    /// <inheritdoc cref="Health"/>
+    public static ConsulRequest<byte[]> HealthOf(IEnumerable<ProxyHealthTarget> targets, TimeSpan wait)
+    {
         ConsulRequest<byte[]> request = Get("/v1/agent/connect/proxy-health").With(new QueryOptions { WaitTime = wait });
-        foreach ((string service, string datacenter, string filter, ulong index) in targets)
+        foreach (ProxyHealthTarget target in targets)
         {
-            string place = $"service={GoUrlEscape.Query(service)}&dc={GoUrlEscape.Query(datacenter)}";
-            request.With("target", $"{place}&filter={GoUrlEscape.Query(filter)}&index={index}");
+            request.With("target", target.ToQuery());
         }
 
         return request;
