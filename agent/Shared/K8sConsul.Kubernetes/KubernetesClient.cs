@@ -9,7 +9,7 @@ using K8sConsul.Kubernetes.Resources;
 namespace K8sConsul.Kubernetes;
 
 /// <summary>Asks one API server.</summary>
-public sealed class KubernetesClient : IDisposable
+public sealed partial class KubernetesClient : IDisposable
 {
     /// <summary>A page of 500 pods with all that clusters hang on them is a few megabytes.</summary>
     private const int AnswerBytesMax = 64 * 1024 * 1024;
@@ -18,6 +18,9 @@ public sealed class KubernetesClient : IDisposable
 
     /// <summary>The server itself gives up after a minute.</summary>
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(70);
+
+    /// <summary>For watches, which use HTTP/2.</summary>
+    private static readonly TimeSpan s_pingInterval = TimeSpan.FromSeconds(10);
 
     private readonly Uri _root;
     private readonly ClusterAccess _access;
@@ -55,6 +58,13 @@ public sealed class KubernetesClient : IDisposable
         return pods;
     }
 
+    /// <exception cref="KubernetesException">No answer, a refusal, or no such Secret.</exception>
+    public Task<Secret> GetSecretAsync(string space, string name, CancellationToken cancellationToken)
+    {
+        string path = $"api/v1/namespaces/{Uri.EscapeDataString(space)}/secrets/{Uri.EscapeDataString(name)}";
+        return GetAsync(path, ResourceJson.Default.Secret, cancellationToken);
+    }
+
     public void Dispose()
     {
         _http.Dispose();
@@ -80,10 +90,42 @@ public sealed class KubernetesClient : IDisposable
         }
 
         // The way to the API server is never by a proxy that the environment names for the world outside.
-        return new SocketsHttpHandler { UseProxy = false, UseCookies = false, AllowAutoRedirect = false, SslOptions = tls };
+        return new SocketsHttpHandler
+        {
+            UseProxy = false,
+            UseCookies = false,
+            AllowAutoRedirect = false,
+            SslOptions = tls,
+            KeepAlivePingDelay = s_pingInterval,
+            KeepAlivePingTimeout = s_pingInterval,
+        };
     }
 
-    private async Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken cancellationToken)
+    private static async Task RequireSuccessAsync(HttpResponseMessage answer, CancellationToken cancellationToken)
+    {
+        if (!answer.IsSuccessStatusCode)
+        {
+            await answer.Content.LoadIntoBufferAsync(AnswerBytesMax, cancellationToken).ConfigureAwait(false);
+            byte[] body = await answer.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
+            throw new HttpRequestException($"{(int)answer.StatusCode}: {Reason(answer, body)}");
+        }
+    }
+
+    private Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken cancellationToken)
+    {
+        return CallAsync(path, ReadAsync, cancellationToken);
+
+        async Task<T> ReadAsync(HttpRequestMessage request)
+        {
+            using HttpResponseMessage answer = await _http.SendAsync(request, cancellationToken).ConfigureAwait(false);
+            await RequireSuccessAsync(answer, cancellationToken).ConfigureAwait(false);
+            byte[] body = await answer.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
+            return JsonSerializer.Deserialize(body, type) ?? throw new JsonException("null");
+        }
+    }
+
+    /// <summary>Makes a GET request with the credentials, and turns each failure into a <see cref="KubernetesException"/>.</summary>
+    private async Task<T> CallAsync<T>(string path, Func<HttpRequestMessage, Task<T>> send, CancellationToken cancellationToken)
     {
         string call = $"GET {new Uri(_root, path).GetLeftPart(UriPartial.Path)}";
         try
@@ -100,13 +142,9 @@ public sealed class KubernetesClient : IDisposable
                 request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
             }
 
-            using HttpResponseMessage answer = await _http.SendAsync(request, cancellationToken).ConfigureAwait(false);
-            byte[] body = await answer.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
-            return answer.IsSuccessStatusCode
-                ? JsonSerializer.Deserialize(body, type) ?? throw new JsonException("null")
-                : throw new KubernetesException($"{call}: {(int)answer.StatusCode}: {Reason(answer, body)}");
+            return await send(request).ConfigureAwait(false);
         }
-        catch (TaskCanceledException late) when (!cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException late) when (!cancellationToken.IsCancellationRequested)
         {
             throw new KubernetesException($"{call}: no answer in {s_timeout.TotalSeconds} seconds", late);
         }
