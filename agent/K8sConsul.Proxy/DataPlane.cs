@@ -33,8 +33,9 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
     {
         lock (_lock)
         {
-            return _service is null ? "waiting for the configuration and the certificates"
-                : _service.Credentials.Expires <= runtime.Time.GetUtcNow() ? "the certificate has expired"
+            return _snapshot is { ServesWithoutAgent: true } ? _listeners.Error
+                : _snapshot?.Credentials is not { } credentials ? "waiting for the configuration and the certificates"
+                : credentials.Expires <= runtime.Time.GetUtcNow() ? "the certificate has expired"
                 : !_hasStarted && _clusters.Values.FirstOrDefault(IsAwaited) is { } late ? $"waiting for {late.Config.Query.Name}"
                 : _listeners.Error;
         }
@@ -87,7 +88,10 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
             }
 
             _hasStarted = _hasStarted || !_clusters.Values.Any(IsAwaited);
-            runtime.Metrics.CertificateExpiry.WithLabels(snapshot.Config.Service).Set(snapshot.Credentials.Expires.ToUnixTimeSeconds());
+            if (snapshot.Credentials is { } credentials)
+            {
+                runtime.Metrics.CertificateExpiry.WithLabels(snapshot.Config.Service).Set(credentials.Expires.ToUnixTimeSeconds());
+            }
         }
     }
 

@@ -20,7 +20,7 @@ public sealed class ProxyHost : IAsyncDisposable
     private readonly ProxyOptions _options;
     private readonly ProxyRuntime _runtime;
     private readonly AgentSession _session;
-    private readonly List<(ServiceWatcher Watcher, DataPlane Plane)> _services = [];
+    private readonly List<(IProxyWatcher Watcher, DataPlane Plane)> _services = [];
     private readonly List<Listener> _endpoints = [];
     private readonly ProbeListeners _probes;
     private readonly TaskCompletionSource _applicationEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -153,7 +153,7 @@ public sealed class ProxyHost : IAsyncDisposable
     /// <param name="withError">The agent's errors are not for outsiders.</param>
     private string? NotReady(bool withError = false)
     {
-        foreach ((ServiceWatcher watcher, DataPlane plane) in _services)
+        foreach ((IProxyWatcher watcher, DataPlane plane) in _services)
         {
             if ((_isDraining ? "draining" : plane.NotReady() ?? watcher.NotReady) is { } reason)
             {

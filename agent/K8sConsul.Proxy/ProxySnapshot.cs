@@ -6,15 +6,23 @@ using K8sConsul.Proxy.Upstreams;
 namespace K8sConsul.Proxy;
 
 /// <summary>The whole input of a <see cref="DataPlane"/>.</summary>
+/// <param name="Credentials">Null only for an API gateway that has not heard from an agent.</param>
 /// <param name="Instances">Lacks the queries that have no response yet.</param>
 internal sealed record ProxySnapshot(
-    ProxyConfig Config, Credentials Credentials, ImmutableDictionary<InstanceQuery, IReadOnlyList<CatalogInstance>> Instances)
+    ProxyConfig Config, Credentials? Credentials, ImmutableDictionary<InstanceQuery, IReadOnlyList<CatalogInstance>> Instances)
 {
     /// <summary>The reasons for the empty lists in <see cref="Instances"/>.</summary>
     public ImmutableDictionary<InstanceQuery, NoInstanceReason> Absences { get; init; } = [];
 
     /// <summary>Asks for a later snapshot with a query of <see cref="ProxyConfig.OnDemand"/>.</summary>
     public Action<InstanceQuery>? Demand { get; init; }
+
+    /// <summary>The proxy is useful without the agent, so its readiness depends neither on its certificate nor on the catalog.</summary>
+    public bool ServesWithoutAgent { get; init; }
+
+    /// <summary>The words that name the datacenter of a query; empty for the proxy's own.</summary>
+    public string PlaceOf(InstanceQuery query) =>
+        query.IsFixed || query.Datacenter == Credentials?.Datacenter ? string.Empty : $" in {query.Datacenter}";
 
     /// <summary>Why neither the target of a split nor a failover target has a healthy instance. The text names each target.</summary>
     /// <returns>Null if one of them has a healthy instance.</returns>
@@ -29,10 +37,8 @@ internal sealed record ProxySnapshot(
                 return null;
             }
 
-            InstanceQuery query = cluster.Query;
-            string place = query.Datacenter == Credentials.Datacenter ? string.Empty : $" in {query.Datacenter}";
             code ??= reason.Code;
-            texts.Add($"{query.Name}{place}: {reason.Text}");
+            texts.Add($"{cluster.Query.Name}{PlaceOf(cluster.Query)}: {reason.Text}");
         }
 
         return code is null ? split.NoClusters : new NoInstanceReason(code, string.Join("; failover to ", texts));
@@ -48,7 +54,9 @@ internal sealed record ProxySnapshot(
 
         if (instances.Count == 0)
         {
-            return Absences.GetValueOrDefault(cluster.Query, NoInstanceReason.NotListed);
+            return cluster.Query.IsFixed
+                ? NoInstanceReason.NoEndpoints
+                : Absences.GetValueOrDefault(cluster.Query, NoInstanceReason.NotListed);
         }
 
         IReadOnlyList<CatalogInstance> selected = cluster.Selection?.Apply(instances) ?? instances;

@@ -16,7 +16,8 @@ internal sealed class ServiceContext(ProxyRuntime runtime, ProxySnapshot first)
 
     public ProxyConfig Config => _snapshot.Config;
 
-    public Credentials Credentials => _snapshot.Credentials;
+    /// <exception cref="ConnectException">The proxy is an API gateway that has no certificate of the mesh yet.</exception>
+    public Credentials Credentials => _snapshot.Credentials ?? throw new ConnectException("the agent has not sent a certificate yet");
 
     /// <inheritdoc cref="ProxySnapshot.WhyNoInstance(Split)"/>
     public NoInstanceReason? WhyNoInstance(Split split) => _snapshot.WhyNoInstance(split);

@@ -34,7 +34,8 @@ public sealed class ProjectArrowsTests
         ["K8sConsul.Mesh"] = ["K8sConsul.Fields.Generator", "K8sConsul.Filter", "K8sConsul.Go", "K8sConsul.MessagePack"],
         ["K8sConsul.Proxy"] =
         [
-            "K8sConsul.Contracts", "K8sConsul.Fields.Generator", "K8sConsul.Logging", "K8sConsul.Mesh", "K8sConsul.Timing", "K8sConsul.Tracing",
+            "K8sConsul.Contracts", "K8sConsul.Fields.Generator", "K8sConsul.Kubernetes", "K8sConsul.Logging", "K8sConsul.Mesh",
+            "K8sConsul.Timing", "K8sConsul.Tracing",
         ],
         ["K8sConsul.State"] = ["K8sConsul.Fields.Generator", "K8sConsul.Go", "K8sConsul.Mesh", "K8sConsul.MessagePack"],
         ["K8sConsul.Storage"] = ["K8sConsul.Raft"],

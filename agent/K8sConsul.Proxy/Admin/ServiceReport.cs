@@ -17,7 +17,7 @@ internal sealed class ServiceReport(ProxySnapshot snapshot, IReadOnlyList<Cluste
         return new ServiceStatus
         {
             Name = config.Service,
-            Certificate = Describe(snapshot.Credentials),
+            Certificate = snapshot.Credentials is { } credentials ? Describe(credentials) : new(),
             Listeners = [.. config.Listeners.Select(Describe)],
             Intentions = [.. config.Listeners.OfType<PublicListenerConfig>().SelectMany(static listener => Describe(listener.Intentions))],
             Routes = [.. upstreams.SelectMany(Describe)],
@@ -125,7 +125,7 @@ internal sealed class ServiceReport(ProxySnapshot snapshot, IReadOnlyList<Cluste
     private string NameOf(InstanceQuery query)
     {
         string name = query.IsPreparedQuery ? $"query {query.Name}" : query.Name;
-        string place = query.Datacenter == snapshot.Credentials.Datacenter ? string.Empty : $" in {query.Datacenter}";
+        string place = snapshot.PlaceOf(query);
         return query.Filter.Length == 0 ? name + place : $"{name}{place} [{query.Filter}]";
     }
 }

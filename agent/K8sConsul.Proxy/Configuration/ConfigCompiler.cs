@@ -51,6 +51,12 @@ internal sealed partial class ConfigCompiler
             ConfigEntryKinds.IngressGateway => AddGateway(),
             var kind => throw new FormatException($"only the kinds connect-proxy and ingress-gateway can be run, not \"{kind}\""),
         };
+        return Complete(service);
+    }
+
+    /// <summary>Adds what all kinds of proxy have, once the listeners are known.</summary>
+    private ProxyConfig Complete(string service)
+    {
         if (_settings.PrometheusAddress is { } metrics)
         {
             Add(ConfigKeys.PrometheusAddress, () => new MetricsListenerConfig(EndPoints.Bind(metrics)));

@@ -49,7 +49,7 @@ internal sealed class DestinationTable
     /// only what that configuration gives it. Otherwise a canary with a weight of 0 would get its pods' share of the calls.
     /// </summary>
     /// <remarks>Upstreams that lead to each other, as by a mutual failover, all take calls, or none of them would get any.</remarks>
-    private static FeedUpstream[] EntryPoints(FeedUpstream[] selected, string datacenter)
+    public static FeedUpstream[] EntryPoints(FeedUpstream[] selected, string datacenter)
     {
         ILookup<string, string> targets = selected
             .SelectMany(

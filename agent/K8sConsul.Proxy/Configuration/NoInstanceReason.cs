@@ -13,6 +13,8 @@ internal sealed record NoInstanceReason(string Code, string Text)
     /// <summary>For an agent that gives no reason, as those before 2.1 do not.</summary>
     public static readonly NoInstanceReason NotListed = new("not_listed", "the catalog lists no instance with a sidecar");
 
+    public static readonly NoInstanceReason NoEndpoints = new("unhealthy", "the backend has no ready endpoint");
+
     public static readonly NoInstanceReason NoQueryResult = new("unhealthy", "the prepared query returns no healthy instance");
 
     public static readonly NoInstanceReason NoSuchQuery = new(InstanceAbsence.NoSuchService, "no such prepared query");

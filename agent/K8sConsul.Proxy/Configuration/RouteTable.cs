@@ -54,7 +54,11 @@ internal sealed record Split(double Weight, ClusterConfig[] Clusters)
 }
 
 /// <summary>Null is no timeout.</summary>
-internal readonly record struct RequestTimeouts(TimeSpan? Total, TimeSpan? Idle);
+internal readonly record struct RequestTimeouts(TimeSpan? Total, TimeSpan? Idle)
+{
+    /// <summary>For each attempt, from its start to the end of its response.</summary>
+    public TimeSpan? Attempt { get; init; }
+}
 
 /// <summary>A set of instances and how they are called. Equal values share connections, limits and ejections.</summary>
 internal sealed record ClusterConfig(InstanceQuery Query, Protocol Protocol, string Sni, TimeSpan ConnectTimeout)
@@ -85,6 +89,9 @@ internal sealed record InstanceQuery(string Name, string Datacenter, string Filt
 {
     /// <summary>Lists the service's own instances in place of their sidecars.</summary>
     public bool IsPlain { get; init; }
+
+    /// <summary>The instances come with the configuration, and the agent is not asked.</summary>
+    public bool IsFixed { get; init; }
 }
 
 /// <summary>Consul's <c>passive_health_check</c>.</summary>

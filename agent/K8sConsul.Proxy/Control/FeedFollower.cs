@@ -19,6 +19,8 @@ internal sealed class FeedFollower(ProxySource source, AgentSession session)
     private (ProxyFeed First, ProxyFeed Last)? _byName;
     private volatile string? _registrationError;
 
+    public ProxySource Source => source;
+
     /// <summary>Null unless the feed is being read by name.</summary>
     public string? RegistrationError => _registrationError;
 

@@ -2,6 +2,7 @@ using System.Text.Json;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
+using K8sConsul.Proxy.Configuration;
 
 namespace K8sConsul.Proxy.Control;
 
@@ -10,6 +11,9 @@ public abstract class ProxySource
 {
     /// <param name="hash">Blocks while the feed has this hash; null returns at once.</param>
     internal abstract Task<ProxyFeed> ReadAsync(ConsulClient client, string? hash, TimeSpan wait, CancellationToken cancellationToken);
+
+    /// <inheritdoc cref="ConfigCompiler.Compile(ProxyFeed)"/>
+    internal virtual ProxyConfig Compile(ProxyFeed feed) => ConfigCompiler.Compile(feed);
 
     /// <summary>The feed of a proxy without a registration and without upstreams.</summary>
     internal static Task<ProxyFeed> ReadByNameAsync(

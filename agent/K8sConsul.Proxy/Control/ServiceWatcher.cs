@@ -12,7 +12,7 @@ using K8sConsul.Proxy.Upstreams;
 namespace K8sConsul.Proxy.Control;
 
 /// <summary>Watches one proxy's configuration, certificates and upstream instances, and publishes them as snapshots.</summary>
-internal sealed class ServiceWatcher
+internal sealed class ServiceWatcher : IProxyWatcher
 {
     private readonly FeedFollower _feed;
     private readonly LockoutDetector _lockout;
@@ -53,7 +53,6 @@ internal sealed class ServiceWatcher
 
     public string? Error => _configWatch.Error ?? _feed.RegistrationError ?? _rootsWatch.Error ?? _leafWatch.Error;
 
-    /// <summary>Why the proxy must not be ready although it can serve; null if there is no such reason.</summary>
     public string? NotReady => _lockout.IsLockedOut ? "no valid token, so intentions cannot be read" : null;
 
     public async Task RunAsync(CancellationToken stop)
@@ -76,7 +75,7 @@ internal sealed class ServiceWatcher
             ProxyFeed feed = await _feed.NextAsync(client, isFresh, cancellationToken);
             if (feed.Hash != hash)
             {
-                ProxyConfig config = ConfigCompiler.Compile(feed);
+                ProxyConfig config = _feed.Source.Compile(feed);
                 Change(() => _config = config);
                 _queriesChanged.Writer.TryWrite(true);
                 await certificates.SetAsync([config.Service]);
