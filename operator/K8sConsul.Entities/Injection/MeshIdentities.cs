@@ -59,6 +59,23 @@ public sealed record MeshIdentities(
 
     public bool Covers(string inNamespace) => MeshSpec.Covers(Namespaces, inNamespace);
 
+    /// <summary>Reserves the name of one of the cluster's own gateways. They run in its namespace, even if the mesh does not cover it.</summary>
+    /// <remarks>
+    /// The account's name contains the kind, so that registrators of 2.0 can read the grant. Because of its dots, the account gets no
+    /// identity by its name.
+    /// </remarks>
+    public IdentityGrant GatewayGrant(string kind, string service)
+    {
+        string[] cluster = Cluster.Split('/');
+        return new IdentityGrant(service, cluster[0], $"{service}.{kind}.{cluster[^1]}");
+    }
+
+    /// <returns>Null unless this is the grant of one of the cluster's own gateways.</returns>
+    public string? GatewayKindOf(IdentityGrant claim) =>
+        GatewayKinds.All.FirstOrDefault(kind => claim == GatewayGrant(kind, claim.Service) && Grants.Contains(claim));
+
+    public string WhyReserved(string kind) => $"a pod cannot make itself a {kind}: declare it in spec.gateways of the ConsulCluster {Cluster}";
+
     /// <summary>The namespace that a name belongs to; that of the first grant if it has several. Empty for none.</summary>
     public string NamespaceOf(string service) =>
         GrantsOf(service).FirstOrDefault()?.Namespace ?? (service.Split(Separator, 2) is [_, var suffix] ? suffix : DefaultNamespace);
@@ -75,12 +92,13 @@ public sealed record MeshIdentities(
     /// <returns>The cause and the remedy, or null if the account may be this service.</returns>
     public string? WhyDenied(string inNamespace, string account, string service)
     {
-        if (!Covers(inNamespace))
+        var claim = new IdentityGrant(service, inNamespace, account);
+        if (!Covers(inNamespace) && GatewayKindOf(claim) is null)
         {
             return $"the namespace {inNamespace} is not in the mesh of the ConsulCluster {Cluster}";
         }
 
-        if (Grants.Contains(new IdentityGrant(service, inNamespace, account)))
+        if (Grants.Contains(claim))
         {
             return null;
         }

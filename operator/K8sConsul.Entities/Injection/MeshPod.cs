@@ -11,13 +11,16 @@ public sealed record MeshService(string Name, int Port, int ProxyPort);
 public sealed record MeshUpstream(string Name, int Port, string? Datacenter = null, bool IsQuery = false);
 
 /// <summary>What a pod is in the mesh. The webhook reads it to inject the proxy, and the registrator to register it. Pure.</summary>
+/// <param name="GatewayKind">One of <see cref="GatewayKinds"/>; null for a pod with a sidecar.</param>
 public sealed record MeshPod(
-    IReadOnlyList<MeshService> Services, IReadOnlyList<MeshUpstream> Upstreams, Dictionary<string, JsonElement>? Config, bool IsGateway)
+    IReadOnlyList<MeshService> Services, IReadOnlyList<MeshUpstream> Upstreams, Dictionary<string, JsonElement>? Config, string? GatewayKind)
 {
     public const string ProxyContainer = "consul-dataplane";
-    public const string GatewayKind = "ingress-gateway";
     public const int PublicPort = 20000;
     public const int AdminPort = 20600;
+
+    /// <summary>Where a mesh or terminating gateway listens by default.</summary>
+    public const int GatewayPort = 8443;
 
     /// <summary>A variable of the proxy's container. The webhook of 2.0 did not set it.</summary>
     public const string PodIpVariable = "K8SCONSUL_POD_IP";
@@ -29,6 +32,8 @@ public sealed record MeshPod(
 
     private const string UpstreamsAnnotation = "connect-service-upstreams";
     private const int ServicesMax = 32;
+
+    public bool IsGateway => GatewayKind is not null;
 
     /// <returns>NAMESPACE/NAME of the ConsulCluster whose proxy the pod has, or null.</returns>
     public static string? ClusterOf(V1Pod pod) =>
@@ -48,14 +53,9 @@ public sealed record MeshPod(
     /// <exception cref="InjectionException">An annotation is invalid, or names a service that the pod's account cannot be.</exception>
     public static MeshPod Read(V1Pod pod, MeshAnnotations annotations, MeshIdentities identities)
     {
-        bool isGateway = annotations.Text("gateway-kind") switch
-        {
-            null => false,
-            GatewayKind => true,
-            _ => throw MeshAnnotations.Invalid("gateway-kind", $"only {GatewayKind} is supported"),
-        };
+        string? kind = annotations.Text(GatewayAnnotations.Kind);
         string[] names = annotations.List(ServiceAnnotation) is [_, ..] listed ? listed : [NameOf(pod, annotations, identities)];
-        if (names.Length > (isGateway ? 1 : ServicesMax) || names.Distinct(StringComparer.Ordinal).Count() < names.Length)
+        if (names.Length > (kind is null ? ServicesMax : 1) || names.Distinct(StringComparer.Ordinal).Count() < names.Length)
         {
             throw MeshAnnotations.Invalid(ServiceAnnotation, $"a gateway has one name, and another pod up to {ServicesMax} different ones");
         }
@@ -65,9 +65,9 @@ public sealed record MeshPod(
             throw new InjectionException(why);
         }
 
-        if (isGateway)
+        if (kind is not null)
         {
-            return new MeshPod([new MeshService(names[0], 0, AdminPort)], [], ConfigOf(annotations), IsGateway: true);
+            return ReadGateway(pod, annotations, identities, kind, names[0]);
         }
 
         MeshUpstream[] upstreams = [.. annotations.List(UpstreamsAnnotation).Select(text => UpstreamOf(text, annotations))];
@@ -87,11 +87,29 @@ public sealed record MeshPod(
         }
 
         MeshService[] services = [.. names.Select((name, index) => new MeshService(name, ports[index], PublicPort + index))];
-        return new MeshPod(services, upstreams, ConfigOf(annotations), IsGateway: false);
+        return new MeshPod(services, upstreams, ConfigOf(annotations), GatewayKind: null);
     }
 
     /// <summary>The name under which the proxy of a service is registered. Its ID is the pod's ID prefix and this name.</summary>
     public string ProxyNameOf(MeshService service) => IsGateway ? service.Name : service.Name + MeshIdentities.ProxySuffix;
+
+    private static MeshPod ReadGateway(V1Pod pod, MeshAnnotations annotations, MeshIdentities identities, string kind, string name)
+    {
+        if (!GatewayKinds.All.Contains(kind, StringComparer.Ordinal))
+        {
+            throw MeshAnnotations.Invalid(GatewayAnnotations.Kind, $"\"{kind}\" is none of {string.Join(", ", GatewayKinds.All)}");
+        }
+
+        bool isReserved = GatewayKinds.IsReserved(kind);
+        if (isReserved && identities.GatewayKindOf(new IdentityGrant(name, pod.Namespace(), AccountOf(pod))) != kind)
+        {
+            throw MeshAnnotations.Invalid(GatewayAnnotations.Kind, identities.WhyReserved(kind));
+        }
+
+        // The ports of the other kinds come from their listeners.
+        int port = isReserved ? annotations.Port(PortAnnotation) ?? GatewayPort : AdminPort;
+        return new MeshPod([new MeshService(name, 0, port)], [], ConfigOf(annotations), kind);
+    }
 
     private static string NameOf(V1Pod pod, MeshAnnotations annotations, MeshIdentities identities)
     {

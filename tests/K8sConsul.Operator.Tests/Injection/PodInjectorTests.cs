@@ -50,7 +50,9 @@ public sealed class PodInjectorTests
     [InlineData("default/web", "transparent-proxy=true;transparent-proxy-exclude-outbound-cidrs=10.0.0.0/8 -j X", "CIDR")]
     [InlineData("default/web", "sidecar-proxy-cpu-limit=1e999999999", "quantity")]
     [InlineData("default/web", "proxy-config-map=[]", "JSON object")]
-    [InlineData("default/web", "gateway-kind=mesh-gateway", "only ingress-gateway")]
+    [InlineData("default/web", "gateway-kind=mesh-gateway", "cannot make itself a mesh-gateway")]
+    [InlineData("east/web", "gateway-kind=terminating-gateway", "cannot make itself a terminating-gateway")]
+    [InlineData("default/web", "gateway-kind=Mesh-Gateway", "is none of")]
     [InlineData("default/web", "gateway-kind=ingress-gateway", "image auto")]
     public void A_refusal_names_its_cause(string account, string annotations, string cause) =>
         Assert.Contains(cause, Assert.Throws<InjectionException>(() => Injected(Pod(annotations, account))).Message);
