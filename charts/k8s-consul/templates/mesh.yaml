@@ -34,6 +34,8 @@ spec:
   - {apiGroups: [consul.hashicorp.com], resources: [{{ join ", " $kinds }}], verbs: [get, list, watch, patch]}
   - {apiGroups: [consul.hashicorp.com], resources: [{{ join "/status, " $kinds }}/status], verbs: [patch]}
   - {apiGroups: [""], resources: [services], verbs: [watch]}
+  # For gateways.
+  - {apiGroups: [apps], resources: [deployments], verbs: [get, list, create, patch, delete]}
   # The webhook gives a sidecar the requests and limits that its namespace demands.
   - {apiGroups: [""], resources: [limitranges, resourcequotas], verbs: [list]}
 {{- end }}

@@ -26,6 +26,8 @@ public static class KubeResources
 
     public static KubeResource<V1StatefulSet> StatefulSets { get; } = new("apps", "v1", "statefulsets", "StatefulSet");
 
+    public static KubeResource<V1Deployment> Deployments { get; } = new("apps", "v1", "deployments", "Deployment");
+
     public static KubeResource<V1DaemonSet> DaemonSets { get; } = new("apps", "v1", "daemonsets", "DaemonSet");
 
     public static KubeResource<V1Job> Jobs { get; } = new("batch", "v1", "jobs", "Job");

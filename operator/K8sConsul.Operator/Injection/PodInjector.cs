@@ -156,7 +156,7 @@ internal sealed class PodInjector
             IEnumerable<V1EnvVar> variables = _mesh.Upstreams.SelectMany(VariablesOf)
                 .ExceptBy((container.Env ?? []).Select(own => own.Name), variable => variable.Name, StringComparer.Ordinal);
             _patch.Insert(path + "/env", container.Env, variables, atStart: true);
-            _patch.Insert(path + "/volumeMounts", container.VolumeMounts, mounting.Contains(container.Name) ? [ProxyContainers.Mount] : []);
+            _patch.Insert(path + "/volumeMounts", container.VolumeMounts, mounting.Contains(container.Name) ? [AgentConnection.Mount] : []);
             if (_options.RewritesProbes)
             {
                 _probes.Rewrite(path, container, startsBeforeProxy: !_options.IsNative && PodPatch.IsInitContainer(path));

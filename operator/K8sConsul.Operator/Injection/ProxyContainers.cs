@@ -9,19 +9,13 @@ namespace K8sConsul.Operator.Injection;
 internal sealed class ProxyContainers(InjectionContext context, MeshPod mesh, SidecarOptions options, ForwardedProbes probes)
 {
     public const string InitName = "consul-connect-inject-init";
-    public const string VolumeName = "consul-connect-inject-data";
     public const int ProxyUser = 5995;
     public const int OutboundPort = 15001;
-
-    private const string Folder = "/consul/connect-inject";
-
-    /// <summary>The shortest lifetime that Kubernetes allows. The kubelet renews the token.</summary>
-    private const int TokenSeconds = 600;
 
     /// <summary>How long one startup probe waits for the proxy. A start that takes longer causes a Warning with the reason.</summary>
     private const int StartupWaitSeconds = 30;
 
-    public static V1VolumeMount Mount => new() { Name = VolumeName, MountPath = Folder, ReadOnlyProperty = true };
+    private readonly AgentConnection _agent = new(context.Layout, context.AgentIp);
 
     /// <summary>The proxy's ports that take connections without mutual TLS.</summary>
     public IEnumerable<int> PlainPorts =>
@@ -29,35 +23,18 @@ internal sealed class ProxyContainers(InjectionContext context, MeshPod mesh, Si
 
     private ConsulClusterSpec Spec => context.Layout.Cluster.Spec;
 
-    private bool UsesTls => Spec.Tls.Mode != "off";
-
     /// <summary>Kubernetes expands $(NAME) in commands and variables.</summary>
     public static string Literal(string text) => text.Replace("$", "$$", StringComparison.Ordinal);
 
     public static string ExcludeInbound(int port) => $"-exclude-inbound-port={port}";
 
-    public V1Volume Volume()
-    {
-        // With this audience the API server and other Consul clusters reject the token.
-        var token = new V1ServiceAccountTokenProjection
-        {
-            Audience = MeshLogin.AudienceOf(context.Identities),
-            ExpirationSeconds = TokenSeconds,
-            Path = "jwt",
-        };
-        List<V1VolumeProjection> sources = [new() { ServiceAccountToken = token }];
-        if (UsesTls)
-        {
-            sources.Add(new V1VolumeProjection { ConfigMap = new() { Name = MeshObjects.CaBundleName(context.Layout) } });
-        }
+    public static V1Probe ReadinessProbe() =>
+        new() { HttpGet = new V1HTTPGetAction { Path = "/ready", Port = MeshPod.AdminPort }, PeriodSeconds = 5, TimeoutSeconds = 5 };
 
-        return new V1Volume { Name = VolumeName, Projected = new V1ProjectedVolumeSource { Sources = sources } };
-    }
+    public V1Volume Volume() => _agent.Volume();
 
     public V1Container Proxy()
     {
-        var ready = new V1HTTPGetAction { Path = "/ready", Port = MeshPod.AdminPort };
-
         // The kubelet starts the next container when this hook returns. After the timeout the application starts without its proxy.
         string wait =
             $"for _ in `seq {options.StartupSeconds}`; do curl -sf -m 1 localhost:{MeshPod.AdminPort}/ready && break; sleep 1; done";
@@ -65,10 +42,10 @@ internal sealed class ProxyContainers(InjectionContext context, MeshPod mesh, Si
         {
             RestartPolicy = options.IsNative ? "Always" : null,
             Env = [.. Variables()],
-            VolumeMounts = [Mount],
+            VolumeMounts = [AgentConnection.Mount],
             Ports = options.Metrics is { } metrics ? [PodParts.Port("consul-metrics", metrics.Port)] : [],
             StartupProbe = StartupProbe(),
-            ReadinessProbe = new V1Probe { HttpGet = ready, PeriodSeconds = 5, TimeoutSeconds = 5 },
+            ReadinessProbe = ReadinessProbe(),
             Lifecycle = options.StartupSeconds == 0 ? null : new() { PostStart = new() { Exec = new() { Command = ["sh", "-c", wait] } } },
         };
     }
@@ -104,7 +81,7 @@ internal sealed class ProxyContainers(InjectionContext context, MeshPod mesh, Si
     /// The kubelet makes a Warning of every failed probe, and includes the output of a command but not the body of an HTTP response. So
     /// this command waits out a normal start, and then prints why the proxy is not ready.
     /// </summary>
-    private static V1Probe StartupProbe()
+    public static V1Probe StartupProbe()
     {
         string admin = $"--noproxy '*' 127.0.0.1:{MeshPod.AdminPort}";
         string retry = $"--retry {StartupWaitSeconds} --retry-connrefused --retry-delay 1 --retry-max-time {StartupWaitSeconds}";
@@ -143,14 +120,10 @@ internal sealed class ProxyContainers(InjectionContext context, MeshPod mesh, Si
     {
         List<string> flags =
         [
-            .. mesh.Services.Select(service => "-proxy-id=$(NODE_NAME):$(POD_NAMESPACE).$(POD_NAME):" + mesh.ProxyNameOf(service)),
+            .. mesh.Services.Select(service => AgentConnection.ProxyIdFlag(mesh.ProxyNameOf(service))),
             "-wait-for-registration", $"-admin-addr=:{MeshPod.AdminPort}", "-log-level=" + Spec.LogLevel, .. probes.Flags,
+            .. _agent.LoginFlags,
         ];
-        if (context.Identities.HasAcls)
-        {
-            flags.AddRange("-login-method=" + MeshLogin.MethodName, $"-login-bearer-token-file={Folder}/jwt");
-            flags.AddRange("-login-meta=pod=$(POD_NAMESPACE)/$(POD_NAME)", "-login-meta=pod-uid=$(POD_UID)");
-        }
 
         // Both get SIGTERM as soon as the pod is deleted, before their callers know.
         if (mesh.IsGateway || options.ShutdownSeconds > 0)
@@ -176,37 +149,14 @@ internal sealed class ProxyContainers(InjectionContext context, MeshPod mesh, Si
         return flags;
     }
 
-    private IEnumerable<V1EnvVar> Variables()
-    {
-        ClusterLayout layout = context.Layout;
-        string agent = $"{MeshObjects.LocalAgentName(layout)}.{layout.Namespace}.svc.{layout.ClusterDomain}";
-        if (options.UsesNodeDns && context.AgentIp is { } ip)
-        {
-            agent = ip;
-        }
+    private IEnumerable<V1EnvVar> Variables() =>
+    [
+        .. AgentConnection.PodVariables,
+        .. _agent.Variables(options.UsesNodeDns),
 
-        // With this address the proxy starts while DNS fails, or with a dnsConfig that does not know the cluster's names.
-        V1EnvVar[] fallback = context.AgentIp is null ? [] : [PodParts.Variable("K8SCONSUL_AGENT_IP", context.AgentIp)];
-        V1EnvVar[] tls =
-        [
-            PodParts.Variable("CONSUL_CACERT", $"{Folder}/{ClusterCertificates.CaBundleEntry}"),
-            PodParts.Variable("CONSUL_TLS_SERVER_NAME", ClusterCertificates.RoleName(Spec, isServer: false)),
-        ];
-        return
-        [
-            PodParts.FromField("NODE_NAME", "spec.nodeName"),
-            PodParts.FromField("POD_NAMESPACE", "metadata.namespace"),
-            PodParts.FromField("POD_NAME", "metadata.name"),
-            PodParts.FromField("POD_UID", "metadata.uid"),
-            PodParts.FromField(MeshPod.PodIpVariable, "status.podIP"),
-            PodParts.Variable("CONSUL_HTTP_ADDR", ClusterCertificates.ApiAddress(agent, UsesTls)),
-
-            // 4 MiB, in hexadecimal. The default grows with the CPU's cache, and every pod would pay for it.
-            PodParts.Variable("DOTNET_GCgen0size", "400000"),
-            .. UsesTls ? tls : [],
-            .. fallback,
-            .. probes.Variables,
-            .. PodParts.Tracing(layout),
-        ];
-    }
+        // 4 MiB, in hexadecimal. The default grows with the CPU's cache, and every pod would pay for it.
+        PodParts.Variable("DOTNET_GCgen0size", "400000"),
+        .. probes.Variables,
+        .. PodParts.Tracing(context.Layout),
+    ];
 }
