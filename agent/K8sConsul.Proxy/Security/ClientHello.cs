@@ -1,36 +1,58 @@
-using System.Buffers.Binary;
 using System.Globalization;
+using System.Text;
 using K8sConsul.Proxy.Transport;
 
 namespace K8sConsul.Proxy.Security;
 
-/// <summary>Finds the ALPN names that a client offers (RFC 8446 §4.1.2, RFC 7301). TLS itself validates the message.</summary>
+/// <summary>Finds the server name and the ALPN names that a client sends (RFC 8446 §4.1.2, RFC 7301). TLS validates the message.</summary>
 /// <remarks>
 /// .NET fails a handshake without a common name, and does not tell the offer beforehand. Consul's built-in proxy offers only
 /// <c>h2</c> whatever it carries, so it must get no ALPN response at all.
 /// </remarks>
 internal static class ClientHello
 {
-    private const int RecordHeaderBytes = 5;
-    private const int RecordBytesMax = 16 * 1024;
-    private const byte HandshakeRecord = 22;
+    private const int ServerNameExtension = 0;
+    private const int AlpnExtension = 16;
+    private const int ServerNameBytesMax = 255;
 
     /// <summary>Type, length, version and random.</summary>
     private const int FixedBytes = 1 + 3 + 2 + 32;
 
-    /// <returns>The first record; empty if the client closed without one, as a TCP health check does.</returns>
+    /// <summary>Waits for the whole message, in however many records and segments it comes, and consumes nothing.</summary>
+    /// <param name="cancellationToken">Must have a deadline, because a client can stop at any byte.</param>
+    /// <returns>The message as one record; empty if the client closed before its end, as a TCP health check does.</returns>
+    /// <exception cref="System.Security.Authentication.AuthenticationException">The records are malformed or too large.</exception>
     public static async ValueTask<ReadOnlyMemory<byte>> PeekAsync(SocketStream stream, CancellationToken cancellationToken)
     {
-        ReadOnlyMemory<byte> header = await stream.PeekAsync(RecordHeaderBytes, cancellationToken);
-        int length = header.Span is [HandshakeRecord, ..] ? BinaryPrimitives.ReadUInt16BigEndian(header.Span[3..]) : 0;
-        return length is > 0 and <= RecordBytesMax ? await stream.PeekAsync(RecordHeaderBytes + length, cancellationToken) : header;
+        var records = new HelloRecords();
+        while (await stream.PeekAsync(records.BytesNeeded, cancellationToken) is { IsEmpty: false } received)
+        {
+            if (records.TryJoin(received, out ReadOnlyMemory<byte> hello))
+            {
+                return hello;
+            }
+        }
+
+        return ReadOnlyMemory<byte>.Empty;
     }
 
-    public static bool IsHandshake(ReadOnlySpan<byte> record) => record is [HandshakeRecord, ..];
+    public static bool IsHandshake(ReadOnlySpan<byte> record) => record is [HelloRecords.HandshakeType, ..];
+
+    /// <summary>The SNI (RFC 6066 §3) as it was sent. Compare it without regard to case.</summary>
+    /// <returns>Null unless there is one, and it is short and printable enough for a log line.</returns>
+    public static string? ServerName(ReadOnlySpan<byte> record)
+    {
+        ReadOnlySpan<byte> names = List(record, ServerNameExtension);
+        bool isHostName = Take(ref names, 1) is [0];
+        ReadOnlySpan<byte> name = Vector(ref names, 2);
+        return isHostName && name.Length is > 0 and <= ServerNameBytesMax && !name.ContainsAnyExceptInRange((byte)'!', (byte)'~')
+            ? Encoding.ASCII.GetString(name)
+            : null;
+    }
 
     public static bool Offers(ReadOnlySpan<byte> record, ReadOnlySpan<byte> protocol)
     {
-        for (ReadOnlySpan<byte> names = Names(record); !names.IsEmpty;)
+        for (ReadOnlySpan<byte> names = List(record, AlpnExtension); !names.IsEmpty;)
         {
             if (Vector(ref names, 1).SequenceEqual(protocol))
             {
@@ -44,7 +66,7 @@ internal static class ClientHello
     /// <summary>The port number in the first name that consists of the prefix and such a number.</summary>
     public static int? PortAfter(ReadOnlySpan<byte> record, ReadOnlySpan<byte> prefix)
     {
-        for (ReadOnlySpan<byte> names = Names(record); !names.IsEmpty;)
+        for (ReadOnlySpan<byte> names = List(record, AlpnExtension); !names.IsEmpty;)
         {
             ReadOnlySpan<byte> name = Vector(ref names, 1);
             if (name.StartsWith(prefix)
@@ -57,17 +79,18 @@ internal static class ClientHello
         return null;
     }
 
-    private static ReadOnlySpan<byte> Names(ReadOnlySpan<byte> record)
+    /// <summary>The list that is the content of an extension; empty without that extension.</summary>
+    private static ReadOnlySpan<byte> List(ReadOnlySpan<byte> record, int type)
     {
-        Take(ref record, RecordHeaderBytes + FixedBytes);
+        Take(ref record, HelloRecords.HeaderBytes + FixedBytes);
         Vector(ref record, 1); // Session ID.
         Vector(ref record, 2); // Cipher suites.
         Vector(ref record, 1); // Compression methods.
         for (ReadOnlySpan<byte> extensions = Vector(ref record, 2); !extensions.IsEmpty;)
         {
-            bool isAlpn = Take(ref extensions, 2) is [0, 16];
+            bool isWanted = Take(ref extensions, 2) is [0, var low] && low == type;
             ReadOnlySpan<byte> extension = Vector(ref extensions, 2);
-            if (isAlpn)
+            if (isWanted)
             {
                 return Vector(ref extension, 2);
             }
@@ -76,10 +99,12 @@ internal static class ClientHello
         return [];
     }
 
+    /// <returns>Empty if the input ends within it: the beginning of a name is not that name.</returns>
     private static ReadOnlySpan<byte> Vector(scoped ref ReadOnlySpan<byte> input, int lengthBytes)
     {
         int length = Take(ref input, lengthBytes) switch { [var low] => low, [var high, var low] => (high << 8) | low, _ => 0 };
-        return Take(ref input, length);
+        ReadOnlySpan<byte> content = Take(ref input, length);
+        return content.Length == length ? content : [];
     }
 
     private static ReadOnlySpan<byte> Take(scoped ref ReadOnlySpan<byte> input, int count)

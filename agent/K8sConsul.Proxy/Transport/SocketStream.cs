@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Numerics;
 using System.Runtime.CompilerServices;
 
 namespace K8sConsul.Proxy.Transport;
@@ -56,7 +57,8 @@ internal sealed class SocketStream(Socket socket) : AsyncStream
     {
         if (_end < count)
         {
-            Array.Resize(ref _ahead, Math.Max(count, _ahead.Length));
+            // Doubling, because a client that sends tiny TLS records makes its reader peek a little further each time.
+            Array.Resize(ref _ahead, Math.Max((int)BitOperations.RoundUpToPowerOf2((uint)count), _ahead.Length));
             _end += await _network.ReadAtLeastAsync(_ahead.AsMemory(_end), count - _end, throwOnEndOfStream: false, cancellationToken);
         }
 

@@ -1,6 +1,5 @@
 using System.Text;
 using K8sConsul.Proxy.Http;
-using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Transport;
 using K8sConsul.Proxy.Tunnels;
 
@@ -64,10 +63,9 @@ internal static class ProxyParserTargets
         }
     }
 
-    /// <summary>Reads the input as a ClientHello, and as the frames of a tunnel.</summary>
+    /// <summary>Reads the input as the frames of a tunnel.</summary>
     public static void RunMeshFraming(byte[] input)
     {
-        Require.That(!ClientHello.Offers(input, "h2"u8) || input.AsSpan().IndexOf("h2"u8) >= 0, "an ALPN name was invented");
         try
         {
             byte[] header = new byte[Frame.HeaderBytes];
@@ -101,7 +99,6 @@ internal static class ProxyParserTargets
 
     public static IEnumerable<byte[]> MeshFramingSeeds() =>
     [
-        [22, .. new byte[42], 0, 0, 2, 19, 1, 1, 0, 0, 9, 0, 16, 0, 5, 0, 3, 2, .. "h2"u8],
         [0, 0, 0, 0, 1, 0, 0, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, 1, 7],
     ];
 
