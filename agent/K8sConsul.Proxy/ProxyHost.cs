@@ -178,9 +178,7 @@ public sealed class ProxyHost : IAsyncDisposable
         if (!stop.IsCancellationRequested && !_isDraining)
         {
             _runtime.Logger.Ready();
-            await Task.WhenAll(_options.Sources.OfType<StandaloneProxy>()
-                .Where(static source => source.RegisterId is not null)
-                .Select(source => source.RegisterAsync(_session, stop)));
+            await Task.WhenAll(_options.Sources.Select(source => source.AnnounceAsync(_session, stop)));
         }
     }
 

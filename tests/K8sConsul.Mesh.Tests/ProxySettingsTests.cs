@@ -34,15 +34,16 @@ public sealed class ProxySettingsTests
     }
 
     [Theory]
-    [InlineData(true, 7, 0)]
-    [InlineData(false, null, 1)]
-    public void Only_a_sidecar_has_the_settings_of_a_public_listener(bool isSidecar, int? expected, int warnings)
+    [InlineData(ServiceKinds.Sidecar, 7, 0)]
+    [InlineData(ServiceKinds.MeshGateway, 7, 0)]
+    [InlineData(ServiceKinds.IngressGateway, null, 1)]
+    public void Only_a_proxy_that_the_mesh_dials_has_the_settings_of_a_public_listener(string kind, int? expected, int warnings)
     {
         Dictionary<string, object?> config = new() { ["bind_address"] = "::", ["max_inbound_connections"] = 7L };
 
-        var settings = ProxySettings.Read(config, isSidecar, _warnings);
+        var settings = ProxySettings.Read(config, kind, _warnings);
 
-        Assert.Equal(new ProxySettings { BindAddress = "::", MaxInboundConnections = expected }, settings);
+        Assert.Equal(new ProxySettings { BindAddress = "::", MaxInboundConnections = expected }, settings with { Gateway = null });
         Assert.Equal(warnings, _warnings.Count);
     }
 }

@@ -58,9 +58,12 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
     /// <summary>Serializes the feed. Its <c>Service</c> is the whole registration, as the agent's API shows it.</summary>
     private (string Hash, GoJsonValue Json) WithRegistration(ProxyFeed feed, ServiceRecord proxy)
     {
-        // Anti-entropy adds the virtual IP to the tagged addresses later, which is no reason to reconfigure.
+        // Anti-entropy adds the virtual IP to the tagged addresses later, which is no reason to reconfigure. A gateway may listen
+        // at the others.
+        IEnumerable<TaggedAddress> bindable = proxy.TaggedAddresses.Where(tagged =>
+            proxy.Kind != ServiceKinds.Sidecar && !tagged.Name.Contains("virtual", StringComparison.Ordinal));
         using var registration = new PooledBuffer();
-        LocalJson.WriteService(new GoJsonWriter(registration, pretty: false), proxy with { TaggedAddresses = [] }, datacenter);
+        LocalJson.WriteService(new GoJsonWriter(registration, pretty: false), proxy with { TaggedAddresses = [.. bindable] }, datacenter);
         byte[] rest = MeshJson.Serialize(feed);
         byte[] content = [.. rest, .. registration.Span];
         string hash = Convert.ToHexStringLower(SHA256.HashData(content), 0, HashBytes);

@@ -93,9 +93,9 @@ internal sealed class ServiceConfigEndpoints(
         ServiceRecord registered = request.Argument.Length > 0 ? Registered(request.Argument) : Unregistered(request.Query);
         string service = CentralConfig.SubjectOf(registered) ?? registered.Service;
         request.Authorizer.Demand(AclAccess.Write, AclResource.Service, service);
-        if (registered.Kind is not ("connect-proxy" or "ingress-gateway"))
+        if (CentralConfig.SubjectOf(registered) is null)
         {
-            throw ApiRefusedException.BadRequest($"{GoText.Quote(registered.Id)} is neither a connect-proxy nor an ingress-gateway");
+            throw ApiRefusedException.BadRequest($"{GoText.Quote(registered.Id)} is neither a connect-proxy nor a gateway");
         }
 
         string trustDomain = await certificates.TrustDomainAsync(cancellationToken).ConfigureAwait(false);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Mesh;
+using K8sConsul.Proxy.Gateways;
 using K8sConsul.Proxy.Http;
 using K8sConsul.Proxy.Redirection;
 using K8sConsul.Proxy.Security;
@@ -90,7 +91,7 @@ internal sealed partial class ConfigCompiler
             $"this proxy denies all callers even while it is ready, because it cannot enforce {key}; "
             + "remove that key from the Config of its registration and of proxy-defaults"));
         var others = _proxy.Config.Where(pair => !causes.Contains(pair.Key, StringComparer.OrdinalIgnoreCase)).ToDictionary();
-        return ProxySettings.Read(others, isSidecar, _warnings);
+        return ProxySettings.Read(others, _feed.Service.Kind, _warnings);
     }
 
     private string AddSidecar()
@@ -199,8 +200,8 @@ internal sealed partial class ConfigCompiler
         IngressGatewayEntry gateway = _feed.Entries.OfType<IngressGatewayEntry>().FirstOrDefault() ?? new();
         foreach (IngressListener listener in gateway.Listeners)
         {
-            Add($"ingress listener {listener.Port}", () => new IngressListenerConfig(
-                EndPoints.Bind(_bindHost, listener.Port),
+            AddAtGatewayAddresses($"ingress listener {listener.Port}", listener.Port, address => new IngressListenerConfig(
+                address,
                 ConfigValues.ProtocolOf(listener.Protocol),
                 GatewayTls(gateway.Tls, listener),
                 [.. VirtualHosts(listener, gateway.Defaults ?? new()).OrderBy(host => host.Rank).ThenBy(host => -host.Pattern.Length)]));
@@ -239,6 +240,16 @@ internal sealed partial class ConfigCompiler
             CipherSuites = own.CipherSuites.Count > 0 ? own.CipherSuites : shared.CipherSuites,
         };
         return own.Enabled || shared.Enabled ? TlsPolicy.Of(merged, _warnings) : null;
+    }
+
+    /// <summary>Adds one listener for each of the gateway's addresses.</summary>
+    /// <param name="port">Null for the ports of the addresses.</param>
+    private void AddAtGatewayAddresses(string name, int? port, Func<IPEndPoint, ListenerConfig> compile)
+    {
+        foreach (IPEndPoint address in GatewayAddresses.Of(_feed.Service, _settings, _warnings, port))
+        {
+            Add(name, () => compile(address));
+        }
     }
 
     private void Add(string name, Func<ListenerConfig> compile)

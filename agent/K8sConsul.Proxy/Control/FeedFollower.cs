@@ -97,7 +97,7 @@ internal sealed class FeedFollower(ProxySource source, AgentSession session)
     private static object? ProtocolOf(ProxyFeed feed) => feed.Service.Proxy.Config.GetValueOrDefault(ConfigKeys.Protocol);
 
     private static string ServiceOf(ProxyFeed feed) =>
-        feed.Service.Kind == ConfigEntryKinds.IngressGateway ? feed.Service.Service : feed.Service.Proxy.DestinationServiceName;
+        feed.Service.Kind == ServiceKinds.Sidecar ? feed.Service.Proxy.DestinationServiceName : feed.Service.Service;
 
     private async Task<ProxyFeed> ReadByNameAsync(
         ConsulClient client, ProxyFeed registered, ConsulException refusal, bool isFresh, CancellationToken cancellationToken)

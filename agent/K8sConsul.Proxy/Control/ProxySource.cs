@@ -15,6 +15,9 @@ public abstract class ProxySource
     /// <inheritdoc cref="ConfigCompiler.Compile(ProxyFeed)"/>
     internal virtual ProxyConfig Compile(ProxyFeed feed) => ConfigCompiler.Compile(feed);
 
+    /// <summary>Runs from when the proxy is ready until it begins to stop, for a proxy that registers itself.</summary>
+    internal virtual Task AnnounceAsync(AgentSession session, CancellationToken stop) => Task.CompletedTask;
+
     /// <summary>The feed of a proxy without a registration and without upstreams.</summary>
     internal static Task<ProxyFeed> ReadByNameAsync(
         ConsulClient client, string service, string? hash, TimeSpan wait, CancellationToken cancellationToken) =>
@@ -29,7 +32,7 @@ public abstract class ProxySource
     }
 }
 
-/// <summary>A sidecar or an ingress gateway that is registered with the agent.</summary>
+/// <summary>A sidecar or a gateway that is registered with the agent.</summary>
 public sealed class RegisteredProxy(string id) : ProxySource
 {
     internal override Task<ProxyFeed> ReadAsync(ConsulClient client, string? hash, TimeSpan wait, CancellationToken cancellationToken) =>

@@ -68,8 +68,13 @@ public sealed class StandaloneProxy : ProxySource
     }
 
     /// <summary>Keeps the proxy in the catalog, with a TTL check, until it is stopped.</summary>
-    internal async Task RegisterAsync(AgentSession session, CancellationToken stop)
+    internal override async Task AnnounceAsync(AgentSession session, CancellationToken stop)
     {
+        if (RegisterId is null)
+        {
+            return;
+        }
+
         string id = RegisterId is { Length: > 0 } ? $"{_service}-proxy-{RegisterId}" : $"{_service}-proxy";
         var registration = new ServiceRegistration
         {

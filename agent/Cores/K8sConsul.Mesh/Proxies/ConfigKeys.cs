@@ -20,6 +20,14 @@ public static class ConfigKeys
     public const string MaxRequestHeadersKb = "max_request_headers_kb";
     public const string BalanceInboundConnections = "balance_inbound_connections";
 
+    public const string NoDefaultBind = "envoy_gateway_no_default_bind";
+    public const string BindTaggedAddresses = "envoy_gateway_bind_tagged_addresses";
+    public const string BindAddresses = "envoy_gateway_bind_addresses";
+    public const string RemoteKeepAlive = "envoy_gateway_remote_tcp_enable_keepalive";
+    public const string RemoteKeepAliveTime = "envoy_gateway_remote_tcp_keepalive_time";
+    public const string RemoteKeepAliveInterval = "envoy_gateway_remote_tcp_keepalive_interval";
+    public const string RemoteKeepAliveProbes = "envoy_gateway_remote_tcp_keepalive_probes";
+
     public const string ConnectTimeout = "connect_timeout_ms";
     public const string BalanceOutboundConnections = "balance_outbound_connections";
     public const string EnvoyListenerJson = "envoy_listener_json";

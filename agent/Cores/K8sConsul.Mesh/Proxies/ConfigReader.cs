@@ -10,6 +10,8 @@ internal sealed class ConfigReader(string owner, IReadOnlyDictionary<string, obj
     private readonly HashSet<string> _read = new(StringComparer.Ordinal);
     private readonly List<ConfigReader> _sections = [];
 
+    private bool IsEmpty => values.Count == 0;
+
     public string? Text(string key) => Convert.ToString(Find(key), CultureInfo.InvariantCulture) is { Length: > 0 } text ? text : null;
 
     public bool? Flag(string key) => Text(key) is not { } text ? null : bool.TryParse(text, out bool flag) ? flag : Invalid<bool>(key);
@@ -45,6 +47,9 @@ internal sealed class ConfigReader(string owner, IReadOnlyDictionary<string, obj
         return _sections[^1];
     }
 
+    /// <summary>For an object whose keys are names that users choose: each value that is an object, unless it is empty.</summary>
+    public ConfigReader[] Sections() => [.. values.Keys.Select(Section).Where(static section => !section.IsEmpty)];
+
     public void WarnOfUnread()
     {
         _sections.ForEach(static section => section.WarnOfUnread());
@@ -64,7 +69,7 @@ internal sealed class ConfigReader(string owner, IReadOnlyDictionary<string, obj
     {
         string folded = Fold(key);
         _read.Add(folded);
-        return values.FirstOrDefault(pair => Fold(pair.Key) == folded).Value;
+        return values.GetValueOrDefault(key) ?? values.FirstOrDefault(pair => Fold(pair.Key) == folded).Value;
     }
 
     private T? Invalid<T>(string key)

@@ -63,7 +63,18 @@ public sealed partial record FeedService
     [MeshField(KeepEmpty = true)]
     public IReadOnlyDictionary<string, string> Meta { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 
+    /// <summary>Only of a gateway, and without its virtual IPs. Absent before 2.1.</summary>
+    public IReadOnlyDictionary<string, FeedAddress> TaggedAddresses { get; init; } = ReadOnlyDictionary<string, FeedAddress>.Empty;
+
     public FeedProxy Proxy { get; init; } = new();
+}
+
+[MeshRecord]
+public sealed partial record FeedAddress
+{
+    public string Address { get; init; } = string.Empty;
+
+    public int Port { get; init; }
 }
 
 [MeshRecord]

@@ -24,9 +24,12 @@ public sealed record ProxySettings
 
     public int? MaxRequestHeadersKb { get; init; }
 
-    /// <param name="isSidecar">Only a sidecar has the public listener that most keys are for.</param>
+    /// <summary>Null for a sidecar.</summary>
+    public GatewaySettings? Gateway { get; init; }
+
+    /// <param name="kind">One of <see cref="ServiceKinds"/>. Only a sidecar has the public listener that most keys are for.</param>
     /// <param name="warnings">Gets a line for each key that is invalid or has no effect.</param>
-    public static ProxySettings Read(IReadOnlyDictionary<string, object?> values, bool isSidecar, ICollection<string> warnings)
+    public static ProxySettings Read(IReadOnlyDictionary<string, object?> values, string kind, ICollection<string> warnings)
     {
         var config = new ConfigReader("Proxy.Config", values, warnings);
         var settings = new ProxySettings
@@ -35,7 +38,16 @@ public sealed record ProxySettings
             BindAddress = config.Text(ConfigKeys.BindAddress),
             PrometheusAddress = config.Text(ConfigKeys.PrometheusAddress),
         };
-        if (isSidecar)
+        if (kind is ServiceKinds.Sidecar or ServiceKinds.MeshGateway or ServiceKinds.TerminatingGateway)
+        {
+            settings = settings with
+            {
+                HandshakeTimeout = config.Milliseconds(ConfigKeys.HandshakeTimeout),
+                MaxInboundConnections = config.Positive(ConfigKeys.MaxInboundConnections),
+            };
+        }
+
+        if (kind == ServiceKinds.Sidecar)
         {
             settings = settings with
             {
@@ -43,10 +55,12 @@ public sealed record ProxySettings
                 LocalConnectTimeout = config.Milliseconds(ConfigKeys.LocalConnectTimeout),
                 LocalRequestTimeout = config.Milliseconds(ConfigKeys.LocalRequestTimeout),
                 LocalIdleTimeout = config.Milliseconds(ConfigKeys.LocalIdleTimeout),
-                HandshakeTimeout = config.Milliseconds(ConfigKeys.HandshakeTimeout),
-                MaxInboundConnections = config.Positive(ConfigKeys.MaxInboundConnections),
                 MaxRequestHeadersKb = config.Positive(ConfigKeys.MaxRequestHeadersKb),
             };
+        }
+        else
+        {
+            settings = settings with { Gateway = GatewaySettings.Read(config, kind) };
         }
 
         config.WarnOfUnread();

@@ -1,8 +1,10 @@
 using System.Text;
 using System.Text.Json;
+using K8sConsul.Addresses;
 using K8sConsul.Cli.Commands.Handlers;
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Contracts.Model;
 using K8sConsul.Logging;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy;
@@ -26,23 +28,25 @@ internal sealed class ProxyCommand : ClientCommand
     private readonly Flag<bool> _logJson;
     private readonly Flag<string> _pprof;
     private readonly PodFlags _pod;
+    private readonly GatewayFlags _gateway;
     private readonly StringBuilder _banner = new("==> Consul Connect proxy starting...\n");
 
     public ProxyCommand(Terminal terminal)
         : base(terminal, ClientFlagSets.Server)
     {
         _sidecarFor = Flags.Strings("sidecar-for", "A service ID whose sidecar to run. Repeatable. CONNECT_SIDECAR_FOR sets it too.");
-        _proxyIds = Flags.Strings("proxy-id", "The ID of a sidecar or ingress gateway to run. Repeatable. CONNECT_PROXY_ID sets it too.");
-        _service = Flags.String("service", "The service to act as, for a proxy without a registration.");
+        _proxyIds = Flags.Strings("proxy-id", "The ID of a sidecar or gateway to run. Repeatable. CONNECT_PROXY_ID sets it too.");
+        _service = Flags.String("service", "The service to act as, for a proxy without a registration. With -gateway, its name.");
         _serviceAddress = Flags.String("service-addr", "The address of the application. Needs -service and -listen.");
         _listen = Flags.String("listen", "The address for inbound mesh connections. Needs -service and -service-addr.");
         _upstreams = Flags.Strings("upstream", "An upstream as NAME[.query]:[ADDRESS:]PORT, such as db:8181. Repeatable. Needs -service.");
-        _register = Flags.Bool("register", "Register the proxy with the agent while it runs. Needs -listen.");
+        _register = Flags.Bool("register", "Register the proxy with the agent while it runs. Needs -listen or -gateway.");
         _registerId = Flags.String("register-id", "A suffix for the ID of -register, to tell several proxies apart.");
         _logLevel = Flags.String("log-level", "The log level.", "INFO");
         _logJson = Flags.Bool("log-json", "Write the log as JSON.");
         _pprof = Flags.String("pprof-addr", "Has no effect: pprof profiles only Go programs.");
         _pod = new PodFlags(Flags);
+        _gateway = new GatewayFlags(Flags, new SystemNetworkInterfaces());
     }
 
     protected override string UsageText => """
@@ -58,6 +62,10 @@ internal sealed class ProxyCommand : ClientCommand
           Reach "db" on local port 8181 as "web", without a registration:
 
               $ consul connect proxy -service web -upstream db:8181
+
+          Register and run a mesh gateway:
+
+              $ consul connect proxy -gateway=mesh -register -address 10.0.0.5:8443 -wan-address 192.0.2.5:443
 
         """;
 
@@ -99,7 +107,7 @@ internal sealed class ProxyCommand : ClientCommand
     {
         ProxyOptions options = _pod.ApplyTo(
             new(Http.ToOptions(Terminal), []) { Output = Terminal.Output, ErrorOutput = Terminal.ErrorOutput }, Terminal.Environment);
-        options = options with { Sources = _service.Value.Length > 0 ? [Standalone()] : await RegisteredAsync(options, stop) };
+        options = options with { Sources = await SourcesAsync(options, stop) };
         using IDisposable? tracing = TraceExport.Start("consul-proxy", Environment.MachineName, ProxyHost.TraceSource);
         var output = new StreamSink(Terminal.Output);
         output.WriteRaw(_logJson.Value ? string.Empty : $"{_banner}\n==> Log data will now stream in as it occurs:\n\n");
@@ -130,6 +138,37 @@ internal sealed class ProxyCommand : ClientCommand
         }
     }
 
+    private async Task<List<ProxySource>> SourcesAsync(ProxyOptions options, CancellationToken stop)
+    {
+        Require(
+            !_gateway.DescribeRegistration || (_gateway.Kind is not null && _register.Value),
+            "-address, -wan-address, -bind-address and -deregister-after-critical need -gateway and -register");
+        if (_gateway.Kind is { } kind)
+        {
+            return [Gateway(kind)];
+        }
+
+        return _service.Value.Length > 0 ? [Standalone()] : await RegisteredAsync(options, stop);
+    }
+
+    private ProxySource Gateway(string kind)
+    {
+        Require(
+            !(_sidecarFor.IsSet || _listen.IsSet || _serviceAddress.IsSet || _upstreams.IsSet || _registerId.IsSet),
+            "-gateway cannot be combined with -sidecar-for, -listen, -service-addr, -upstream or -register-id");
+        Require(_proxyIds.Values.Count <= 1, "-gateway takes only one -proxy-id");
+        string id = _proxyIds.Values is [string given] ? given : Terminal.Environment("CONNECT_PROXY_ID") ?? string.Empty;
+        Describe("Gateway", kind);
+        if (!_register.Value)
+        {
+            return new RegisteredGateway(kind, id, _service.Value);
+        }
+
+        ServiceRegistration registration = _gateway.Registration(_service.Value, id);
+        Describe("Proxy ID", registration.ID!);
+        return new SelfRegisteringGateway(registration);
+    }
+
     private async Task<List<ProxySource>> RegisteredAsync(ProxyOptions options, CancellationToken stop)
     {
         (IReadOnlyList<string> ids, IReadOnlyList<string> services) = (_proxyIds.Values, _sidecarFor.Values);
@@ -139,7 +178,7 @@ internal sealed class ProxyCommand : ClientCommand
             services = ids.Count == 0 && Terminal.Environment("CONNECT_SIDECAR_FOR") is { Length: > 0 } service ? [service] : [];
         }
 
-        Require(ids.Count + services.Count > 0, "-service, -sidecar-for or -proxy-id must be specified");
+        Require(ids.Count + services.Count > 0, "-service, -sidecar-for, -proxy-id or -gateway must be specified");
         Require(
             !(_listen.IsSet || _serviceAddress.IsSet || _upstreams.IsSet || _register.Value || _registerId.IsSet),
             "-listen, -service-addr, -upstream and -register need -service");

@@ -117,7 +117,7 @@ internal sealed class ChainCheck(MeshReader reader, string source, DiscoveryChai
         from instance in _instances.GetValueOrDefault(target.Id) ?? []
         where instance.Service.Kind == "connect-proxy"
         let config = MeshReader.ToConfig(instance.Service.Proxy.Config)
-        select ProxySettings.Read(config, isSidecar: true, warnings: []).Protocol ?? ServiceProtocols.Tcp;
+        select ProxySettings.Read(config, ServiceKinds.Sidecar, warnings: []).Protocol ?? ServiceProtocols.Tcp;
 
     /// <summary>A sidecar with one of these settings denies all callers, whatever the intentions say.</summary>
     /// <returns>Null if no sidecar of the service has one.</returns>

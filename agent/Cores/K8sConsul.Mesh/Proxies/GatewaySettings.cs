@@ -1,0 +1,49 @@
+namespace K8sConsul.Mesh;
+
+/// <summary>The values of a <c>Config</c> that only gateways have. Null stands for a key that is absent, zero or invalid.</summary>
+public sealed record GatewaySettings
+{
+    /// <summary>The gateway does not listen at the address of its registration.</summary>
+    public bool NoDefaultBind { get; init; }
+
+    public bool BindsTaggedAddresses { get; init; }
+
+    public IReadOnlyList<FeedAddress> BindAddresses { get; init; } = [];
+
+    /// <summary>Of a mesh or terminating gateway, for its connections to instances and to other gateways.</summary>
+    public TimeSpan? ConnectTimeout { get; init; }
+
+    /// <summary>Of a mesh gateway: whether it sends TCP keep-alive probes to other gateways.</summary>
+    public bool KeepsAlive { get; init; } = true;
+
+    public int? KeepAliveIdleSeconds { get; init; }
+
+    public int? KeepAliveIntervalSeconds { get; init; }
+
+    public int? KeepAliveProbes { get; init; }
+
+    internal static GatewaySettings Read(ConfigReader config, string kind)
+    {
+        var settings = new GatewaySettings
+        {
+            NoDefaultBind = config.Flag(ConfigKeys.NoDefaultBind) ?? false,
+            BindsTaggedAddresses = config.Flag(ConfigKeys.BindTaggedAddresses) ?? false,
+            BindAddresses = [.. config.Section(ConfigKeys.BindAddresses).Sections().Select(AddressOf)],
+        };
+        if (kind is ServiceKinds.MeshGateway or ServiceKinds.TerminatingGateway)
+        {
+            settings = settings with { ConnectTimeout = config.Milliseconds(ConfigKeys.ConnectTimeout) };
+        }
+
+        return kind != ServiceKinds.MeshGateway ? settings : settings with
+        {
+            KeepsAlive = config.Flag(ConfigKeys.RemoteKeepAlive) ?? true,
+            KeepAliveIdleSeconds = config.Positive(ConfigKeys.RemoteKeepAliveTime),
+            KeepAliveIntervalSeconds = config.Positive(ConfigKeys.RemoteKeepAliveInterval),
+            KeepAliveProbes = config.Positive(ConfigKeys.RemoteKeepAliveProbes),
+        };
+    }
+
+    private static FeedAddress AddressOf(ConfigReader address) =>
+        new() { Address = address.Text("address") ?? string.Empty, Port = address.Number("port") ?? 0 };
+}

@@ -1,0 +1,55 @@
+using System.Net;
+using System.Net.Sockets;
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Transport;
+
+namespace K8sConsul.Proxy.Gateways;
+
+/// <summary>Where a gateway of any kind listens, by its registration and the <c>envoy_gateway_*</c> keys of its <c>Config</c>.</summary>
+internal static class GatewayAddresses
+{
+    /// <summary>An address that is invalid is left out with a warning, and one that another covers without any.</summary>
+    /// <param name="port">For a gateway whose listeners have their own ports: replaces the port of each address.</param>
+    public static IReadOnlyList<IPEndPoint> Of(FeedService service, ProxySettings settings, ICollection<string> warnings, int? port = null)
+    {
+        GatewaySettings gateway = settings.Gateway ?? new();
+        IEnumerable<FeedAddress> tagged = gateway.BindsTaggedAddresses ? service.TaggedAddresses.Values : [];
+        List<IPEndPoint> addresses = [];
+        foreach (FeedAddress address in tagged.Concat(gateway.BindAddresses))
+        {
+            Add(address.Address, address.Port > 0 ? address.Port : service.Port);
+        }
+
+        if (gateway.NoDefaultBind && addresses.Count == 0)
+        {
+            warnings.Add($"{ConfigKeys.NoDefaultBind} has no effect, because the gateway has no other address");
+        }
+
+        if (!gateway.NoDefaultBind || addresses.Count == 0)
+        {
+            bool isBindable = service.Address == "localhost" || IPAddress.TryParse(service.Address, out _);
+            Add(settings.BindAddress ?? (isBindable ? service.Address : string.Empty), service.Port);
+        }
+
+        return [.. addresses.Distinct().Where(address => !addresses.Exists(other => Covers(other, address)))];
+
+        void Add(string host, int ownPort)
+        {
+            try
+            {
+                addresses.Add(EndPoints.Bind(host, port ?? ownPort));
+            }
+            catch (FormatException failure)
+            {
+                warnings.Add($"the gateway does not listen at {host}:{port ?? ownPort}: {failure.Message}");
+            }
+        }
+    }
+
+    /// <summary>The kernel refuses a second listener on a port that is bound for all addresses. IPv6's wildcard includes IPv4.</summary>
+    private static bool Covers(IPEndPoint wildcard, IPEndPoint address) =>
+        wildcard.Port == address.Port
+        && !wildcard.Equals(address)
+        && (wildcard.Address.Equals(IPAddress.IPv6Any)
+            || (wildcard.Address.Equals(IPAddress.Any) && address.AddressFamily == AddressFamily.InterNetwork));
+}
