@@ -20,11 +20,12 @@ public sealed class ProjectArrowsTests
         ["K8sConsul.Timing"] = [],
         ["K8sConsul.Metrics"] = ["K8sConsul.Timing"],
         ["K8sConsul.Tracing"] = [],
+        ["K8sConsul.Vault"] = ["K8sConsul.Contracts", "K8sConsul.Timing"],
         ["K8sConsul.Addresses"] = ["K8sConsul.Go", "K8sConsul.Template"],
         ["K8sConsul.TemplateRunner"] =
         [
             "K8sConsul.Addresses", "K8sConsul.Contracts", "K8sConsul.Hcl", "K8sConsul.Go", "K8sConsul.Posix", "K8sConsul.Template",
-            "K8sConsul.TemplateFunctions", "K8sConsul.Timing",
+            "K8sConsul.TemplateFunctions", "K8sConsul.Timing", "K8sConsul.Vault",
         ],
         ["K8sConsul.TemplateFunctions"] = ["K8sConsul.Template", "K8sConsul.Contracts", "K8sConsul.Go"],
         ["K8sConsul.Grpc"] = [],
@@ -47,6 +48,7 @@ public sealed class ProjectArrowsTests
         [
             "K8sConsul.Acl", "K8sConsul.Raft", "K8sConsul.Gossip", "K8sConsul.State", "K8sConsul.Storage", "K8sConsul.Contracts", "K8sConsul.Filter",
             "K8sConsul.Grpc", "K8sConsul.MessagePack", "K8sConsul.Fields.Generator", "K8sConsul.Timing", "K8sConsul.Metrics", "K8sConsul.Api",
+            "K8sConsul.Vault",
         ],
         ["K8sConsul.Kubernetes"] = [],
         ["K8sConsul.Controllers"] = ["K8sConsul.Timing"],

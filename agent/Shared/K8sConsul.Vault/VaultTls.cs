@@ -1,0 +1,74 @@
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Contracts.Client;
+
+namespace K8sConsul.Vault;
+
+/// <summary>Builds the TLS options of one connection from the files as they are at that moment.</summary>
+internal static class VaultTls
+{
+    public static SslClientAuthenticationOptions Load(VaultTlsOptions tls, IVaultFiles files, string host)
+    {
+        X509Certificate2Collection authorities = ReadAuthorities(tls, files);
+        SslClientAuthenticationOptions options = authorities.Count > 0 ? new TrustedAuthorities(authorities).ClientOptions() : new();
+        options.TargetHost = tls.ServerName.Length > 0 ? tls.ServerName : host;
+        options.ClientCertificateContext = ReadClientCertificate(tls, files);
+        if (tls.SkipVerify)
+        {
+            options.RemoteCertificateValidationCallback = (_, _, _, _) => tls.SkipVerify;
+        }
+
+        return options;
+    }
+
+    private static X509Certificate2Collection ReadAuthorities(VaultTlsOptions tls, IVaultFiles files)
+    {
+        if (tls.CaPem.Length > 0)
+        {
+            return Parse(tls.CaPem, "the CA's PEM text");
+        }
+
+        if (tls.CaFile.Length > 0)
+        {
+            return Parse(files.ReadText(tls.CaFile), tls.CaFile);
+        }
+
+        return tls.CaPath.Length > 0 ? Parse(string.Join('\n', files.List(tls.CaPath).Select(files.ReadText)), tls.CaPath) : [];
+    }
+
+    private static SslStreamCertificateContext? ReadClientCertificate(VaultTlsOptions tls, IVaultFiles files)
+    {
+        if (tls.CertFile.Length == 0)
+        {
+            return tls.KeyFile.Length == 0 ? null : throw new VaultException("the client key for Vault needs a client certificate");
+        }
+
+        string chain = files.ReadText(tls.CertFile);
+        string key = tls.KeyFile.Length > 0 ? files.ReadText(tls.KeyFile) : chain;
+        try
+        {
+            var own = X509Certificate2.CreateFromPem(chain, key);
+            return SslStreamCertificateContext.Create(own, Parse(chain, tls.CertFile), offline: true);
+        }
+        catch (Exception failure) when (failure is CryptographicException or ArgumentException)
+        {
+            throw new VaultException($"{tls.CertFile} is not a PEM certificate with a matching, unencrypted key");
+        }
+    }
+
+    private static X509Certificate2Collection Parse(string pem, string origin)
+    {
+        var certificates = new X509Certificate2Collection();
+        try
+        {
+            certificates.ImportFromPem(pem);
+        }
+        catch (CryptographicException)
+        {
+            throw new VaultException($"{origin} contains a damaged certificate");
+        }
+
+        return certificates.Count > 0 ? certificates : throw new VaultException($"{origin} contains no PEM certificate");
+    }
+}
