@@ -1,0 +1,28 @@
+namespace K8sConsul.Mesh;
+
+/// <summary>The host names of listeners and routes: a name, <c>*.</c> and a suffix of one or more labels, or empty for every host.</summary>
+public static class GatewayHostnames
+{
+    /// <summary>The names under which a listener serves a route. Empty if the two have no host in common.</summary>
+    /// <param name="route">Without any, the route takes the listener's name.</param>
+    public static string[] Intersect(string listener, IReadOnlyList<string> route) => route.Count == 0
+        ? [listener]
+        : [.. route.Select(name => Narrower(listener, name)).OfType<string>().Distinct(StringComparer.OrdinalIgnoreCase)];
+
+    private static string? Narrower(string first, string second)
+    {
+        if (Covers(first, second))
+        {
+            return second;
+        }
+
+        return Covers(second, first) ? first : null;
+    }
+
+    private static bool Covers(string wide, string narrow) => wide switch
+    {
+        "" => true,
+        ['*', .. var suffix] => narrow.Length > suffix.Length && narrow.EndsWith(suffix, StringComparison.OrdinalIgnoreCase),
+        _ => wide.Equals(narrow, StringComparison.OrdinalIgnoreCase),
+    };
+}
