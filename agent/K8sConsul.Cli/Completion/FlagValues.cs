@@ -16,7 +16,7 @@ internal static class FlagValues
         "capture" => DebugTargets.All,
         "config-format" => ["hcl", "json"],
         "format" => ["json", "pretty"],
-        "kind" when command is ConfigCommand => ConfigEntryKinds.Names.Where(IsSupported),
+        "kind" when command is ConfigCommand => ConfigEntryKinds.Names.Where(ConfigEntryKinds.IsSupported),
         "log-level" => ["debug", "err", "info", "trace", "warn"],
         "protocol" when command is MeshCommand => ["grpc", "http", "http2", "tcp"],
         "state" => ["any", "critical", "passing", "warning"],
@@ -27,7 +27,4 @@ internal static class FlagValues
 
     public static bool IsFile(string flag) =>
         flag == "filename" || Array.Exists(_fileEndings, ending => flag.EndsWith(ending, StringComparison.Ordinal));
-
-    /// <summary>Consul has more kinds than the servers accept. Those decode to an entry without fields.</summary>
-    private static bool IsSupported(string kind) => ConfigEntryKinds.Empty(kind, string.Empty) is not OpaqueEntry;
 }

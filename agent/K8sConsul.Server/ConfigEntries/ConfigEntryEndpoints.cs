@@ -3,14 +3,19 @@ using K8sConsul.Api.Filtering;
 using K8sConsul.Filter;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
+using K8sConsul.Mesh.ApiEntries;
 using K8sConsul.Server.Authorization;
+using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Reading;
+using K8sConsul.State;
 using K8sConsul.State.Commands;
+using K8sConsul.State.Radix;
+using K8sConsul.State.Watching;
 
 namespace K8sConsul.Server.ConfigEntries;
 
 /// <summary><c>/v1/config</c>.</summary>
-internal sealed class ConfigEntryEndpoints(StateReader reader, ConfigEntryWriter writer, AclOptions acl)
+internal sealed class ConfigEntryEndpoints(StateReader reader, ConfigEntryWriter writer, ReadableLog log, AclOptions acl)
 {
     private static readonly FilterSchema<ConfigEntry> _filter = new FilterSchema<ConfigEntry>()
         .Text("Kind", static entry => entry.Kind)
@@ -51,6 +56,7 @@ internal sealed class ConfigEntryEndpoints(StateReader reader, ConfigEntryWriter
             throw entry is ExportedServicesEntry ? DecodingFailed(error) : ApiRefusedException.Failed(error);
         }
 
+        await log.RequireReadersAsync(ConfigEntryKinds.WrittenSince(entry.Kind), cancellationToken).ConfigureAwait(false);
         var change = new ConfigEntryChange(entry is ServiceIntentionsEntry intentions ? intentions.WithoutLegacyIds() : entry);
         return ApiResponse.Json(request, await writer.WriteAsync(change, CasOf(request), cancellationToken).ConfigureAwait(false));
     }
@@ -71,7 +77,7 @@ internal sealed class ConfigEntryEndpoints(StateReader reader, ConfigEntryWriter
         request.Authorizer.DemandAll(ConfigEntryKinds.Empty(kind, name).ReadRights());
         return reader.ReadAsync(
             request,
-            (state, watches) => state.Whole.ConfigEntry(kind, name, watches),
+            (state, watches) => ReadOne(state.Whole, kind, name, watches),
             static entry => entry is null,
             entry => entry is null
                 ? ApiResponse.Text(404, $"Config entry not found for {GoText.Quote(kind)} / {GoText.Quote(name)}")
@@ -117,10 +123,28 @@ internal sealed class ConfigEntryEndpoints(StateReader reader, ConfigEntryWriter
         Predicate<ConfigEntry>? keep = FilterSchemas.Bind(_filter, request);
         return reader.ReadAsync(
             request,
-            (state, watches) => state.Whole.ConfigEntries(kind, watches),
+            (state, watches) => ReadAll(state.Whole, kind, watches),
             entries => MeshResponses.ListOf(request, entries, request.Authorizer.MayRead, keep),
             tellConsistency: false,
             cancellationToken);
+    }
+
+    private static (ulong Index, ConfigEntry? Entry) ReadOne(StateSnapshot state, string kind, string name, WatchSet? watches)
+    {
+        (ulong index, ConfigEntry? stored) = state.ConfigEntry(kind, name, watches);
+        ConfigEntry? shown = stored?.WithStatus(state.ConfigEntryView(watches));
+
+        // A status depends on other entries.
+        return (ReferenceEquals(shown, stored) ? index : Math.Max(index, state.ConfigEntriesIndex), shown);
+    }
+
+    private static (ulong Index, ConfigEntry[] Entries) ReadAll(StateSnapshot state, string kind, WatchSet? watches)
+    {
+        (ulong index, RadixRange<ConfigEntry> stored) = state.ConfigEntries(kind, watches);
+        IConfigEntries entries = state.ConfigEntryView(watches);
+        ConfigEntry[] shown = [.. stored.Select(entry => entry.WithStatus(entries))];
+        bool hasStatus = !shown.SequenceEqual<ConfigEntry>(stored, ReferenceEqualityComparer.Instance);
+        return (hasStatus ? Math.Max(index, state.ConfigEntriesIndex) : index, shown);
     }
 
     private bool BelongsToOtherDatacenter(ConfigEntry entry) => acl.HasPrimaryElsewhere && ConfigEntryReplicator.Replicates(entry);

@@ -23,7 +23,7 @@ internal sealed class ConfigEntryModule : IServerModule<ConfigEntryModule>
     {
         _server = server;
         _writer = new ConfigEntryWriter(server.Store, server.Log);
-        _entries = new ConfigEntryEndpoints(server.Reader, _writer, server.Options.Acl);
+        _entries = new ConfigEntryEndpoints(server.Reader, _writer, server.Log, server.Options.Acl);
         _replica = new ConfigEntryReplicaEndpoint(server.Reader, server.Loggers.CreateLogger<ConfigEntryModule>());
         _intentionReads = new IntentionReadEndpoints(server.Reader, server.Options.Mesh.AllowsByDefault);
         _intentionWrites = new IntentionWriteEndpoints(_writer, server.Time);

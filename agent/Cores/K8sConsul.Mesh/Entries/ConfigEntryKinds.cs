@@ -1,4 +1,5 @@
 using K8sConsul.Go;
+using K8sConsul.Mesh.ApiEntries;
 using K8sConsul.Mesh.Rules;
 using K8sConsul.Mesh.Serialization;
 
@@ -17,8 +18,11 @@ public static class ConfigEntryKinds
     public const string TerminatingGateway = "terminating-gateway";
     public const string Mesh = "mesh";
     public const string ExportedServices = "exported-services";
+    public const string ApiGateway = "api-gateway";
+    public const string HttpRoute = "http-route";
+    public const string TcpRoute = "tcp-route";
+    public const string FileSystemCertificate = "file-system-certificate";
 
-    private const string NoApiGateway = "there is no API gateway; use an ingress-gateway";
     private const string Enterprise = "it is a Consul Enterprise feature";
 
     private static readonly Dictionary<string, Definition> Definitions = new Definition[]
@@ -34,12 +38,12 @@ public static class ConfigEntryKinds
         Typed<TerminatingGatewayEntry>(TerminatingGateway, AclScope.Service, AclScope.Mesh, GatewayRules.Validate),
         Typed<MeshEntry>(Mesh, read: null, AclScope.Mesh, MeshRules.Validate),
         Typed<ExportedServicesEntry>(ExportedServices, AclScope.Mesh, AclScope.Mesh, ExportRules.Validate, ExportRules.Normalize),
-        Opaque("api-gateway", NoApiGateway),
-        Opaque("bound-api-gateway", NoApiGateway),
-        Opaque("http-route", NoApiGateway),
-        Opaque("tcp-route", NoApiGateway),
-        Opaque("inline-certificate", NoApiGateway),
-        Opaque("file-system-certificate", NoApiGateway),
+        Interpreted<ApiGatewaySpec>(ApiGateway, AclScope.Service, ApiEntryRules.Validate),
+        Interpreted<HttpRouteSpec>(HttpRoute, AclScope.Mesh, ApiEntryRules.Validate),
+        Interpreted<TcpRouteSpec>(TcpRoute, AclScope.Mesh, ApiEntryRules.Validate),
+        Interpreted<FileCertificateSpec>(FileSystemCertificate, AclScope.Mesh, ApiEntryRules.Validate),
+        Opaque("bound-api-gateway", "the Status of a route says where it is bound"),
+        Opaque("inline-certificate", $"every snapshot would contain the private key; use a {FileSystemCertificate}"),
         Opaque("jwt-provider", "the proxy does not verify JWTs"),
         Opaque("sameness-group", Enterprise),
         Opaque("control-plane-request-limit", Enterprise),
@@ -49,6 +53,12 @@ public static class ConfigEntryKinds
     public static IReadOnlyList<string> Names { get; } = [.. Definitions.Keys.Order(StringComparer.Ordinal)];
 
     public static bool IsKnown(string kind) => Definitions.ContainsKey(kind);
+
+    /// <summary>False for the kinds that can only come from a snapshot.</summary>
+    public static bool IsSupported(string kind) => Of(kind).WrittenSince is not null;
+
+    /// <summary>The version that all servers must have before a user can write the kind, because earlier ones give it no effect.</summary>
+    public static FormatVersion WrittenSince(string kind) => Of(kind).WrittenSince ?? FormatVersion.Initial;
 
     /// <summary>Consul's error for an unknown kind.</summary>
     public static string Invalid(string kind) => $"invalid config entry kind: {kind}";
@@ -74,7 +84,19 @@ public static class ConfigEntryKinds
             write,
             static input => Named(input.Decode<T>()),
             entry => Named(normalize?.Invoke((T)entry) ?? entry),
-            entry => validate((T)entry));
+            entry => validate((T)entry),
+            FormatVersion.Initial);
+
+    /// <summary>A kind that is stored as an <see cref="OpaqueEntry"/>, and whose fields are those of <typeparamref name="T"/>.</summary>
+    private static Definition Interpreted<T>(string kind, AclScope read, Func<T, string?> validate)
+        where T : IMeshRecord<T> => new(
+            kind,
+            read,
+            AclScope.Mesh,
+            input => OpaqueEntry.Decode<T>(kind, input),
+            static entry => entry,
+            entry => ((OpaqueEntry)entry).Validate(validate),
+            FormatVersion.Release21);
 
     private static Definition Opaque(string kind, string reason) => new(
         kind,
@@ -82,17 +104,20 @@ public static class ConfigEntryKinds
         AclScope.Mesh,
         input => new OpaqueEntry(kind, input),
         static entry => entry,
-        _ => $"config entries of the kind {GoText.Quote(kind)} are not supported: {reason}");
+        _ => $"config entries of the kind {GoText.Quote(kind)} are not supported: {reason}",
+        WrittenSince: null);
 
     private static ConfigEntry Named(ConfigEntry entry) =>
         entry.Name.Length == 0 && FixedName(entry.Kind) is { } name ? entry with { Name = name } : entry;
 
     /// <param name="Read">Null if anyone may read: every proxy needs the entry.</param>
+    /// <param name="WrittenSince">Null if it cannot be written.</param>
     internal sealed record Definition(
         string Kind,
         AclScope? Read,
         AclScope Write,
         Func<InputRecord, ConfigEntry> Decode,
         Func<ConfigEntry, ConfigEntry> Normalize,
-        Func<ConfigEntry, string?> Validate);
+        Func<ConfigEntry, string?> Validate,
+        FormatVersion? WrittenSince);
 }

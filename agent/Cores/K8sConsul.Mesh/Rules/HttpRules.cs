@@ -35,6 +35,12 @@ internal static class HttpRules
     public static string? Modifiers(HeaderModifiers? request, HeaderModifiers? response) =>
         Within("RequestHeaders: ", Modifiers(request)) ?? Within("ResponseHeaders: ", Modifiers(response));
 
+    public static string? Retries(int count, IReadOnlyList<string> conditions, IReadOnlyList<int> statusCodes) =>
+        NotNegative("NumRetries", count)
+        ?? Each(conditions, static condition =>
+            When(!RetryOnConditions.All.Contains(condition), $"contains an invalid retry condition: {Quote(condition)}"))
+        ?? Each(statusCodes, static code => Between("RetryOnStatusCodes", code, 100, 599));
+
     private static string? Modifiers(HeaderModifiers? headers) => headers is null
         ? null
         : Each([.. headers.Add.Keys, .. headers.Set.Keys, .. headers.Remove], HeaderName)

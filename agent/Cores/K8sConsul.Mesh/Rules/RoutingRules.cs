@@ -47,9 +47,6 @@ internal static class RoutingRules
         ?? When(
             destination.PrefixRewrite.Length > 0 && !RequestTarget.IsOriginForm(destination.PrefixRewrite),
             "PrefixRewrite must start with '/' and be percent-encoded")
-        ?? NotNegative("NumRetries", destination.NumRetries)
-        ?? Each(destination.RetryOn, static condition =>
-            When(!RetryOnConditions.All.Contains(condition), $"contains an invalid retry condition: {Quote(condition)}"))
-        ?? Each(destination.RetryOnStatusCodes, static code => Between("RetryOnStatusCodes", code, 100, 599))
+        ?? HttpRules.Retries(destination.NumRetries, destination.RetryOn, destination.RetryOnStatusCodes)
         ?? HttpRules.Modifiers(destination.RequestHeaders, destination.ResponseHeaders);
 }

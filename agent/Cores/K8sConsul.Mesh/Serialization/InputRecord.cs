@@ -22,6 +22,8 @@ public sealed class InputRecord
         }
     }
 
+    internal bool IsStrict => _errors.IsStrict;
+
     public InputValue Field(string name, string? alias = null)
     {
         if (!_unread.Remove(name, out KeyValuePair<string, object?> member) && alias is not null)

@@ -1,0 +1,109 @@
+namespace K8sConsul.Mesh.ApiEntries;
+
+/// <summary>An API gateway on a machine: its entry, and the routes and certificates that belong to it.</summary>
+/// <remarks>
+/// An imported entry can have a setting that a write would refuse, such as a JWT requirement. Such a gateway has no listeners. Such a route
+/// responds with an error, so that its requests neither pass unchecked nor fall through to another route.
+/// </remarks>
+public sealed class ApiGatewayEntries
+{
+    private readonly IConfigEntries _entries;
+
+    private ApiGatewayEntries(OpaqueEntry entry, IConfigEntries entries)
+    {
+        _entries = entries;
+        Entry = entry;
+        Listeners = entry.ReadLeniently<ApiGatewaySpec>().Listeners;
+    }
+
+    public OpaqueEntry Entry { get; }
+
+    public IReadOnlyList<ApiListener> Listeners { get; }
+
+    public IReadOnlyList<RouteEntry> Routes => field ??= RouteEntry.Of(Entry.Name, _entries);
+
+    /// <summary>All entries that <see cref="ToModel"/> reads.</summary>
+    public IEnumerable<ConfigEntry> All => [Entry, .. Routes.Select(static route => route.Entry), .. Certificates];
+
+    /// <summary>The services that the attached routes lead to, each once.</summary>
+    public IEnumerable<string> Services =>
+        Listeners.SelectMany(RoutesOn).SelectMany(static route => route.Services).Distinct(StringComparer.Ordinal);
+
+    private IEnumerable<OpaqueEntry> Certificates => Listeners
+        .SelectMany(static listener => listener.Tls.Certificates)
+        .DistinctBy(static reference => reference.Name, StringComparer.Ordinal)
+        .Select(reference => _entries.Find(ConfigEntryKinds.FileSystemCertificate, reference.Name))
+        .OfType<OpaqueEntry>();
+
+    /// <returns>Null if the gateway has no entry.</returns>
+    public static ApiGatewayEntries? Find(string name, IConfigEntries entries) =>
+        entries.Find(ConfigEntryKinds.ApiGateway, name) is OpaqueEntry entry ? new ApiGatewayEntries(entry, entries) : null;
+
+    /// <summary>The oldest first. A TCP listener has at most one.</summary>
+    public IEnumerable<RouteEntry> RoutesOn(ApiListener listener)
+    {
+        IEnumerable<RouteEntry> attached = Routes.Where(route => route.HostnamesOn(Entry.Name, listener).Length > 0);
+        return listener.ProtocolOrDefault() == GatewayListener.Tcp ? attached.Take(1) : attached;
+    }
+
+    /// <param name="warnings">Gets the reason for each entry that is not served as it was written.</param>
+    public GatewayModel ToModel(ICollection<string> warnings)
+    {
+        if (Entry.Validate() is { } error)
+        {
+            warnings.Add($"{Entry.Kind} {Entry.Name} is not served: {error}");
+            return new GatewayModel();
+        }
+
+        var rules = Routes.ToDictionary(static route => route, route => ServedRules(route, warnings));
+        return new GatewayModel
+        {
+            Listeners = [.. Listeners.Select(listener => ListenerOf(listener, rules))],
+            Backends = [.. Services.Select(static name => new GatewayBackend { Name = name, Kind = GatewayBackend.Mesh, Services = [name] })],
+            Certificates = [.. Certificates.Select(CertificateOf)],
+        };
+    }
+
+    private static GatewayRule[] ServedRules(RouteEntry route, ICollection<string> warnings)
+    {
+        if (route.Entry.Validate() is not { } error)
+        {
+            return route.Rules;
+        }
+
+        string reason = $"{route.Entry.Kind} {route.Entry.Name} is not served: {error}";
+        warnings.Add(reason);
+        return [.. route.Rules.Select(rule => new GatewayRule { Route = rule.Route, Match = rule.Match, Error = reason })];
+    }
+
+    private static GatewayCertificate CertificateOf(OpaqueEntry entry)
+    {
+        FileCertificateSpec files = entry.ReadLeniently<FileCertificateSpec>();
+        return new GatewayCertificate { Name = entry.Name, CertificateFile = files.Certificate, PrivateKeyFile = files.PrivateKey };
+    }
+
+    private static GatewayListenerTls? TlsOf(ApiListenerTls tls) => tls.Certificates.Count == 0 ? null : new()
+    {
+        Certificates = [.. tls.Certificates.Select(static reference => reference.Name)],
+        Policy = new() { TlsMinVersion = tls.MinVersion, TlsMaxVersion = tls.MaxVersion, CipherSuites = tls.CipherSuites },
+    };
+
+    private GatewayListener ListenerOf(ApiListener listener, Dictionary<RouteEntry, GatewayRule[]> rules)
+    {
+        IEnumerable<GatewayHost> hosts =
+            from route in RoutesOn(listener)
+            from hostname in route.HostnamesOn(Entry.Name, listener)
+            from rule in rules[route]
+            group rule by hostname into host
+            select new GatewayHost { Hostname = host.Key, Rules = GatewayPrecedence.Sort(host) };
+        return new GatewayListener
+        {
+            Name = listener.Name,
+            Port = listener.Port,
+            Protocol = listener.ProtocolOrDefault(),
+            Hostname = listener.HostnameOrEmpty(),
+            Tls = TlsOf(listener.Tls),
+            Hosts = [.. hosts],
+        };
+    }
+}

@@ -1,0 +1,134 @@
+namespace K8sConsul.Mesh.ApiEntries;
+
+/// <summary>The fields of a <c>tcp-route</c> entry.</summary>
+[MeshRecord]
+public sealed partial record TcpRouteSpec
+{
+    [MeshField(Always = true)]
+    public IReadOnlyList<EntryReference> Parents { get; init; } = [];
+
+    [MeshField(Always = true)]
+    public IReadOnlyList<TcpRouteService> Services { get; init; } = [];
+}
+
+[MeshRecord]
+public sealed partial record TcpRouteService
+{
+    [MeshField(Always = true)]
+    public string Name { get; init; } = string.Empty;
+}
+
+/// <summary>The fields of an <c>http-route</c> entry.</summary>
+[MeshRecord]
+public sealed partial record HttpRouteSpec
+{
+    [MeshField(Always = true)]
+    public IReadOnlyList<EntryReference> Parents { get; init; } = [];
+
+    [MeshField(Always = true)]
+    public IReadOnlyList<HttpRouteRule> Rules { get; init; } = [];
+
+    [MeshField(Always = true)]
+    public IReadOnlyList<string> Hostnames { get; init; } = [];
+}
+
+[MeshRecord]
+public sealed partial record HttpRouteRule
+{
+    public RouteFilters Filters { get; init; } = new();
+
+    public RouteResponseFilters ResponseFilters { get; init; } = new();
+
+    /// <summary>Alternatives. Without any, the rule matches every request.</summary>
+    [MeshField(Always = true)]
+    public IReadOnlyList<RouteMatch> Matches { get; init; } = [];
+
+    [MeshField(Always = true)]
+    public IReadOnlyList<HttpRouteService> Services { get; init; } = [];
+}
+
+[MeshRecord]
+public sealed partial record HttpRouteService
+{
+    [MeshField(Always = true)]
+    public string Name { get; init; } = string.Empty;
+
+    /// <summary>Zero counts as one.</summary>
+    [MeshField(Always = true)]
+    public int Weight { get; init; }
+
+    public RouteFilters Filters { get; init; } = new();
+
+    public RouteResponseFilters ResponseFilters { get; init; } = new();
+}
+
+[MeshRecord]
+public sealed partial record RouteMatch
+{
+    public IReadOnlyList<NamedValueMatch> Headers { get; init; } = [];
+
+    public string Method { get; init; } = string.Empty;
+
+    public ValueMatch Path { get; init; } = new();
+
+    public IReadOnlyList<NamedValueMatch> Query { get; init; } = [];
+}
+
+[MeshRecord]
+public sealed partial record ValueMatch
+{
+    public const string Exact = "exact";
+    public const string Prefix = "prefix";
+    public const string Suffix = "suffix";
+    public const string Present = "present";
+    public const string Regex = "regex";
+
+    public string Match { get; init; } = string.Empty;
+
+    public string Value { get; init; } = string.Empty;
+}
+
+[MeshRecord]
+public sealed partial record NamedValueMatch
+{
+    /// <summary>A constant of <see cref="ValueMatch"/>.</summary>
+    public string Match { get; init; } = string.Empty;
+
+    public string Name { get; init; } = string.Empty;
+
+    public string Value { get; init; } = string.Empty;
+}
+
+[MeshRecord(Enterprise = "JWT ExtProc")]
+public sealed partial record RouteFilters
+{
+    public IReadOnlyList<HeaderModifiers> Headers { get; init; } = [];
+
+    [MeshField("URLRewrite")]
+    public RouteRewrite? UrlRewrite { get; init; }
+
+    public GatewayRetry? RetryFilter { get; init; }
+
+    public RouteTimeouts? TimeoutFilter { get; init; }
+}
+
+[MeshRecord]
+public sealed partial record RouteResponseFilters
+{
+    public IReadOnlyList<HeaderModifiers> Headers { get; init; } = [];
+}
+
+[MeshRecord]
+public sealed partial record RouteRewrite
+{
+    /// <summary>Replaces the part of the path that the rule has matched.</summary>
+    public string Path { get; init; } = string.Empty;
+}
+
+[MeshRecord]
+public sealed partial record RouteTimeouts
+{
+    public TimeSpan RequestTimeout { get; init; }
+
+    public TimeSpan IdleTimeout { get; init; }
+}
