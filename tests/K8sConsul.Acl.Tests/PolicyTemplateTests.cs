@@ -13,7 +13,7 @@ public sealed class PolicyTemplateTests
 
     [Fact]
     public void All_are_in_the_order_of_their_names() => Assert.Equal(
-        ["builtin/dns", "builtin/node", "builtin/nomad-client", "builtin/nomad-server", "builtin/service"],
+        ["builtin/api-gateway", "builtin/dns", "builtin/node", "builtin/nomad-client", "builtin/nomad-server", "builtin/service"],
         PolicyTemplate.All.Select(static template => template.Name));
 
     [Theory]
@@ -38,5 +38,5 @@ public sealed class PolicyTemplateTests
     }
 
     [Fact]
-    public void An_unknown_template_grants_nothing() => Assert.Empty(PolicyTemplate.RulesOf("builtin/api-gateway", "gateway"));
+    public void An_unknown_template_grants_nothing() => Assert.Empty(PolicyTemplate.RulesOf("builtin/unknown", "gateway"));
 }

@@ -23,6 +23,16 @@ public sealed record PolicyTemplate(string Name, string Description, string Name
     public static IReadOnlyList<PolicyTemplate> All { get; } =
     [
         new(
+            "builtin/api-gateway",
+            "Lets an API gateway register itself, read its routes, and find all services.",
+            "The name of the gateway.",
+            """
+            mesh = "read"
+            service "{{.Name}}" { policy = "write" }
+            service_prefix "" { policy = "read" }
+            node_prefix "" { policy = "read" }
+            """),
+        new(
             "builtin/dns",
             "Lets DNS answer questions about all nodes, services and prepared queries.",
             string.Empty,

@@ -23,7 +23,7 @@ public sealed class TemplatedPolicyTests : IAsyncLifetime
     public async Task Templates_are_listed_read_and_previewed()
     {
         JsonObject all = (await SendAsync("GET", "/v1/acl/templated-policies")).AsObject();
-        Assert.Equal(["builtin/dns", "builtin/node", "builtin/nomad-client", "builtin/nomad-server", "builtin/service"], all.Select(static member => member.Key));
+        Assert.Equal(["builtin/api-gateway", "builtin/dns", "builtin/node", "builtin/nomad-client", "builtin/nomad-server", "builtin/service"], all.Select(static member => member.Key));
         JsonNode service = await SendAsync("GET", "/v1/acl/templated-policy/name/builtin/service");
         Assert.Equal(all["builtin/service"]!.ToJsonString(), service.ToJsonString());
         Assert.Equal("name", (string?)JsonNode.Parse((string)service["Schema"]!)!["required"]![0]);

@@ -41,7 +41,7 @@ public sealed class TokenAuthorizersTests
         Set(Token with
         {
             Roles = [new("r1", "r1")],
-            TemplatedPolicies = [new("builtin/service", "web", ["dc1", "dc2"]), new("builtin/service", "db", ["dc2"]), new("builtin/api-gateway", "gate", [])],
+            TemplatedPolicies = [new("builtin/service", "web", ["dc1", "dc2"]), new("builtin/service", "db", ["dc2"]), new("builtin/unknown", "gate", [])],
         });
         Authorizer authorizer = _authorizers.Find("s")!;
         Assert.True(authorizer.May(AclAccess.Write, AclResource.Service, "web-sidecar-proxy"));

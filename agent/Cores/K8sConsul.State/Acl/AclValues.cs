@@ -32,6 +32,7 @@ public static class BindTypes
 
 public static class PolicyTemplateNames
 {
-    public static ValueSet All { get; } = new(
-        "builtin/dns", "builtin/node", "builtin/nomad-client", "builtin/nomad-server", "builtin/service");
+    public static ValueSet All { get; } = new ValueSet(
+            "builtin/dns", "builtin/node", "builtin/nomad-client", "builtin/nomad-server", "builtin/service")
+        .With(FormatVersion.Release21, "builtin/api-gateway");
 }
