@@ -49,6 +49,7 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
                 .. intentions,
                 .. inputs.Settings.Entries.OfType<MeshEntry>(),
                 .. inputs.Settings.Entries.OfType<IngressGatewayEntry>().Select(WithoutSds),
+                .. proxy.Kind == ConfigEntryKinds.ApiGateway ? inputs.Routes.Entries : [],
             ],
             Upstreams = [.. registered.Concat(implied).Select(u => Compile(u, byName.GetValueOrDefault(u.DestinationName)))],
         };

@@ -14,6 +14,10 @@ internal sealed class ProxyInputs(string service, ulong index, IReadOnlyList<Pro
 
     public ProxyInput Settings => Require(ProxyInput.Settings);
 
+    /// <summary>Only an API gateway has them.</summary>
+    public ProxyInput Routes => parts.FirstOrDefault(static part => part.Kind == ProxyInput.Routes)
+        ?? throw AclDenial.Deny($"the routes of {GoText.Quote(service)} need a token with mesh:read, and servers of release 2.1");
+
     public IEnumerable<ProxyInput> Upstreams => parts.Where(static part => part.Kind == ProxyInput.Upstream);
 
     public ConfigEntrySet Entries => field ??= new ConfigEntrySet(parts.SelectMany(static part => part.Entries));

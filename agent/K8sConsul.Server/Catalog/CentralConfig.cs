@@ -17,7 +17,7 @@ public sealed class CentralConfig(IConfigEntries entries)
     public static string? SubjectOf(ServiceRecord instance) => instance.Kind switch
     {
         "connect-proxy" => instance.MeshName,
-        "ingress-gateway" or "terminating-gateway" or "mesh-gateway" => instance.Service,
+        "api-gateway" or "ingress-gateway" or "terminating-gateway" or "mesh-gateway" => instance.Service,
         _ => null,
     };
 

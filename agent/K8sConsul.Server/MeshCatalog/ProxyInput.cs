@@ -17,6 +17,9 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
     /// <summary>The intentions whose destination is the service or the wildcard.</summary>
     public const string Intentions = "intentions";
 
+    /// <summary>The entry of an API gateway with its routes and certificates.</summary>
+    public const string Routes = "routes";
+
     /// <summary>The defaults of the service, the <c>mesh</c> entry, and a gateway's entry.</summary>
     public const string Settings = "settings";
 
@@ -72,7 +75,8 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
     }
 
     internal bool IsVisibleTo(Authorizer authorizer) =>
-        authorizer.May(AclAccess.Read, Kind == Intentions ? AclResource.Intention : AclResource.Service, Service);
+        authorizer.May(AclAccess.Read, Kind == Intentions ? AclResource.Intention : AclResource.Service, Service)
+        && (Kind != Routes || authorizer.May(AclAccess.Read, AclResource.Mesh, string.Empty));
 
     internal bool IsSame(ProxyInput other) =>
         (Kind, Service, AllowsByDefault, IsImplicit) == (other.Kind, other.Service, other.AllowsByDefault, other.IsImplicit)

@@ -2,6 +2,7 @@ using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
+using K8sConsul.Mesh.ApiEntries;
 using K8sConsul.Server.Catalog;
 using K8sConsul.Server.ConfigEntries;
 using K8sConsul.Server.Settings;
@@ -37,7 +38,10 @@ internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Top
             entries.Mesh(),
             query.IsIngress ? entries.Find(ConfigEntryKinds.IngressGateway, service) : null,
         ];
-        IEnumerable<ProxyInput> upstreams = ImplicitUpstreams(state, query, allowsByDefault, watches);
+        ApiGatewayEntries? api = query.IsApiGateway ? ApiGatewayEntries.Find(service, entries) : null;
+        ProxyInput[] routes = query.IsApiGateway ? [new(ProxyInput.Routes, service, [.. api?.All ?? []])] : [];
+        IEnumerable<ProxyInput> upstreams =
+            api is null ? ImplicitUpstreams(state, query, allowsByDefault, watches) : UpstreamInputs.Implicit(api.Services, state, watches);
         if (query.Upstreams.Count > 0)
         {
             IEnumerable<ProxyInput> registered = query.Upstreams.Select(name => UpstreamInputs.Of(name, state, watches));
@@ -49,6 +53,7 @@ internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Top
         IEnumerable<ProxyInput> inputs =
         [
             new(ProxyInput.Intentions, service, state.IntentionEntriesTo(service, watches)) { AllowsByDefault = allowsByDefault },
+            .. routes,
             new(ProxyInput.Settings, service, [.. settings.OfType<ConfigEntry>()]),
             .. upstreams,
         ];

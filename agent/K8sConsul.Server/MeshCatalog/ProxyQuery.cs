@@ -9,6 +9,9 @@ public sealed record ProxyQuery(string Service)
 {
     public bool IsIngress { get; init; }
 
+    /// <summary>Adds the entries of an API gateway, and the services that its routes lead to.</summary>
+    public bool IsApiGateway { get; init; }
+
     /// <summary>The registration's <c>Proxy.Mode</c>; empty inherits.</summary>
     public string Mode { get; init; } = "direct";
 
@@ -23,6 +26,7 @@ public sealed record ProxyQuery(string Service)
     public static ProxyQuery Of(string service, ServiceRecord proxy) => new(service)
     {
         IsIngress = proxy.Kind == "ingress-gateway",
+        IsApiGateway = proxy.Kind == ConfigEntryKinds.ApiGateway,
         Mode = proxy.Kind == "connect-proxy" ? proxy.Proxy?.Mode ?? string.Empty : "direct",
         Upstreams = [.. proxy.Proxy?.Upstreams.Where(u => u.DestinationType != "prepared_query").Select(u => u.DestinationName) ?? []],
     };
@@ -31,6 +35,7 @@ public sealed record ProxyQuery(string Service)
     [
         new("service", Service),
         new("ingress", IsIngress ? "1" : "0"),
+        new("api", IsApiGateway ? "1" : "0"),
         new("mode", Mode),
         new("default", DefaultPolicy),
         new(FormatVersions.Parameter, Format.ToNumber()),
@@ -40,6 +45,7 @@ public sealed record ProxyQuery(string Service)
     internal static ProxyQuery Parse(ApiQuery parameters) => new(parameters["service"])
     {
         IsIngress = parameters["ingress"] == "1",
+        IsApiGateway = parameters["api"] == "1",
         Mode = parameters["mode"],
         DefaultPolicy = parameters["default"],
         Format = FormatVersions.Negotiate(parameters[FormatVersions.Parameter]),

@@ -99,7 +99,8 @@ internal sealed class UpstreamInputs
         }
     }
 
-    private static ProxyInput[] Implicit(IEnumerable<string> names, StateSnapshot state, WatchSet? watches) =>
+    /// <summary>In the order of <see cref="ProxyInput.Key"/>.</summary>
+    public static ProxyInput[] Implicit(IEnumerable<string> names, StateSnapshot state, WatchSet? watches) =>
     [
         .. names.Distinct(StringComparer.Ordinal)
             .Select(name => Of(name, state, watches) with { IsImplicit = true })

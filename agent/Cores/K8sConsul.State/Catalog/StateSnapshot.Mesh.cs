@@ -1,4 +1,5 @@
 using K8sConsul.Mesh;
+using K8sConsul.Mesh.ApiEntries;
 using K8sConsul.State.Radix;
 using K8sConsul.State.Records;
 using K8sConsul.State.Transactions;
@@ -86,7 +87,7 @@ public sealed partial class StateSnapshot
             return (index, [.. Expand(named, all).Select(service => Link(terminating, service)).OfType<GatewayService>()]);
         }
 
-        return (index, []);
+        return (index, ApiGatewayEntries.Find(gateway, ConfigEntryView()) is { } api ? GatewayService.Of(api) : []);
 
         static IEnumerable<string> Expand(IEnumerable<string> named, IEnumerable<string> all) => named
             .SelectMany(name => name == MeshNames.Wildcard ? all : [name])

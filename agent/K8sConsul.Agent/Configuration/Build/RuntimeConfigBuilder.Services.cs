@@ -50,7 +50,8 @@ internal sealed partial class RuntimeConfigBuilder
         string name = service.Text("name") ?? string.Empty;
 
         // Any other word is a service without a kind.
-        string kind = service.Text("kind") is "connect-proxy" or "mesh-gateway" or "terminating-gateway" or "ingress-gateway"
+        string kind = service.Text("kind")
+            is "connect-proxy" or "mesh-gateway" or "terminating-gateway" or "ingress-gateway" or "api-gateway"
             ? service.Text("kind")!
             : string.Empty;
         if (ServiceRules.Meta(service.TextMap("meta"), kind) is { } metaMistake)
