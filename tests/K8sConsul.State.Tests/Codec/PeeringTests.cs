@@ -20,6 +20,9 @@ public sealed class PeeringTests
         SecretForPeer = "secret1",
         SecretOfPeer = "secret2",
         SecretOfToken = "secret3",
+        PeerTrustDomain = "t",
+        PeerRoots = "r",
+        NameAtPeer = "east",
     };
 
     private readonly StateStore _store = new();

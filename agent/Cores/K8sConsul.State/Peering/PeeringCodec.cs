@@ -9,7 +9,8 @@ internal static class PeeringCodec
 {
     public static void Write(MsgPackWriter writer, PeeringRecord peering)
     {
-        writer.WriteMapHeader(14);
+        bool hasTrust = peering is not { PeerTrustDomain: "", PeerRoots: "", NameAtPeer: "" };
+        writer.WriteMapHeader(hasTrust ? 17 : 14);
         writer.Field("CreateIndex"u8, peering.CreateIndex);
         writer.Field("ID"u8, peering.Id);
         writer.Field("Meta"u8, peering.Meta);
@@ -24,6 +25,12 @@ internal static class PeeringCodec
         writer.Field("SecretOfPeer"u8, peering.SecretOfPeer);
         writer.Field("SecretOfToken"u8, peering.SecretOfToken);
         writer.Field("State"u8, peering.State);
+        if (hasTrust)
+        {
+            writer.Field("NameAtPeer"u8, peering.NameAtPeer);
+            writer.Field("PeerRoots"u8, peering.PeerRoots);
+            writer.Field("PeerTrustDomain"u8, peering.PeerTrustDomain);
+        }
     }
 
     public static PeeringRecord ReadPeering(ref MsgPackReader reader)
@@ -48,6 +55,9 @@ internal static class PeeringCodec
                 _ when name.SequenceEqual("SecretOfPeer"u8) => peering with { SecretOfPeer = reader.ReadText() },
                 _ when name.SequenceEqual("SecretOfToken"u8) => peering with { SecretOfToken = reader.ReadText() },
                 _ when name.SequenceEqual("State"u8) => peering with { State = reader.ReadText() },
+                _ when name.SequenceEqual("NameAtPeer"u8) => peering with { NameAtPeer = reader.ReadText() },
+                _ when name.SequenceEqual("PeerRoots"u8) => peering with { PeerRoots = reader.ReadText() },
+                _ when name.SequenceEqual("PeerTrustDomain"u8) => peering with { PeerTrustDomain = reader.ReadText() },
                 _ => CatalogCodec.Skip(ref reader, peering),
             };
         }

@@ -55,9 +55,25 @@ public sealed partial record PeeringRecord
     /// <summary>What this cluster shows when it asks there.</summary>
     public string SecretForPeer { get; init; } = string.Empty;
 
+    /// <summary>The trust domain of the other cluster's mesh. Empty until the clusters have exchanged their roots.</summary>
+    [Since(FormatVersion.Release21)]
+    public string PeerTrustDomain { get; init; } = string.Empty;
+
+    /// <summary>PEM. The roots of that mesh, which vouch for <see cref="PeerTrustDomain"/> and nothing else.</summary>
+    [Since(FormatVersion.Release21)]
+    public string PeerRoots { get; init; } = string.Empty;
+
+    /// <summary>What the other cluster calls this one. Its mesh gateways expect that in the TLS server name.</summary>
+    [Since(FormatVersion.Release21)]
+    public string NameAtPeer { get; init; } = string.Empty;
+
     public ulong CreateIndex { get; init; }
 
     public ulong ModifyIndex { get; init; }
+
+    /// <summary>The same peering without what is known of the other cluster's mesh.</summary>
+    public PeeringRecord WithoutTrust() =>
+        this with { PeerTrustDomain = string.Empty, PeerRoots = string.Empty, NameAtPeer = string.Empty };
 
     /// <summary>Without the secrets, which a log line must not show.</summary>
     public override string ToString() => Name;
