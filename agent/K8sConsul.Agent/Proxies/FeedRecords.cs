@@ -14,6 +14,7 @@ internal static class FeedRecords
         DestinationType = upstream.DestinationType,
         DestinationNamespace = upstream.DestinationNamespace,
         DestinationName = upstream.DestinationName,
+        DestinationPeer = upstream.DestinationPeer,
         Datacenter = upstream.Datacenter,
         LocalBindAddress = upstream.LocalBindAddress,
         LocalBindPort = upstream.LocalBindPort,

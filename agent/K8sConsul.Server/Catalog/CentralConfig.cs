@@ -61,10 +61,13 @@ public sealed class CentralConfig(IConfigEntries entries)
 
         ServiceDefaultsEntry defaults = DefaultsOf(service);
         UpstreamConfig general = defaults.UpstreamConfig?.Defaults ?? new();
-        UpstreamConfig specific =
-            defaults.UpstreamConfig?.Overrides.FirstOrDefault(o => o.Name == upstream.DestinationName && o.Peer.Length == 0) ?? new();
-        ConfigMap config = new ConfigMap()
-            .Set(ConfigKeys.Protocol, Last(_global.Protocol, DefaultsOf(upstream.DestinationName).Protocol));
+        UpstreamConfig specific = defaults.UpstreamConfig?.Overrides
+            .FirstOrDefault(o => o.Name == upstream.DestinationName && o.Peer == upstream.DestinationPeer) ?? new();
+
+        // Local entries say nothing about the protocol of a peer's service. TCP, the default, carries every protocol.
+        string protocol =
+            upstream.DestinationPeer.Length > 0 ? string.Empty : Last(_global.Protocol, DefaultsOf(upstream.DestinationName).Protocol);
+        ConfigMap config = new ConfigMap().Set(ConfigKeys.Protocol, protocol);
         string gatewayMode = Last(
             _global.MeshGateway.Mode,
             defaults.MeshGateway.Mode,

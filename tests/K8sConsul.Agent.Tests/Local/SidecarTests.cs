@@ -105,7 +105,7 @@ public sealed class SidecarTests : IDisposable
 
     [Theory]
     [InlineData("")]
-    [InlineData("""local_bind_port = 1 destination_peer = "east" """)]
+    [InlineData("""local_bind_port = 1 destination_partition = "east" """)]
     public void A_file_with_an_unusable_sidecar_still_starts(string upstream)
     {
         string proxy = $$"""proxy { upstreams { destination_name = "db" {{upstream}} } }""";

@@ -30,8 +30,10 @@ public sealed partial class ChainCompiler
     {
         _entries = entries;
         _request = request;
-        _start = new ResolverTarget { Service = request.Service, Datacenter = request.EvaluateInDatacenter.Or(request.Datacenter) };
-        _protocol = entries.ProtocolOf(request.Service);
+        _start = request.Peer.Length > 0
+            ? new ResolverTarget { Service = request.Service, Peer = request.Peer }
+            : new ResolverTarget { Service = request.Service, Datacenter = request.EvaluateInDatacenter.Or(request.Datacenter) };
+        _protocol = request.Peer.Length > 0 ? ServiceProtocols.Tcp : entries.ProtocolOf(request.Service);
     }
 
     public static bool TryCompile(
@@ -75,7 +77,9 @@ public sealed partial class ChainCompiler
             _applied = _applied with { OverrideProtocol = protocol };
         }
 
-        string start = _request.Overrides.OverrideProtocol.Length > 0 && !ServiceProtocols.IsHttp(protocol) ? AddResolver(_start)
+        bool skipsRouting =
+            _start.Peer.Length > 0 || (_request.Overrides.OverrideProtocol.Length > 0 && !ServiceProtocols.IsHttp(protocol));
+        string start = skipsRouting ? AddResolver(_start)
             : Find<ServiceRouterEntry>(ConfigEntryKinds.ServiceRouter, _start.Service) is { } router ? AddRouter(router)
             : AddSplitterOrResolver(_start);
         if (_nodes[start].Resolver is null && !ServiceProtocols.IsHttp(_protocol))
@@ -94,7 +98,7 @@ public sealed partial class ChainCompiler
                 : Convert.ToHexStringLower(SHA256.HashData(MeshJson.Serialize(_applied)), 0, 4),
             Default = !_usesEntries,
             Protocol = protocol,
-            ServiceMeta = (_entries.ServiceDefaults(_start.Service) ?? new()).Meta,
+            ServiceMeta = ((_start.Peer.Length > 0 ? null : _entries.ServiceDefaults(_start.Service)) ?? new()).Meta,
             StartNode = start,
             Nodes = _nodes,
             Targets = _targets,

@@ -21,6 +21,11 @@ public sealed partial record UpstreamRecord
     [Field(OmitEmpty = true)]
     public string DestinationNamespace { get; init; } = string.Empty;
 
+    /// <summary>The peering whose exported service is meant; empty for a service of this cluster.</summary>
+    [Field(OmitEmpty = true)]
+    [Since(FormatVersion.Release21)]
+    public string DestinationPeer { get; init; } = string.Empty;
+
     public string DestinationName { get; init; } = string.Empty;
 
     [Field(OmitEmptyAtAgent = true)]

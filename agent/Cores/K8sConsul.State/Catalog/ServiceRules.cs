@@ -190,7 +190,7 @@ public static class ServiceRules
             errors.Add("Proxy.MutualTLSMode must be empty or \"strict\"; set other modes in service-defaults or proxy-defaults");
         }
 
-        var destinations = new HashSet<(string Type, string Name, string Namespace, string Datacenter)>();
+        var destinations = new HashSet<(string Type, string Name, string Namespace, string Datacenter, string Peer)>();
         var listeners = new HashSet<string>(StringComparer.Ordinal);
         foreach (UpstreamRecord upstream in proxy.Upstreams)
         {
@@ -210,12 +210,21 @@ public static class ServiceRules
         : upstream.LocalBindSocketPath.Length > 0 && (upstream.LocalBindPort != 0 || upstream.LocalBindAddress.Length > 0)
             ? "only one of upstream local bind port or local socket path can be defined"
         : upstream is { LocalBindPort: 0, LocalBindSocketPath: "" } ? "upstream local bind port cannot be zero"
+        : upstream is { DestinationPeer.Length: > 0, Datacenter.Length: > 0 } ? "upstream cannot have both a peer and a datacenter"
+        : upstream is { DestinationPeer.Length: > 0, DestinationType: "prepared_query" } ? "upstream in a peer cannot be a prepared query"
         : null;
 
     private static string? Repeated(
-        UpstreamRecord upstream, HashSet<(string Type, string Name, string Namespace, string Datacenter)> destinations, HashSet<string> listeners)
+        UpstreamRecord upstream,
+        HashSet<(string Type, string Name, string Namespace, string Datacenter, string Peer)> destinations,
+        HashSet<string> listeners)
     {
-        if (!destinations.Add((upstream.DestinationType, upstream.DestinationName, upstream.DestinationNamespace, upstream.Datacenter)))
+        if (!destinations.Add((
+            upstream.DestinationType,
+            upstream.DestinationName,
+            upstream.DestinationNamespace,
+            upstream.Datacenter,
+            upstream.DestinationPeer)))
         {
             return $"upstreams cannot contain duplicates of [type={GoText.Quote(upstream.DestinationType)}, "
                 + $"name={GoText.Quote(upstream.DestinationName)}, namespace={GoText.Quote(upstream.DestinationNamespace)}, "

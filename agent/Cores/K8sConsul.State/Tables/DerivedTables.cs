@@ -92,7 +92,7 @@ internal sealed class DerivedTables
         static service => service is not { Kind: "connect-proxy", Proxy: { } proxy } ? [] :
         [
             .. from upstream in proxy.Upstreams
-               where upstream.DestinationType != "prepared_query"
+               where upstream is { DestinationType: not "prepared_query", DestinationPeer: "" }
                select new DeclaredUpstream(proxy.DestinationServiceName, upstream.DestinationName, upstream.Datacenter),
         ],
         static link => TableKey.Exact(TableKey.Pair(link.Caller, TableKey.Pair(link.Upstream, link.Datacenter))));

@@ -66,7 +66,6 @@ internal static class UnbuiltFeatures
     private static readonly Row[] _upstreamRows =
     [
         new("destination_partition", "admin partitions", value => value is not ("" or "default")),
-        new("destination_peer", "upstreams in other clusters", Asks),
     ];
 
     /// <summary>One warning for each feature that is asked for and can be done without.</summary>

@@ -47,6 +47,10 @@ public sealed class ServiceUpstream
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? DestinationNamespace { get; set; }
 
+    /// <summary>The peering whose exported service is meant; null for a service of this cluster.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? DestinationPeer { get; set; }
+
     public string DestinationName { get; set; } = string.Empty;
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

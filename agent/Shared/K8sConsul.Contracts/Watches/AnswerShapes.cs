@@ -39,7 +39,8 @@ internal static class AnswerShapes
     private static readonly ShapeWriter _meshGateway = Shapes.Struct(new ShapeMember("Mode", Shapes.Text, Omission.WhenEmpty));
 
     private static readonly ShapeWriter _upstream = Shapes.Struct(
-        new("DestinationType", Shapes.Text, Omission.WhenEmpty), new("DestinationNamespace", Shapes.Text, Omission.WhenEmpty), new("DestinationName", Shapes.Text),
+        new("DestinationType", Shapes.Text, Omission.WhenEmpty), new("DestinationNamespace", Shapes.Text, Omission.WhenEmpty),
+        new("DestinationPeer", Shapes.Text, Omission.WhenEmpty), new("DestinationName", Shapes.Text),
         new("Datacenter", Shapes.Text, Omission.WhenEmpty), new("LocalBindAddress", Shapes.Text, Omission.WhenEmpty),
         new("LocalBindPort", Shapes.Number, Omission.WhenEmpty), new("Config", Shapes.Any, Omission.WhenEmpty), new("MeshGateway", _meshGateway));
 
