@@ -25,11 +25,15 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
     public (string Hash, GoJsonValue Json) Build(ServiceRecord proxy, Func<UpstreamRecord, UpstreamRecord> merge)
     {
         IReadOnlyList<ConfigEntry> intentions = inputs.Intentions.Entries;
+        IReadOnlyList<FeedPeer> peers = inputs.Peers();
         if (DenialFor(proxy) is { } denial)
         {
             // The permissive mode would admit plaintext without looking at the intentions.
             intentions = [denial];
             proxy = proxy with { Proxy = proxy.Proxy! with { MutualTlsMode = "strict" } };
+
+            // The denial is a local wildcard, which no peer's service matches.
+            peers = [.. peers.Select(static peer => peer with { Exports = [] })];
         }
 
         UpstreamDefinition[] registered = [.. proxy.Proxy?.Upstreams.Select(FeedRecords.Of) ?? []];
@@ -43,6 +47,7 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
             TrustDomain = trustDomain,
             DefaultAllow = inputs.Intentions.AllowsByDefault,
             InheritsMutualTlsMode = InheritsMutualTlsMode,
+            Peers = peers,
             TargetPorts = [.. proxy.PortMappings().Select(static mapping => mapping.TargetPort).Distinct().Order()],
             Entries =
             [
@@ -91,7 +96,7 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
         : null;
 
     private bool IsLocalService(UpstreamDefinition upstream) =>
-        upstream.DestinationType != UpstreamDefinition.PreparedQuery
+        upstream is { DestinationType: not UpstreamDefinition.PreparedQuery, DestinationPeer: "" }
         && (upstream.Datacenter.Length == 0 || upstream.Datacenter == datacenter);
 
     /// <summary>A declared upstream that intentions deny leaves a shared frontend to the services that the proxy may call.</summary>
@@ -122,7 +127,7 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
             return upstream;
         }
 
-        if (input is null)
+        if (input is null && definition.DestinationPeer.Length == 0)
         {
             return upstream with { Error = $"{AclDenial.Denied}: token lacks service:read on {GoText.Quote(definition.DestinationName)}" };
         }
@@ -130,6 +135,7 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
         var request = new ChainRequest(definition.DestinationName, datacenter, trustDomain)
         {
             EvaluateInDatacenter = definition.Datacenter,
+            Peer = definition.DestinationPeer,
             Overrides = UpstreamSettings.OverridesOf(definition),
         };
         return ChainCompiler.TryCompile(inputs.Entries, request, out DiscoveryChain? chain, out string? error)

@@ -22,6 +22,16 @@ internal sealed class ProxyInputs(string service, ulong index, IReadOnlyList<Pro
 
     public ConfigEntrySet Entries => field ??= new ConfigEntrySet(parts.SelectMany(static part => part.Entries));
 
+    /// <summary>An export that ACLs hide is left out, so the proxy refuses that peer's callers.</summary>
+    public IReadOnlyList<FeedPeer> Peers()
+    {
+        ILookup<string, string> exports = parts.Where(static part => part.Kind == ProxyInput.PeerExport)
+            .SelectMany(static part => part.Peers, static (part, peer) => (Peer: peer.Name, part.Service))
+            .ToLookup(static export => export.Peer, static export => export.Service, StringComparer.Ordinal);
+        IEnumerable<FeedPeer> peers = parts.Where(static part => part.Kind == ProxyInput.PeerTrust).SelectMany(static part => part.Peers);
+        return [.. peers.Select(peer => peer with { Exports = [.. exports[peer.Name]] })];
+    }
+
     /// <summary>A view keeps the records that an update did not change.</summary>
     public bool ConsistsOf(IReadOnlyList<ProxyInput> others) => parts.SequenceEqual<ProxyInput>(others, ReferenceEqualityComparer.Instance);
 

@@ -68,6 +68,11 @@ internal sealed partial class ConfigCompiler
             _warnings.Add("mesh: ValidateClusters has no effect, because every route has its clusters");
         }
 
+        if (_mesh.Peering is { PeerThroughMeshGateways: true })
+        {
+            _warnings.Add("mesh: PeerThroughMeshGateways has no effect; the servers of peers must reach each other's HTTP API");
+        }
+
         return new ProxyConfig(service)
         {
             Listeners = _listeners,
@@ -138,6 +143,8 @@ internal sealed partial class ConfigCompiler
             : null;
         Intention[] all = [.. _feed.Entries.OfType<ServiceIntentionsEntry>().SelectMany(static entry => entry.ToIntentions())];
         var intentions = new IntentionSet(_proxy.DestinationServiceName, all, _feed.DefaultAllow);
+        var importers = PeerSet.ImportersOf(_proxy.DestinationServiceName, _feed);
+        _warnings.AddRange(importers.WarningsAbout(intentions, _proxy.DestinationServiceName));
         int? headerKilobytes = _settings.MaxRequestHeadersKb;
         if (headerKilobytes > HttpServer.HeaderKilobytesMax)
         {
@@ -153,6 +160,7 @@ internal sealed partial class ConfigCompiler
         ApplicationConfig application = targets.GetValueOrDefault(_proxy.LocalServicePort) ?? new ApplicationConfig(local, connectTimeout);
         return new PublicListenerConfig(EndPoints.Bind(_bindHost, port), _protocol, application, intentions)
         {
+            Importers = importers,
             TargetPorts = targets,
             Tls = TlsPolicy.Of(_mesh.Tls?.Incoming, _warnings),
             HandshakeTimeout = ConfigValues.Timeout(_settings.HandshakeTimeout) ?? MeshTls.HandshakeTimeout,

@@ -52,6 +52,9 @@ internal sealed record PublicListenerConfig(EndPoint Address, Protocol Protocol,
 {
     public required TlsPolicy Tls { get; init; }
 
+    /// <summary>The peers that the service is exported to. Callers of other peers fail in the handshake.</summary>
+    public PeerSet Importers { get; init; } = PeerSet.None;
+
     public required TimeSpan HandshakeTimeout { get; init; }
 
     public required RequestTimeouts Timeouts { get; init; }

@@ -65,7 +65,7 @@ internal sealed partial class PublicHandler
     /// <summary>The ALPN name alone proves nothing, because every holder of a certificate can offer it.</summary>
     public override bool IsRelay(Connection connection) => connection.Caller is { IsOwnProxy: true } caller && !DeniesAll(caller);
 
-    private bool DeniesAll(Caller caller) => config.Intentions.For(caller.Service) is { HasPermissions: false, Connection.Allowed: false };
+    private bool DeniesAll(Caller caller) => caller.RulesAt(config) is { HasPermissions: false, Connection.Allowed: false };
 
     private LocalReply? CheckSize(HeaderList headers) => headers.Bytes > config.HeaderKilobytesMax * 1024L
         ? LocalReply.HeadersTooLarge.Because("the headers exceed max_request_headers_kb")

@@ -116,12 +116,14 @@ internal sealed partial class PublicHandler(
             }
 
             string hash = Convert.ToHexStringLower(tls.RemoteCertificate!.GetCertHash(HashAlgorithmName.SHA256));
+            TrustedPeer? importer = config.Importers.OfTrustDomain(peer.TrustDomain);
             return new Caller(
                 peer.Name,
                 Encoding.UTF8.GetBytes($"By={Quote(credentials.Uri)};Hash={hash};URI={Quote(peer.ToString())}"),
                 tls.NegotiatedApplicationProtocol,
-                _runtime.Metrics.Inbound(peer.Name, _name))
+                _runtime.Metrics.Inbound(Caller.NameOf(peer.Name, importer?.Name), _name))
             {
+                Peer = importer,
                 TargetPort = targetPort,
             };
         }
@@ -180,15 +182,17 @@ internal sealed partial class PublicHandler(
     /// <summary>Decides a request, or else a whole connection, and reports a denial.</summary>
     private bool Allows(Caller caller, RequestView? request)
     {
-        SourceRules rules = config.Intentions.For(caller.Service);
+        SourceRules rules = caller.RulesAt(config);
         IntentionDecision decision = request is null ? rules.Connection : rules.Decide(request.Value);
         if (!decision.Allowed)
         {
-            string rule = decision.Intention is { } intention ? $"{intention.SourceName} => {intention.DestinationName}" : "default";
+            string rule = decision.Intention is { } intention
+                ? $"{Caller.NameOf(intention.SourceName, intention.SourcePeer)} => {intention.DestinationName}"
+                : rules == SourceRules.NotExported ? "not exported" : "default";
             rule += decision.PermissionIndex >= 0 ? $" Permissions[{decision.PermissionIndex}]" : string.Empty;
-            _runtime.Metrics.Denied.WithLabels(caller.Service, _name, rule).Inc();
+            _runtime.Metrics.Denied.WithLabels(caller.Name, _name, rule).Inc();
             _runtime.Logger.Denied(
-                caller.Service, _name, request is null ? "TCP" : $"{request.Value.Method} {request.Value.Path}", decision.Reason);
+                caller.Name, _name, request is null ? "TCP" : $"{request.Value.Method} {request.Value.Path}", decision.Reason);
         }
 
         return decision.Allowed;

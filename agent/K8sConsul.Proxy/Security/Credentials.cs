@@ -58,13 +58,14 @@ internal sealed class Credentials
 
     /// <summary>The service that a verified certificate names. Agents and servers have the same CA, and are no services.</summary>
     /// <returns>Null unless the certificate has exactly one URI, of a service in this trust domain.</returns>
-    public SpiffeId? ServiceOf(X509Certificate2 certificate) =>
-        UrisOf(certificate) is [string uri]
-        && SpiffeId.TryParse(uri, out var id)
-        && id.Kind == SpiffeKind.Service
-        && string.Equals(id.TrustDomain, _trustDomain, StringComparison.OrdinalIgnoreCase)
-            ? id
-            : null;
+    public SpiffeId? ServiceOf(X509Certificate2 certificate) => IdentityOf(certificate) is { } id && IsOwn(id) ? id : null;
+
+    public bool IsOwn(SpiffeId id) => string.Equals(id.TrustDomain, _trustDomain, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>The service of any trust domain that a certificate claims to be. This verifies nothing.</summary>
+    /// <returns>Null unless the certificate has exactly one URI, of a service.</returns>
+    public static SpiffeId? IdentityOf(X509Certificate2 certificate) =>
+        UrisOf(certificate) is [string uri] && SpiffeId.TryParse(uri, out var id) && id.Kind == SpiffeKind.Service ? id : null;
 
     private static List<string> UrisOf(X509Certificate2 certificate)
     {

@@ -84,7 +84,7 @@ internal static class MeshTls
         options.CertificateChainPolicy = credentials.ChainPolicy(time.GetUtcNow());
         options.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
         {
-            peer = Verify(credentials, certificate, chain, errors);
+            peer = VerifyCaller(credentials, listener.Importers, certificate, chain, errors);
             return true;
         };
         SslStream tls = link.StartTls();
@@ -203,6 +203,22 @@ internal static class MeshTls
             AllowTlsResume = false,
             ApplicationProtocols = [.. preferred.Where(name => ClientHello.Offers(hello.Span, name.Protocol.Span)).Take(1)],
         };
+    }
+
+    /// <summary>The trust domain that the caller claims selects the only roots that can vouch for it.</summary>
+    private static SpiffeId VerifyCaller(
+        Credentials credentials, PeerSet importers, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+    {
+        if (certificate is not X509Certificate2 leaf
+            || chain is null
+            || Credentials.IdentityOf(leaf) is not { } claimed
+            || credentials.IsOwn(claimed))
+        {
+            return Verify(credentials, certificate, chain, errors);
+        }
+
+        return importers.OfTrustDomain(claimed.TrustDomain)?.Verify(leaf, chain) ?? throw new AuthenticationException(
+            $"the peer's certificate is of neither this mesh nor a cluster that the service is exported to: {claimed}");
     }
 
     /// <summary>Throws in place of returning false, so that the log has the reason. The URI replaces the check of the host name.</summary>

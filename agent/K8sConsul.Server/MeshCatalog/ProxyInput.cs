@@ -17,6 +17,12 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
     /// <summary>The intentions whose destination is the service or the wildcard.</summary>
     public const string Intentions = "intentions";
 
+    /// <summary>The names of the peers that a service is exported to.</summary>
+    public const string PeerExport = "peer-export";
+
+    /// <summary>The trust domains and roots of the peers that the other inputs name.</summary>
+    public const string PeerTrust = "peer-trust";
+
     /// <summary>The entry of an API gateway with its routes and certificates.</summary>
     public const string Routes = "routes";
 
@@ -25,6 +31,9 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
 
     /// <summary>The entries of an upstream's discovery chain.</summary>
     public const string Upstream = "upstream";
+
+    /// <summary>Of <see cref="PeerExport"/> and <see cref="PeerTrust"/>.</summary>
+    public IReadOnlyList<FeedPeer> Peers { get; init; } = [];
 
     /// <summary>Of <see cref="Intentions"/>.</summary>
     public bool AllowsByDefault { get; init; }
@@ -44,6 +53,7 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
     public static ProxyInput Read(GoJsonValue json) =>
         new(json["Kind"].Text, json["Service"].Text, [.. json["Entries"].Items.Select(ReadEntry)])
         {
+            Peers = [.. json["Peers"].Items.Select(ReadPeer)],
             AllowsByDefault = json["AllowsByDefault"].Bool,
             VirtualIps = [.. json["VirtualIPs"].Items.Select(static address => address.Text)],
             Frontends = [.. json["Frontends"].Items.Select(static frontend => frontend.Text)],
@@ -59,6 +69,12 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
         json.String(input.Service);
         json.Name("Entries"u8);
         json.Value(GoJsonParser.Parse(MeshJson.Serialize(input.Entries)));
+        if (input.Peers.Count > 0)
+        {
+            json.Name("Peers"u8);
+            json.Value(GoJsonParser.Parse(MeshJson.Serialize(input.Peers)));
+        }
+
         json.Name("AllowsByDefault"u8);
         json.Bool(input.AllowsByDefault);
         json.Name("VirtualIPs"u8);
@@ -81,8 +97,11 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
     internal bool IsSame(ProxyInput other) =>
         (Kind, Service, AllowsByDefault, IsImplicit) == (other.Kind, other.Service, other.AllowsByDefault, other.IsImplicit)
         && Entries.SequenceEqual<ConfigEntry>(other.Entries, ReferenceEqualityComparer.Instance)
+        && Peers.SequenceEqual(other.Peers)
         && VirtualIps.SequenceEqual(other.VirtualIps, StringComparer.Ordinal)
         && Frontends.SequenceEqual(other.Frontends, StringComparer.Ordinal);
+
+    private static FeedPeer ReadPeer(GoJsonValue json) => MeshJson.Parse<FeedPeer>(Encoding.UTF8.GetBytes(ServiceBody.Compact(json)));
 
     private static ConfigEntry ReadEntry(GoJsonValue json) =>
         MeshJson.ParseEntry(Encoding.UTF8.GetBytes(ServiceBody.Compact(json)), strict: false);

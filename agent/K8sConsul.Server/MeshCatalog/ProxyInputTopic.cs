@@ -17,6 +17,7 @@ namespace K8sConsul.Server.MeshCatalog;
 internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Topic<ProxyInput>("proxy-inputs")
 {
     private readonly UpstreamInputs _upstreams = new();
+    private readonly PeerInputs _peers = new();
     private readonly EntryDowngrader _downgrader = new("proxies or agents", logger);
 
     public override int SubjectLengthMax => 8 * 1024;
@@ -49,15 +50,19 @@ internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Top
                 .OrderBy(KeyOf, StringComparer.Ordinal);
         }
 
+        upstreams = [.. upstreams];
+        (ulong peersIndex, IReadOnlyList<ProxyInput> peers) = _peers.Of(query, upstreams, state, watches);
+
         // The kinds are in the order of their keys.
         IEnumerable<ProxyInput> inputs =
         [
             new(ProxyInput.Intentions, service, state.IntentionEntriesTo(service, watches)) { AllowsByDefault = allowsByDefault },
+            .. peers,
             .. routes,
             new(ProxyInput.Settings, service, [.. settings.OfType<ConfigEntry>()]),
             .. upstreams,
         ];
-        return (state.MeshIndex(), [.. inputs.Select(input => ForReader(input, query))]);
+        return (Math.Max(state.MeshIndex(), peersIndex), [.. inputs.Select(input => ForReader(input, query))]);
     }
 
     protected override (ulong Index, IReadOnlyList<ProxyInput> Records) Read(StateSnapshot state, string subject, WatchSet watches) =>

@@ -20,6 +20,9 @@ public sealed record ProxyQuery(string Service)
 
     public IReadOnlyList<string> Upstreams { get; init; } = [];
 
+    /// <summary>The peers that the registration's upstreams name.</summary>
+    public IReadOnlyList<string> Peers { get; init; } = [];
+
     /// <summary>The highest format version that both the agent and its proxy read. The server leaves out what is newer.</summary>
     public FormatVersion Format { get; init; } = FormatVersions.Current;
 
@@ -28,7 +31,8 @@ public sealed record ProxyQuery(string Service)
         IsIngress = proxy.Kind == "ingress-gateway",
         IsApiGateway = proxy.Kind == ConfigEntryKinds.ApiGateway,
         Mode = proxy.Kind == "connect-proxy" ? proxy.Proxy?.Mode ?? string.Empty : "direct",
-        Upstreams = [.. proxy.Proxy?.Upstreams.Where(u => u.DestinationType != "prepared_query").Select(u => u.DestinationName) ?? []],
+        Upstreams = [.. proxy.Proxy?.Upstreams.Where(HasLocalChain).Select(static u => u.DestinationName) ?? []],
+        Peers = [.. proxy.Proxy?.Upstreams.Select(static u => u.DestinationPeer).Where(static peer => peer.Length > 0).Distinct() ?? []],
     };
 
     public ApiQuery ToParameters() => ApiQuery.Of(
@@ -40,6 +44,7 @@ public sealed record ProxyQuery(string Service)
         new("default", DefaultPolicy),
         new(FormatVersions.Parameter, Format.ToNumber()),
         .. Upstreams.Select(static name => KeyValuePair.Create("u", name)),
+        .. Peers.Select(static name => KeyValuePair.Create("p", name)),
     ]);
 
     internal static ProxyQuery Parse(ApiQuery parameters) => new(parameters["service"])
@@ -50,5 +55,9 @@ public sealed record ProxyQuery(string Service)
         DefaultPolicy = parameters["default"],
         Format = FormatVersions.Negotiate(parameters[FormatVersions.Parameter]),
         Upstreams = [.. parameters.All("u")],
+        Peers = [.. parameters.All("p")],
     };
+
+    private static bool HasLocalChain(UpstreamRecord upstream) =>
+        upstream is { DestinationType: not "prepared_query", DestinationPeer: "" };
 }

@@ -45,6 +45,10 @@ internal sealed class Sidecar(string name, int applicationPort, ProxyRuntime run
     /// <summary>The ports that its own proxy knows of; by default those of <see cref="Mappings"/>.</summary>
     public int[]? TargetPorts { get; set; }
 
+    public IReadOnlyList<FeedPeer> Peers { get; set; } = [];
+
+    public bool AllowsByDefault { get; set; } = true;
+
     public ProxyFeed Feed(ConfigEntry[] entries, IReadOnlyList<Sidecar>? catalog = null)
     {
         var set = new ConfigEntrySet(entries);
@@ -54,7 +58,9 @@ internal sealed class Sidecar(string name, int applicationPort, ProxyRuntime run
         return new ProxyFeed
         {
             Datacenter = "dc1",
-            DefaultAllow = true,
+            TrustDomain = TestCa.TrustDomain,
+            DefaultAllow = AllowsByDefault,
+            Peers = Peers,
             TargetPorts = TargetPorts ?? [.. Mappings.Select(mapping => mapping.TargetPort)],
             Entries = entries,
             Service = new FeedService { Kind = Kind, Service = name, Address = Address, Port = Port, Proxy = proxy },

@@ -16,10 +16,13 @@ public sealed class IntentionSet
             .OrderByDescending(static intention => Intention.PrecedenceOf(intention.SourceName, intention.DestinationName))
             .ThenBy(static intention => intention.SourceNs == MeshNames.Wildcard))
         {
+            // Peerings have names in lower case, and exports find them in any spelling. A deny must do so too.
+            string peer = intention.SourcePeer.ToLowerInvariant();
+
             // A wildcard source hides everything of lower precedence.
-            if (!_bySource.ContainsKey((MeshNames.Wildcard, intention.SourcePeer)))
+            if (!_bySource.ContainsKey((MeshNames.Wildcard, peer)))
             {
-                _bySource.TryAdd((intention.SourceName, intention.SourcePeer), new SourceRules(intention, defaultAllow));
+                _bySource.TryAdd((intention.SourceName, peer), new SourceRules(intention, defaultAllow));
             }
         }
     }
@@ -31,8 +34,11 @@ public sealed class IntentionSet
     public IEnumerable<Intention> Effective => _bySource.Values.Select(static rules => rules.Connection.Intention).OfType<Intention>();
 
     /// <param name="peer">The peering that the caller comes from; empty for any datacenter of this cluster.</param>
-    public SourceRules For(string source, string peer = "") =>
-        _bySource.TryGetValue((source, peer), out SourceRules? rules) || _bySource.TryGetValue((MeshNames.Wildcard, peer), out rules)
+    public SourceRules For(string source, string peer = "")
+    {
+        peer = peer.ToLowerInvariant();
+        return _bySource.TryGetValue((source, peer), out SourceRules? rules) || _bySource.TryGetValue((MeshNames.Wildcard, peer), out rules)
             ? rules
             : _default;
+    }
 }

@@ -44,6 +44,11 @@ public sealed class SourceRules
         IntentionDecision Decision(bool allowed, string reason) => new(allowed, intention, PermissionIndex: -1, reason);
     }
 
+    private SourceRules(string denial) => Connection = _otherwise = new(Allowed: false, Intention: null, PermissionIndex: -1, denial);
+
+    /// <summary>For a peer's service when the destination is not exported to that peer. No intention can allow such a call.</summary>
+    public static SourceRules NotExported { get; } = new("the service is not exported to the caller's peer");
+
     /// <summary>The decision where requests cannot be seen. An intention with permissions denies.</summary>
     public IntentionDecision Connection { get; }
 

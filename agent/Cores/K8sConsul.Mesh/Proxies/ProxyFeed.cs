@@ -31,6 +31,9 @@ public sealed partial record ProxyFeed
     /// <summary>The ports of the application that Kubernetes Services target. Absent before 2.1.</summary>
     public IReadOnlyList<int> TargetPorts { get; init; } = [];
 
+    /// <summary>The peers that may call the proxy, and those that it calls. Absent before 2.1.</summary>
+    public IReadOnlyList<FeedPeer> Peers { get; init; } = [];
+
     /// <summary>The intentions that apply to the service, the <c>mesh</c> entry, and a gateway's own entry.</summary>
     [MeshField(KeepEmpty = true)]
     public IReadOnlyList<ConfigEntry> Entries { get; init; } = [];
