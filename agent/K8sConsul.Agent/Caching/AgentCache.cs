@@ -3,6 +3,7 @@ using K8sConsul.Acl;
 using K8sConsul.Agent.Lifecycle.Parts;
 using K8sConsul.Api;
 using K8sConsul.Api.Tokens;
+using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -137,7 +138,7 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
 
     private static bool IsKept(string path)
     {
-        return path is "/v1/catalog/services" or "/v1/connect/intentions/match"
+        return path is "/v1/catalog/services" or "/v1/connect/intentions/match" or MeshCatalogPaths.MeshGateways
             || Array.Exists(_kept, start => path.Length > start.Length && path.StartsWith(start, StringComparison.Ordinal));
     }
 

@@ -45,6 +45,7 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
         {
             Datacenter = datacenter,
             TrustDomain = trustDomain,
+            ListsMeshGateways = true,
             DefaultAllow = inputs.Intentions.AllowsByDefault,
             InheritsMutualTlsMode = InheritsMutualTlsMode,
             Peers = peers,

@@ -5,6 +5,7 @@ using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
+using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Proxies;
@@ -58,7 +59,10 @@ internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluste
     /// <returns>Null if it had no result yet.</returns>
     private async Task<Outcome?> WatchAsync(ApiRequest request, ApiQuery target, int position, string? knownAbsence, CancellationToken stop)
     {
-        var instances = new HealthRead(target.Has("plain") ? Plain : Connect, target["service"], target["dc"], target["filter"]);
+        bool listsGateways = target.Has("mesh-gateways");
+        HealthRead instances = listsGateways
+            ? new(MeshCatalogPaths.MeshGateways, Service: string.Empty, target["dc"])
+            : new(target.Has("plain") ? Plain : Connect, target["service"], target["dc"], target["filter"]);
         try
         {
             for (bool hasWaited = false; ; hasWaited = true)
@@ -66,7 +70,7 @@ internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluste
                 // A blocking read would miss that the index has gone back since the last request, as it may after a restore.
                 using ApiResponse present = await cluster.InvokeAsync(instances.ToRequest(request), stop).ConfigureAwait(false);
                 List<HealthRead> reads = [instances with { Index = LongPoll.IndexOf(present) }];
-                string absence = knownAbsence is not null && IsEmpty(present)
+                string absence = knownAbsence is not null && !listsGateways && IsEmpty(present)
                     ? await ExplainAsync(request, present, reads, stop).ConfigureAwait(false)
                     : InstanceAbsence.None;
                 bool isKnown = present.Status == 200
@@ -154,10 +158,11 @@ internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluste
 
     private static ApiQuery Parse(string text) =>
         ApiQuery.Parse(text) is { } target
-        && target["service"].Length > 0
-        && target.Parameters.All(static parameter => parameter.Key is "service" or "dc" or "filter" or "index" or "plain")
+        && (target["service"].Length > 0 || target.Has("mesh-gateways"))
+        && target.Parameters.All(static parameter => parameter.Key is "service" or "dc" or "filter" or "index" or "plain" or "mesh-gateways")
             ? target
-            : throw ApiRefusedException.BadRequest("A target must be a query string with service, and optionally dc, filter, index and plain");
+            : throw ApiRefusedException.BadRequest(
+                "A target must be a query string with service or mesh-gateways, and optionally dc, filter, index and plain");
 
     /// <param name="Index">The read waits for a later index. With zero it returns at once.</param>
     private sealed record HealthRead(string Route, string Service, string Datacenter, string Filter = "", ulong Index = 0)

@@ -2,6 +2,7 @@ using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Server.Datacenters;
 using K8sConsul.Server.ExternalChecks;
+using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Server.Modules;
 
 namespace K8sConsul.Server.Catalog;
@@ -64,6 +65,7 @@ internal sealed class CatalogModule : IServerModule<CatalogModule>
             new("/v1/health/service/", bind.Get(ApiScope.Read, see, static m => m._health.ServiceAsync)),
             new("/v1/health/connect/", bind.Get(ApiScope.Read, see, static m => m._health.ConnectAsync)),
             new("/v1/health/ingress/", bind.Get(ApiScope.Read, see, static m => m._health.IngressAsync)),
+            new(MeshCatalogPaths.MeshGateways, bind.Get(ApiScope.Read, see, static m => m._health.MeshGatewaysAsync)) { IsInternal = true },
         ];
     }
 }

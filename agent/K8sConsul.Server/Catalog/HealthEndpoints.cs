@@ -117,6 +117,9 @@ public sealed class HealthEndpoints(StateReader reader, ResponseCache cache, Ser
             request, tags: [], (state, watches) => state.IngressHealth(name, watches), counters: null, cancellationToken);
     }
 
+    internal ValueTask<ApiResponse> MeshGatewaysAsync(ApiRequest request, CancellationToken cancellationToken) => ListInstancesAsync(
+        request, tags: [], static (state, watches) => state.MeshGatewayHealth(watches), counters: null, cancellationToken);
+
     private ValueTask<ApiResponse> ListInstancesAsync(
         ApiRequest request, string[] tags, StateQuery<IReadOnlyList<HealthRecord>> query, ServiceQueryMetrics? counters, CancellationToken cancellationToken)
     {

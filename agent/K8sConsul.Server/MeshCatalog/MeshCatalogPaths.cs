@@ -6,6 +6,9 @@ public static class MeshCatalogPaths
     /// <summary>Takes the parameters of a <see cref="ProxyQuery"/>, and returns a list of <see cref="ProxyInput"/>.</summary>
     public const string ProxyInputs = "/v1/internal/proxy-inputs";
 
+    /// <summary>Like <c>/v1/health/service</c>, for all mesh gateways of a datacenter.</summary>
+    public const string MeshGateways = "/v1/internal/mesh-gateways";
+
     /// <summary>Followed by a service name. Returns the address as text, or 404.</summary>
     public const string VirtualIp = "/v1/internal/virtual-ip/";
 }

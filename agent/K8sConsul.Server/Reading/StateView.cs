@@ -92,6 +92,9 @@ public sealed class StateView(StateSnapshot state, Authorizer authorizer)
     public (ulong Index, IReadOnlyList<HealthRecord> Instances) IngressHealth(string name, WatchSet? watches) =>
         Only(Health(state.IngressHealth(name, watches)), _ => SeesService(name));
 
+    public (ulong Index, IReadOnlyList<HealthRecord> Instances) MeshGatewayHealth(WatchSet? watches) =>
+        Health(state.MeshGatewayHealth(watches));
+
     public (ulong Index, VirtualIpRecord? Address) VirtualIp(string name, WatchSet? watches)
     {
         (ulong index, VirtualIpRecord? found) = state.VirtualIp(name, watches);

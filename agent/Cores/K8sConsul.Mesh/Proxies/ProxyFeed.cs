@@ -22,6 +22,9 @@ public sealed partial record ProxyFeed
     [MeshField(Always = true)]
     public bool DefaultAllow { get; init; }
 
+    /// <summary>The agent can list mesh gateways in <c>/v1/agent/connect/proxy-health</c>. Absent before 2.1.</summary>
+    public bool ListsMeshGateways { get; init; }
+
     public FeedService Service { get; init; } = new();
 
     /// <summary>The registration leaves <see cref="FeedProxy.MutualTlsMode"/> to the central configuration. Absent before 2.1.</summary>

@@ -51,6 +51,10 @@ internal sealed class DerivedTables
         static service => service is { Kind: "", ConnectNative: false } && !IsServer(service) ? [service.Service] : [],
         static name => new(name) { Text = name });
 
+    /// <summary>The names under which mesh gateways are registered, as they are spelled.</summary>
+    public Tally<string> MeshGatewayNames { get; } = Schema.DeclareTally<ServiceRecord, string>(
+        Schema.Services, static service => service.Kind == ServiceKinds.MeshGateway ? [service.Service] : [], TableKey.Exact);
+
     /// <inheritdoc cref="ServiceCheckTally"/>
     public Tally<(string Service, string Status)> ServiceChecks { get; } =
         Schema.DeclareTally<(string Service, string Status)>(static checks => new(checks.Status) { Text = checks.Service });

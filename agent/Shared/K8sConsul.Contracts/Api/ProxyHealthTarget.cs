@@ -20,10 +20,14 @@ public sealed class ProxyHealthTarget
     /// <summary>Lists the service's own instances in place of their sidecars. Agents before 2.1 refuse the request.</summary>
     public bool IsPlain { get; init; }
 
+    /// <summary>Lists all mesh gateways in place of the service. Agents before 2.1 refuse the request.</summary>
+    public bool ListsMeshGateways { get; init; }
+
     internal string ToQuery()
     {
         string query = $"service={GoUrlEscape.Query(Service)}&dc={GoUrlEscape.Query(Datacenter)}"
             + $"&filter={GoUrlEscape.Query(Filter)}&index={Index}";
+        query = ListsMeshGateways ? query + "&mesh-gateways" : query;
         return IsPlain ? query + "&plain" : query;
     }
 }
