@@ -81,9 +81,10 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
 
             foreach (Cluster cluster in _clusters.Values)
             {
-                if (snapshot.Instances.TryGetValue(cluster.Config.Query, out IReadOnlyList<CatalogInstance>? instances))
+                if (snapshot.Instances.TryGetValue(cluster.Config.Query, out IReadOnlyList<CatalogInstance>? instances)
+                    && GatewayChoice.Of(cluster.Config, snapshot.Instances) is { } gateways)
                 {
-                    cluster.Update(instances);
+                    cluster.Update(instances, gateways);
                 }
             }
 

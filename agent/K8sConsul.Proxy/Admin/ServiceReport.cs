@@ -22,7 +22,7 @@ internal sealed class ServiceReport(ProxySnapshot snapshot, IReadOnlyList<Cluste
             Intentions = [.. config.Listeners.OfType<PublicListenerConfig>().SelectMany(static listener => Describe(listener.Intentions))],
             Routes = [.. upstreams.SelectMany(Describe)],
             Targets = [.. clusters.Select(Describe).OrderBy(static target => target.Name, StringComparer.Ordinal)],
-            Warnings = config.Warnings,
+            Warnings = [.. config.Warnings, .. clusters.Select(BypassWarning).OfType<string>().Distinct(StringComparer.Ordinal)],
         };
     }
 
@@ -99,17 +99,23 @@ internal sealed class ServiceReport(ProxySnapshot snapshot, IReadOnlyList<Cluste
         var live = cluster.Balancer.Inspect().ToDictionary(static state => state.Backend.Address);
         bool isUnused = !snapshot.Instances.ContainsKey(query) && snapshot.Config.OnDemand.Contains(query);
         IReadOnlyList<CatalogInstance> instances = snapshot.Instances.GetValueOrDefault(query) ?? [];
+        instances = cluster.Config.Selection?.Apply(instances) ?? instances;
+        if (GatewayChoice.Of(cluster.Config, snapshot.Instances) is { Gateways.Count: > 0 } choice && instances.Count > 0)
+        {
+            instances = [.. choice.InFrontOf(instances).DistinctBy(static gateway => gateway.Address), .. instances];
+        }
+
         return new TargetStatus
         {
             Name = NameOf(cluster.Config),
             Problem = isUnused ? "not watched until its first call" : snapshot.WhyNoInstance(cluster.Config)?.Text ?? string.Empty,
             Instances =
             [
-                .. from listed in cluster.Config.Selection?.Apply(instances) ?? instances
+                .. from listed in instances
                    let state = live.GetValueOrDefault(listed.Address)
                    select new InstanceStatus
                    {
-                       Address = NameOf(listed.Address.EndPoint),
+                       Address = NameOf(listed.Address.EndPoint) + (listed.IsGateway ? " (mesh gateway)" : string.Empty),
                        Health = listed switch { { IsPassing: true } => "passing", { Weight: > 0 } => "warning", _ => "critical" },
                        Weight = listed.Weight,
                        Active = state.Active,
@@ -118,6 +124,10 @@ internal sealed class ServiceReport(ProxySnapshot snapshot, IReadOnlyList<Cluste
             ],
         };
     }
+
+    private string? BypassWarning(Cluster cluster) => GatewayChoice.Of(cluster.Config, snapshot.Instances)?.Missing is { } missing
+        ? $"{NameOf(cluster.Config.Query)} is dialed directly: {missing.Datacenter} has no healthy mesh gateway"
+        : null;
 
     private string NameOf(ClusterConfig cluster) =>
         cluster.Selection is { } selection ? $"{NameOf(cluster.Query)} via {selection.Frontend.Address}" : NameOf(cluster.Query);

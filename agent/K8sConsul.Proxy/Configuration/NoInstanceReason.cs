@@ -22,8 +22,15 @@ internal sealed record NoInstanceReason(string Code, string Text)
     public static readonly NoInstanceReason UnsupportedTarget = new("unsupported", "peers and ExternalSNI are not supported");
 
     /// <param name="absence">A value of <see cref="InstanceAbsence"/>.</param>
-    public static NoInstanceReason OfAbsence(string absence, InstanceQuery query) =>
-        InstanceAbsence.Describe(absence, query.Filter) is { } text ? new(absence, text) : NotListed;
+    public static NoInstanceReason OfAbsence(string absence, InstanceQuery query)
+    {
+        if (query.ListsMeshGateways)
+        {
+            return new(NotListed.Code, "the catalog lists none that the token may read");
+        }
+
+        return InstanceAbsence.Describe(absence, query.Filter) is { } text ? new(absence, text) : NotListed;
+    }
 
     public static NoInstanceReason OfLookupError(string error) => new("lookup_failed", $"the instances cannot be read: {error}");
 

@@ -30,6 +30,11 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
                 Query = new InstanceQuery(name, datacenter, IsPreparedQuery: true),
                 Sni = SniNames.Query(name, datacenter, feed.TrustDomain),
             };
+            if (definition.MeshGateway.Mode is MeshGatewayModes.Local or MeshGatewayModes.Remote)
+            {
+                warnings.Add($"prepared query {name} is dialed directly: mesh gateways route only services");
+            }
+
             Clusters.Add(cluster);
             return SingleRoute(name, template.Protocol, new Split(100, [cluster]));
         }
@@ -127,7 +132,7 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
             string[] targets = [resolver.Target, .. resolver.Failover?.Targets ?? []];
             ClusterConfig[] clusters =
             [
-                .. targets.Select(id => chain.Targets[id]).Where(IsReachable).Select(target => template with
+                .. targets.Select(id => chain.Targets[id]).Where(IsReachable).Select(target => WithGateways(template, target) with
                 {
                     Query = new InstanceQuery(target.Service, target.Datacenter, target.Subset.Filter),
                     Selection = template.Selection is { } selection ? selection with { IsRerouted = IsRerouted(target, template) } : null,
@@ -164,11 +169,32 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
             return false;
         }
 
-        if (target.MeshGateway.Mode is "local" or "remote" && target.Datacenter != feed.Datacenter)
+        return true;
+    }
+
+    /// <summary>The chain has the mode that results from the registration and the central configuration.</summary>
+    private ClusterConfig WithGateways(ClusterConfig cluster, ChainTarget target)
+    {
+        if (target.MeshGateway.Mode is not (MeshGatewayModes.Local or MeshGatewayModes.Remote) || target.Datacenter == feed.Datacenter)
         {
-            warnings.Add($"target {target.Id} is dialed directly: mesh gateways are not supported");
+            return cluster;
         }
 
-        return true;
+        if (!feed.ListsMeshGateways)
+        {
+            warnings.Add($"target {target.Id} is dialed directly: mesh gateways need an agent of release 2.1");
+            return cluster;
+        }
+
+        if (Uri.CheckHostName(target.Sni) != UriHostNameType.Dns)
+        {
+            warnings.Add($"target {target.Id} is dialed directly: mesh gateways route only names that are valid in DNS");
+            return cluster;
+        }
+
+        var remote = InstanceQuery.MeshGateways(target.Datacenter, wan: true);
+        return target.MeshGateway.Mode == MeshGatewayModes.Remote
+            ? cluster with { Gateways = remote }
+            : cluster with { Gateways = InstanceQuery.MeshGateways(feed.Datacenter, wan: false), OnwardGateways = remote };
     }
 }

@@ -69,6 +69,18 @@ internal sealed record ClusterConfig(InstanceQuery Query, Protocol Protocol, str
     /// <summary>Null for mutual TLS. Only gateways set it.</summary>
     public OutsideTransport? Outside { get; init; }
 
+    /// <summary>The mesh gateways that are dialed in place of the instances; null for the mode <c>none</c>.</summary>
+    public InstanceQuery? Gateways { get; init; }
+
+    /// <summary>In the mode <c>local</c>: the gateways that <see cref="Gateways"/> forward to, and are useless without.</summary>
+    public InstanceQuery? OnwardGateways { get; init; }
+
+    /// <summary>All that must be watched for this cluster.</summary>
+    public IEnumerable<InstanceQuery> Queries => new[] { Query, Gateways, OnwardGateways }.OfType<InstanceQuery>();
+
+    /// <summary>The destination in metrics and logs, if that is not the name in <see cref="Query"/>.</summary>
+    public string? Label { get; init; }
+
     public bool OnlyPassing { get; init; }
 
     /// <summary>From the central configuration. An instance can also say so in its registration.</summary>
@@ -92,6 +104,15 @@ internal sealed record InstanceQuery(string Name, string Datacenter, string Filt
 
     /// <summary>The instances come with the configuration, and the agent is not asked.</summary>
     public bool IsFixed { get; init; }
+
+    /// <summary>Lists all mesh gateways of the datacenter in place of a service.</summary>
+    public bool ListsMeshGateways { get; private init; }
+
+    /// <summary>Takes the addresses at which other datacenters reach those gateways.</summary>
+    public bool UsesWanAddresses { get; private init; }
+
+    public static InstanceQuery MeshGateways(string datacenter, bool wan) =>
+        new("mesh gateways", datacenter) { ListsMeshGateways = true, UsesWanAddresses = wan };
 }
 
 /// <summary>Consul's <c>passive_health_check</c>.</summary>

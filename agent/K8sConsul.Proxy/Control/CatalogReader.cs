@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using K8sConsul.Mesh;
+using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Transport;
 using K8sConsul.Proxy.Upstreams;
 
@@ -22,11 +23,7 @@ internal static class CatalogReader
                 continue;
             }
 
-            string?[] statuses = [.. Items(entry.Member("Checks")).Select(static check => check.Text("Status"))];
-            bool isPassing = statuses.All(static status => status == "passing");
-            int weight = statuses.All(static status => status is "passing" or "warning")
-                ? registration.Member("Weights").Number(isPassing ? "Passing" : "Warning") ?? 1
-                : 0;
+            (int weight, bool isPassing) = Health(entry);
             bool direct = registration.Member("Proxy").Member("TransparentProxy").Member("DialedDirectly").ValueKind == JsonValueKind.True;
             JsonElement tagged = registration.Member("TaggedAddresses");
             var address = new InstanceAddress(EndPoints.Dial(host, port), service, datacenter);
@@ -42,12 +39,45 @@ internal static class CatalogReader
         return instances;
     }
 
+    /// <summary>For the WAN, a gateway's tagged address <c>wan</c> comes first, then its own address, then those of its node.</summary>
+    public static List<CatalogInstance> Gateways(JsonElement entries, InstanceQuery query)
+    {
+        List<CatalogInstance> gateways = [];
+        foreach (JsonElement entry in Items(entries))
+        {
+            JsonElement registration = entry.Member("Service");
+            JsonElement node = entry.Member("Node");
+            JsonElement wan = query.UsesWanAddresses ? registration.Member("TaggedAddresses").Member("wan") : default;
+            string? nodeWan = query.UsesWanAddresses ? node.Member("TaggedAddresses").Text("wan") : null;
+            string? host = wan.Text("Address") ?? registration.Text("Address") ?? nodeWan ?? node.Text("Address");
+            int? port = wan.Text("Address") is not null && wan.Number("Port") > 0 ? wan.Number("Port") : registration.Number("Port");
+            if (host is not null && port is > 0 and <= ushort.MaxValue)
+            {
+                (int weight, bool isPassing) = Health(entry);
+                var address = new InstanceAddress(EndPoints.Dial(host, port.Value), query.Name, query.Datacenter);
+                gateways.Add(new CatalogInstance(address, weight, isPassing) { IsGateway = true });
+            }
+        }
+
+        return gateways;
+    }
+
     public static JsonElement Member(this JsonElement parent, string name) =>
         parent.ValueKind == JsonValueKind.Object && parent.TryGetProperty(name, out JsonElement member) ? member : default;
 
     /// <returns>Null if absent or empty.</returns>
     public static string? Text(this JsonElement parent, string name) =>
         parent.Member(name) is { ValueKind: JsonValueKind.String } member && member.GetString() is { Length: > 0 } text ? text : null;
+
+    private static (int Weight, bool IsPassing) Health(JsonElement entry)
+    {
+        string?[] statuses = [.. Items(entry.Member("Checks")).Select(static check => check.Text("Status"))];
+        bool isPassing = statuses.All(static status => status == "passing");
+        int weight = statuses.All(static status => status is "passing" or "warning")
+            ? entry.Member("Service").Member("Weights").Number(isPassing ? "Passing" : "Warning") ?? 1
+            : 0;
+        return (weight, isPassing);
+    }
 
     private static int? Number(this JsonElement parent, string name) =>
         parent.Member(name) is { ValueKind: JsonValueKind.Number } member && member.TryGetInt32(out int number) ? number : null;

@@ -14,6 +14,9 @@ internal sealed record InstanceUpdate(IReadOnlyList<CatalogInstance>? Instances,
 /// <summary>Watches all upstream services in one blocking query, and polls prepared queries, which cannot block.</summary>
 internal sealed class InstanceWatcher : IAsyncDisposable
 {
+    /// <summary>The agent takes 4,096. A mesh gateway can need more.</summary>
+    private const int TargetsPerRequestMax = 1024;
+
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(2);
 
     private readonly AgentSession _session;
@@ -36,7 +39,7 @@ internal sealed class InstanceWatcher : IAsyncDisposable
         if (!services.SetEquals(_services))
         {
             _services = [.. services];
-            await _health.SetAsync(_services.Length == 0 ? [] : [_services]);
+            await _health.SetAsync([.. _services.Chunk(TargetsPerRequestMax)]);
         }
 
         await _preparedQueries.SetAsync([.. queries.Except(services)]);
@@ -84,7 +87,9 @@ internal sealed class InstanceWatcher : IAsyncDisposable
         {
             (target.Index, target.Error) = (Math.Max(result.GetProperty("Index").GetUInt64(), 1), null);
             target.Absence = result.Text("Absence") ?? InstanceAbsence.None;
-            List<CatalogInstance> instances = CatalogReader.Instances(result.Member("Instances"), query.Name, query.Datacenter);
+            List<CatalogInstance> instances = query.ListsMeshGateways
+                ? CatalogReader.Gateways(result.Member("Instances"), query)
+                : CatalogReader.Instances(result.Member("Instances"), query.Name, query.Datacenter);
             _publish(query, new InstanceUpdate(instances, NoInstanceReason.OfAbsence(target.Absence, query)));
             return;
         }
@@ -142,6 +147,7 @@ internal sealed class InstanceWatcher : IAsyncDisposable
             Filter = query.Filter,
             Index = Index,
             IsPlain = query.IsPlain,
+            ListsMeshGateways = query.ListsMeshGateways,
         };
     }
 }

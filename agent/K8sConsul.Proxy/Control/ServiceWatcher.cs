@@ -94,7 +94,7 @@ internal sealed class ServiceWatcher : IProxyWatcher
                 // A query stays watched while a route has it: its cluster is loaded, and would not ask again.
                 _watched =
                 [
-                    .. _config!.Clusters.Select(static cluster => cluster.Query)
+                    .. _config!.Clusters.SelectMany(static cluster => cluster.Queries)
                         .Where(query => _demanded.TryRemove(query, out _) || _watched.Contains(query) || !_config.OnDemand.Contains(query)),
                 ];
                 _instances = _instances.RemoveRange(_instances.Keys.Except(_watched));

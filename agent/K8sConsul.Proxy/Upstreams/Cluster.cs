@@ -1,5 +1,6 @@
 using System.Threading.RateLimiting;
 using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Gateways.Mesh;
 using K8sConsul.Proxy.Telemetry;
 
 namespace K8sConsul.Proxy.Upstreams;
@@ -9,6 +10,7 @@ internal sealed class Cluster(ClusterConfig config, ServiceContext service)
 {
     private readonly TaskCompletionSource _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Dictionary<InstanceAddress, Instance> _instances = [];
+    private GatewayChoice _gateways = GatewayChoice.None;
 
     public ClusterConfig Config => config;
 
@@ -22,7 +24,7 @@ internal sealed class Cluster(ClusterConfig config, ServiceContext service)
 
     public LoadBalancer<Instance> Balancer { get; } = new(config.Outliers, service.Runtime.Time, service.Runtime.Random);
 
-    public TrafficMetrics Metrics { get; } = service.Runtime.Metrics.Outbound(service.Config.Service, config.Query.Name);
+    public TrafficMetrics Metrics { get; } = service.Runtime.Metrics.Outbound(service.Config.Service, config.Label ?? config.Query.Name);
 
     public ConcurrencyLimiter? Limiter { get; } =
         config.ActiveMax is { } limit ? new(new ConcurrencyLimiterOptions { PermitLimit = limit, QueueLimit = config.PendingMax }) : null;
@@ -36,24 +38,15 @@ internal sealed class Cluster(ClusterConfig config, ServiceContext service)
         cancellationToken.ThrowIfCancellationRequested();
     }
 
-    public void Update(IReadOnlyList<CatalogInstance> catalog)
+    public void Update(IReadOnlyList<CatalogInstance> catalog, GatewayChoice gateways)
     {
-        if (!ReferenceEquals(catalog, Catalog))
+        if (!ReferenceEquals(catalog, Catalog) || !gateways.IsSame(_gateways))
         {
+            LogChange(gateways);
             Catalog = catalog;
-            Dictionary<InstanceAddress, Instance> next = [];
-            List<(Instance, int)> weights = [];
-            IReadOnlyList<CatalogInstance> selected = config.Selection?.Apply(catalog) ?? catalog;
-            foreach (CatalogInstance listed in selected.Where(IsHealthy).DistinctBy(static listed => listed.Address))
-            {
-                Instance instance = _instances.Remove(listed.Address, out Instance? kept) ? kept : new(listed.Address, config, service);
-                next.Add(listed.Address, instance);
-                weights.Add((instance, listed.Weight));
-            }
-
-            Balancer.Update(weights);
-            RetirePools();
-            _instances = next;
+            _gateways = gateways;
+            CatalogInstance[] healthy = [.. (config.Selection?.Apply(catalog) ?? catalog).Where(IsHealthy)];
+            Replace([.. gateways.InFrontOf(healthy).DistinctBy(static listed => listed.Address)], healthy.Length);
         }
 
         _loaded.TrySetResult();
@@ -64,8 +57,7 @@ internal sealed class Cluster(ClusterConfig config, ServiceContext service)
     {
         foreach (Instance instance in _instances.Values)
         {
-            instance.Pool.Retire();
-            instance.Tunnels?.Retire();
+            instance.Retire();
         }
     }
 
@@ -76,7 +68,39 @@ internal sealed class Cluster(ClusterConfig config, ServiceContext service)
         {
             Metrics.Ejections.Inc();
             service.Runtime.Logger.Ejected(
-                config.Query.Name, instance.Address.EndPoint, duration.TotalSeconds, cause ?? "the response had an error status");
+                Metrics.Destination, instance.Address.EndPoint, duration.TotalSeconds, cause ?? "the response had an error status");
+        }
+    }
+
+    /// <param name="instanceCount">The healthy instances behind the addresses.</param>
+    private void Replace(CatalogInstance[] addresses, int instanceCount)
+    {
+        Dictionary<InstanceAddress, Instance> next = [];
+        List<(Instance, int)> weights = [];
+        foreach (CatalogInstance listed in addresses)
+        {
+            Instance instance = _instances.Remove(listed.Address, out Instance? kept)
+                ? kept
+                : new Instance(listed.Address, config, service, listed.IsGateway);
+            instance.GatewayPools?.Resize((instanceCount + addresses.Length - 1) / addresses.Length);
+            next.Add(listed.Address, instance);
+            weights.Add((instance, listed.Weight));
+        }
+
+        Balancer.Update(weights);
+        RetirePools();
+        _instances = next;
+    }
+
+    private void LogChange(GatewayChoice next)
+    {
+        if (next.Missing is { } missing && missing != _gateways.Missing)
+        {
+            service.Runtime.Logger.BypassingGateways(config.Query.Name, config.Query.Datacenter, missing.Datacenter);
+        }
+        else if (next.Missing is null && _gateways.Missing is not null)
+        {
+            service.Runtime.Logger.UsingGateways(config.Query.Name, config.Query.Datacenter);
         }
     }
 

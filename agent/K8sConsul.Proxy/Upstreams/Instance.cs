@@ -31,6 +31,9 @@ internal sealed record CatalogInstance(InstanceAddress Address, int Weight = 1, 
 
     public string? KubeNode { get; init; }
 
+    /// <summary>The address is that of mesh gateways, which relay each connection to one of many instances.</summary>
+    public bool IsGateway { get; init; }
+
     /// <summary>Asks only for a port that is not the service's own, because a proxy of 2.0 cannot be asked.</summary>
     public InstanceAddress AddressFor(PortMapping mapping) =>
         Address with { TargetPort = mapping.TargetPort == ServicePort ? null : mapping.TargetPort };
@@ -63,27 +66,57 @@ internal sealed class Instance : Backend
 
     private readonly ClusterConfig _cluster;
     private readonly ServiceContext _service;
+    private readonly ConnectionPool? _pool;
     private long _timedOutAt;
+    private volatile bool _isUnreachable;
 
-    public Instance(InstanceAddress address, ClusterConfig cluster, ServiceContext service)
+    public Instance(InstanceAddress address, ClusterConfig cluster, ServiceContext service, bool isGateway = false)
         : base(address.EndPoint.ToString()!)
     {
         _cluster = cluster;
         _service = service;
         Address = address;
+        if (isGateway)
+        {
+            GatewayPools = new GatewayPools(CreatePool, service.Runtime.Time);
+            return;
+        }
 
         // Over a WAN, the fixed window of a stream would limit its throughput.
         Tunnels = cluster is { UsesTunnels: true, Outside: null } && address.Datacenter == service.Credentials.Datacenter
             ? new TunnelPool(address, cluster, service)
             : null;
-        Pool = new ConnectionPool(ConnectHttpAsync, cluster.Outside is null ? _idleTimeout : Application.IdleTimeout, service.Runtime);
+        _pool = CreatePool();
     }
 
     public InstanceAddress Address { get; }
 
-    public ConnectionPool Pool { get; }
+    /// <summary>The pool for the next attempt.</summary>
+    public ConnectionPool Pool => _pool ?? GatewayPools!.Next();
 
     public TunnelPool? Tunnels { get; }
+
+    /// <summary>Null unless the address is that of mesh gateways.</summary>
+    public GatewayPools? GatewayPools { get; }
+
+    /// <summary>A gateway that answers relays the next attempt to another instance, so a call may try it several times.</summary>
+    public bool LeadsToOthers => GatewayPools is not null && !_isUnreachable;
+
+    /// <summary>Opens a connection for the application's own bytes.</summary>
+    /// <exception cref="ConnectException">The instance is unreachable, has another identity, or cannot reach its application.</exception>
+    public Task<(Link, Greeting)> ConnectTcpAsync(CancellationToken cancellationToken) =>
+        Tunnels?.ConnectAsync(cancellationToken) ?? DialAsync(Offer.Opaque, cancellationToken);
+
+    /// <summary>Closes the connections once their requests and streams have ended.</summary>
+    public void Retire()
+    {
+        _pool?.Retire();
+        Tunnels?.Retire();
+        GatewayPools?.Retire();
+    }
+
+    private ConnectionPool CreatePool() =>
+        new(ConnectHttpAsync, _cluster.Outside is null ? _idleTimeout : Application.IdleTimeout, _service.Runtime);
 
     private async Task<PeerLink> ConnectHttpAsync(VersionChoice choice, CancellationToken cancellationToken)
     {
@@ -110,12 +143,26 @@ internal sealed class Instance : Backend
 
         try
         {
-            Offer offer = offerHttp2 ? Offer.Http2 : Offer.Http1;
-            return await InstanceDialer.ConnectAsync(Address, _cluster, offer, _service, cancellationToken);
+            return await DialAsync(offerHttp2 ? Offer.Http2 : Offer.Http1, cancellationToken);
         }
         catch (ConnectException failure) when (failure.TimedOut)
         {
             _timedOutAt = time.GetTimestamp();
+            throw;
+        }
+    }
+
+    private async Task<(Link, Greeting)> DialAsync(Offer offer, CancellationToken cancellationToken)
+    {
+        try
+        {
+            (Link, Greeting) callee = await InstanceDialer.ConnectAsync(Address, _cluster, offer, _service, cancellationToken);
+            _isUnreachable = false;
+            return callee;
+        }
+        catch (ConnectException failure)
+        {
+            _isUnreachable = failure.Error is ProxyErrors.ConnectionTimeout or ProxyErrors.ConnectionRefused;
             throw;
         }
     }

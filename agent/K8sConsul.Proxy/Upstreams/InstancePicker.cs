@@ -5,12 +5,16 @@ namespace K8sConsul.Proxy.Upstreams;
 
 internal readonly record struct Pick(Cluster Cluster, Instance Instance);
 
-/// <summary>Yields the instances to try for one request or connection, none of them twice, and counts the current one as active.</summary>
+/// <summary>Yields the instances to try for one request or connection, and counts the current one as active.</summary>
+/// <remarks>Only a mesh gateway is yielded twice.</remarks>
 /// <param name="clusters">In failover order.</param>
 internal sealed class InstancePicker(Cluster[] clusters, LoadBalancerConfig? balancing, ulong? hash) : IDisposable
 {
     /// <summary>Bounds the time that one request spends on a large cluster that is down.</summary>
     private const int AttemptsPerClusterMax = 8;
+
+    /// <summary>Until a cluster has had this many attempts, its gateways are tried again. Each attempt may cross a WAN.</summary>
+    private const int GatewayAttemptsMax = 4;
 
     private Pick? _current;
     private List<Instance>? _tried;
@@ -63,8 +67,7 @@ internal sealed class InstancePicker(Cluster[] clusters, LoadBalancerConfig? bal
                 await cluster.LoadAsync(cancellationToken);
             }
 
-            if ((_attempts?[index] ?? 0) < AttemptsPerClusterMax
-                && cluster.Balancer.Pick(balancing, hash, _tried, includeEjected: pass == 1) is { } picked)
+            if (PickFrom(cluster, _attempts?[index] ?? 0, includeEjected: pass == 1) is { } picked)
             {
                 return _current = new Pick(cluster, picked);
             }
@@ -78,6 +81,17 @@ internal sealed class InstancePicker(Cluster[] clusters, LoadBalancerConfig? bal
     {
         Release();
         _permit?.Dispose();
+    }
+
+    private Instance? PickFrom(Cluster cluster, int attempts, bool includeEjected)
+    {
+        Instance? picked = attempts < AttemptsPerClusterMax ? cluster.Balancer.Pick(balancing, hash, _tried, includeEjected) : null;
+        if (picked is null && attempts is > 0 and < GatewayAttemptsMax)
+        {
+            picked = cluster.Balancer.Pick(balancing, hash, _tried!.FindAll(static tried => !tried.LeadsToOthers), includeEjected);
+        }
+
+        return picked;
     }
 
     private void Release()

@@ -125,7 +125,7 @@ internal sealed partial class Router(ServiceContext service, IReadOnlyDictionary
             (Link, Greeting) callee;
             try
             {
-                callee = await (instance.Tunnels?.ConnectAsync(connection.Aborted) ?? ConnectAsync(connection, cluster, instance.Address));
+                callee = await instance.ConnectTcpAsync(connection.Aborted);
             }
             catch (ConnectException failure)
             {

@@ -13,7 +13,11 @@ public static class MutualTlsModes
 
 public static class MeshGatewayModes
 {
-    public static ValueSet All { get; } = new("none", "local", "remote");
+    public const string None = "none";
+    public const string Local = "local";
+    public const string Remote = "remote";
+
+    public static ValueSet All { get; } = new(None, Local, Remote);
 }
 
 public static class ExposeProtocols
