@@ -1,0 +1,37 @@
+using System.Globalization;
+using System.Net.Security;
+
+namespace K8sConsul.Proxy.Http;
+
+/// <summary>The headers with which a gateway tells its backends about the client.</summary>
+internal static class ForwardedHeaders
+{
+    /// <summary>Longer than an IPv6 address with a scope.</summary>
+    private const int AddressBytesMax = 64;
+
+    /// <summary>Appends to <c>X-Forwarded-For</c>, and sets <c>X-Forwarded-Proto</c>.</summary>
+    public static void AddCaller(Exchange exchange)
+    {
+        HeaderList headers = exchange.Request.Headers;
+        Span<byte> address = stackalloc byte[AddressBytesMax];
+        int length = 0;
+        bool isKnown = exchange.Connection.Remote?.Address.TryFormat(address, out length) == true;
+
+        // One line, because applications that read only the first one would get the value that the client has chosen.
+        headers.Add("X-Forwarded-For"u8, isKnown ? address[..length] : "unknown"u8);
+        headers.Join("X-Forwarded-For");
+        headers.Remove("X-Forwarded-Proto");
+        headers.Add("X-Forwarded-Proto"u8, exchange.Connection.Link.Stream is SslStream ? "https"u8 : "http"u8);
+    }
+
+    /// <summary>Sets <c>X-Forwarded-Host</c> and <c>X-Forwarded-Port</c>, from which applications build their own URLs.</summary>
+    public static void SetOrigin(HeaderList headers, int port)
+    {
+        Span<byte> digits = stackalloc byte[16];
+        port.TryFormat(digits, out int length, provider: CultureInfo.InvariantCulture);
+        headers.Remove("X-Forwarded-Host");
+        headers.Remove("X-Forwarded-Port");
+        headers.Add("X-Forwarded-Host"u8, headers.First("host"));
+        headers.Add("X-Forwarded-Port"u8, digits[..length]);
+    }
+}
