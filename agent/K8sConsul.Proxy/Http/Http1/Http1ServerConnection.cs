@@ -14,6 +14,7 @@ internal sealed class Http1ServerConnection(Connection connection, Wire wire, Ht
 
     /// <summary>When the first byte of the incomplete head arrived.</summary>
     private long? _headSince;
+    private long? _drainingSince;
     private bool _isBodyWithheld;
     private bool _closes;
 
@@ -126,7 +127,17 @@ internal sealed class Http1ServerConnection(Connection connection, Wire wire, Ht
 
     /// <summary>The first request of a connection may have been sent before the drain began, so it is awaited.</summary>
     private bool IsOver(bool isFirst) =>
-        Input.HasEnded || (Input.Length == 0 && !isFirst && connection.Draining.IsCancellationRequested);
+        Input.HasEnded || (Input.Length == 0 && !isFirst && connection.Draining.IsCancellationRequested && IsDrainNoticeOver());
+
+    /// <summary>
+    /// A request that crosses the close would be lost, and outsiders cannot be relied on to repeat it. So a busy client gets the time to
+    /// send another one, whose response tells it to close.
+    /// </summary>
+    private bool IsDrainNoticeOver()
+    {
+        _drainingSince ??= wire.Time.GetTimestamp();
+        return !connection.IsFromOutsider || wire.Alarm.HasPassed(_drainingSince.Value, Http2ServerConnection.DrainNotice);
+    }
 
     /// <param name="refusal">Set if the request is invalid. The connection closes after the response.</param>
     private bool TryReadRequest(out LocalReply? refusal)
