@@ -22,6 +22,7 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
     private Alarm? _alarm;
     private RequestTimeouts _timeouts;
     private long _progressAt;
+    private long? _attemptedAt;
     private long? _halfClosedAt;
     private volatile LocalReply? _interruption;
     private Http2Error _resetCode = Http2Error.InternalError;
@@ -73,7 +74,11 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
         _progressAt = _started;
     }
 
-    public void StopTotalTimeout() => _timeouts = _timeouts with { Total = null };
+    public void StopTotalTimeout() => _timeouts = _timeouts with { Total = null, Attempt = null };
+
+    public void StartAttemptTimeout() => _attemptedAt = _timeouts.Attempt is null ? null : runtime.Time.GetTimestamp();
+
+    public void StopAttemptTimeout() => _attemptedAt = null;
 
     public void NoteProgress()
     {
@@ -101,6 +106,11 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
         if (_timeouts.Total is { } total && Alarm.HasPassed(_started, total))
         {
             return LocalReply.Timeout.Because($"the request timeout of {total.TotalMilliseconds} ms has passed");
+        }
+
+        if (_timeouts.Attempt is { } limit && _attemptedAt is { } since && Alarm.HasPassed(since, limit))
+        {
+            return LocalReply.AttemptTimeout;
         }
 
         if (_timeouts.Idle is { } idle && Alarm.HasPassed(_progressAt, idle))
@@ -278,6 +288,7 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
         if (reply.Location is { } location)
         {
             headers.Add("Location", location);
+            RequestRules.Modify(headers, ResponseHeaders);
         }
 
         if (reply.Status == LocalReply.NoProbe.Status)

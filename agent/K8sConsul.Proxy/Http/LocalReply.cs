@@ -20,6 +20,7 @@ internal sealed record LocalReply(int Status, int GrpcStatus, string Text, strin
     private const int DetailsCharactersMax = 400;
 
     public static readonly LocalReply Redirect = new(307, 13, "the path has escaped slashes", ProxyErrors.InternalResponse);
+    public static readonly LocalReply Moved = new(302, 12, "moved", ProxyErrors.InternalResponse);
     public static readonly LocalReply BadTarget = new(400, 13, "invalid request target", ProxyErrors.RequestError, "DPE");
     public static readonly LocalReply BadHeader = new(400, 13, "a header name contains an underscore", ProxyErrors.RequestError, "DPE");
     public static readonly LocalReply BadRequest = new(400, 13, "the request cannot be forwarded", ProxyErrors.RequestError, "DPE");
@@ -27,8 +28,10 @@ internal sealed record LocalReply(int Status, int GrpcStatus, string Text, strin
     public static readonly LocalReply NoRoute = new(404, 12, "no route", ProxyErrors.DestinationNotFound, "NR");
     public static readonly LocalReply NoProbe = new(405, 12, "this port takes only probes", ProxyErrors.RequestDenied, "NR");
     public static readonly LocalReply CallerStalled = new(408, 4, "request timeout", ProxyErrors.RequestError, "SI");
+    public static readonly LocalReply Misdirected = new(421, 14, "misdirected request", ProxyErrors.DestinationNotFound, "NR");
     public static readonly LocalReply HeadersTooLarge = new(431, 8, "request headers too large", ProxyErrors.RequestError, "DPE");
     public static readonly LocalReply CallerGone = new(499, 1, "the caller closed the request", ProxyErrors.RequestError, "DC");
+    public static readonly LocalReply InvalidRoute = new(500, 14, "invalid route", ProxyErrors.ConfigurationError, "NC");
     public static readonly LocalReply BadResponse = new(502, 13, "invalid upstream response", ProxyErrors.ProtocolError, "UPE");
     public static readonly LocalReply Truncated = new(502, 14, "upstream reset after headers", ProxyErrors.ResponseIncomplete, "UC");
     public static readonly LocalReply ResponseTooLarge =
@@ -39,6 +42,7 @@ internal sealed record LocalReply(int Status, int GrpcStatus, string Text, strin
     public static readonly LocalReply Reset = new(503, 14, "upstream reset before headers", ProxyErrors.ConnectionTerminated, "UC");
     public static readonly LocalReply Overflow = new(503, 14, "upstream overflow", ProxyErrors.ConnectionLimitReached, "UO");
     public static readonly LocalReply Timeout = new(504, 4, "upstream request timeout", ProxyErrors.ResponseTimeout, "UT");
+    public static readonly LocalReply AttemptTimeout = Timeout.Because("the timeout for one attempt has passed");
 
     /// <summary>What happened, for the log and for <c>Proxy-Status</c>.</summary>
     public string? Cause { get; init; }

@@ -29,11 +29,16 @@ internal static class RequestRules
         // The next hop needs a host, so rules must see the one that it gets.
         if (request.Headers.First("host").IsEmpty)
         {
-            request.Headers.Remove("host");
-            request.Headers.Prepend("Host"u8, "localhost"u8);
+            SetHost(request.Headers, "localhost");
         }
 
         return CheckUpgrade(request) ?? SanitizeHeaders(request.Headers, options?.HeadersWithUnderscoresAction);
+    }
+
+    public static void SetHost(HeaderList headers, string host)
+    {
+        headers.Remove("host");
+        headers.Prepend("Host"u8, Encoding.ASCII.GetBytes(host));
     }
 
     /// <summary>Drops the fields that only a proxy may set, and applies the rule about underscores. It also serves for trailers.</summary>

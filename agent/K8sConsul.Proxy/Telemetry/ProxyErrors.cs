@@ -18,5 +18,6 @@ internal static class ProxyErrors
     public const string ResponseHeadersTooLarge = "http_response_header_section_size";
     public const string ResponseTimeout = "http_response_timeout";
     public const string ProtocolError = "http_protocol_error";
+    public const string ConfigurationError = "proxy_configuration_error";
     public const string InternalResponse = "proxy_internal_response";
 }

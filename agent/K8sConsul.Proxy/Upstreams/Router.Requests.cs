@@ -1,18 +1,20 @@
 using System.Runtime.CompilerServices;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Http;
+using K8sConsul.Proxy.Telemetry;
 
 namespace K8sConsul.Proxy.Upstreams;
 
 internal sealed partial class Router
 {
     /// <summary>The outbound steps of a request, in their order. The listener has chosen the upstream.</summary>
+    /// <param name="overrides">From an API gateway, which has normalized the request for its own rules.</param>
     /// <returns>What the proxy itself must respond; null if a response was forwarded.</returns>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<LocalReply?> ForwardAsync(Exchange exchange, RouteTable upstream)
+    public async ValueTask<LocalReply?> ForwardAsync(Exchange exchange, RouteTable upstream, RouteOverrides? overrides = null)
     {
         // 1. Normalize, before any rule reads the request, so that routes see the same path as the callee's intentions.
-        LocalReply? refusal = exchange.Normalize(service.Config.Normalization);
+        LocalReply? refusal = overrides is null ? exchange.Normalize(service.Config.Normalization) : null;
 
         // 2. Choose the route and the split, once: a retry stays with the same service and subset.
         Route route = refusal is null ? Match(upstream, exchange.View) : upstream.Routes[^1];
@@ -28,11 +30,15 @@ internal sealed partial class Router
             return invalid;
         }
 
-        exchange.ResponseHeaders = split.ResponseHeaders;
+        if (split.ResponseHeaders.Length > 0)
+        {
+            exchange.ResponseHeaders = [.. split.ResponseHeaders, .. exchange.ResponseHeaders];
+        }
+
         exchange.PropagateTrace();
 
         // 5. Start the timeouts, before anything waits. They cover the queue, connecting, and all attempts.
-        exchange.StartTimeouts(split.Timeouts);
+        exchange.StartTimeouts(overrides?.Apply(split.Timeouts) ?? split.Timeouts);
         ulong? hash = RequestHash.Of(split.LoadBalancer, exchange.Connection.Remote, exchange);
         using var picker = new InstancePicker(targets, split.LoadBalancer, hash);
         try
@@ -44,7 +50,11 @@ internal sealed partial class Router
             }
 
             // 7. Try instances until one responds or nothing allows another attempt.
-            return await SendAsync(exchange, route.Retry, picker) is (true, var reply) ? reply : NoInstance(split);
+            (bool hadInstance, LocalReply? reply) = await SendAsync(exchange, overrides?.Retry ?? route.Retry, picker, overrides);
+
+            // The sidecar of a TCP service denies the whole connection. The client of a gateway gets the same status as for a request.
+            bool isDenied = overrides is not null && reply?.Error == ProxyErrors.RequestDenied;
+            return !hadInstance ? NoInstance(split) : isDenied ? LocalReply.Denied : reply;
         }
         catch (InterruptedException interrupted)
         {
@@ -72,31 +82,37 @@ internal sealed partial class Router
     private static Task<Pick?> WaitForInstancesAsync(Exchange exchange, InstancePicker picker, bool startOver) =>
         exchange.WaitAsync(cancellationToken => picker.NextAsync(startOver, cancellationToken).AsTask());
 
-    private static VersionChoice VersionFor(Cluster cluster, MessageHead request) => cluster.Config.Protocol switch
-    {
-        Protocol.Http => cluster.Config.Outside is null ? VersionChoice.ByPeer : VersionChoice.Http1,
-        Protocol.Http2 => VersionChoice.Http2,
-        _ => request.Version == MessageVersion.Http2 ? VersionChoice.Http2 : VersionChoice.Http1,
-    };
+    private static VersionChoice VersionFor(Cluster cluster, MessageHead request, RouteOverrides? overrides) =>
+        cluster.Config.Protocol switch
+        {
+            Protocol.Http => cluster.Config.Outside is null ? VersionChoice.ByPeer : VersionChoice.Http1,
+            Protocol.Http2 => VersionChoice.Http2,
+            _ when overrides is not null => overrides.UsesHttp2 || request.IsGrpc ? VersionChoice.Http2 : VersionChoice.Http1,
+            _ => request.Version == MessageVersion.Http2 ? VersionChoice.Http2 : VersionChoice.Http1,
+        };
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<(bool HadInstance, LocalReply? Reply)> SendAsync(Exchange exchange, RetryPolicy retry, InstancePicker picker)
+    private async ValueTask<(bool HadInstance, LocalReply? Reply)> SendAsync(
+        Exchange exchange, RetryPolicy retry, InstancePicker picker, RouteOverrides? overrides)
     {
         Pick? next = await NextAsync(exchange, picker, startOver: false);
         for (int retries = 0; next is var (cluster, instance);)
         {
             RetryPolicy allowed = retries < retry.Count ? retry : RetryPolicy.None;
             exchange.Metrics = cluster.Metrics;
-            Outcome outcome =
-                await Attempt.SendAsync(exchange, instance.Pool, instance.Address.EndPoint, VersionFor(cluster, exchange.Request), allowed);
+            VersionChoice version = VersionFor(cluster, exchange.Request, overrides);
+            exchange.StartAttemptTimeout();
+            Outcome outcome = await Attempt.SendAsync(exchange, instance.Pool, instance.Address.EndPoint, version, allowed);
+            exchange.StopAttemptTimeout();
             if (outcome.BlamesCallee is { } failed)
             {
                 cluster.Report(instance, failed, outcome.Reply?.Cause);
             }
 
             bool isUnprocessed = outcome.Kind == OutcomeKind.Unprocessed;
-            bool isRepeatable = isUnprocessed || outcome.Kind == OutcomeKind.Discarded
-                || (outcome.Kind == OutcomeKind.Reset && allowed.OnReset);
+            bool isLate = outcome.Kind == OutcomeKind.Failed && ReferenceEquals(outcome.Reply, LocalReply.AttemptTimeout);
+            bool isUnanswered = outcome.Kind == OutcomeKind.Reset || (isLate && exchange.Response is null);
+            bool isRepeatable = isUnprocessed || outcome.Kind == OutcomeKind.Discarded || (isUnanswered && allowed.OnReset);
             if (!isRepeatable || !exchange.Body.CanReplay)
             {
                 return (true, outcome.Reply);

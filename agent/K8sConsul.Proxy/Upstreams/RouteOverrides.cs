@@ -1,0 +1,17 @@
+using K8sConsul.Proxy.Configuration;
+
+namespace K8sConsul.Proxy.Upstreams;
+
+/// <summary>What the rule of an API gateway sets. It takes precedence over the upstream's own routes.</summary>
+internal sealed record RouteOverrides
+{
+    public RequestTimeouts Timeouts { get; init; }
+
+    public RetryPolicy? Retry { get; init; }
+
+    /// <summary>For a service whose protocol is <c>tcp</c>: the mesh does not know which version of HTTP its application takes.</summary>
+    public bool UsesHttp2 { get; init; }
+
+    public RequestTimeouts Apply(RequestTimeouts own) =>
+        Timeouts with { Total = Timeouts.Total ?? own.Total, Idle = Timeouts.Idle ?? own.Idle };
+}
