@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using K8sConsul.Proxy.Admin;
 using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Gateways.Api;
 using K8sConsul.Proxy.Listeners;
 using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Upstreams;
@@ -12,6 +13,7 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
 {
     private readonly Lock _lock = new();
     private readonly ListenerSet _listeners = new(runtime);
+    private readonly CertificateStore _certificates = new(runtime);
     private Dictionary<ClusterConfig, Cluster> _clusters = [];
     private Dictionary<ApplicationConfig, Application> _applications = [];
     private ServiceContext? _service;
@@ -47,7 +49,7 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
         ServiceReport? report;
         lock (_lock)
         {
-            report = _snapshot is null ? null : new ServiceReport(_snapshot, [.. _clusters.Values]);
+            report = _snapshot is null ? null : new ServiceReport(_snapshot, [.. _clusters.Values], _certificates);
         }
 
         return report?.Build();
@@ -88,7 +90,7 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
                 }
             }
 
-            _hasStarted = _hasStarted || !_clusters.Values.Any(IsAwaited);
+            _hasStarted = _hasStarted || (snapshot.Credentials is not null && !_clusters.Values.Any(IsAwaited));
             if (snapshot.Credentials is { } credentials)
             {
                 runtime.Metrics.CertificateExpiry.WithLabels(snapshot.Config.Service).Set(credentials.Expires.ToUnixTimeSeconds());
@@ -102,6 +104,7 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _listeners.DisposeAsync();
+        _certificates.Dispose();
         lock (_lock)
         {
             RetirePools();
@@ -137,6 +140,7 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
             .Concat(config.Listeners.OfType<ExposeListenerConfig>().Select(static listener => listener.Application));
         _applications = Reconcile(_applications, ports, port => new Application(port, runtime), static old => old.Retire());
         _clusters = Reconcile(_clusters, config.Clusters, cluster => new Cluster(cluster, service), static old => old.RetirePools());
+        _certificates.Update(config.Listeners);
         var router = new Router(service, _clusters);
         _listeners.Update([.. config.Listeners.Select(listener => (listener, HandlerOf(listener, router, service)))]);
     }
@@ -148,6 +152,7 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
         UpstreamListenerConfig config => new UpstreamHandler(config.Upstream, router),
         TransparentListenerConfig config => new TransparentHandler(config, router, service),
         IngressListenerConfig config => new IngressHandler(config, router, service),
+        ApiListenerConfig config => new ApiHandler(config, _certificates, router, service),
         MetricsListenerConfig => MetricsEndpoint.Create(runtime),
         _ => throw new UnreachableException(),
     };

@@ -34,6 +34,9 @@ internal sealed class ProxyRuntime : IAsyncDisposable
     /// <summary>For each listener: the connections of outsiders that have not sent a request yet.</summary>
     public int UnusedConnectionsMax { get; init; } = 2048;
 
+    /// <summary>For each port of an API gateway: all of its connections.</summary>
+    public int AdmittedConnectionsMax { get; init; } = 16 * 1024;
+
     /// <summary>For each listener: the proxy's own responses that wait for their callers to read.</summary>
     public int WaitingRepliesMax { get; init; } = 4096;
 

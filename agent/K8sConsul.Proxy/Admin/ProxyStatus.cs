@@ -23,6 +23,9 @@ public sealed partial record ProxyStatus
     /// <summary>Why calls to the agent fail at present.</summary>
     public IReadOnlyList<string> AgentErrors { get; init; } = [];
 
+    /// <summary>Why an API gateway cannot read its ConfigMap or Secret at present.</summary>
+    public IReadOnlyList<string> KubernetesErrors { get; init; } = [];
+
     [MeshField(KeepEmpty = true)]
     public IReadOnlyList<TrafficStatus> Traffic { get; init; } = [];
 }
@@ -32,12 +35,17 @@ public sealed partial record ServiceStatus
 {
     public string Name { get; init; } = string.Empty;
 
+    /// <summary>Empty for an API gateway that has not needed the agent.</summary>
     public CertificateStatus Certificate { get; init; } = new();
 
     public IReadOnlyList<ListenerStatus> Listeners { get; init; } = [];
 
     /// <summary>By precedence, and then the default. Empty without a public listener.</summary>
     public IReadOnlyList<string> Intentions { get; init; } = [];
+
+    public IReadOnlyList<ListenerCertificateStatus> ListenerCertificates { get; init; } = [];
+
+    public IReadOnlyList<GatewayRuleStatus> Rules { get; init; } = [];
 
     public IReadOnlyList<RouteStatus> Routes { get; init; } = [];
 

@@ -1,13 +1,14 @@
 using System.Net;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Gateways.Api;
 using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Upstreams;
 
 namespace K8sConsul.Proxy.Admin;
 
 /// <summary>Describes the snapshot that a <see cref="DataPlane"/> serves, and the live state of its clusters.</summary>
-internal sealed class ServiceReport(ProxySnapshot snapshot, IReadOnlyList<Cluster> clusters)
+internal sealed class ServiceReport(ProxySnapshot snapshot, IReadOnlyList<Cluster> clusters, CertificateStore certificates)
 {
     public ServiceStatus Build()
     {
@@ -20,6 +21,8 @@ internal sealed class ServiceReport(ProxySnapshot snapshot, IReadOnlyList<Cluste
             Certificate = snapshot.Credentials is { } credentials ? Describe(credentials) : new(),
             Listeners = [.. config.Listeners.Select(Describe)],
             Intentions = [.. config.Listeners.OfType<PublicListenerConfig>().SelectMany(static listener => Describe(listener.Intentions))],
+            ListenerCertificates = [.. GatewayReport.Certificates(config.Listeners.OfType<ApiListenerConfig>(), certificates)],
+            Rules = [.. GatewayReport.Rules(config.Listeners.OfType<ApiListenerConfig>())],
             Routes = [.. upstreams.SelectMany(Describe)],
             Targets = [.. clusters.Select(Describe).OrderBy(static target => target.Name, StringComparer.Ordinal)],
             Warnings = [.. config.Warnings, .. clusters.Select(BypassWarning).OfType<string>().Distinct(StringComparer.Ordinal)],
@@ -31,6 +34,10 @@ internal sealed class ServiceReport(ProxySnapshot snapshot, IReadOnlyList<Cluste
         UpstreamListenerConfig upstream => [upstream.Upstream],
         TransparentListenerConfig transparent => transparent.Destinations.Upstreams,
         IngressListenerConfig ingress => ingress.Hosts.Select(static host => host.Upstream),
+
+        // The tables of backends outside of the mesh would only repeat the gateway's rules.
+        ApiListenerConfig api => api.Rules.SelectMany(static rule => rule.Targets).SelectMany(static target => target.Upstreams)
+            .Where(static upstream => upstream.Routes is not [{ Splits: [{ Clusters: [{ Outside: not null }] }] }]),
         _ => [],
     };
 
@@ -52,6 +59,7 @@ internal sealed class ServiceReport(ProxySnapshot snapshot, IReadOnlyList<Cluste
             TransparentListenerConfig transparent => ("transparent", null, transparent.Destinations.ToString()),
             IngressListenerConfig ingress =>
                 ("ingress", ingress.Protocol, string.Join(", ", ingress.Hosts.Select(static h => $"{h.Pattern} => {h.Upstream.Name}"))),
+            ApiListenerConfig api => ("api", api.Protocol, GatewayReport.Describe(api)),
             MetricsListenerConfig => ("metrics", Protocol.Http, string.Empty),
             _ => ("other", null, string.Empty),
         };

@@ -39,8 +39,8 @@ internal sealed record Selection(Frontend Frontend, string? Node)
         }
 
         // The options are not compared, because the nodes learn of a change to them at different times.
-        PortMapping? mapping = instance.Mappings.FirstOrDefault(
-            own => own.Frontend.Address.Equals(Frontend.Address) && own.Frontend.Cluster == Frontend.Cluster);
+        PortMapping? mapping =
+            instance.Mappings.FirstOrDefault(own => HasAddress(own.Frontend) && own.Frontend.Cluster == Frontend.Cluster);
         if (mapping is null)
         {
             return null;
@@ -49,6 +49,11 @@ internal sealed record Selection(Frontend Frontend, string? Node)
         int weight = mapping.Frontend.IncludesUnready ? Math.Max(instance.Weight, 1) : instance.Weight;
         return instance with { Address = instance.AddressFor(mapping), Weight = weight };
     }
+
+    /// <summary>Each pod behind a headless Service has an address of its own, so a gateway selects them by the port alone.</summary>
+    private bool HasAddress(Frontend own) => Frontend.IsHeadless
+        ? own.IsHeadless && own.Address.Port == Frontend.Address.Port
+        : own.Address.Equals(Frontend.Address);
 
     private CatalogInstance? OnSamePort(CatalogInstance instance) =>
         instance.Mappings.FirstOrDefault(own => own.Frontend.Address.Port == Frontend.Address.Port) is { } mapping

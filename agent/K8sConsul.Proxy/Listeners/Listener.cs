@@ -29,6 +29,7 @@ internal sealed class Listener : IAsyncDisposable
         _handler = handler;
         _runtime = runtime;
         Unused = new UnusedConnections(runtime.UnusedConnectionsMax);
+        Admitted = new AdmittedConnections(runtime.AdmittedConnectionsMax);
         _socket = ListenSocket.Open(address, mode);
         runtime.OwnPorts.Add(this, address);
         _accepting = Task.Run(AcceptAsync);
@@ -37,6 +38,8 @@ internal sealed class Listener : IAsyncDisposable
     public ListenerHandler Handler => _handler;
 
     public UnusedConnections Unused { get; }
+
+    public AdmittedConnections Admitted { get; }
 
     /// <summary>Completes when the listener is closed and its last connection has ended.</summary>
     public Task Drained => _drained.Task;

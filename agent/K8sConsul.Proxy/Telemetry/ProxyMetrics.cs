@@ -38,6 +38,12 @@ internal sealed class ProxyMetrics
 
     public Gauge MergeUp => field ??= _factory.CreateGauge(Prefix + "merged_metrics_up", "1 if the application's metrics were read.");
 
+    public Gauge KubernetesUp =>
+        field ??= _factory.CreateGauge(Prefix + "kubernetes_up", "1 if an API gateway has read its current ConfigMap and Secret.");
+
+    public Gauge ListenerCertificateExpiry => field ??= _factory.CreateGauge(
+        Prefix + "listener_certificate_expiry_timestamp_seconds", "When a certificate of an API gateway's listener expires.", "name");
+
     public TrafficMetrics Inbound(string source, string destination) => Traffic("inbound", source, destination);
 
     public TrafficMetrics Outbound(string source, string destination) => Traffic("outbound", source, destination);

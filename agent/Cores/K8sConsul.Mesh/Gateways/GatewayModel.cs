@@ -13,6 +13,9 @@ public sealed partial record GatewayModel
     public IReadOnlyList<GatewayBackend> Backends { get; init; } = [];
 
     public IReadOnlyList<GatewayCertificate> Certificates { get; init; } = [];
+
+    /// <summary>If enabled, it replaces the setting in <c>proxy-defaults</c>, which a gateway without an agent does not see.</summary>
+    public AccessLogsConfig? AccessLogs { get; init; }
 }
 
 /// <summary>Listeners can share a port if they have the same protocol. The one with the most specific host name takes a request.</summary>

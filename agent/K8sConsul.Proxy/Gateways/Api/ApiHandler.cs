@@ -1,0 +1,154 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Http;
+using K8sConsul.Proxy.Listeners;
+using K8sConsul.Proxy.Security;
+using K8sConsul.Proxy.Telemetry;
+using K8sConsul.Proxy.Transport;
+using K8sConsul.Proxy.Upstreams;
+using K8sConsul.Timing;
+
+namespace K8sConsul.Proxy.Gateways.Api;
+
+/// <summary>One port of an API gateway.</summary>
+internal sealed class ApiHandler(ApiListenerConfig config, CertificateStore certificates, Router router, ServiceContext service)
+    : EdgeHandler(config.Protocol, config.UsesTls, router, service)
+{
+    public override async Task ServeAsync(Connection connection)
+    {
+        using IDisposable? admission = connection.Listener.Admitted.TryAdd(connection);
+        if (admission is null)
+        {
+            Service.LogRefusal(connection, "the port has too many connections", ProxyErrors.ConnectionLimitReached);
+            return;
+        }
+
+        await base.ServeAsync(connection);
+    }
+
+    /// <summary>The steps of a request before those of <see cref="Router.ForwardAsync"/>, in their order.</summary>
+    public override ValueTask<LocalReply?> HandleAsync(Exchange exchange)
+    {
+        // 1. Normalize, before any rule reads the request, so that /a/../admin is judged as /admin.
+        if (exchange.Normalize(Service.Config.Normalization) is { } invalid)
+        {
+            return Reply(exchange, invalid);
+        }
+
+        // 2. Choose the listener. The rules of the others do not count, even if its own have no match.
+        MessageHead request = exchange.Request;
+        string authority = request.Headers.Text("host")!;
+        ReadOnlySpan<char> host = HostNames.Of(authority);
+        if (config.Listeners.Find(host) is not { } listener)
+        {
+            return Reply(exchange, LocalReply.NoRoute.Because($"no listener has the host {Excerpt(host)}"));
+        }
+
+        // 3. Clients reuse a connection for other names, and must not reach a listener with the handshake of another one.
+        if (!IsHandshakeFor(listener, exchange.Connection))
+        {
+            return Reply(exchange, LocalReply.Misdirected.Because($"the connection was not made for the listener {listener.Name}"));
+        }
+
+        // 4. Say who has called, before a rule or a filter reads or changes these headers.
+        ForwardedHeaders.AddCaller(exchange);
+        ForwardedHeaders.SetOrigin(request.Headers, listener.Port);
+
+        // 5. Choose the rule and its target.
+        if (listener.Match(host, exchange.View) is not { } rule)
+        {
+            return Reply(exchange, LocalReply.NoRoute.Because($"no rule of the listener {listener.Name} matches"));
+        }
+
+        ApiTarget target = rule.Choose(Service.Runtime.Random);
+        if (target.Error is { } error)
+        {
+            return Reply(exchange, LocalReply.InvalidRoute.Because($"route {rule.Route}: {error}"));
+        }
+
+        // 6. Apply the filters, before the discovery chain of a mesh service routes the changed request.
+        exchange.ResponseHeaders = target.ResponseHeaders;
+        string path = target.Path?.Apply(request.Target, rule.MatchedLength) ?? request.Target;
+        if (target.Redirect is { } redirect)
+        {
+            string location = Redirects.Origin(redirect, config.UsesTls, host, listener.Port) + path;
+            return Reply(exchange, LocalReply.Moved with { Status = redirect.Status, Location = location });
+        }
+
+        request.Target = path;
+        RequestRules.Modify(request.Headers, target.RequestHeaders);
+        if (target.Hostname.Length > 0)
+        {
+            RequestRules.SetHost(request.Headers, target.Hostname);
+        }
+
+        return Router.ForwardAsync(exchange, UpstreamOf(target), target.Overrides);
+    }
+
+    protected override async Task<bool> AcceptTlsAsync(Connection connection)
+    {
+        using var deadline = new Deadline(MeshTls.HandshakeTimeout, Service.Runtime.Time, CancellationToken.None);
+        try
+        {
+            if ((await connection.Link.Plain.PeekAsync(1, deadline.Token)).IsEmpty)
+            {
+                return false;
+            }
+
+            await connection.Link.StartTls().AuthenticateAsServerAsync(
+                (_, hello, _, _) => ValueTask.FromResult(OptionsFor(hello.ServerName)), state: null, deadline.Token);
+            return true;
+        }
+        catch (Exception failure) when (Link.IsFailure(failure))
+        {
+            Service.Runtime.Metrics.HandshakeFailures.WithLabels(Service.Config.Service).Inc();
+            string reason = failure is OperationCanceledException ? "timed out" : failure.GetBaseException().Message;
+            Service.LogRefusal(connection, $"TLS handshake: {reason}", ProxyErrors.TlsProtocolError);
+            return false;
+        }
+    }
+
+    protected override RouteTable? UpstreamOf(Connection connection)
+    {
+        VirtualListener? listener = connection.Link.Stream is SslStream tls
+            ? config.Listeners.Find(HostNames.Of(tls.TargetHostName))
+            : config.Listeners.Values[0];
+        return listener?.Hosts.Values is [{ Rules: [var rule, ..] }, ..]
+            && rule.Choose(Service.Runtime.Random) is { Error: null, Redirect: null } target
+                ? UpstreamOf(target)
+                : null;
+    }
+
+    private RouteTable UpstreamOf(ApiTarget target) => target.Upstreams is [var only] ? only : Router.Choose(target.Upstreams, key: null);
+
+    private ValueTask<LocalReply?> Reply(Exchange exchange, LocalReply reply)
+    {
+        exchange.Observe(Service, TrafficOf(exchange.Connection));
+        return new(reply);
+    }
+
+    /// <summary>A connection can also be older than the port's change to or from TLS.</summary>
+    private bool IsHandshakeFor(VirtualListener listener, Connection connection) => connection.Link.Stream is SslStream tls
+        ? config.UsesTls && ReferenceEquals(config.Listeners.Find(HostNames.Of(tls.TargetHostName)), listener)
+        : !config.UsesTls;
+
+    /// <exception cref="AuthenticationException">No listener has this name and a certificate.</exception>
+    private SslServerAuthenticationOptions OptionsFor(string serverName)
+    {
+        if (config.Listeners.Find(HostNames.Of(serverName)) is not { Tls: { } policy } listener)
+        {
+            throw new AuthenticationException($"no listener has the server name \"{Excerpt(serverName)}\"");
+        }
+
+        return new SslServerAuthenticationOptions
+        {
+            ServerCertificateContext = certificates.Choose(listener, serverName)?.Context
+                ?? throw new AuthenticationException($"the listener {listener.Name} has no usable certificate"),
+            EnabledSslProtocols = policy.Versions,
+            CipherSuitesPolicy = policy.CipherSuites(),
+            AllowRenegotiation = false,
+            ApplicationProtocols = config.Protocol == Protocol.Tcp ? null : [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
+        };
+    }
+}

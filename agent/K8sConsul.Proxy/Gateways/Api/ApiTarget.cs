@@ -1,0 +1,33 @@
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Upstreams;
+
+namespace K8sConsul.Proxy.Gateways.Api;
+
+/// <summary>What happens to a share of a rule's requests: an <see cref="Error"/>, else a <see cref="Redirect"/>, else forwarding.</summary>
+internal sealed record ApiTarget(int Weight)
+{
+    /// <summary>Why the gateway responds with status 500.</summary>
+    public string? Error { get; init; }
+
+    public GatewayRedirect? Redirect { get; init; }
+
+    public string Backend { get; init; } = string.Empty;
+
+    /// <inheritdoc cref="Destination.Upstreams"/>
+    public RouteTable[] Upstreams { get; init; } = [];
+
+    public RouteOverrides Overrides { get; init; } = new();
+
+    /// <summary>In the order in which they apply: the rule's, then the target's.</summary>
+    public HeaderModifiers[] RequestHeaders { get; init; } = [];
+
+    /// <inheritdoc cref="RequestHeaders"/>
+    public HeaderModifiers[] ResponseHeaders { get; init; } = [];
+
+    /// <inheritdoc cref="GatewayFilters.Hostname"/>
+    public string Hostname { get; init; } = string.Empty;
+
+    /// <summary>For the forwarded request, or for the location of the redirect.</summary>
+    public PathChange? Path { get; init; }
+}

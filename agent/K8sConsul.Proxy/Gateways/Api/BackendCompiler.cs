@@ -1,0 +1,91 @@
+using System.Collections.Immutable;
+using System.Net;
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Upstreams;
+
+namespace K8sConsul.Proxy.Gateways.Api;
+
+/// <summary>Turns the backends that rules use into route tables, each of them once.</summary>
+/// <param name="feed">It has no datacenter while the agent has not been heard from.</param>
+internal sealed class BackendCompiler(GatewayModel model, ProxyFeed feed, RouteCompiler routes)
+{
+    private readonly ILookup<string, GatewayBackend> _backends = model.Backends.ToLookup(static it => it.Name, StringComparer.Ordinal);
+    private readonly ILookup<(string Name, string Peer), FeedUpstream> _upstreams =
+        feed.Upstreams.ToLookup(static it => (it.Upstream.DestinationName, it.Upstream.DestinationPeer));
+
+    private readonly Dictionary<string, RouteTable[]> _compiled = new(StringComparer.Ordinal);
+
+    /// <summary>The instances of the backends with fixed endpoints. An endpoint that is no IP address with a port is left out.</summary>
+    public static ImmutableDictionary<InstanceQuery, IReadOnlyList<CatalogInstance>> FixedInstances(GatewayModel model) => model.Backends
+        .DistinctBy(static backend => backend.Name, StringComparer.Ordinal)
+        .Where(static backend => backend.Kind == GatewayBackend.Fixed)
+        .ToImmutableDictionary(FixedQuery, InstancesOf);
+
+    /// <returns>Null if the model has no such backend, or if it is of an unknown kind or names no service.</returns>
+    public (GatewayBackend Backend, RouteTable[] Upstreams)? Find(string name)
+    {
+        if (_backends[name].FirstOrDefault() is not { } backend)
+        {
+            return null;
+        }
+
+        if (!_compiled.TryGetValue(name, out RouteTable[]? upstreams))
+        {
+            upstreams = _compiled[name] = Compile(backend);
+        }
+
+        return upstreams.Length > 0 ? (backend, upstreams) : null;
+    }
+
+    private static InstanceQuery FixedQuery(GatewayBackend backend) => new(backend.Name, string.Empty) { IsFixed = true };
+
+    private static IReadOnlyList<CatalogInstance> InstancesOf(GatewayBackend backend) =>
+    [
+        .. backend.Endpoints
+            .Select(static text => IPEndPoint.TryParse(text, out IPEndPoint? endpoint) && endpoint.Port > 0 ? endpoint : null)
+            .OfType<IPEndPoint>()
+            .Select(endpoint => new CatalogInstance(new InstanceAddress(endpoint, backend.Name, string.Empty))),
+    ];
+
+    private RouteTable[] Compile(GatewayBackend backend) => backend.Kind switch
+    {
+        GatewayBackend.Fixed => [Plain(FixedQuery(backend), backend)],
+        GatewayBackend.Catalog => [.. backend.Services.Select(name => Plain(new(name, feed.Datacenter) { IsPlain = true }, backend))],
+        GatewayBackend.Mesh => Mesh(backend),
+        _ => [],
+    };
+
+    private RouteTable Plain(InstanceQuery query, GatewayBackend backend)
+    {
+        Protocol protocol = backend.UsesHttp2 ? Protocol.Http2 : Protocol.Http;
+        var split = new Split(100, []) { NoClusters = NoInstanceReason.NotLoaded };
+        if (query.IsFixed || query.Datacenter.Length > 0)
+        {
+            var cluster = new ClusterConfig(query, protocol, string.Empty, RouteCompiler.DefaultConnectTimeout)
+            {
+                Outside = OutsideTransport.PlainText,
+            };
+            routes.Clusters.Add(cluster);
+            split = new Split(100, [cluster]);
+        }
+
+        return new RouteTable(query.Name, protocol, [new Route(new HttpMatcher(null), [split])]);
+    }
+
+    private RouteTable[] Mesh(GatewayBackend backend)
+    {
+        // The traffic policy for calls from within the cluster does not apply to a gateway.
+        Selection? selection = Frontend.Parse(backend.Frontend) is { } frontend
+            ? new Selection(frontend with { IsNodeLocal = false }, Node: null)
+            : null;
+        FeedUpstream[] selected = [.. backend.Services.Select(name => UpstreamOf(name, backend.Peer))];
+        return [.. DestinationTable.EntryPoints(selected, feed.Datacenter).Select(it => routes.Compile(it, selection: selection))];
+    }
+
+    private FeedUpstream UpstreamOf(string name, string peer) => _upstreams[(name, peer)].FirstOrDefault() ?? new FeedUpstream
+    {
+        Upstream = new UpstreamDefinition { DestinationName = name, DestinationPeer = peer },
+        Error = "the agent has not sent its configuration",
+    };
+}

@@ -1,0 +1,105 @@
+using System.Collections.Immutable;
+using System.Security.Cryptography;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Proxy.Configuration;
+
+namespace K8sConsul.Proxy.Gateways.Api;
+
+/// <summary>The current certificates of an API gateway's listeners. It reads those that are files again and again.</summary>
+/// <remarks>Files that cannot be used, as between the writes of a new certificate and its key, leave the last good pair in place.</remarks>
+internal sealed class CertificateStore(ProxyRuntime runtime) : IDisposable
+{
+    private const int FileBytesMax = 1024 * 1024;
+
+    public static readonly TimeSpan ReloadInterval = TimeSpan.FromSeconds(5);
+
+    private readonly Lock _lock = new();
+    private CertificateSource[] _sources = [];
+    private ITimer? _timer;
+    private volatile ImmutableDictionary<string, ServerCertificate> _current = [];
+    private volatile ImmutableDictionary<string, string> _errors = [];
+
+    /// <summary>By name.</summary>
+    public IReadOnlyDictionary<string, ServerCertificate> Current => _current;
+
+    /// <summary>Why files cannot be used, by the certificate's name.</summary>
+    public IReadOnlyDictionary<string, string> Errors => _errors;
+
+    public void Update(IEnumerable<ListenerConfig> listeners)
+    {
+        lock (_lock)
+        {
+            _sources =
+            [
+                .. listeners.OfType<ApiListenerConfig>()
+                    .SelectMany(static port => port.Listeners.Values)
+                    .SelectMany(static listener => listener.Certificates)
+                    .DistinctBy(static source => source.Name, StringComparer.Ordinal),
+            ];
+            _timer?.Dispose();
+            _timer = Array.Exists(_sources, static source => source.CertificateFile.Length > 0)
+                ? runtime.Time.CreateTimer(_ => Reload(), state: null, ReloadInterval, ReloadInterval)
+                : null;
+            Reload();
+        }
+    }
+
+    /// <returns>The first certificate of the listener that covers the name, else its first one; null if it has none.</returns>
+    public ServerCertificate? Choose(VirtualListener listener, string serverName)
+    {
+        ServerCertificate[] usable =
+            [.. listener.Certificates.Select(it => _current.GetValueOrDefault(it.Name)).OfType<ServerCertificate>()];
+        return Array.Find(usable, certificate => certificate.Covers(serverName)) ?? usable.FirstOrDefault();
+    }
+
+    public void Dispose() => Update([]);
+
+    private static byte[] Read(string path) => GoFile.TryReadAll(path, FileBytesMax, out string error) ?? throw new IOException(error);
+
+    private void Reload()
+    {
+        lock (_lock)
+        {
+            ImmutableDictionary<string, ServerCertificate> next = [];
+            ImmutableDictionary<string, string> errors = [];
+            foreach (CertificateSource source in _sources)
+            {
+                ServerCertificate? certificate = _current.GetValueOrDefault(source.Name);
+                try
+                {
+                    certificate = source.CertificateFile.Length == 0
+                        ? source.Loaded
+                        : ServerCertificate.Load(Read(source.CertificateFile), Read(source.PrivateKeyFile), certificate);
+                }
+                catch (Exception failure) when (failure is IOException or CryptographicException)
+                {
+                    errors = errors.Add(source.Name, failure.Message);
+                }
+
+                next = certificate is null ? next : next.Add(source.Name, certificate);
+            }
+
+            Report(next, errors);
+            (_current, _errors) = (next, errors);
+        }
+    }
+
+    private void Report(ImmutableDictionary<string, ServerCertificate> next, ImmutableDictionary<string, string> errors)
+    {
+        foreach ((string name, string error) in errors.Except(_errors))
+        {
+            runtime.Logger.CertificateUnusable(name, error);
+        }
+
+        foreach ((string name, ServerCertificate certificate) in next.Except(_current))
+        {
+            runtime.Logger.CertificateLoaded(name, certificate.Expires);
+            runtime.Metrics.ListenerCertificateExpiry.WithLabels(name).Set(certificate.Expires.ToUnixTimeSeconds());
+        }
+
+        foreach (string name in _current.Keys.Where(name => !next.ContainsKey(name)))
+        {
+            runtime.Metrics.ListenerCertificateExpiry.RemoveLabelled(name);
+        }
+    }
+}

@@ -1,0 +1,75 @@
+using System.Collections.Immutable;
+using System.Net;
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Gateways.Api;
+using K8sConsul.Proxy.Security;
+using K8sConsul.Proxy.Telemetry;
+
+namespace K8sConsul.Proxy.Configuration;
+
+internal sealed partial class ConfigCompiler
+{
+    /// <summary>Compiles an API gateway whose model does not come with the feed.</summary>
+    /// <param name="feed">Names the gateway, and has the upstreams of its mesh backends once the agent has sent them.</param>
+    /// <param name="loaded">The certificates that are no files, by name.</param>
+    public static ProxyConfig Compile(ProxyFeed feed, GatewayModel model, IReadOnlyDictionary<string, ServerCertificate> loaded)
+    {
+        var compiler = new ConfigCompiler(feed);
+        AccessLogConfig? accessLog = model.AccessLogs is { Enabled: true } logs ? new AccessLogConfig(logs, compiler._warnings) : null;
+        ProxyConfig config = compiler.Complete(compiler.AddApiGateway(model, loaded));
+        return config with { AccessLog = accessLog ?? config.AccessLog };
+    }
+
+    /// <summary>A configuration without listeners, which has the clusters of these backends.</summary>
+    public static ProxyConfig CompileBackends(ProxyFeed feed, IReadOnlyList<GatewayBackend> backends)
+    {
+        var compiler = new ConfigCompiler(feed);
+        var tables = new BackendCompiler(new GatewayModel { Backends = backends }, feed, compiler._routes);
+        foreach (GatewayBackend backend in backends)
+        {
+            _ = tables.Find(backend.Name);
+        }
+
+        return compiler.Complete(feed.Service.Service);
+    }
+
+    /// <summary>Adds the listeners of an API gateway.</summary>
+    /// <returns>The name of the gateway's service.</returns>
+    private string AddApiGateway(GatewayModel model, IReadOnlyDictionary<string, ServerCertificate>? loaded = null)
+    {
+        loaded ??= ImmutableDictionary<string, ServerCertificate>.Empty;
+        ILookup<string, CertificateSource> certificates = model.Certificates
+            .Select(it => new CertificateSource(it.Name, it.CertificateFile, it.PrivateKeyFile, loaded.GetValueOrDefault(it.Name)))
+            .ToLookup(static source => source.Name, StringComparer.Ordinal);
+        var rules = new RuleCompiler(new BackendCompiler(model, _feed, _routes), _mesh.Http?.Incoming?.RequestNormalization, _warnings);
+        foreach (IGrouping<int, GatewayListener> port in model.Listeners.GroupBy(static it => it.BindPort > 0 ? it.BindPort : it.Port))
+        {
+            AddAtGatewayAddresses($"port {port.First().Port}", port.Key, address => ApiPort(address, [.. port], rules, certificates));
+        }
+
+        return _feed.Service.Service;
+    }
+
+    private ApiListenerConfig ApiPort(
+        IPEndPoint address, GatewayListener[] listeners, RuleCompiler rules, ILookup<string, CertificateSource> sources)
+    {
+        if (address.Port == 0 || listeners.Select(static it => (it.Protocol, UsesTls: it.Tls is not null)).Distinct().ToArray()
+            is not [(GatewayListener.Http or GatewayListener.Tcp, bool usesTls)])
+        {
+            throw new FormatException("its listeners need a port, and one known protocol");
+        }
+
+        IEnumerable<VirtualListener> compiled = listeners.Select(listener =>
+            new VirtualListener(listener.Name, listener.Hostname, listener.Port, new(HostsOf(listener), static host => host.Hostname))
+            {
+                Tls = listener.Tls is { } tls ? TlsPolicy.Of(tls.Policy, _warnings) : null,
+                Certificates = [.. listener.Tls?.Certificates.SelectMany(name => sources[name]) ?? []],
+            });
+        Protocol protocol = ConfigValues.ProtocolOf(listeners[0].Protocol);
+        return new ApiListenerConfig(address, protocol, usesTls, new(compiled, static it => it.Hostname));
+
+        IEnumerable<HostRules> HostsOf(GatewayListener listener) => listener.Hosts
+            .GroupBy(static host => host.Hostname, StringComparer.OrdinalIgnoreCase)
+            .Select(same => new HostRules(same.Key, [.. same.SelectMany(static host => host.Rules).Select(rules.Compile)]));
+    }
+}

@@ -1,0 +1,50 @@
+using System.Globalization;
+using K8sConsul.Proxy.Admin;
+
+namespace K8sConsul.Proxy.Gateways.Api;
+
+/// <summary>The parts of the status that only an API gateway has.</summary>
+internal static class GatewayReport
+{
+    public static string Describe(ApiListenerConfig port) => string.Join(
+        ", ",
+        port.Listeners.Values.Select(static it => $"{it.Name} ({HostOf(it.Hostname)}:{it.Port}{(it.Tls is null ? "" : ", TLS")})"));
+
+    public static IEnumerable<GatewayRuleStatus> Rules(IEnumerable<ApiListenerConfig> ports) =>
+        from listener in ListenersOf(ports)
+        from host in listener.Hosts.Values
+        from rule in host.Rules
+        from target in rule.Targets
+        select new GatewayRuleStatus
+        {
+            Listener = listener.Name,
+            Host = HostOf(host.Hostname),
+            Route = rule.Route,
+            Match = rule.Matcher.Conditions,
+            Weight = 100.0 * target.Weight / rule.TotalWeight,
+            Action = ActionOf(target),
+        };
+
+    public static IEnumerable<ListenerCertificateStatus> Certificates(IEnumerable<ApiListenerConfig> ports, CertificateStore store) =>
+        from name in ListenersOf(ports).SelectMany(static it => it.Certificates, static (_, it) => it.Name).Distinct(StringComparer.Ordinal)
+        let certificate = store.Current.GetValueOrDefault(name)
+        select new ListenerCertificateStatus
+        {
+            Name = name,
+            Expires = certificate?.Expires ?? default,
+            Problem = store.Errors.GetValueOrDefault(name) ?? (certificate is null ? "not loaded" : string.Empty),
+        };
+
+    /// <summary>A gateway with several addresses has each listener at all of them.</summary>
+    private static IEnumerable<VirtualListener> ListenersOf(IEnumerable<ApiListenerConfig> ports) =>
+        ports.SelectMany(static port => port.Listeners.Values).DistinctBy(static it => (it.Name, it.Hostname, it.Port));
+
+    private static string HostOf(string pattern) => pattern.Length > 0 ? pattern : "*";
+
+    private static string ActionOf(ApiTarget target) => target switch
+    {
+        { Error: { } error } => $"500: {error}",
+        { Redirect: { } redirect } => string.Create(CultureInfo.InvariantCulture, $"redirect {redirect.Status}"),
+        _ => string.Join(" or ", target.Upstreams.Select(static upstream => upstream.Name)),
+    };
+}

@@ -1,0 +1,69 @@
+using K8sConsul.Mesh;
+
+namespace K8sConsul.Proxy.Gateways.Api;
+
+/// <summary>The rules of one host name, indexed so that a request tries only those that its path can match. Immutable.</summary>
+internal sealed class HostRules
+{
+    // The values are ascending positions in Rules. The keys ignore case, as some rules do, and each rule's matcher has the last word.
+    private readonly Dictionary<string, int[]>.AlternateLookup<ReadOnlySpan<char>> _byPath;
+
+    /// <summary>Rules without an exact path or a prefix have the empty key.</summary>
+    private readonly Dictionary<string, int[]>.AlternateLookup<ReadOnlySpan<char>> _byPrefix;
+    private readonly int _prefixLengthMax;
+
+    /// <param name="rules">The first that matches a request takes it. Their prefixes do not end with a slash.</param>
+    public HostRules(string hostname, ApiRule[] rules)
+    {
+        Hostname = hostname;
+        Rules = rules;
+        _byPath = Index(static match => match.PathExact.Length > 0 ? match.PathExact : null);
+        _byPrefix = Index(static match => match.PathExact.Length > 0 ? null : match.PathPrefix);
+        _prefixLengthMax = _byPrefix.Dictionary.Keys.Select(static prefix => prefix.Length).DefaultIfEmpty().Max();
+    }
+
+    public string Hostname { get; }
+
+    public ApiRule[] Rules { get; }
+
+    /// <returns>Null if no rule matches.</returns>
+    public ApiRule? Match<TRequest>(TRequest request)
+        where TRequest : IHttpRequestView
+    {
+        ReadOnlySpan<char> path = request.Path;
+        int first = _byPath.TryGetValue(path, out int[]? exact) ? FirstMatch(exact, Rules.Length, request) : Rules.Length;
+
+        // Only prefixes that end with a segment are looked up, which is what makes them match whole segments.
+        for (int length = Math.Min(path.Length, _prefixLengthMax); length >= 0; length--)
+        {
+            if ((length == path.Length || path[length] == '/') && _byPrefix.TryGetValue(path[..length], out int[]? candidates))
+            {
+                first = FirstMatch(candidates, first, request);
+            }
+        }
+
+        return first < Rules.Length ? Rules[first] : null;
+    }
+
+    /// <returns>The first candidate below <paramref name="limit"/> that matches, or else the limit.</returns>
+    private int FirstMatch<TRequest>(int[] candidates, int limit, TRequest request)
+        where TRequest : IHttpRequestView
+    {
+        for (int i = 0; i < candidates.Length && candidates[i] < limit; i++)
+        {
+            if (Rules[candidates[i]].Matcher.Matches(request))
+            {
+                return candidates[i];
+            }
+        }
+
+        return limit;
+    }
+
+    private Dictionary<string, int[]>.AlternateLookup<ReadOnlySpan<char>> Index(Func<HttpMatch, string?> keyOf) => Enumerable
+        .Range(0, Rules.Length)
+        .GroupBy(position => keyOf(Rules[position].Matcher.Conditions), StringComparer.OrdinalIgnoreCase)
+        .Where(static same => same.Key is not null)
+        .ToDictionary(static same => same.Key!, static same => same.ToArray(), StringComparer.OrdinalIgnoreCase)
+        .GetAlternateLookup<ReadOnlySpan<char>>();
+}

@@ -1,0 +1,59 @@
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+
+namespace K8sConsul.Proxy.Gateways.Api;
+
+/// <summary>A listener's certificate chain with its key. Not disposed, because handshakes may still use a replaced one.</summary>
+internal sealed class ServerCertificate
+{
+    private readonly byte[] _digest;
+    private readonly string[] _names;
+
+    private ServerCertificate(string chain, string key, byte[] digest)
+    {
+        var leaf = X509Certificate2.CreateFromPem(chain, key);
+        var intermediates = new X509Certificate2Collection();
+        intermediates.ImportFromPem(chain);
+        intermediates.RemoveAt(0);
+        Context = SslStreamCertificateContext.Create(leaf, intermediates, offline: true);
+        _digest = digest;
+        _names = [.. leaf.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(static names => names.EnumerateDnsNames())];
+    }
+
+    public SslStreamCertificateContext Context { get; }
+
+    public DateTimeOffset Expires => new(Context.TargetCertificate.NotAfter.ToUniversalTime());
+
+    /// <param name="chain">PEM, with the leaf first.</param>
+    /// <param name="key">PEM.</param>
+    /// <param name="previous">Is returned if nothing has changed, so that clients can go on resuming their sessions.</param>
+    /// <exception cref="CryptographicException">One of them is malformed, or the key belongs to another certificate.</exception>
+    public static ServerCertificate Load(byte[] chain, byte[] key, ServerCertificate? previous = null)
+    {
+        byte[] digest = [.. SHA256.HashData(chain), .. SHA256.HashData(key)];
+        if (previous is not null && previous._digest.AsSpan().SequenceEqual(digest))
+        {
+            return previous;
+        }
+
+        try
+        {
+            return new ServerCertificate(Encoding.UTF8.GetString(chain), Encoding.UTF8.GetString(key), digest);
+        }
+        catch (Exception failure) when (failure is ArgumentException or NotSupportedException)
+        {
+            throw new CryptographicException("the key does not belong to the certificate, or cannot be used for TLS", failure);
+        }
+    }
+
+    /// <summary>Whether a client that asks for this name will accept it. A wildcard stands for one label (RFC 9525 §6.3).</summary>
+    public bool Covers(string serverName)
+    {
+        int dot = serverName.IndexOf('.', StringComparison.Ordinal);
+        string? wildcard = dot > 0 ? string.Concat("*", serverName.AsSpan(dot)) : null;
+        return Array.Exists(_names, name =>
+            name.Equals(serverName, StringComparison.OrdinalIgnoreCase) || name.Equals(wildcard, StringComparison.OrdinalIgnoreCase));
+    }
+}

@@ -1,0 +1,30 @@
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Security;
+
+namespace K8sConsul.Proxy.Gateways.Api;
+
+/// <summary>One of the listeners of the model that share a port. It sees only the requests for which its name is the best match.</summary>
+/// <param name="Port">As clients dial it.</param>
+internal sealed record VirtualListener(string Name, string Hostname, int Port, HostIndex<HostRules> Hosts)
+{
+    /// <summary>Null for plain text.</summary>
+    public TlsPolicy? Tls { get; init; }
+
+    public CertificateSource[] Certificates { get; init; } = [];
+
+    /// <returns>The first matching rule of the most specific host name that has one; null if there is none.</returns>
+    public ApiRule? Match<TRequest>(ReadOnlySpan<char> host, TRequest request)
+        where TRequest : IHttpRequestView
+    {
+        int position = 0;
+        while (Hosts.FindNext(host, ref position) is { } rules)
+        {
+            if (rules.Match(request) is { } rule)
+            {
+                return rule;
+            }
+        }
+
+        return null;
+    }
+}
