@@ -3,6 +3,7 @@ using K8sConsul.Mesh;
 using K8sConsul.Proxy.Admin;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Control;
+using K8sConsul.Proxy.Gateways.Api;
 using K8sConsul.Proxy.Listeners;
 using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Timing;
@@ -39,6 +40,12 @@ public sealed class ProxyHost : IAsyncDisposable
         {
             var plane = new DataPlane(_runtime);
             _services.Add((new ServiceWatcher(source, _session, options.WaitsForRegistration, plane.Apply), plane));
+        }
+
+        if (options.Gateway is { } gateway)
+        {
+            var plane = new DataPlane(_runtime);
+            _services.Add((new GatewayWatcher(gateway, _session, plane.Apply), plane));
         }
     }
 
@@ -143,6 +150,7 @@ public sealed class ProxyHost : IAsyncDisposable
             Traffic = await TrafficReport.BuildAsync(_runtime.Metrics, cancellationToken),
             Services = [.. _services.Select(static service => service.Plane.Status()).OfType<ServiceStatus>()],
             AgentErrors = [.. _services.Select(static service => service.Watcher.Error).OfType<string>()],
+            KubernetesErrors = [.. _services.Select(static service => service.Watcher.KubernetesError).OfType<string>()],
         };
         return new StatusResponse(HttpStatusCode.OK, MeshJson.Serialize(status)) { ContentType = "application/json" };
     }
@@ -157,7 +165,8 @@ public sealed class ProxyHost : IAsyncDisposable
         {
             if ((_isDraining ? "draining" : plane.NotReady() ?? watcher.NotReady) is { } reason)
             {
-                return watcher.Error is { } error ? $"{reason}; {(withError ? error : "see the log")}" : reason;
+                string? error = watcher.KubernetesError ?? watcher.Error;
+                return error is not null ? $"{reason}; {(withError ? error : "see the log")}" : reason;
             }
         }
 

@@ -1,6 +1,7 @@
 using System.Net;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Proxy.Control;
+using K8sConsul.Proxy.Gateways.Api;
 using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Transport;
 
@@ -9,6 +10,9 @@ namespace K8sConsul.Proxy;
 /// <summary>The settings of a proxy process. docs/reference/mesh-proxy.md describes them as flags.</summary>
 public sealed record ProxyOptions(ConsulClientOptions Agent, IReadOnlyList<ProxySource> Sources)
 {
+    /// <summary>Runs besides the <see cref="Sources"/>, which come from the agent.</summary>
+    public ConfigMapGateway? Gateway { get; init; }
+
     public bool WaitsForRegistration { get; init; }
 
     public LoginOptions? Login { get; init; }

@@ -3,8 +3,11 @@ namespace K8sConsul.Proxy.Control;
 /// <summary>Follows the configuration of one proxy, and publishes it to a <see cref="DataPlane"/>.</summary>
 internal interface IProxyWatcher
 {
-    /// <summary>Why it cannot follow at present; null if it can.</summary>
+    /// <summary>Why calls to the agent fail at present; null if they do not.</summary>
     string? Error { get; }
+
+    /// <summary>Why an API gateway cannot read its objects from Kubernetes at present.</summary>
+    string? KubernetesError => null;
 
     /// <summary>Why the proxy must not be ready although it can serve; null if there is no such reason.</summary>
     string? NotReady { get; }

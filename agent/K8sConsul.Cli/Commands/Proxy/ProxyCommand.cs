@@ -9,6 +9,7 @@ using K8sConsul.Logging;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy;
 using K8sConsul.Proxy.Control;
+using K8sConsul.Proxy.Gateways.Api;
 using K8sConsul.Tracing;
 using Microsoft.Extensions.Logging;
 
@@ -27,6 +28,7 @@ internal sealed class ProxyCommand : ClientCommand
     private readonly Flag<string> _logLevel;
     private readonly Flag<bool> _logJson;
     private readonly Flag<string> _pprof;
+    private readonly Flag<string> _configMap;
     private readonly PodFlags _pod;
     private readonly GatewayFlags _gateway;
     private readonly StringBuilder _banner = new("==> Consul Connect proxy starting...\n");
@@ -45,6 +47,7 @@ internal sealed class ProxyCommand : ClientCommand
         _logLevel = Flags.String("log-level", "The log level.", "INFO");
         _logJson = Flags.Bool("log-json", "Write the log as JSON.");
         _pprof = Flags.String("pprof-addr", "Has no effect: pprof profiles only Go programs.");
+        _configMap = Flags.String("config-map", "The ConfigMap, as NAMESPACE/NAME, in which the operator describes an API gateway.");
         _pod = new PodFlags(Flags);
         _gateway = new GatewayFlags(Flags, new SystemNetworkInterfaces());
     }
@@ -107,7 +110,9 @@ internal sealed class ProxyCommand : ClientCommand
     {
         ProxyOptions options = _pod.ApplyTo(
             new(Http.ToOptions(Terminal), []) { Output = Terminal.Output, ErrorOutput = Terminal.ErrorOutput }, Terminal.Environment);
-        options = options with { Sources = await SourcesAsync(options, stop) };
+        options = _configMap.IsSet
+            ? options with { Gateway = GatewayFromConfigMap() }
+            : options with { Sources = await SourcesAsync(options, stop) };
         using IDisposable? tracing = TraceExport.Start("consul-proxy", Environment.MachineName, ProxyHost.TraceSource);
         var output = new StreamSink(Terminal.Output);
         output.WriteRaw(_logJson.Value ? string.Empty : $"{_banner}\n==> Log data will now stream in as it occurs:\n\n");
@@ -149,6 +154,19 @@ internal sealed class ProxyCommand : ClientCommand
         }
 
         return _service.Value.Length > 0 ? [Standalone()] : await RegisteredAsync(options, stop);
+    }
+
+    private ConfigMapGateway GatewayFromConfigMap()
+    {
+        Require(_gateway.Kind == ServiceKinds.ApiGateway && _service.Value.Length > 0, "-config-map needs -gateway=api and -service");
+        Require(
+            !(_sidecarFor.IsSet || _proxyIds.IsSet || _listen.IsSet || _serviceAddress.IsSet || _upstreams.IsSet
+                || _register.Value || _registerId.IsSet || _gateway.DescribeRegistration),
+            "-config-map cannot be combined with flags that name a registration, an address or an upstream");
+        Describe("Gateway", ServiceKinds.ApiGateway);
+        Describe("Service", _service.Value);
+        Describe("ConfigMap", _configMap.Value);
+        return ConfigMapGateway.Parse(_service.Value, _configMap.Value, Terminal.Environment);
     }
 
     private ProxySource Gateway(string kind)

@@ -17,6 +17,7 @@ internal static class ProxyStatusText
     {
         List<string> lines = [last.Ready ? "Ready" : $"Not ready: {last.NotReadyReason}"];
         lines.AddRange(last.AgentErrors.Select(static error => $"Agent: {error}"));
+        lines.AddRange(last.KubernetesErrors.Select(static error => $"Kubernetes: {error}"));
         foreach (ServiceStatus service in last.Services)
         {
             AddService(lines, service);
@@ -32,9 +33,12 @@ internal static class ProxyStatusText
     private static void AddService(List<string> lines, ServiceStatus service)
     {
         CertificateStatus certificate = service.Certificate;
-        string expires = certificate.Expires.UtcDateTime.ToString("u", CultureInfo.InvariantCulture);
         lines.Add($"\nService {service.Name}");
-        lines.Add($"Certificate: {certificate.Uri}, serial {certificate.Serial}, expires {expires}");
+        if (certificate.Serial.Length > 0)
+        {
+            lines.Add($"Certificate: {certificate.Uri}, serial {certificate.Serial}, expires {Time(certificate.Expires)}");
+        }
+
         if (service.Intentions.Count > 0)
         {
             lines.Add($"Intentions: {string.Join(", ", service.Intentions)}");
@@ -45,6 +49,11 @@ internal static class ProxyStatusText
             lines,
             ["Listener", "Address", "Protocol", "Destination"],
             service.Listeners.Select(static one => new[] { one.Kind, one.Address, one.Protocol, one.Destination }));
+        AddTable(
+            lines,
+            ["Certificate", "Expires", "Problem"],
+            service.ListenerCertificates.Select(static one => new[] { one.Name, Time(one.Expires), one.Problem }));
+        AddTable(lines, ["Listener", "Host", "Route", "Match", "Weight", "Action"], service.Rules.Select(RuleRow));
         AddTable(lines, ["Upstream", "Protocol", "Match", "Weight", "Target"], service.Routes.Select(RouteRow));
         AddTable(lines, ["Target", "Instance", "Weight", "Active", "State"], service.Targets.SelectMany(TargetRows));
     }
@@ -60,10 +69,18 @@ internal static class ProxyStatusText
 
     private static string[] RouteRow(RouteStatus route)
     {
-        string match = Encoding.UTF8.GetString(MeshJson.Serialize(route.Match));
         string targets = route.Targets.Count > 0 ? string.Join(", then ", route.Targets) : route.Problem;
-        return [route.Upstream, route.Protocol, match == "{}" ? "all" : match, Number(route.Weight, "0.##") + "%", targets];
+        return [route.Upstream, route.Protocol, Conditions(route.Match), Number(route.Weight, "0.##") + "%", targets];
     }
+
+    private static string[] RuleRow(GatewayRuleStatus rule) =>
+        [rule.Listener, rule.Host, rule.Route, Conditions(rule.Match), Number(rule.Weight, "0.##") + "%", rule.Action];
+
+    private static string Conditions(HttpMatch match) =>
+        Encoding.UTF8.GetString(MeshJson.Serialize(match)) is not "{}" and var text ? text : "all";
+
+    private static string Time(DateTimeOffset time) =>
+        time == default ? None : time.UtcDateTime.ToString("u", CultureInfo.InvariantCulture);
 
     private static IEnumerable<string[]> TargetRows(TargetStatus target)
     {

@@ -1,0 +1,7 @@
+using K8sConsul.Mesh;
+
+namespace K8sConsul.Proxy.Gateways.Api;
+
+/// <summary>What a gateway in a pod has read from the agent.</summary>
+/// <param name="Snapshot">Has the gateway's certificate and the instances, but no listeners.</param>
+internal sealed record AgentInput(ProxyFeed Feed, ProxySnapshot Snapshot);
