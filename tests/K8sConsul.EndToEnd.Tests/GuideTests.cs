@@ -20,6 +20,7 @@ public sealed class GuideTests
     [InlineData("docs/guides/health-checks.md")]
     [InlineData("docs/guides/keys-and-locks.md")]
     [InlineData("docs/guides/prepared-queries.md")]
+    [InlineData("docs/guides/zones.md")]
     [InlineData("docs/operate/backup-machines.md")]
     public async Task The_commands_print_what_the_page_shows(string page)
     {

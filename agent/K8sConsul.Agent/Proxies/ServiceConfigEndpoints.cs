@@ -107,8 +107,8 @@ internal sealed class ServiceConfigEndpoints(
         {
             InheritsMutualTlsMode = string.IsNullOrEmpty(registered.Proxy?.MutualTlsMode),
         };
-        (string hash, GoJsonValue feed) = builder.Build(
-            WithExposedChecks(central?.Merge(registered) ?? registered), upstream => central?.Merge(registered, upstream) ?? upstream);
+        ServiceRecord merged = WithLocality(WithExposedChecks(central?.Merge(registered) ?? registered));
+        (string hash, GoJsonValue feed) = builder.Build(merged, upstream => central?.Merge(registered, upstream) ?? upstream);
         return new Result(hash, json => json.Value(feed), stop => source.ReadAsync(request, query, inputs, stop));
     }
 
@@ -116,6 +116,13 @@ internal sealed class ServiceConfigEndpoints(
     {
         ProxyQuery query = ProxyQuery.Of(service, registered) with { DefaultPolicy = agent.Config.Mesh.DefaultIntentionPolicy };
         return query.Mode.Length == 0 && !agent.Config.Mesh.MergesCentralConfig ? query with { Mode = "direct" } : query;
+    }
+
+    private ServiceRecord WithLocality(ServiceRecord service)
+    {
+        (string region, string zone) = (agent.Config.Identity.Region, agent.Config.Identity.Zone);
+        bool inherits = service.Locality is null or { Region: "", Zone: "" } && (region.Length > 0 || zone.Length > 0);
+        return inherits ? service with { Locality = new LocalityRecord { Region = region, Zone = zone } } : service;
     }
 
     private ServiceRecord WithExposedChecks(ServiceRecord service) =>

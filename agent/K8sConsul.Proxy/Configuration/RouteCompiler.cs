@@ -137,6 +137,7 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
                     Query = new InstanceQuery(target.Service, target.Datacenter, target.Subset.Filter),
                     Selection = template.Selection is { } selection ? selection with { IsRerouted = IsRerouted(target, template) } : null,
                     OnlyPassing = target.Subset.OnlyPassing,
+                    Near = PreferredLocality(target),
                     DialedDirectly = target.TransparentProxy.DialedDirectly,
                     Sni = target.Sni,
                     ConnectTimeout = ConfigValues.Timeout(resolver.ConnectTimeout) ?? template.ConnectTimeout,
@@ -159,6 +160,22 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
             MatchedLength = match is null ? 0 : Math.Max(match.PathExact.Length, match.PathPrefix.Length),
             Retry = new RetryPolicy(destination),
         };
+    }
+
+    private FeedLocality? PreferredLocality(ChainTarget target)
+    {
+        if (target.PrioritizeByLocality?.Mode != LocalityPriority.Failover)
+        {
+            return null;
+        }
+
+        if (feed.Service.Locality is null or { Region: "", Zone: "" })
+        {
+            warnings.Add("PrioritizeByLocality has no effect, because neither this proxy nor its agent has a locality");
+            return null;
+        }
+
+        return feed.Service.Locality;
     }
 
     private bool IsReachable(ChainTarget target)

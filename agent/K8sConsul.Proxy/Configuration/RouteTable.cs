@@ -83,6 +83,9 @@ internal sealed record ClusterConfig(InstanceQuery Query, Protocol Protocol, str
 
     public bool OnlyPassing { get; init; }
 
+    /// <summary>The caller's own locality, if it prefers the instances near it.</summary>
+    public FeedLocality? Near { get; init; }
+
     /// <summary>From the central configuration. An instance can also say so in its registration.</summary>
     public bool DialedDirectly { get; init; }
 

@@ -33,6 +33,7 @@ internal static class CatalogReader
                 Mappings = Mappings(tagged),
                 ClusterIp = IPAddress.TryParse(tagged.Member("virtual").Text("Address"), out IPAddress? clusterIp) ? clusterIp : null,
                 KubeNode = registration.Member("Meta").Text(PodMeta.Node),
+                Locality = LocalityOf(registration) ?? LocalityOf(entry.Member("Node")),
             });
         }
 
@@ -81,6 +82,13 @@ internal static class CatalogReader
 
     private static int? Number(this JsonElement parent, string name) =>
         parent.Member(name) is { ValueKind: JsonValueKind.Number } member && member.TryGetInt32(out int number) ? number : null;
+
+    private static FeedLocality? LocalityOf(JsonElement record)
+    {
+        JsonElement locality = record.Member("Locality");
+        (string? region, string? zone) = (locality.Text("Region"), locality.Text("Zone"));
+        return (region ?? zone) is null ? null : new FeedLocality { Region = region ?? string.Empty, Zone = zone ?? string.Empty };
+    }
 
     private static PortMapping[] Mappings(JsonElement tagged) => tagged.ValueKind == JsonValueKind.Object
         ? [.. tagged.EnumerateObject().Select(static it => PortMapping.Parse(it.Name, it.Value.Number("Port") ?? 0)).OfType<PortMapping>()]

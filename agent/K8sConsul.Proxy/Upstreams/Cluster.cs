@@ -45,8 +45,11 @@ internal sealed class Cluster(ClusterConfig config, ServiceContext service)
             LogChange(gateways);
             Catalog = catalog;
             _gateways = gateways;
-            CatalogInstance[] healthy = [.. (config.Selection?.Apply(catalog) ?? catalog).Where(IsHealthy)];
-            Replace([.. gateways.InFrontOf(healthy).DistinctBy(static listed => listed.Address)], healthy.Length);
+            IReadOnlyList<CatalogInstance> selected = config.Selection?.Apply(catalog) ?? catalog;
+            CatalogInstance[] healthy = [.. selected.Where(IsHealthy)];
+            CatalogInstance[] addresses = [.. gateways.InFrontOf(healthy).DistinctBy(static listed => listed.Address)];
+            bool prefersZone = config.Near is not null && addresses is [{ IsGateway: false }, ..];
+            Replace(addresses, healthy.Length, prefersZone ? new ZonePreference(selected.Select(ProximityOf)) : null);
         }
 
         _loaded.TrySetResult();
@@ -73,7 +76,7 @@ internal sealed class Cluster(ClusterConfig config, ServiceContext service)
     }
 
     /// <param name="instanceCount">The healthy instances behind the addresses.</param>
-    private void Replace(CatalogInstance[] addresses, int instanceCount)
+    private void Replace(CatalogInstance[] addresses, int instanceCount, ZonePreference? zones)
     {
         Dictionary<InstanceAddress, Instance> next = [];
         List<(Instance, int)> weights = [];
@@ -83,11 +86,12 @@ internal sealed class Cluster(ClusterConfig config, ServiceContext service)
                 ? kept
                 : new Instance(listed.Address, config, service, listed.IsGateway);
             instance.GatewayPools?.Resize((instanceCount + addresses.Length - 1) / addresses.Length);
+            instance.Proximity = ProximityOf(listed);
             next.Add(listed.Address, instance);
             weights.Add((instance, listed.Weight));
         }
 
-        Balancer.Update(weights);
+        Balancer.Update(weights, zones);
         RetirePools();
         _instances = next;
     }
@@ -103,6 +107,9 @@ internal sealed class Cluster(ClusterConfig config, ServiceContext service)
             service.Runtime.Logger.UsingGateways(config.Query.Name, config.Query.Datacenter);
         }
     }
+
+    private Proximity ProximityOf(CatalogInstance instance) =>
+        config.Near is { } caller ? ZonePreference.Between(caller, instance.Locality) : Proximity.Elsewhere;
 
     private bool IsHealthy(CatalogInstance instance) => instance.Weight > 0 && (instance.IsPassing || !config.OnlyPassing);
 }

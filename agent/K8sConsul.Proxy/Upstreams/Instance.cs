@@ -34,6 +34,9 @@ internal sealed record CatalogInstance(InstanceAddress Address, int Weight = 1, 
     /// <summary>The address is that of mesh gateways, which relay each connection to one of many instances.</summary>
     public bool IsGateway { get; init; }
 
+    /// <summary>Its own, or else that of its node.</summary>
+    public FeedLocality? Locality { get; init; }
+
     /// <summary>Asks only for a port that is not the service's own, because a proxy of 2.0 cannot be asked.</summary>
     public InstanceAddress AddressFor(PortMapping mapping) =>
         Address with { TargetPort = mapping.TargetPort == ServicePort ? null : mapping.TargetPort };
@@ -45,6 +48,8 @@ internal class Backend(string name)
     public ulong Hash { get; } = RequestHash.Of(name);
 
     public int Weight { get; set; }
+
+    public Proximity Proximity { get; set; }
 
     public int Active { get; set; }
 

@@ -14,13 +14,16 @@ internal sealed class LoadBalancer<T>(OutlierPolicy outliers, TimeProvider time,
     private readonly long _started = time.GetTimestamp();
     private readonly List<T> _candidates = [];
     private T[] _backends = [];
+    private ZonePreference? _zones;
 
     private TimeSpan Now => time.GetElapsedTime(_started);
 
-    public void Update(IReadOnlyList<(T Backend, int Weight)> backends)
+    /// <param name="zones">Null treats all backends alike, wherever they are.</param>
+    public void Update(IReadOnlyList<(T Backend, int Weight)> backends, ZonePreference? zones = null)
     {
         lock (_lock)
         {
+            _zones = zones;
             foreach ((T backend, int weight) in backends)
             {
                 backend.Weight = weight;
@@ -52,6 +55,7 @@ internal sealed class LoadBalancer<T>(OutlierPolicy outliers, TimeProvider time,
                 return null;
             }
 
+            _zones?.Narrow(_candidates, hash is { } key ? RequestHash.Mix(key) / (double)ulong.MaxValue : random.NextDouble());
             T chosen = config switch
             {
                 { Policy: "least_request" } => LeastRequest(config.LeastRequestConfig?.ChoiceCount ?? 0),

@@ -130,6 +130,7 @@ public sealed partial class ChainCompiler
             External = isExternal,
             Sni = own.ExternalSni.Or(name),
             Name = name,
+            PrioritizeByLocality = isPeered ? null : resolver.PrioritizeByLocality ?? global.PrioritizeByLocality,
         };
 
         // The subset "v1" of "web" and the service "v1.web" have the same ID. One must not receive the other's traffic.

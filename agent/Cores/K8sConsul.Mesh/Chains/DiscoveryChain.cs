@@ -146,6 +146,8 @@ public sealed partial record ChainTarget
     public string Sni { get; init; } = string.Empty;
 
     public string Name { get; init; } = string.Empty;
+
+    public LocalityPriority? PrioritizeByLocality { get; init; }
 }
 
 /// <summary>An upstream's own settings: the body of a POST to <c>/v1/discovery-chain</c>.</summary>

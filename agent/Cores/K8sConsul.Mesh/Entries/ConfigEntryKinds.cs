@@ -28,10 +28,10 @@ public static class ConfigEntryKinds
     private static readonly Dictionary<string, Definition> Definitions = new Definition[]
     {
         Typed<ServiceDefaultsEntry>(ServiceDefaults, AclScope.Service, AclScope.Service, DefaultsRules.Validate, DefaultsRules.Normalize),
-        Typed<ProxyDefaultsEntry>(ProxyDefaults, read: null, AclScope.Mesh, DefaultsRules.Validate),
+        Typed<ProxyDefaultsEntry>(ProxyDefaults, read: null, AclScope.Mesh, DefaultsRules.Validate, DefaultsRules.Normalize),
         Typed<ServiceRouterEntry>(ServiceRouter, AclScope.Service, AclScope.Service, RoutingRules.Validate, RoutingRules.Normalize),
         Typed<ServiceSplitterEntry>(ServiceSplitter, AclScope.Service, AclScope.Service, RoutingRules.Validate, RoutingRules.Normalize),
-        Typed<ServiceResolverEntry>(ServiceResolver, AclScope.Service, AclScope.Service, ResolverRules.Validate),
+        Typed<ServiceResolverEntry>(ServiceResolver, AclScope.Service, AclScope.Service, ResolverRules.Validate, ResolverRules.Normalize),
         Typed<ServiceIntentionsEntry>(
             ServiceIntentions, AclScope.Intentions, AclScope.Intentions, IntentionRules.Validate, IntentionRules.Normalize),
         Typed<IngressGatewayEntry>(IngressGateway, AclScope.Service, AclScope.Mesh, GatewayRules.Validate, GatewayRules.Normalize),

@@ -67,6 +67,11 @@ public static class LoadBalancerPolicies
     public static ValueSet All { get; } = new("random", "round_robin", "least_request", "ring_hash", "maglev");
 }
 
+public static class LocalityModes
+{
+    public static ValueSet All { get; } = new("none", LocalityPriority.Failover);
+}
+
 public static class HashPolicyFields
 {
     public static ValueSet All { get; } = new("header", "cookie", "query_parameter");

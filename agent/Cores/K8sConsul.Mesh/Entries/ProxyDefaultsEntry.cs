@@ -3,7 +3,7 @@ using System.Collections.ObjectModel;
 namespace K8sConsul.Mesh;
 
 /// <summary>Settings of all proxies.</summary>
-[MeshRecord(Enterprise = "FailoverPolicy PrioritizeByLocality")]
+[MeshRecord(Enterprise = "FailoverPolicy")]
 [Since(FormatVersion.ServiceMesh)]
 public sealed partial record ProxyDefaultsEntry : ConfigEntry
 {
@@ -35,6 +35,9 @@ public sealed partial record ProxyDefaultsEntry : ConfigEntry
     public AccessLogsConfig AccessLogs { get; init; } = new();
 
     public IReadOnlyList<EnvoyExtension> EnvoyExtensions { get; init; } = [];
+
+    [Since(FormatVersion.Release21)]
+    public LocalityPriority? PrioritizeByLocality { get; init; }
 
     /// <summary>The <c>protocol</c> of <see cref="Config"/> in lower case; empty if there is none.</summary>
     [Values(typeof(ServiceProtocols))]

@@ -3,7 +3,7 @@ using System.Collections.ObjectModel;
 namespace K8sConsul.Mesh;
 
 /// <summary>Selects the instances that serve a service name.</summary>
-[MeshRecord(Enterprise = "PrioritizeByLocality")]
+[MeshRecord]
 [Since(FormatVersion.ServiceMesh)]
 public sealed partial record ServiceResolverEntry : ConfigEntry
 {
@@ -25,6 +25,9 @@ public sealed partial record ServiceResolverEntry : ConfigEntry
     public TimeSpan RequestTimeout { get; init; }
 
     public LoadBalancerConfig? LoadBalancer { get; init; }
+
+    [Since(FormatVersion.Release21)]
+    public LocalityPriority? PrioritizeByLocality { get; init; }
 
     public override IEnumerable<string> RelatedServices() => OtherServices(Failover.Values
         .SelectMany(static failover => failover.AllTargets())

@@ -73,6 +73,9 @@ public sealed partial record FeedService
     public IReadOnlyDictionary<string, FeedAddress> TaggedAddresses { get; init; } = ReadOnlyDictionary<string, FeedAddress>.Empty;
 
     public FeedProxy Proxy { get; init; } = new();
+
+    /// <summary>That of the registration, or else of the agent's node.</summary>
+    public FeedLocality? Locality { get; init; }
 }
 
 [MeshRecord]

@@ -36,12 +36,16 @@ internal static class DefaultsRules
             _ => null,
         };
 
+    public static ProxyDefaultsEntry Normalize(ProxyDefaultsEntry entry) =>
+        entry with { PrioritizeByLocality = LocalityPriority.Normalize(entry.PrioritizeByLocality) };
+
     public static string? Validate(ProxyDefaultsEntry entry) =>
         When(entry.Config.GetValueOrDefault("protocol") is not (null or string), "Config.protocol must be a string")
         ?? Protocol("Config.protocol", entry.Protocol)
         ?? Modes(entry.Mode, entry.MutualTlsMode, entry.MeshGateway, entry.TransparentProxy)
         ?? Expose(entry.Expose)
         ?? AccessLogs(entry.AccessLogs)
+        ?? OneOf("PrioritizeByLocality.Mode", entry.PrioritizeByLocality?.Mode ?? string.Empty, LocalityModes.All)
         ?? Unenforced("EnvoyExtensions", entry.EnvoyExtensions.Count > 0)
         ?? (EscapeHatches.Find([.. EscapeHatches.Inbound, .. EscapeHatches.Outbound], entry.Config) is { } key
             ? Unenforced("Config." + key, true)

@@ -7,11 +7,15 @@ namespace K8sConsul.Mesh.Rules;
 
 internal static class ResolverRules
 {
+    public static ServiceResolverEntry Normalize(ServiceResolverEntry entry) =>
+        entry with { PrioritizeByLocality = LocalityPriority.Normalize(entry.PrioritizeByLocality) };
+
     public static string? Validate(ServiceResolverEntry entry) =>
         Each(entry.Subsets, static subset => Subset(subset.Key, subset.Value))
         ?? When(!HasSubset(entry, entry.DefaultSubset), $"DefaultSubset {Quote(entry.DefaultSubset)} is not a valid subset")
         ?? (entry.Redirect is { } redirect ? Redirect(entry, redirect) : null)
         ?? Each(entry.Failover, pair => Within($"Bad Failover[{Quote(pair.Key)}]: ", Failover(entry, pair.Key, pair.Value)))
+        ?? OneOf("PrioritizeByLocality.Mode", entry.PrioritizeByLocality?.Mode ?? string.Empty, LocalityModes.All)
         ?? Timeout("ConnectTimeout", entry.ConnectTimeout)
         ?? Timeout("RequestTimeout", entry.RequestTimeout)
         ?? (entry.LoadBalancer is { } balancer ? Within("Bad LoadBalancer: ", LoadBalancer(balancer)) : null);
