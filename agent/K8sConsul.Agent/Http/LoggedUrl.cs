@@ -8,6 +8,9 @@ internal static class LoggedUrl
     private const string Hidden = "<hidden>";
     private const int LengthMax = 2048;
 
+    /// <summary>An OIDC provider sends the browser back to the web UI with an authorization code in this parameter.</summary>
+    private const string OidcCode = "code";
+
     /// <summary>The legacy ACL endpoints take a token's secret in the path.</summary>
     private static readonly string[] SecretPaths = ["/v1/acl/info/", "/v1/acl/clone/", "/v1/acl/destroy/"];
 
@@ -27,7 +30,7 @@ internal static class LoggedUrl
     }
 
     private static string Describe(string name, string value) =>
-        name.Equals("token", StringComparison.OrdinalIgnoreCase) ? $"{name}={Hidden}"
+        name.Equals("token", StringComparison.OrdinalIgnoreCase) || name == OidcCode ? $"{name}={Hidden}"
         : value.Length == 0 ? Uri.EscapeDataString(name)
         : $"{Uri.EscapeDataString(name)}={Uri.EscapeDataString(value)}";
 }

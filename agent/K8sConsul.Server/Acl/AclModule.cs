@@ -27,6 +27,7 @@ internal sealed class AclModule : IServerModule<AclModule>
     private readonly AuthMethodEndpoints _authMethods;
     private readonly BindingRuleEndpoints _bindingRules;
     private readonly LoginEndpoints _logins;
+    private readonly OidcEndpoints _oidc;
     private readonly AclSystemEndpoints _system;
     private readonly AclReplicaEndpoints _replica;
 
@@ -42,6 +43,7 @@ internal sealed class AclModule : IServerModule<AclModule>
         _authMethods = new AuthMethodEndpoints(server.Reader, server.Log, options.Acl, server.Time);
         _bindingRules = new BindingRuleEndpoints(server.Reader, server.Log, server.Time);
         _logins = new LoginEndpoints(server.Reader, server.Log, authorizers, options.Datacenter, server.Time);
+        _oidc = new OidcEndpoints(server.Reader, _logins, server.Time, server.Loggers.CreateLogger<OidcEndpoints>());
         _system = new AclSystemEndpoints(
             server.Reader, server.Log, authorizers, options.DataDirectory, server.Time, options.Datacenter, _replication);
         _replica = new AclReplicaEndpoints(server.Reader);
@@ -162,7 +164,17 @@ internal sealed class AclModule : IServerModule<AclModule>
 
         Local("login", bind.Post(ApiScope.Leader, Permission.Open, static m => m._logins.LoginAsync)),
         Local("logout", bind.Post(ApiScope.Leader, Permission.Open, static m => m._logins.LogoutAsync)),
+
+        Oidc("auth-url", bind.Post(ApiScope.Leader, Permission.Open, static m => m._oidc.AuthUrlAsync)),
+        Oidc("callback", bind.Post(ApiScope.Leader, Permission.Open, static m => m._oidc.CallbackAsync)),
+        new("/v1/internal/ui/oidc-auth-methods", bind.Get(ApiScope.Read, Permission.Open, static m => m._oidc.ListAsync))
+        {
+            NeedsAcls = true,
+        },
     ];
+
+    private static ApiRoute Oidc(string path, ApiOperation operation) =>
+        new("/v1/acl/oidc/" + path, operation) { NeedsAcls = true, BodyBytesMax = OidcEndpoints.BodyBytesMax };
 
     /// <summary>A route that each datacenter serves itself.</summary>
     private static ApiRoute Local(string path, params ApiOperation[] operations) => Route(path, PrimaryForwarding.None, operations);

@@ -70,6 +70,8 @@ internal static class RouteSamples
         new("GET", "/v1/acl/binding-rules"), new("PUT", "/v1/acl/binding-rule", Body: Rule),
         new("GET", "/v1/acl/binding-rule/", "{uuid}"), new("PUT", "/v1/acl/binding-rule/", "{uuid}", Rule), new("DELETE", "/v1/acl/binding-rule/", "{uuid}"),
         new("POST", "/v1/acl/login", Body: """{"AuthMethod":"none"}"""), new("POST", "/v1/acl/logout"),
+        new("POST", "/v1/acl/oidc/auth-url", Body: """{"AuthMethod":"none"}"""), new("GET", "/v1/internal/ui/oidc-auth-methods"),
+        new("POST", "/v1/acl/oidc/callback", Body: """{"AuthMethod":"none"}"""),
 
         new("GET", "/v1/agent/self"), new("GET", "/v1/agent/members"), new("PUT", "/v1/agent/join/", "127.0.0.1:1"), new("PUT", "/v1/agent/leave", EndsTheAgent: true),
         new("PUT", "/v1/agent/force-leave/", "none"), new("PUT", "/v1/agent/reload"), new("GET", "/v1/agent/monitor"), new("GET", "/v1/agent/host"),

@@ -44,6 +44,11 @@ internal static partial class AclAnswerDifferences
             "Failed to create new token: Unexpected response code: 500 (Failed acl token lookup by accessor: failed acl token lookup: index error: UUID must be 36 characters)\n",
             "Failed to create new token: Unexpected response code: 500 (Invalid Token: AccessorID is not a valid UUID)\n"),
         new(
+            "acl auth-method create -name=jm -type=zz",
+            "Only Consul Enterprise has the type oidc.",
+            "Failed to create new auth method: Unexpected response code: 500 (Invalid Auth Method: Type should be one of: [jwt kubernetes])\n",
+            "Failed to create new auth method: Unexpected response code: 500 (Invalid Auth Method: Type should be one of: [jwt kubernetes oidc])\n"),
+        new(
             "acl auth-method update -name=jm2 -config={\"JWKSURL\":1}",
             "A number is no address. Ours asks for the keys when somebody logs in, so that a provider may come later than its auth method.",
             "Error updating auth method \"jm2\": Unexpected response code: 500 (Invalid Auth Method: error checking JWKSURL: fetching keys oidc: get keys failed Get \"1\": unsupported protocol scheme \"\")\n",

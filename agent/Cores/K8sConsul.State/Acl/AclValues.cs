@@ -5,7 +5,7 @@ namespace K8sConsul.State.Acl;
 
 public static class AuthMethodTypes
 {
-    public static ValueSet All { get; } = new("jwt", "kubernetes");
+    public static ValueSet All { get; } = new ValueSet("jwt", "kubernetes").With(FormatVersion.Release21, "oidc");
 }
 
 /// <summary>The keys of <c>Config</c>, for all types of auth methods.</summary>
@@ -15,7 +15,11 @@ public static class AuthMethodConfigKeys
         "JWTSupportedAlgs", "BoundAudiences", "BoundIssuer", "ClaimMappings", "ListClaimMappings", "OIDCDiscoveryURL",
         "OIDCDiscoveryCACert", "JWKSURL", "JWKSCACert", "JWTValidationPubKeys", "ExpirationLeeway", "NotBeforeLeeway", "ClockSkewLeeway",
         "Host", "CACert", "ServiceAccountJWT")
-        .With(FormatVersion.Release21, "MaxJWTAge");
+        .With(FormatVersion.Release21, "MaxJWTAge")
+        .With(
+            FormatVersion.Release21,
+            "OIDCClientID", "OIDCClientSecret", "OIDCClientUsePKCE", "OIDCScopes", "OIDCACRValues", "AllowedRedirectURIs",
+            "VerboseOIDCLogging");
 }
 
 public static class TokenLocalities

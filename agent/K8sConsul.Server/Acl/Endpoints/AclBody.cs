@@ -244,7 +244,7 @@ internal static class AclBody
             : throw new GoJsonException($"parsing time \"{text}\" as \"2006-01-02T15:04:05Z07:00\": cannot parse");
     }
 
-    private static bool IsEmpty(GoJsonValue value) => value.Kind switch
+    public static bool IsEmpty(GoJsonValue value) => value.Kind switch
     {
         GoJsonKind.Null => true,
         GoJsonKind.String => value.Text.Length == 0,

@@ -1,4 +1,4 @@
-using System.Text;
+using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
@@ -28,7 +28,7 @@ public sealed class AuthMethodEndpoints(StateReader reader, ICommandLog log, Acl
             json.BeginArray();
             foreach (AuthMethodRecord method in methods)
             {
-                Write(json, method, isWhole: false);
+                Write(json, method, config: null);
             }
 
             json.EndArray();
@@ -43,7 +43,7 @@ public sealed class AuthMethodEndpoints(StateReader reader, ICommandLog log, Acl
             request,
             (state, watches) => state.Whole.AclAuthMethod(name, watches),
             static method => method is null,
-            method => method is null ? ApiResponse.EmptyWithStatus(404).WithoutMeta() : ApiResponse.Json(request, json => Write(json, method, isWhole: true)),
+            method => method is null ? ApiResponse.EmptyWithStatus(404).WithoutMeta() : Respond(request, method),
             tellConsistency: false,
             cancellationToken);
     }
@@ -86,10 +86,27 @@ public sealed class AuthMethodEndpoints(StateReader reader, ICommandLog log, Acl
             throw ApiRefusedException.Failed("Invalid Auth Method: TokenLocality 'global' can only be used in the primary datacenter");
         }
 
-        _ = AuthMethod.Of(method, time);
+        if (AuthMethod.Of(method, time) is OidcMethod && method.MaxTokenTtl == TimeSpan.Zero)
+        {
+            // Otherwise a person who has lost their account at the provider would keep their access.
+            throw ApiRefusedException.Failed("Invalid Auth Method: 'MaxTokenTTL' must be set for type \"oidc\"");
+        }
+
         await AclRequests.StoreAsync(log, method).ConfigureAwait(false);
         AuthMethodRecord stored = reader.Current.AclAuthMethod(method.Name).Method ?? method;
-        return ApiResponse.Json(request, json => Write(json, stored, isWhole: true));
+        return Respond(request, stored);
+    }
+
+    /// <summary>As with tokens, only callers with <c>acl:write</c> see an OIDC client's credentials.</summary>
+    private static ApiResponse Respond(ApiRequest request, AuthMethodRecord method)
+    {
+        GoJsonValue config = AuthMethod.ConfigOf(method);
+        if (!request.Authorizer.May(AclAccess.Write, AclResource.Acl))
+        {
+            config = OidcSettings.HideCredentials(config);
+        }
+
+        return ApiResponse.Json(request, json => Write(json, method, config));
     }
 
     private static string RequireName(ApiRequest request) =>
@@ -119,7 +136,7 @@ public sealed class AuthMethodEndpoints(StateReader reader, ICommandLog log, Acl
         return method;
     }
 
-    private static void Write(GoJsonWriter json, AuthMethodRecord method, bool isWhole)
+    private static void Write(GoJsonWriter json, AuthMethodRecord method, GoJsonValue? config)
     {
         json.BeginObject();
         if (method.MaxTokenTtl > TimeSpan.Zero)
@@ -136,10 +153,10 @@ public sealed class AuthMethodEndpoints(StateReader reader, ICommandLog log, Acl
         WriteUnlessEmpty(json, "Description"u8, method.Description);
         WriteUnlessEmpty(json, "TokenLocality"u8, method.TokenLocality);
         WriteUnlessEmpty(json, "TokenNameFormat"u8, method.TokenNameFormat);
-        if (isWhole)
+        if (config is not null)
         {
             json.Name("Config"u8);
-            json.Value(method.ConfigJson.Length == 0 ? GoJsonValue.Null : GoJsonParser.Parse(Encoding.UTF8.GetBytes(method.ConfigJson)));
+            json.Value(config);
         }
 
         AclJson.WriteIndexes(json, method);

@@ -25,10 +25,16 @@ public sealed class LoginEndpoints(StateReader reader, ICommandLog log, TokenAut
         AuthMethodRecord record = reader.Current.AclAuthMethod(methodName).Method ?? throw AclDenial.UnknownToken;
         var method = AuthMethod.Of(record, time);
         VerifiedIdentity identity = await method.VerifyAsync(bearer, cancellationToken).ConfigureAwait(false);
+        return await IssueAsync(request, record, method, identity, Describe("token created via login", meta)).ConfigureAwait(false);
+    }
 
+    /// <summary>Creates the token of a verified identity, and responds with it.</summary>
+    internal async ValueTask<ApiResponse> IssueAsync(
+        ApiRequest request, AuthMethodRecord record, AuthMethod method, VerifiedIdentity identity, string description)
+    {
         // The provider may take seconds. A method or a binding rule that was deleted meanwhile must not grant anything.
         StateSnapshot state = reader.Current;
-        if (state.AclAuthMethod(methodName).Method?.CreateIndex != record.CreateIndex)
+        if (state.AclAuthMethod(record.Name).Method?.CreateIndex != record.CreateIndex)
         {
             throw AclDenial.UnknownToken;
         }
@@ -38,7 +44,7 @@ public sealed class LoginEndpoints(StateReader reader, ICommandLog log, TokenAut
         {
             AccessorId = Uuid.Create(),
             SecretId = Uuid.Create(),
-            Description = "token created via login" + (meta is { Count: > 0 } ? ": " + TextOf(meta) : string.Empty),
+            Description = description,
             Local = record.TokenLocality != "global",
             AuthMethod = record.Name,
             CreateTime = now,
@@ -57,7 +63,19 @@ public sealed class LoginEndpoints(StateReader reader, ICommandLog log, TokenAut
     /// <summary>Deletes the request's token. Only a token that a login created can be deleted this way.</summary>
     internal ValueTask<ApiResponse> LogoutAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        TokenRecord token = (request.Token.Length == 0 ? null : authorizers.FindToken(reader.Current, request.Token)) ?? throw AclDenial.UnknownToken;
+        if (request.Token.Length == 0)
+        {
+            throw AclDenial.UnknownToken;
+        }
+
+        // A secondary datacenter has at most a copy of a global token, and deleting the copy would leave the token valid.
+        TokenRecord? found = authorizers.FindToken(reader.Current, request.Token);
+        if (authorizers.Options.HasPrimaryElsewhere && found is not { Local: true })
+        {
+            return ValueTask.FromResult(ApiResponse.ForwardTo(authorizers.Options.PrimaryDatacenter));
+        }
+
+        TokenRecord token = found ?? throw AclDenial.UnknownToken;
         return token.AuthMethod.Length == 0
             ? throw AclDenial.Deny()
             : AclRequests.DeleteAsync(log, request, CommandType.AclTokenDelete, token.AccessorId);
@@ -87,6 +105,9 @@ public sealed class LoginEndpoints(StateReader reader, ICommandLog log, TokenAut
 
         return AclNames.Resolve(state, token, "token");
     }
+
+    /// <summary>The description of a login's token.</summary>
+    internal static string Describe(string origin, StringMap? meta) => meta is { Count: > 0 } ? $"{origin}: {TextOf(meta)}" : origin;
 
     private static string TextOf(StringMap meta)
     {

@@ -14,7 +14,7 @@ internal abstract class AuthMethod
     public abstract IReadOnlyList<string> Variables { get; }
 
     /// <summary>What selectors may refer to. The first schema that fits a selector is used.</summary>
-    protected abstract IEnumerable<FilterSchema<VerifiedIdentity>> Schemas { get; }
+    public abstract IEnumerable<FilterSchema<VerifiedIdentity>> Schemas { get; }
 
     /// <summary>Whether the selector of a binding rule matches; an empty one matches everybody.</summary>
     public bool Matches(VerifiedIdentity identity, string selector) => selector.Length == 0 || Compile(selector)(identity);
@@ -46,17 +46,21 @@ internal abstract class AuthMethod
     /// <exception cref="ApiRefusedException">403: nobody vouches for the token; 500: who should cannot be asked.</exception>
     public abstract Task<VerifiedIdentity> VerifyAsync(string bearerToken, CancellationToken cancellationToken);
 
+    public static GoJsonValue ConfigOf(AuthMethodRecord record) =>
+        record.ConfigJson.Length == 0 ? GoJsonValue.Null : GoJsonParser.Parse(Encoding.UTF8.GetBytes(record.ConfigJson));
+
     /// <summary>Reads the configuration of a stored or a new method.</summary>
     /// <exception cref="ApiRefusedException">500 in Consul's words.</exception>
     public static AuthMethod Of(AuthMethodRecord record, TimeProvider time)
     {
-        GoJsonValue config = record.ConfigJson.Length == 0 ? GoJsonValue.Null : GoJsonParser.Parse(Encoding.UTF8.GetBytes(record.ConfigJson));
+        GoJsonValue config = ConfigOf(record);
         try
         {
             // A type that is missing from the set would be stored without a format version.
             return (AuthMethodTypes.All.Contains(record.Type) ? record.Type : null) switch
             {
                 "jwt" => new JwtMethod(JwtSettings.Read(config), time),
+                "oidc" => new OidcMethod(OidcSettings.Read(config), time),
                 "kubernetes" => KubernetesMethod.Read(config),
                 _ => throw ApiRefusedException.Failed(
                     $"Invalid Auth Method: Type should be one of: [{string.Join(' ', AuthMethodTypes.All.Names)}]"),

@@ -16,14 +16,28 @@ internal static class IdentityProviderClient
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>RFC 6749, section 5.2.</summary>
+    private static readonly string[] OAuthErrors =
+        ["invalid_request", "invalid_client", "invalid_grant", "unauthorized_client", "unsupported_grant_type", "invalid_scope"];
+
     /// <param name="url">From the auth method, or from its discovery document.</param>
     /// <param name="authorities">PEM; empty for those of the system.</param>
     /// <param name="bearer">Empty for none.</param>
     /// <param name="body">A JSON object to post; null to get.</param>
     /// <param name="cancellationToken">The caller is gone.</param>
     /// <exception cref="ApiRefusedException">500: there was no answer, or none that is JSON.</exception>
-    public static async Task<GoJsonValue> AskAsync(
-        string url, string authorities, string bearer, string? body, CancellationToken cancellationToken)
+    public static Task<GoJsonValue> AskAsync(
+        string url, string authorities, string bearer, string? body, CancellationToken cancellationToken) => SendAsync(
+        url,
+        authorities,
+        bearer.Length > 0 ? new AuthenticationHeaderValue("Bearer", bearer) : null,
+        body is null ? null : new StringContent(body, Encoding.UTF8, "application/json"),
+        cancellationToken);
+
+    /// <summary>Posts the content, or sends a GET if there is none.</summary>
+    /// <exception cref="ApiRefusedException">500: there was no response, or none that is JSON.</exception>
+    public static async Task<GoJsonValue> SendAsync(
+        string url, string authorities, AuthenticationHeaderValue? credentials, HttpContent? content, CancellationToken cancellationToken)
     {
         if (!Uri.TryCreate(url, UriKind.Absolute, out Uri? address) || address.Scheme is not ("http" or "https"))
         {
@@ -39,22 +53,18 @@ internal static class IdentityProviderClient
                 handler.SslOptions = new TrustedAuthorities(Read(authorities)).ClientOptions();
             }
 
-            using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, address);
+            using var request = new HttpRequestMessage(content is null ? HttpMethod.Get : HttpMethod.Post, address) { Content = content };
             request.Headers.Accept.Add(new MediaTypeWithQualityHeaderValue("application/json"));
-            if (bearer.Length > 0)
-            {
-                request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", bearer);
-            }
-
-            if (body is not null)
-            {
-                request.Content = new StringContent(body, Encoding.UTF8, "application/json");
-            }
-
+            request.Headers.Authorization = credentials;
             using HttpResponseMessage answer = await client.SendAsync(request, cancellationToken).ConfigureAwait(false);
-            return answer.IsSuccessStatusCode
-                ? GoJsonParser.Parse(await answer.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false))
-                : throw ApiRefusedException.Failed($"{address.GetLeftPart(UriPartial.Path)} answered {(int)answer.StatusCode}");
+            byte[] body = await answer.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
+            if (!answer.IsSuccessStatusCode)
+            {
+                throw ApiRefusedException.Failed(
+                    $"{address.GetLeftPart(UriPartial.Path)} answered {(int)answer.StatusCode}{ReasonIn(body)}");
+            }
+
+            return GoJsonParser.Parse(body);
         }
         catch (Exception failure) when (failure is HttpRequestException or GoJsonException or CryptographicException
             || (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested))
@@ -74,6 +84,13 @@ internal static class IdentityProviderClient
         {
             return false;
         }
+    }
+
+    /// <summary>Anonymous callers see our errors, and a provider may quote the request. So only a standard code is passed on.</summary>
+    private static string ReasonIn(byte[] body)
+    {
+        string text = Encoding.UTF8.GetString(body);
+        return Array.Find(OAuthErrors, code => text.Contains($"\"{code}\"", StringComparison.Ordinal)) is { } found ? $" ({found})" : "";
     }
 
     private static X509Certificate2Collection Read(string authorities)

@@ -20,7 +20,7 @@ internal sealed class JwtMethod(JwtSettings settings, TimeProvider time) : AuthM
 
     public override IReadOnlyList<string> Variables { get; } = [.. settings.ClaimMappings.Values.Select(static name => "value." + name)];
 
-    protected override IEnumerable<FilterSchema<VerifiedIdentity>> Schemas
+    public override IEnumerable<FilterSchema<VerifiedIdentity>> Schemas
     {
         get
         {
@@ -35,7 +35,12 @@ internal sealed class JwtMethod(JwtSettings settings, TimeProvider time) : AuthM
         }
     }
 
-    public override async Task<VerifiedIdentity> VerifyAsync(string bearerToken, CancellationToken cancellationToken)
+    public override async Task<VerifiedIdentity> VerifyAsync(string bearerToken, CancellationToken cancellationToken) =>
+        Identify(await VerifyClaimsAsync(bearerToken, cancellationToken).ConfigureAwait(false));
+
+    /// <summary>Checks the signature, issuer, audience and lifetime of a JWT, and returns its claims.</summary>
+    /// <exception cref="ApiRefusedException">500: the JWT is invalid, or the keys cannot be fetched.</exception>
+    public async Task<GoJsonValue> VerifyClaimsAsync(string bearerToken, CancellationToken cancellationToken)
     {
         if (bearerToken.Length == 0)
         {
@@ -78,8 +83,15 @@ internal sealed class JwtMethod(JwtSettings settings, TimeProvider time) : AuthM
             throw ApiRefusedException.Failed("error validating claims: " + wrong);
         }
 
-        return new VerifiedIdentity(Map(claims, settings.ClaimMappings, TextOf), Map(claims, settings.ListClaimMappings, ListOf));
+        return claims;
     }
+
+    /// <summary>Applies the claim mappings to verified claims.</summary>
+    public VerifiedIdentity Identify(GoJsonValue claims) =>
+        new(Map(claims, settings.ClaimMappings, TextOf), Map(claims, settings.ListClaimMappings, ListOf));
+
+    public bool HasAllMappedClaims(GoJsonValue claims) =>
+        settings.ClaimMappings.Keys.Concat(settings.ListClaimMappings.Keys).All(claim => Find(claims, claim) is { IsNull: false });
 
     private FilterSchema<VerifiedIdentity> PathSchema()
     {
@@ -180,14 +192,8 @@ internal sealed class JwtMethod(JwtSettings settings, TimeProvider time) : AuthM
             return (SigningKeys(await GetAsync(settings.KeysUrl, settings.KeysAuthorities).ConfigureAwait(false)), null);
         }
 
-        // Tenants of one provider often share keys, so only the issuer tells them apart.
-        string url = settings.DiscoveryUrl.TrimEnd('/');
-        string ca = settings.DiscoveryAuthorities;
-        GoJsonValue provider = await GetAsync(url + "/.well-known/openid-configuration", ca).ConfigureAwait(false);
-        string issuer = provider["issuer"].Text;
-        return issuer.TrimEnd('/') == url
-            ? (SigningKeys(await GetAsync(provider["jwks_uri"].Text, ca).ConfigureAwait(false)), issuer)
-            : throw ApiRefusedException.Failed($"the provider's issuer {GoText.Quote(issuer)} does not match OIDCDiscoveryURL");
+        OidcDiscovery provider = await OidcDiscovery.FetchAsync(settings, cancellationToken).ConfigureAwait(false);
+        return (SigningKeys(await GetAsync(provider.KeysUrl, settings.DiscoveryAuthorities).ConfigureAwait(false)), provider.Issuer);
 
         Task<GoJsonValue> GetAsync(string address, string authorities) =>
             IdentityProviderClient.AskAsync(address, authorities, bearer: string.Empty, body: null, cancellationToken);

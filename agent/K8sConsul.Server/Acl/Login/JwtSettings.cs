@@ -14,7 +14,7 @@ internal sealed record JwtSettings
     /// <summary>By default that of OpenID Connect, and any for keys that the method itself names.</summary>
     public IReadOnlyList<string> Algorithms { get; private init; } = [];
 
-    public IReadOnlyList<string> BoundAudiences { get; private init; } = [];
+    public IReadOnlyList<string> BoundAudiences { get; init; } = [];
 
     public string BoundIssuer { get; private init; } = string.Empty;
 

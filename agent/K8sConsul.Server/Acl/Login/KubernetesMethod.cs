@@ -28,7 +28,7 @@ internal sealed class KubernetesMethod(string host, string authorities, string s
 
     public override IReadOnlyList<string> Variables => [Prefix + Namespace, Prefix + Name, Prefix + Uid];
 
-    protected override IEnumerable<FilterSchema<VerifiedIdentity>> Schemas => [Schema];
+    public override IEnumerable<FilterSchema<VerifiedIdentity>> Schemas => [Schema];
 
     public static KubernetesMethod Read(GoJsonValue config)
     {
