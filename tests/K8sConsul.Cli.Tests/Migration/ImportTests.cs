@@ -18,7 +18,8 @@ public sealed class ImportTests
     [InlineData("22 {'Kind':'proxy-defaults','Name':'global','Config':{'envoy_tracing_json':'secret'}}", "\"envoy_tracing_json\" needs")]
     [InlineData("22 {'Kind':'inline-certificate','Name':'c','PrivateKey':'secret'}", "Loss: config entry \"inline-certificate/c\"")]
     [InlineData("15 {'Provider':'vault','Config':{'Token':'secret'}}", "the provider \"vault\"")]
-    [InlineData("27 {'Name':'m','Type':'oidc'}", "logins of type \"oidc\"")]
+    [InlineData("27 {'Name':'m','Type':'aws-iam'}", "logins of type \"aws-iam\"")]
+    [InlineData("27 {'Name':'m','Type':'oidc','Config':{'OIDCClientAssertion':{'PrivateKey':'secret'}}}", "with OIDCClientAssertion")]
     [InlineData("17 {'AccessorID':'a','SecretID':'secret','TemplatedPolicies':[{'TemplateName':'later'}]}", "\"later\" grants nothing")]
     [InlineData(@"19 {'ID':'p','Name':'p','Rules':'namespace \'a\' { policy = \'deny\' }'}", "its deny has no effect")]
     public void What_does_not_carry_over_is_named_without_its_values(string record, string expected)

@@ -64,7 +64,9 @@ internal static class ImportRules
         ItemId.Intention => item.Maps("Permissions").SelectMany(EnvoySettings),
         ItemId.CaConfig when item.Text("Provider") is not ("" or "consul") =>
             [$"the provider {GoText.Quote(item.Text("Provider"))} is not supported; rotate to the built-in provider first"],
-        ItemId.AuthMethod when item.Text("Type") is not ("kubernetes" or "jwt") =>
+        ItemId.AuthMethod when item.Map("Config").Has("OIDCClientAssertion") =>
+            ["logins with OIDCClientAssertion are not supported; set OIDCClientSecret instead"],
+        ItemId.AuthMethod when item.Text("Type") is not ("kubernetes" or "jwt" or "oidc") =>
             [$"logins of type {GoText.Quote(item.Text("Type"))} are not supported"],
         ItemId.Policy => RuleText.Read(item.Text("Rules")).Problems.Select(static problem => problem.Message),
         ItemId.Token or ItemId.Role => item.Maps("TemplatedPolicies").SelectMany(static link => UnknownTemplate(link.Text("TemplateName"))),
