@@ -26,7 +26,7 @@ internal static partial class HelpSkeleton
     [
         "accessor-id", "append-policy-id", "append-policy-name", "append-role-id", "append-role-name", "append-service-identity", "append-node-identity",
         "bind-vars", "templated-policy", "templated-policy-file", "var", "expanded", "append-filename", "kvdepth", "kvdetails", "kvfilter",
-        "since", "cluster-id", "common-name", "auto-reload-config", "grpc-tls-port", "read-replica",
+        "since", "cluster-id", "common-name", "auto-reload-config", "grpc-tls-port", "read-replica", "oidc-callback-listen-addr",
     ];
 
     /// <summary>Later flags whose names other commands already had.</summary>

@@ -35,6 +35,27 @@ public static class AclApi
         };
     }
 
+    /// <summary>Starts a login with an auth method of type <c>oidc</c>. The result is the URL of the provider's login page.</summary>
+    public static ConsulRequest<string> OidcAuthUrl(AclOidcAuthUrlRequest login)
+    {
+        return new ConsulRequest<string>(
+            "POST",
+            "/v1/acl/oidc/auth-url",
+            answer => answer.RequireOk().ReadJson(Json.DictionaryStringString)?.GetValueOrDefault("AuthURL") ?? string.Empty)
+        {
+            Body = ApiRequest.ToJson(login, Json.AclOidcAuthUrlRequest),
+        };
+    }
+
+    /// <summary>Completes a login that <see cref="OidcAuthUrl"/> has started.</summary>
+    public static ConsulRequest<AclToken> OidcCallback(AclOidcCallback callback)
+    {
+        return new ConsulRequest<AclToken>("POST", "/v1/acl/oidc/callback", answer => answer.RequireOk().ReadJson(Json.AclToken))
+        {
+            Body = ApiRequest.ToJson(callback, Json.AclOidcCallback),
+        };
+    }
+
     /// <summary>Destroys the token of the request, if a login made it.</summary>
     public static ConsulRequest<Nothing> Logout()
     {

@@ -68,6 +68,8 @@ namespace K8sConsul.Contracts.Model;
 [JsonSerializable(typeof(AclBootstrapRequest))]
 [JsonSerializable(typeof(AclTokenClone))]
 [JsonSerializable(typeof(AclLogin))]
+[JsonSerializable(typeof(AclOidcAuthUrlRequest))]
+[JsonSerializable(typeof(AclOidcCallback))]
 [JsonSerializable(typeof(AgentToken))]
 [JsonSerializable(typeof(List<string>))]
 [JsonSerializable(typeof(string))]
