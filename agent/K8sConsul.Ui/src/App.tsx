@@ -33,7 +33,7 @@ const sections: Record<string, string> = {
 /** Addresses of Consul's UI, and the sections that show their content here. */
 const aliases = new Map([['overview', 'cluster'], ['routing-config', 'services']]);
 
-export function App() {
+export function App({ loginError }: { loginError: string }) {
   const place = usePlace();
   const datacenters = useDatacenters();
   // Another token reloads the view, unless it has an unsaved edit: the user may have logged in to save it.
@@ -82,7 +82,7 @@ export function App() {
         </nav>
         <div class="tools">
           <a href={to([datacenter, 'settings'])} aria-current={section === 'settings' ? 'page' : undefined}>Settings</a>
-          <Login />
+          <Login initialError={loginError} />
         </div>
       </header>
       <main id="main" ref={main} tabindex={-1} key={login.reloads}>

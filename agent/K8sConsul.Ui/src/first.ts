@@ -4,6 +4,8 @@ export interface Token {
   AccessorID: string;
   SecretID: string;
   Description: string;
+  /** This page created the token by single sign-on, so logging out deletes it. */
+  IsFromLogin?: boolean;
 }
 
 /** Where the agent serves this page, with a slash at both ends: the folder of this script. */
@@ -31,7 +33,8 @@ export function storedToken(): Token | undefined {
 
   try {
     const stored = JSON.parse(text) as Partial<Token>;
-    return stored.SecretID ? { AccessorID: stored.AccessorID ?? '', SecretID: stored.SecretID, Description: stored.Description ?? '' } : undefined;
+    const { AccessorID, SecretID, Description, IsFromLogin } = stored;
+    return SecretID ? { AccessorID: AccessorID ?? '', SecretID, Description: Description ?? '', IsFromLogin: IsFromLogin === true } : undefined;
   } catch {
     // Not ours: as if nobody were logged in.
     return undefined;
