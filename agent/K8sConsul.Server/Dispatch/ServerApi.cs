@@ -393,7 +393,9 @@ public sealed class ServerApi(
     private static bool IsForPeer(ApiRequest request) =>
         request.Query["peer"].Length > 0
         && request.Method == "GET"
-        && (request.Path.StartsWith("/v1/catalog/", StringComparison.Ordinal) || request.Path.StartsWith("/v1/health/", StringComparison.Ordinal));
+        && (request.Path.StartsWith("/v1/catalog/", StringComparison.Ordinal)
+            || request.Path.StartsWith("/v1/health/", StringComparison.Ordinal)
+            || request.Path == MeshCatalog.MeshCatalogPaths.MeshGateways);
 
     /// <returns>The other datacenter that must handle the request, or null for this one.</returns>
     private string? DatacenterOf(ApiRequest request, ApiRoute route)

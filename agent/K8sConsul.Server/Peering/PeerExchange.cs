@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using K8sConsul.Api;
 using K8sConsul.Api.Tokens;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Mesh;
 using K8sConsul.Server.Consensus;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
@@ -14,7 +15,15 @@ namespace K8sConsul.Server.Peering;
 /// <c>/v1/internal/peering/…</c>, which clusters ask each other. The secret of the peering stands where other calls have a token, and is looked up here:
 /// it grants what is exported to the peer, whether or not access control is on.
 /// </summary>
-internal sealed class PeerExchange(StateStore store, ICommandLog log, PeerGrants grants, Func<ApiRouter> router, string datacenter, TimeProvider time)
+internal sealed class PeerExchange(
+    StateStore store,
+    ICommandLog log,
+    PeerGrants grants,
+    TrustKeeper trust,
+    ExportedInstances instances,
+    Func<ApiRouter> router,
+    string datacenter,
+    TimeProvider time)
 {
     private readonly ConcurrentDictionary<string, DateTimeOffset> _answered = new(StringComparer.OrdinalIgnoreCase);
 
@@ -52,10 +61,40 @@ internal sealed class PeerExchange(StateStore store, ICommandLog log, PeerGrants
     /// <summary>The peer has deleted its side.</summary>
     internal async ValueTask<ApiResponse> EndAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        PeeringRecord peering = FindActive(request);
-        PeeringRecord ended = peering with { State = PeeringState.Terminated, SecretOfPeer = string.Empty, SecretForPeer = string.Empty, PeerAddresses = [] };
-        await log.ApplyAsync(new PeeringCommand(IsDeletion: false, ended, peering.ModifyIndex)).ConfigureAwait(false);
+        // The write is repeated if it loses against one that stores the peer's roots.
+        ApplyOutcome outcome;
+        do
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            PeeringRecord peering = FindActive(request);
+            PeeringRecord ended = peering.WithoutTrust() with
+            {
+                State = PeeringState.Terminated,
+                SecretOfPeer = string.Empty,
+                SecretForPeer = string.Empty,
+                PeerAddresses = [],
+            };
+            outcome = await log.ApplyAsync(new PeeringCommand(IsDeletion: false, ended, peering.ModifyIndex)).ConfigureAwait(false);
+        }
+        while (!outcome.Result.Succeeded);
+
         return ApiResponse.Empty();
+    }
+
+    /// <summary>The peer sends its <see cref="TrustBundle"/>, and gets ours.</summary>
+    internal async ValueTask<ApiResponse> TrustAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        PeeringRecord peering = FindActive(request);
+        try
+        {
+            await trust.StoreAsync(peering, MeshJson.Parse<TrustBundle>(request.Body.Span), cancellationToken).ConfigureAwait(false);
+        }
+        catch (MeshFormatException mistake)
+        {
+            throw ApiRefusedException.BadRequest("Body decoding failed: " + mistake.Message);
+        }
+
+        return ApiResponse.Bytes(200, ApiResponse.JsonType, MeshJson.Serialize(trust.Own(store.Current) with { PeerName = peering.Name }));
     }
 
     /// <summary>A read of the catalog, as the peer may see it.</summary>
@@ -68,7 +107,8 @@ internal sealed class PeerExchange(StateStore store, ICommandLog log, PeerGrants
             throw new ApiRefusedException(404, "Peers can ask for services and their checks only");
         }
 
-        ApiResponse answer = await operation.Handler(
+        ApiHandler handler = instances.HandlerOf(path) ?? operation.Handler;
+        ApiResponse answer = await handler(
             new ApiRequest
             {
                 Method = "GET",

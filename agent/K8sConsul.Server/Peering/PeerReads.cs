@@ -6,6 +6,7 @@ using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
+using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Server.Reading;
 using K8sConsul.State.Records;
 using ApiRequest = K8sConsul.Api.ApiRequest;
@@ -16,7 +17,7 @@ namespace K8sConsul.Server.Peering;
 internal sealed class PeerReads(StateReader reader, PeerLinks links, ReadLimits limits)
 {
     /// <summary>The reads that peers answer. Whoever asks for anything else is told so.</summary>
-    private static readonly string[] _paths = ["/v1/catalog/service/", "/v1/health/service/", "/v1/health/checks/"];
+    private static readonly string[] _paths = ["/v1/catalog/service/", "/v1/health/service/", "/v1/health/checks/", ExportedInstances.Path];
 
     private const string AllServices = "/v1/catalog/services";
 
@@ -25,7 +26,9 @@ internal sealed class PeerReads(StateReader reader, PeerLinks links, ReadLimits 
     /// <summary>Of this cluster alone, or of the client and its agent.</summary>
     private static bool IsForHere(string parameter) => parameter is "peer" or "near" or "token" or "pretty" or "cached";
 
-    public static bool IsRead(string path) => path == AllServices || Array.Exists(_paths, known => path.StartsWith(known, StringComparison.Ordinal));
+    public static bool IsRead(string path) =>
+        path is AllServices or MeshCatalogPaths.MeshGateways
+        || Array.Exists(_paths, known => path.StartsWith(known, StringComparison.Ordinal));
 
     public async ValueTask<ApiResponse> ReadAsync(ApiRequest request, CancellationToken cancellationToken)
     {

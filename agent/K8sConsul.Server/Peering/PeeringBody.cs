@@ -96,7 +96,8 @@ internal static class PeeringBody
     private static string UrlOf(PublicApi api, IPAddress host) => $"{api.Scheme}://{new IPEndPoint(host, api.Port)}";
 
     /// <summary>The peering as it is when the other cluster can be reached as it says.</summary>
-    public static PeeringRecord Follow(PeeringRecord peering, PeeringInvitation peer) => peering with
+    /// <remarks>A new token may have gone to another cluster than the last one, so the roots must be exchanged again.</remarks>
+    public static PeeringRecord Follow(PeeringRecord peering, PeeringInvitation peer) => peering.WithoutTrust() with
     {
         State = PeeringState.Active,
         PeerId = peer.PeerID,

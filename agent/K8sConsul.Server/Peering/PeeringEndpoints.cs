@@ -259,19 +259,14 @@ internal sealed partial class PeeringEndpoints(
         json.String(peering.PeerServerName);
         json.Name("PeerServerAddresses"u8);
         RecordJson.WriteTexts(json, peering.PeerAddresses);
+        if (peering.PeerTrustDomain.Length > 0)
+        {
+            json.Name("PeerTrustDomain"u8);
+            json.String(peering.PeerTrustDomain);
+        }
+
         json.Name("StreamStatus"u8);
-        json.BeginObject();
-        json.Name("ImportedServices"u8);
-        RecordJson.WriteTexts(json, look.Imported);
-        json.Name("ExportedServices"u8);
-        RecordJson.WriteTexts(json, look.Exported);
-        json.Name("LastHeartbeat"u8);
-        WriteTime(json, links.LastAnswerOf(peering.Name));
-        json.Name("LastReceive"u8);
-        WriteTime(json, links.LastAnswerOf(peering.Name));
-        json.Name("LastSend"u8);
-        WriteTime(json, exchange.LastAnswerTo(peering.Name));
-        json.EndObject();
+        WriteStreamStatus(json, look);
         json.Name("CreateIndex"u8);
         json.Number(peering.CreateIndex);
         json.Name("ModifyIndex"u8);
@@ -283,6 +278,23 @@ internal sealed partial class PeeringEndpoints(
         json.Name("Datacenter"u8);
         json.String(peering.PeerDatacenter);
         json.EndObject();
+        json.EndObject();
+    }
+
+    private void WriteStreamStatus(GoJsonWriter json, Look look)
+    {
+        string peer = look.Peering.Name;
+        json.BeginObject();
+        json.Name("ImportedServices"u8);
+        RecordJson.WriteTexts(json, look.Imported);
+        json.Name("ExportedServices"u8);
+        RecordJson.WriteTexts(json, look.Exported);
+        json.Name("LastHeartbeat"u8);
+        WriteTime(json, links.LastAnswerOf(peer));
+        json.Name("LastReceive"u8);
+        WriteTime(json, links.LastAnswerOf(peer));
+        json.Name("LastSend"u8);
+        WriteTime(json, exchange.LastAnswerTo(peer));
         json.EndObject();
     }
 

@@ -9,11 +9,13 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.Server.Peering;
 
 /// <summary>Peerings with other clusters, the services exported to them, and reads from them.</summary>
-internal sealed class PeeringModule : IServerModule<PeeringModule>
+internal sealed class PeeringModule : IServerModule<PeeringModule>, IDisposable
 {
     private readonly PeeringEndpoints _peerings;
     private readonly PeerExchange _exchange;
     private readonly ExportEndpoints _exports;
+    private readonly TrustKeeper _trust;
+    private readonly TrustSync? _trustSync;
 
     public PeeringModule(ServerContext server, ClusterParts cluster)
     {
@@ -22,7 +24,11 @@ internal sealed class PeeringModule : IServerModule<PeeringModule>
         var links = new PeerLinks((ulong)Random.Shared.NextInt64(), server.Time);
         var reads = new PeerReads(server.Reader, links, options.ReadLimits);
         cluster.Api.UsePeers(reads.ReadAsync);
-        _exchange = new PeerExchange(server.Store, server.Log, grants, () => cluster.Api.Router, options.Datacenter, server.Time);
+        _trust = new TrustKeeper(server);
+        _trustSync = options.HasPeering ? new TrustSync(server, _trust, links) : null;
+        var instances = new ExportedInstances(server.Reader);
+        _exchange = new PeerExchange(
+            server.Store, server.Log, grants, _trust, instances, () => cluster.Api.Router, options.Datacenter, server.Time);
         _exports = new ExportEndpoints(server.Reader, grants, options.Datacenter);
         _peerings = new PeeringEndpoints(
             server.Store, server.Log, links, reads, _exchange, grants, Invite, server.Time, server.Loggers.CreateLogger<PeeringEndpoints>());
@@ -32,6 +38,10 @@ internal sealed class PeeringModule : IServerModule<PeeringModule>
     }
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<PeeringModule> bind) => [.. UserRoutes(bind), .. PeerRoutes(bind)];
+
+    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() => _trustSync is null ? [] : [_trustSync.RunAsync];
+
+    public void Dispose() => _trust.Dispose();
 
     private static ApiRoute[] UserRoutes(RouteBinder<PeeringModule> bind)
     {
@@ -79,6 +89,7 @@ internal sealed class PeeringModule : IServerModule<PeeringModule>
         [
             Route("introduce", bind.Post(ApiScope.Leader, Permission.Open, static m => m._exchange.IntroduceAsync), PeeringBody.BytesMax),
             Route("end", bind.Post(ApiScope.Leader, Permission.Open, static m => m._exchange.EndAsync), bodyBytesMax: 0),
+            Route("trust", bind.Post(ApiScope.Leader, Permission.Open, static m => m._exchange.TrustAsync), TrustRules.BundleBytesMax),
             Route("read/", bind.Get(ApiScope.Read, Permission.Open, static m => m._exchange.ReadAsync), ApiRoute.DefaultBodyBytesMax),
         ];
 

@@ -9,10 +9,10 @@ namespace K8sConsul.Server.PreparedQueries;
 /// <summary>The health read by which a prepared query fails over to a peer.</summary>
 internal static class PeerInstances
 {
-    public static ApiRequest Request(string peer, ApiRequest request, PreparedQueryRecord query, bool isConnect) => new()
+    public static ApiRequest Request(string peer, ApiRequest request, PreparedQueryRecord query) => new()
     {
         Method = "GET",
-        Path = $"/v1/health/{(isConnect || query.Service.Connect ? "connect" : "service")}/{query.Service.Service}",
+        Path = "/v1/health/service/" + query.Service.Service,
         Query = ApiQuery.Of([new("peer", peer), .. request.Query.Parameters.Where(static p => p.Key is "stale" or "consistent")]),
         Token = query.Token.Length > 0 ? query.Token : request.Token,
         Source = request.Source,

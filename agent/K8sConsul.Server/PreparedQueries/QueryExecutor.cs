@@ -116,8 +116,14 @@ public sealed partial class QueryExecutor(
         // Peers execute no queries: they list the instances, and the query is applied here.
         async ValueTask<ApiResponse> AskPeerAsync(FailoverTarget peer)
         {
-            using ApiResponse listed = await cluster
-                .InvokeAsync(PeerInstances.Request(peer.Peer, request, query, isConnect), cancellationToken).ConfigureAwait(false);
+            // A result cannot tell its caller which roots and server name lead to a peer's mesh instances.
+            if (isConnect || query.Service.Connect)
+            {
+                return ApiResponse.EmptyWithStatus((int)HttpStatusCode.BadRequest);
+            }
+
+            using ApiResponse listed =
+                await cluster.InvokeAsync(PeerInstances.Request(peer.Peer, request, query), cancellationToken).ConfigureAwait(false);
             if (listed.Status != 200 || PeerInstances.Parse(listed.Body.Span, peer.Peer) is not { } instances)
             {
                 return ApiResponse.EmptyWithStatus(listed.Status == 200 ? (int)HttpStatusCode.BadGateway : listed.Status);

@@ -71,7 +71,8 @@ public sealed class PermissionTests
             "GET /v1/connect/ca/roots", "GET /v1/coordinate/datacenters", "GET /v1/internal/peering/read/",
             "GET /v1/internal/ui/oidc-auth-methods", "GET /v1/status/leader", "GET /v1/status/peers", "POST /v1/acl/login",
             "POST /v1/acl/logout", "POST /v1/acl/oidc/auth-url", "POST /v1/acl/oidc/callback", "POST /v1/internal/acl/authorize",
-            "POST /v1/internal/peering/end", "POST /v1/internal/peering/introduce", "PUT /v1/acl/bootstrap",
+            "POST /v1/internal/peering/end", "POST /v1/internal/peering/introduce", "POST /v1/internal/peering/trust",
+            "PUT /v1/acl/bootstrap",
         ],
         Operations().Where(o => o.Operation.Permission == Permission.Open).Select(o => $"{o.Operation.Method} {o.Route.Path}").Order(StringComparer.Ordinal));
 

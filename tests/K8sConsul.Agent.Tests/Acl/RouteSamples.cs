@@ -49,6 +49,7 @@ internal static class RouteSamples
         new("GET", "/v1/operator/usage"), new("GET", "/v1/operator/cluster"), new("PUT", "/v1/operator/cluster/kubernetes", Body: "{}"),
         new("POST", "/v1/peering/token", Body: """{"PeerName":"{new}"}"""), new("POST", "/v1/peering/establish", Body: """{"PeerName":"none","PeeringToken":"none"}"""),
         new("GET", "/v1/peerings"), new("GET", "/v1/peering/", "none"), new("DELETE", "/v1/peering/", "none"),
+        new("POST", "/v1/internal/peering/trust"),
         new("POST", "/v1/internal/peering/introduce"), new("POST", "/v1/internal/peering/end"), new("GET", "/v1/internal/peering/read/", "catalog/services"),
         new("PUT", "/v1/config", Body: """{"Kind":"exported-services"}"""), new("GET", "/v1/config/", "exported-services"), new("DELETE", "/v1/config/", "exported-services/default"),
         new("GET", "/v1/exported-services"), new("GET", "/v1/imported-services"), new("GET", "/v1/internal/ui/exported-services", "?peer=west"),

@@ -64,6 +64,11 @@ internal sealed class PeeringReadCommand : NamedPeeringCommand
         text.Append(CultureInfo.InvariantCulture, $"\nPeer ID:               {peering.PeerID}\n");
         text.Append(CultureInfo.InvariantCulture, $"Peer Server Name:      {peering.PeerServerName}\n");
         text.Append(CultureInfo.InvariantCulture, $"Peer CA Pems:          {peering.PeerCAPems?.Count ?? 0}\n");
+        if (peering.PeerTrustDomain is { } trustDomain)
+        {
+            text.Append(CultureInfo.InvariantCulture, $"Peer Trust Domain:     {trustDomain}\n");
+        }
+
         if (peering.PeerServerAddresses is { Count: > 0 } addresses)
         {
             text.Append("Peer Server Addresses:\n");

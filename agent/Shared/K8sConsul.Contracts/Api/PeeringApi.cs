@@ -97,6 +97,12 @@ public static class PeeringApi
         return new ConsulRequest<Nothing>("POST", BetweenPeers + "end", ApiRequest.ReadNothing) { Token = secret };
     }
 
+    /// <summary>From a server to a peer: the trust domain and roots of its mesh. The response has the peer's.</summary>
+    /// <param name="secret">The peer's.</param>
+    /// <param name="bundle">JSON.</param>
+    public static ConsulRequest<byte[]> ExchangeTrust(string secret, ReadOnlyMemory<byte> bundle) =>
+        new("POST", BetweenPeers + "trust", static answer => answer.RequireOk().Body) { Body = bundle, Token = secret };
+
     /// <summary>From a server to a peer: a read of its catalog, for what it exports to this cluster.</summary>
     /// <param name="path">Of the API, without <c>/v1/</c>.</param>
     /// <param name="parameters">Of the read.</param>

@@ -11,6 +11,9 @@ public sealed class ProxyHealthTarget
     /// <summary>Empty for the agent's.</summary>
     public string Datacenter { get; init; } = string.Empty;
 
+    /// <summary>The peer whose exported service is meant; empty for this cluster. Agents before 2.1 refuse a request with one.</summary>
+    public string Peer { get; init; } = string.Empty;
+
     /// <summary>A filter expression over the instances.</summary>
     public string Filter { get; init; } = string.Empty;
 
@@ -27,6 +30,7 @@ public sealed class ProxyHealthTarget
     {
         string query = $"service={GoUrlEscape.Query(Service)}&dc={GoUrlEscape.Query(Datacenter)}"
             + $"&filter={GoUrlEscape.Query(Filter)}&index={Index}";
+        query = Peer.Length > 0 ? $"{query}&peer={GoUrlEscape.Query(Peer)}" : query;
         query = ListsMeshGateways ? query + "&mesh-gateways" : query;
         return IsPlain ? query + "&plain" : query;
     }

@@ -22,6 +22,10 @@ public sealed class Peering
 
     public List<string>? PeerServerAddresses { get; set; }
 
+    /// <summary>The trust domain of the peer's mesh. Null until the clusters have exchanged their roots.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? PeerTrustDomain { get; set; }
+
     public PeeringStreamStatus StreamStatus { get; set; } = new();
 
     public ulong CreateIndex { get; set; }

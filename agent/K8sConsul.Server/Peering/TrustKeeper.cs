@@ -1,0 +1,80 @@
+using System.Collections.Concurrent;
+using K8sConsul.Api;
+using K8sConsul.Mesh;
+using K8sConsul.Server.Certificates;
+using K8sConsul.Server.Modules;
+using K8sConsul.State;
+using K8sConsul.State.Commands;
+using K8sConsul.State.Records;
+using K8sConsul.State.Watching;
+using K8sConsul.Timing;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Server.Peering;
+
+/// <summary>On the leader: says what this cluster tells its peers about its mesh, and stores what they tell it.</summary>
+internal sealed partial class TrustKeeper(ServerContext server) : IDisposable
+{
+    // Each change is a write and reconfigures proxies, so a peer must not cause them at will.
+    private const double ChangesPerSecond = 0.1;
+    private const int ChangesBurst = 10;
+
+    private readonly ILogger _logger = server.Loggers.CreateLogger<TrustKeeper>();
+    private readonly ConcurrentDictionary<string, RateLimiter> _changes = new(StringComparer.Ordinal);
+
+    /// <summary>Two peers that claim one trust domain at the same time must not both find it unused.</summary>
+    private readonly SemaphoreSlim _storing = new(1, 1);
+
+    public void Dispose() => _storing.Dispose();
+
+    /// <summary>This cluster's bundle, without a <see cref="TrustBundle.PeerName"/>. It does not create the CA.</summary>
+    public TrustBundle Own(StateSnapshot state, WatchSet? watches = null)
+    {
+        _ = state.CaIndex(watches);
+        CaRecords ca = state.Ca();
+        if (!server.Options.Mesh.IsEnabled || ca.Configuration is not { } configuration || ca.Roots.Count == 0)
+        {
+            return new TrustBundle();
+        }
+
+        return new TrustBundle
+        {
+            TrustDomain = CaSigner.TrustDomainOf(configuration.ClusterId),
+            Roots = CaCertificates.Concat(ca.Roots.Select(static root => root.RootCert)),
+            HasMeshGateway = state.MeshGatewayHealth(watches).Instances.Count > 0,
+        };
+    }
+
+    /// <param name="peering">As it was before the bundle was received. If it has changed since, the bundle is dropped as outdated.</param>
+    /// <exception cref="ApiRefusedException">The bundle is refused, or not all servers can store it yet.</exception>
+    public async Task StoreAsync(PeeringRecord peering, TrustBundle sent, CancellationToken cancellationToken)
+    {
+        await _storing.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            PeeringRecord next = TrustRules.Adopt(peering, sent, Own(server.Store.Current), server.Store.Current.Peerings().Peerings);
+            if (next == peering)
+            {
+                return;
+            }
+
+            if (!_changes.GetOrAdd(peering.Name, _ => new RateLimiter(server.Time)).TryTake(ChangesPerSecond, ChangesBurst))
+            {
+                throw new ApiRefusedException(429, "the roots change too often");
+            }
+
+            var command = new PeeringCommand(IsDeletion: false, next, peering.ModifyIndex);
+            if ((await server.Log.ApplyAsync(command).ConfigureAwait(false)).Result.Succeeded)
+            {
+                LogStored(next.Name, next.PeerTrustDomain);
+            }
+        }
+        finally
+        {
+            _storing.Release();
+        }
+    }
+
+    [LoggerMessage(1163, LogLevel.Information, "stored the roots of a peer: peer={Peer} trust_domain={TrustDomain}")]
+    private partial void LogStored(string peer, string trustDomain);
+}

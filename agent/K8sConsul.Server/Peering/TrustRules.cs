@@ -1,0 +1,73 @@
+using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Api;
+using K8sConsul.Mesh;
+using K8sConsul.Server.Certificates;
+using K8sConsul.State.Records;
+
+namespace K8sConsul.Server.Peering;
+
+/// <summary>Decides what becomes of the <see cref="TrustBundle"/> that a peer has sent. Pure.</summary>
+internal static class TrustRules
+{
+    /// <summary>Of a bundle's JSON. It holds the 64 roots that a CA can have, with the default type of key.</summary>
+    public const int BundleBytesMax = 64 * 1024;
+
+    /// <summary>A trust domain ends TLS server names, which have at most 253 characters.</summary>
+    private const int TrustDomainCharactersMax = 128;
+
+    /// <remarks>
+    /// Nothing is stored until both clusters have a mesh and one has a mesh gateway. So an upgrade alone neither lets a peer call the
+    /// services that were exported for discovery, nor stores what an earlier release cannot read.
+    /// </remarks>
+    /// <param name="own">What this cluster tells that peer.</param>
+    /// <param name="all">The stored peerings.</param>
+    /// <returns>The record to store, which equals <paramref name="peering"/> if nothing changes.</returns>
+    /// <exception cref="ApiRefusedException">400: the bundle is invalid, or its trust domain is in use.</exception>
+    public static PeeringRecord Adopt(PeeringRecord peering, TrustBundle sent, TrustBundle own, IEnumerable<PeeringRecord> all)
+    {
+        bool isWanted = sent.HasMeshGateway || own.HasMeshGateway || peering.PeerTrustDomain.Length > 0;
+        if (!isWanted || sent.TrustDomain.Length == 0 || own.TrustDomain.Length == 0)
+        {
+            return peering;
+        }
+
+        if (sent.TrustDomain.Length > TrustDomainCharactersMax
+            || !SpiffeId.TryParse(SpiffeId.ForCa(sent.TrustDomain).ToString(), out SpiffeId? id)
+            || id.Kind != SpiffeKind.Ca)
+        {
+            throw ApiRefusedException.BadRequest("the trust domain is invalid");
+        }
+
+        if (id.TrustDomain.Equals(own.TrustDomain, StringComparison.OrdinalIgnoreCase))
+        {
+            throw ApiRefusedException.BadRequest($"both clusters have the trust domain {id.TrustDomain}");
+        }
+
+        if (all.Any(other => other.Name != peering.Name && other.PeerTrustDomain == id.TrustDomain))
+        {
+            throw ApiRefusedException.BadRequest($"another peering has the trust domain {id.TrustDomain}");
+        }
+
+        PeeringBody.RequireName(sent.PeerName);
+        return peering with { PeerTrustDomain = id.TrustDomain, PeerRoots = OnlyCertificates(sent.Roots), NameAtPeer = sent.PeerName };
+    }
+
+    /// <summary>Encodes the certificates again, so that no other text of the peer's reaches the state and the proxies.</summary>
+    private static string OnlyCertificates(string pem)
+    {
+        X509Certificate2Collection roots = CaCertificates.Parse(pem);
+        try
+        {
+            return roots.Count > 0
+                ? roots.ExportCertificatePems() + "\n"
+                : throw ApiRefusedException.BadRequest("the roots are no certificates");
+        }
+        finally
+        {
+            foreach (X509Certificate2 root in roots)
+            {
+                root.Dispose();
+            }
+        }
+    }
+}
