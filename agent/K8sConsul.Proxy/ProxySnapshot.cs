@@ -21,8 +21,15 @@ internal sealed record ProxySnapshot(
     public bool ServesWithoutAgent { get; init; }
 
     /// <summary>The words that name the datacenter of a query; empty for the proxy's own.</summary>
-    public string PlaceOf(InstanceQuery query) =>
-        query.IsFixed || query.Datacenter == Credentials?.Datacenter ? string.Empty : $" in {query.Datacenter}";
+    public string PlaceOf(InstanceQuery query)
+    {
+        if (query.Peer.Length > 0)
+        {
+            return $" in the peer {query.Peer}";
+        }
+
+        return query.IsFixed || query.Datacenter == Credentials?.Datacenter ? string.Empty : $" in {query.Datacenter}";
+    }
 
     /// <summary>Why neither the target of a split nor a failover target has a healthy instance. The text names each target.</summary>
     /// <returns>Null if one of them has a healthy instance.</returns>

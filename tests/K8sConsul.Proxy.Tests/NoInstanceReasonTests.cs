@@ -28,7 +28,7 @@ public sealed class NoInstanceReasonTests
     [InlineData("newer", "not_listed", "newer: the catalog lists no instance with a sidecar")]
     [InlineData("late", "not_loaded", "late: the agent has not listed the instances yet")]
     [InlineData("no_sidecar down", "no_sidecar", "no_sidecar: registered without a sidecar; failover to down: 0 of 2 instances healthy")]
-    [InlineData("", "unsupported", "peers and ExternalSNI are not supported")]
+    [InlineData("", "unsupported", "ExternalSNI is not supported")]
     public void The_reason_covers_every_target(string targets, string? code, string? text)
     {
         ProxyConfig config = ConfigCompiler.Compile(new ProxyFeed { Service = new() { Kind = "connect-proxy" } });

@@ -63,6 +63,7 @@ internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluste
         HealthRead instances = listsGateways
             ? new(MeshCatalogPaths.MeshGateways, Service: string.Empty, target["dc"])
             : new(target.Has("plain") ? Plain : Connect, target["service"], target["dc"], target["filter"]);
+        instances = instances with { Peer = target["peer"] };
         try
         {
             for (bool hasWaited = false; ; hasWaited = true)
@@ -110,7 +111,8 @@ internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluste
 
         if (first.Route == Connect)
         {
-            wider.Add((new(Plain, first.Service, first.Datacenter), InstanceAbsence.NoSidecar));
+            string ifPlain = first.Peer.Length > 0 ? InstanceAbsence.NoPeerGateway : InstanceAbsence.NoSidecar;
+            wider.Add((new(Plain, first.Service, first.Datacenter) { Peer = first.Peer }, ifPlain));
         }
 
         foreach ((HealthRead read, string ifListed) in wider)
@@ -133,7 +135,7 @@ internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluste
             }
         }
 
-        return InstanceAbsence.NoSuchService;
+        return first.Peer.Length > 0 ? InstanceAbsence.NotExported : InstanceAbsence.NoSuchService;
     }
 
     private async Task WaitForChangeAsync(ApiRequest request, List<HealthRead> reads, CancellationToken cancellationToken)
@@ -159,19 +161,22 @@ internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluste
     private static ApiQuery Parse(string text) =>
         ApiQuery.Parse(text) is { } target
         && (target["service"].Length > 0 || target.Has("mesh-gateways"))
-        && target.Parameters.All(static parameter => parameter.Key is "service" or "dc" or "filter" or "index" or "plain" or "mesh-gateways")
+        && target.Parameters.All(static parameter =>
+            parameter.Key is "service" or "dc" or "peer" or "filter" or "index" or "plain" or "mesh-gateways")
             ? target
             : throw ApiRefusedException.BadRequest(
-                "A target must be a query string with service or mesh-gateways, and optionally dc, filter, index and plain");
+                "A target must be a query string with service or mesh-gateways, and optionally dc, peer, filter, index and plain");
 
     /// <param name="Index">The read waits for a later index. With zero it returns at once.</param>
     private sealed record HealthRead(string Route, string Service, string Datacenter, string Filter = "", ulong Index = 0)
     {
+        public string Peer { get; init; } = string.Empty;
+
         public ApiRequest ToRequest(ApiRequest caller)
         {
             KeyValuePair<string, string>[] optional =
             [
-                new("dc", Datacenter), new("filter", Filter),
+                new("dc", Datacenter), new("peer", Peer), new("filter", Filter),
                 new("index", Index == 0 ? string.Empty : Index.ToString(CultureInfo.InvariantCulture)),
             ];
             return new ApiRequest

@@ -19,7 +19,7 @@ internal sealed record NoInstanceReason(string Code, string Text)
 
     public static readonly NoInstanceReason NoSuchQuery = new(InstanceAbsence.NoSuchService, "no such prepared query");
 
-    public static readonly NoInstanceReason UnsupportedTarget = new("unsupported", "peers and ExternalSNI are not supported");
+    public static readonly NoInstanceReason UnsupportedTarget = new("unsupported", "ExternalSNI is not supported");
 
     /// <param name="absence">A value of <see cref="InstanceAbsence"/>.</param>
     public static NoInstanceReason OfAbsence(string absence, InstanceQuery query)
@@ -31,6 +31,9 @@ internal sealed record NoInstanceReason(string Code, string Text)
 
         return InstanceAbsence.Describe(absence, query.Filter) is { } text ? new(absence, text) : NotListed;
     }
+
+    public static NoInstanceReason OfUntrustedPeer(string peer) =>
+        new("unknown_peer", $"there is no peering named {peer}, or the clusters have not exchanged their roots");
 
     public static NoInstanceReason OfLookupError(string error) => new("lookup_failed", $"the instances cannot be read: {error}");
 

@@ -13,6 +13,8 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
 
     private static readonly LoadBalancerConfig _byCaller = new() { Policy = "ring_hash", HashPolicies = [new() { SourceIp = true }] };
 
+    private readonly PeerTargets _peers = new(feed, warnings);
+
     public HashSet<ClusterConfig> Clusters { get; } = [];
 
     /// <param name="ingress">A gateway's settings for this upstream.</param>
@@ -39,7 +41,7 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
             return SingleRoute(name, template.Protocol, new Split(100, [cluster]));
         }
 
-        if (upstream.Chain is not { } chain || definition.DestinationPeer.Length > 0)
+        if (upstream.Chain is not { } chain)
         {
             NoInstanceReason reason =
                 upstream.Error.Length > 0 ? NoInstanceReason.OfChainError(upstream.Error) : NoInstanceReason.UnsupportedTarget;
@@ -131,22 +133,12 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
 
             string[] targets = [resolver.Target, .. resolver.Failover?.Targets ?? []];
             ClusterConfig[] clusters =
-            [
-                .. targets.Select(id => chain.Targets[id]).Where(IsReachable).Select(target => WithGateways(template, target) with
-                {
-                    Query = new InstanceQuery(target.Service, target.Datacenter, target.Subset.Filter),
-                    Selection = template.Selection is { } selection ? selection with { IsRerouted = IsRerouted(target, template) } : null,
-                    OnlyPassing = target.Subset.OnlyPassing,
-                    Near = PreferredLocality(target),
-                    DialedDirectly = target.TransparentProxy.DialedDirectly,
-                    Sni = target.Sni,
-                    ConnectTimeout = ConfigValues.Timeout(resolver.ConnectTimeout) ?? template.ConnectTimeout,
-                }),
-            ];
+                [.. targets.Select(id => chain.Targets[id]).Where(IsReachable).Select(target => ClusterOf(target, resolver, template))];
             Clusters.UnionWith(clusters);
             TimeSpan total = destination.RequestTimeout == TimeSpan.Zero ? resolver.RequestTimeout : destination.RequestTimeout;
             splits.Add(new Split(split.Weight, clusters)
             {
+                NoClusters = FindObstacle(chain.Targets[resolver.Target]) ?? NoInstanceReason.UnsupportedTarget,
                 Timeouts = new RequestTimeouts(ConfigValues.Timeout(total), ConfigValues.Timeout(destination.IdleTimeout)),
                 LoadBalancer = node.LoadBalancer ?? (template.Selection?.Frontend.IsSticky == true ? _byCaller : null),
                 RequestHeaders = Present(split.Definition.RequestHeaders, destination.RequestHeaders, ingress?.RequestHeaders),
@@ -178,16 +170,38 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
         return feed.Service.Locality;
     }
 
+    private ClusterConfig ClusterOf(ChainTarget target, ChainResolver resolver, ClusterConfig template)
+    {
+        ClusterConfig cluster = template with
+        {
+            Query = new InstanceQuery(target.Service, target.Datacenter, target.Subset.Filter),
+            Selection = template.Selection is { } selection ? selection with { IsRerouted = IsRerouted(target, template) } : null,
+            OnlyPassing = target.Subset.OnlyPassing,
+            Near = PreferredLocality(target),
+            DialedDirectly = target.TransparentProxy.DialedDirectly,
+            Sni = target.Sni,
+            ConnectTimeout = ConfigValues.Timeout(resolver.ConnectTimeout) ?? template.ConnectTimeout,
+        };
+        return target.Peer.Length > 0 ? _peers.Compile(cluster, target) : WithGateways(cluster, target);
+    }
+
     private bool IsReachable(ChainTarget target)
     {
-        if (target.Peer.Length > 0 || target.External)
+        if (FindObstacle(target) is { } obstacle)
         {
-            warnings.Add($"target {target.Id} is skipped: peers and ExternalSNI are not supported");
+            warnings.Add($"target {target.Id} is skipped: {obstacle.Text}");
             return false;
         }
 
         return true;
     }
+
+    private NoInstanceReason? FindObstacle(ChainTarget target) => target switch
+    {
+        { External: true } => NoInstanceReason.UnsupportedTarget,
+        { Peer.Length: > 0 } => _peers.FindObstacle(target),
+        _ => null,
+    };
 
     /// <summary>The chain has the mode that results from the registration and the central configuration.</summary>
     private ClusterConfig WithGateways(ClusterConfig cluster, ChainTarget target)

@@ -1,4 +1,5 @@
 using K8sConsul.Mesh;
+using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Upstreams;
 
 namespace K8sConsul.Proxy.Configuration;
@@ -75,6 +76,9 @@ internal sealed record ClusterConfig(InstanceQuery Query, Protocol Protocol, str
     /// <summary>In the mode <c>local</c>: the gateways that <see cref="Gateways"/> forward to, and are useless without.</summary>
     public InstanceQuery? OnwardGateways { get; init; }
 
+    /// <summary>The peered cluster whose roots must vouch for the instances; null for this cluster.</summary>
+    public TrustedPeer? Peer { get; init; }
+
     /// <summary>All that must be watched for this cluster.</summary>
     public IEnumerable<InstanceQuery> Queries => new[] { Query, Gateways, OnwardGateways }.OfType<InstanceQuery>();
 
@@ -107,6 +111,9 @@ internal sealed record InstanceQuery(string Name, string Datacenter, string Filt
 
     /// <summary>The instances come with the configuration, and the agent is not asked.</summary>
     public bool IsFixed { get; init; }
+
+    /// <summary>The name of the peer that is asked; empty for this cluster. The addresses that a peer lists are its gateways.</summary>
+    public string Peer { get; init; } = string.Empty;
 
     /// <summary>Lists all mesh gateways of the datacenter in place of a service.</summary>
     public bool ListsMeshGateways { get; private init; }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using K8sConsul.Mesh;
@@ -56,7 +57,8 @@ internal static class CatalogReader
             {
                 (int weight, bool isPassing) = Health(entry);
                 var address = new InstanceAddress(EndPoints.Dial(host, port.Value), query.Name, query.Datacenter);
-                gateways.Add(new CatalogInstance(address, weight, isPassing) { IsGateway = true });
+                _ = int.TryParse(registration.Member("Meta").Text(PeerMeta.HealthyInstances), CultureInfo.InvariantCulture, out int behind);
+                gateways.Add(new CatalogInstance(address, weight, isPassing) { IsGateway = true, InstancesBehind = behind });
             }
         }
 

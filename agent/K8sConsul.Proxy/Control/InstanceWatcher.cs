@@ -87,7 +87,7 @@ internal sealed class InstanceWatcher : IAsyncDisposable
         {
             (target.Index, target.Error) = (Math.Max(result.GetProperty("Index").GetUInt64(), 1), null);
             target.Absence = result.Text("Absence") ?? InstanceAbsence.None;
-            List<CatalogInstance> instances = query.ListsMeshGateways
+            List<CatalogInstance> instances = query.ListsMeshGateways || query.Peer.Length > 0
                 ? CatalogReader.Gateways(result.Member("Instances"), query)
                 : CatalogReader.Instances(result.Member("Instances"), query.Name, query.Datacenter);
             _publish(query, new InstanceUpdate(instances, NoInstanceReason.OfAbsence(target.Absence, query)));
@@ -97,7 +97,8 @@ internal sealed class InstanceWatcher : IAsyncDisposable
         string error = result.Text("Error") ?? string.Empty;
         if (error != target.Error)
         {
-            _session.Runtime.Logger.AgentCallFailed($"instances of {query.Name} in {query.Datacenter}", error);
+            string place = query.Peer.Length > 0 ? $"the peer {query.Peer}" : query.Datacenter;
+            _session.Runtime.Logger.AgentCallFailed($"instances of {query.Name} in {place}", error);
         }
 
         (target.Index, target.Error, target.FailedAt) = (0, error, _session.Runtime.Time.GetTimestamp());
@@ -144,6 +145,7 @@ internal sealed class InstanceWatcher : IAsyncDisposable
         {
             Service = query.Name,
             Datacenter = query.Datacenter,
+            Peer = query.Peer,
             Filter = query.Filter,
             Index = Index,
             IsPlain = query.IsPlain,

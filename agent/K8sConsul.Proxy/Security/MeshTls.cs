@@ -125,12 +125,7 @@ internal static class MeshTls
             ApplicationProtocols = ProtocolsOf(offer, instance.TargetPort),
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
             {
-                SpiffeId peer = Verify(credentials, certificate, chain, errors);
-                if (peer.Name != instance.Service || peer.Datacenter != instance.Datacenter)
-                {
-                    throw new AuthenticationException($"expected {instance.Service} in {instance.Datacenter}, but the peer is {peer}");
-                }
-
+                VerifyCallee(credentials, cluster.Peer, instance, certificate, chain, errors);
                 return true;
             },
         };
@@ -203,6 +198,25 @@ internal static class MeshTls
             AllowTlsResume = false,
             ApplicationProtocols = [.. preferred.Where(name => ClientHello.Offers(hello.Span, name.Protocol.Span)).Take(1)],
         };
+    }
+
+    /// <param name="exporter">The peered cluster that the instance must belong to, in any of its datacenters; null for this one.</param>
+    private static void VerifyCallee(
+        Credentials credentials,
+        TrustedPeer? exporter,
+        InstanceAddress wanted,
+        X509Certificate? certificate,
+        X509Chain? chain,
+        SslPolicyErrors errors)
+    {
+        SpiffeId callee = exporter is not null && certificate is X509Certificate2 leaf && chain is not null
+            ? exporter.Verify(leaf, chain)
+            : Verify(credentials, certificate, chain, errors);
+        if (callee.Name != wanted.Service || (exporter is null && callee.Datacenter != wanted.Datacenter))
+        {
+            string place = exporter?.Name ?? wanted.Datacenter;
+            throw new AuthenticationException($"expected {wanted.Service} in {place}, but the peer is {callee}");
+        }
     }
 
     /// <summary>The trust domain that the caller claims selects the only roots that can vouch for it.</summary>

@@ -6,16 +6,24 @@ using K8sConsul.Mesh;
 namespace K8sConsul.Proxy.Security;
 
 /// <summary>A peered cluster. Its roots are never mixed with ours or another peer's, so they vouch only for its own trust domain.</summary>
-internal sealed class TrustedPeer(FeedPeer peer)
+/// <remarks>It compares by value, because it is part of a cluster's configuration.</remarks>
+internal sealed class TrustedPeer(FeedPeer peer) : IEquatable<TrustedPeer>
 {
+    private readonly FeedPeer _peer = peer with { Exports = [] };
     private readonly Lazy<X509Certificate2Collection> _roots = new(() => Parse(peer.Roots));
 
-    public string Name => peer.Name;
+    public string Name => _peer.Name;
 
-    public string TrustDomain => peer.TrustDomain;
+    public string TrustDomain => _peer.TrustDomain;
+
+    public bool Equals(TrustedPeer? other) => _peer == other?._peer;
+
+    public override bool Equals(object? obj) => Equals(obj as TrustedPeer);
+
+    public override int GetHashCode() => HashCode.Combine(Name, TrustDomain);
 
     /// <summary>The TLS server name under which the peer's mesh gateways offer one of its services to this cluster.</summary>
-    public string SniOf(string service) => SniNames.Peered(service, peer.NameAtPeer, peer.TrustDomain);
+    public string SniOf(string service) => SniNames.Peered(service, _peer.NameAtPeer, TrustDomain);
 
     /// <param name="handshake">The handshake's own attempt with our roots. It has the intermediates that were sent, and the time.</param>
     /// <returns>The peer's service that the certificate names.</returns>

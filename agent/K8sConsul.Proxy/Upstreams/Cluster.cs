@@ -49,7 +49,8 @@ internal sealed class Cluster(ClusterConfig config, ServiceContext service)
             CatalogInstance[] healthy = [.. selected.Where(IsHealthy)];
             CatalogInstance[] addresses = [.. gateways.InFrontOf(healthy).DistinctBy(static listed => listed.Address)];
             bool prefersZone = config.Near is not null && addresses is [{ IsGateway: false }, ..];
-            Replace(addresses, healthy.Length, prefersZone ? new ZonePreference(selected.Select(ProximityOf)) : null);
+            int instanceCount = config.Peer is not null && healthy is [var first, ..] ? first.InstancesBehind : healthy.Length;
+            Replace(addresses, instanceCount, prefersZone ? new ZonePreference(selected.Select(ProximityOf)) : null);
         }
 
         _loaded.TrySetResult();
@@ -98,13 +99,14 @@ internal sealed class Cluster(ClusterConfig config, ServiceContext service)
 
     private void LogChange(GatewayChoice next)
     {
+        string place = config.Peer?.Name ?? config.Query.Datacenter;
         if (next.Missing is { } missing && missing != _gateways.Missing)
         {
-            service.Runtime.Logger.BypassingGateways(config.Query.Name, config.Query.Datacenter, missing.Datacenter);
+            service.Runtime.Logger.BypassingGateways(config.Query.Name, place, missing.Datacenter);
         }
         else if (next.Missing is null && _gateways.Missing is not null)
         {
-            service.Runtime.Logger.UsingGateways(config.Query.Name, config.Query.Datacenter);
+            service.Runtime.Logger.UsingGateways(config.Query.Name, place);
         }
     }
 

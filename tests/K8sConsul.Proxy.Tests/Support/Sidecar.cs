@@ -45,6 +45,9 @@ internal sealed class Sidecar(string name, int applicationPort, ProxyRuntime run
     /// <summary>The ports that its own proxy knows of; by default those of <see cref="Mappings"/>.</summary>
     public int[]? TargetPorts { get; set; }
 
+    /// <summary>The name of the peer that it runs in; empty for ours. Callers reach it there without a gateway in between.</summary>
+    public string Cluster { get; set; } = "";
+
     public IReadOnlyList<FeedPeer> Peers { get; set; } = [];
 
     public bool AllowsByDefault { get; set; } = true;
@@ -58,7 +61,7 @@ internal sealed class Sidecar(string name, int applicationPort, ProxyRuntime run
         return new ProxyFeed
         {
             Datacenter = "dc1",
-            TrustDomain = TestCa.TrustDomain,
+            TrustDomain = Cluster.Length == 0 ? TestCa.TrustDomain : Cluster + ".consul",
             DefaultAllow = AllowsByDefault,
             Peers = Peers,
             TargetPorts = TargetPorts ?? [.. Mappings.Select(mapping => mapping.TargetPort)],
@@ -83,7 +86,8 @@ internal sealed class Sidecar(string name, int applicationPort, ProxyRuntime run
         IReadOnlyList<CatalogInstance> Instances(InstanceQuery query) =>
         [
             .. from other in catalog
-               where other.Name == query.Name && (query.Filter.Length == 0 || query.Filter == other.Filter)
+               where other.Name == query.Name && other.Cluster == query.Peer
+               where query.Filter.Length == 0 || query.Filter == other.Filter
                let address = new InstanceAddress(new IPEndPoint(IPAddress.Loopback, other.Port), query.Name, query.Datacenter)
                select new CatalogInstance(address, other.IsHealthy ? 1 : 0, DialedDirectly: other.Proxy.TransparentProxy.DialedDirectly)
                {

@@ -20,6 +20,12 @@ public static class InstanceAbsence
     /// <summary>The token may not read the service, its sidecars or their nodes.</summary>
     public const string NotVisible = "not_visible";
 
+    /// <summary>The peer has no such service, or does not export it to this cluster. It does not tell which.</summary>
+    public const string NotExported = "not_exported";
+
+    /// <summary>The peer exports the service, but has no mesh gateway, or no mesh instance of it.</summary>
+    public const string NoPeerGateway = "no_peer_gateway";
+
     /// <returns>A phrase for users, without the name of the service. Null for <see cref="None"/> and for unknown values.</returns>
     public static string? Describe(string absence, string filter) => absence switch
     {
@@ -27,6 +33,8 @@ public static class InstanceAbsence
         NoSidecar => "registered without a sidecar",
         EmptySubset => $"no instance matches the subset's filter ({filter})",
         NotVisible => "not visible to the token, which needs service:read and node:read",
+        NotExported => "the peer exports no such service to this cluster",
+        NoPeerGateway => "the peer has no mesh gateway, or the service has no sidecar",
         _ => null,
     };
 }
