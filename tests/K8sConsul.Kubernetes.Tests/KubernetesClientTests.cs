@@ -82,6 +82,46 @@ public sealed class KubernetesClientTests : IDisposable
         Assert.Empty(await named.ListPodsAsync("n", "", "", CancellationToken.None));
     }
 
+    [Fact]
+    public async Task A_watch_reports_each_version_of_one_ConfigMap()
+    {
+        await using FakeApiServer server = await FakeApiServer.StartAsync(_ => (200, """
+            {"type": "ADDED", "object": {"metadata": {"name": "m"}, "binaryData": {"k": "AQ=="}}}
+            {"type": "BOOKMARK", "object": {"metadata": {"resourceVersion": "8"}}}
+            {"type": "MODIFIED", "object": {"metadata": {"name": "m"}, "binaryData": {"k": "Ag=="}}}
+            {"type": "DELETED", "object": {"metadata": {"name": "m"}, "binaryData": {"k": "Ag=="}}}
+
+            """));
+        using var client = new KubernetesClient(Access(server));
+        List<int?> seen = [];
+        await client.WatchConfigMapAsync("n", "m", map => seen.Add(map?.BinaryData!["k"][0]), CancellationToken.None);
+        Assert.Equal([1, 2, null], seen);
+        Assert.Equal(["/api/v1/namespaces/n/configmaps?watch=true&timeoutSeconds=300&fieldSelector=metadata.name=m"], server.Requests);
+    }
+
+    [Theory]
+    [InlineData(403, """{"message": "may not watch"}""", 0, "403: may not watch")]
+    [InlineData(200, """{"type": "ERROR", "object": {"message": "too old"}}""", 0, "too old")]
+    [InlineData(200, """{"type": "ADDED"}""", 0, "an event has no object")]
+    [InlineData(200, "{", 9_000_000, "an event has more than")]
+    public async Task A_watch_that_is_refused_or_malformed_fails(int status, string line, int padding, string expected)
+    {
+        await using FakeApiServer server = await FakeApiServer.StartAsync(_ => (status, line + new string(' ', padding) + "\n"));
+        using var client = new KubernetesClient(Access(server));
+        KubernetesException failure = await Assert.ThrowsAsync<KubernetesException>(
+            () => client.WatchConfigMapAsync("n", "m", _ => Assert.Fail("there is no ConfigMap"), CancellationToken.None));
+        Assert.Contains(expected, failure.Message);
+    }
+
+    [Fact]
+    public async Task A_Secret_is_decoded()
+    {
+        await using FakeApiServer server = await FakeApiServer.StartAsync(_ => (200, """{"data": {"a.key": "AQI="}, "type": "Opaque"}"""));
+        using var client = new KubernetesClient(Access(server));
+        Assert.Equal([1, 2], (await client.GetSecretAsync("n", "s", CancellationToken.None)).Data!["a.key"]);
+        Assert.Equal(["/api/v1/namespaces/n/secrets/s"], server.Requests);
+    }
+
     private static async Task AssertRefusedAsync(ClusterAccess access)
     {
         using var client = new KubernetesClient(access);
