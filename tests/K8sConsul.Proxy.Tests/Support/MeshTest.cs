@@ -18,7 +18,7 @@ public abstract class MeshTest : IAsyncDisposable
     private readonly List<Sidecar> _sidecars = [];
     private readonly List<TestServer> _servers = [];
 
-    /// <param name="outsiderBound">Replaces the bounds on unused connections and waiting replies, so that a test reaches them.</param>
+    /// <param name="outsiderBound">Replaces the bounds on connections and waiting replies, so that a test reaches them.</param>
     protected MeshTest(int outsiderBound = 1024)
     {
         Runtime = new ProxyRuntime(Log, Time)
@@ -26,6 +26,7 @@ public abstract class MeshTest : IAsyncDisposable
             OriginalDestination = _ => Dialed,
             Output = Output,
             UnusedConnectionsMax = outsiderBound,
+            AdmittedConnectionsMax = outsiderBound,
             WaitingRepliesMax = outsiderBound,
         };
         Web = AddSidecar("web", 0);

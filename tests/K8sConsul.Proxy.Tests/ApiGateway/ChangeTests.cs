@@ -1,0 +1,164 @@
+using System.Collections.Concurrent;
+using System.Net.Security;
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Gateways.Api;
+using K8sConsul.Proxy.Http;
+using K8sConsul.Proxy.Tests.Support;
+using static K8sConsul.Proxy.Tests.ApiGateway.Models;
+
+namespace K8sConsul.Proxy.Tests.ApiGateway;
+
+/// <summary>What happens to clients while the gateway changes, fills up or stops.</summary>
+[Tier(Tier.Ci)]
+public sealed class ChangeTests() : GatewayTest(Bound)
+{
+    private const int Bound = 8;
+
+    [Fact]
+    public async Task No_request_fails_and_no_pool_is_lost_while_routes_endpoints_and_certificates_change()
+    {
+        ConcurrentDictionary<string, bool> connections = [];
+        int steady = await AddBackendAsync("a", context =>
+        {
+            connections[context.Connection.Id] = true;
+            return TestServer.Echo("a")(context);
+        });
+        int[] rolling = [await StartServerAsync(TestServer.Echo("b")), await StartServerAsync(TestServer.Echo("b"))];
+        ServerCertificate[] certificates = [Certificate("0", "shop.test"), Certificate("1", "shop.test")];
+        Change(0);
+        await using SslStream lasting = await HandshakeAsync("shop.test");
+        using var done = new CancellationTokenSource();
+        Task[] clients = [.. Enumerable.Range(0, 2).Select(_ => Task.Run(CallUntilDoneAsync))];
+
+        for (int round = 1; round <= 30; round++)
+        {
+            Change(round);
+            Assert.Equal("200 a GET /steady", await SendRawAsync(lasting, "GET /steady"));
+            Assert.Equal($"{round / 5 % 2}", await SubjectAsync("shop.test"));
+        }
+
+        await done.CancelAsync();
+        await Task.WhenAll(clients).InTimeAsync();
+        Assert.Single(connections);
+
+        void Change(int round)
+        {
+            string name = $"b{round / 3}";
+            Backends.Clear();
+            Backends.AddRange(Fixed("a", steady), Fixed(name, rolling[round % 2]));
+            Certificates = Certificates.SetItem("shop", certificates[round / 5 % 2]);
+            GatewayListener listener = Listener("", Host("", Rule("a", "'Match':{'PathExact':'/steady'}"), Rule(name)));
+            Serve(listener with { Tls = new() { Certificates = ["shop"] } });
+        }
+
+        async Task CallUntilDoneAsync()
+        {
+            while (!done.IsCancellationRequested)
+            {
+                await using SslStream tls = await HandshakeAsync("shop.test");
+                for (int i = 0; i < 20; i++)
+                {
+                    Assert.Equal("200 b GET /", await SendRawAsync(tls));
+                }
+            }
+        }
+    }
+
+    [Fact]
+    public async Task A_route_moves_to_a_mesh_service_when_the_agent_has_described_it_or_is_late()
+    {
+        await AddBackendAsync("a");
+        Serve(Rule("a"));
+        Backends.Add(InMesh("db"));
+
+        Serve(Rule("db"));
+        Assert.Equal("200 a GET /", await GetAsync());
+
+        Time.Advance(SnapshotComposer.ChangeDelayMax);
+        Serve(Rule("db"));
+        Assert.StartsWith("503", await GetAsync());
+        Assert.Null(Web.Plane.NotReady());
+
+        UseMesh(await AddServiceAsync(), Http);
+        Serve(Rule("db"));
+        Assert.Equal("200 db GET /", await GetAsync());
+    }
+
+    [Fact]
+    public void A_gateway_with_only_mesh_backends_is_not_ready_without_the_agent()
+    {
+        Backends.Add(InMesh("db"));
+        Serve(Rule("db"));
+        Time.Advance(SnapshotComposer.StartDelayMax);
+        Serve(Rule("db"));
+
+        Assert.StartsWith("waiting", Web.Plane.NotReady());
+    }
+
+    [Fact]
+    public void A_change_of_endpoints_is_not_compiled()
+    {
+        Backends.Add(Fixed("a", 1));
+        Serve(Rule("a"));
+        object? before = Web.Plane.Config;
+
+        Backends[0] = Fixed("a", 1, 2);
+        Serve(Rule("a"));
+
+        Assert.Same(before, Web.Plane.Config);
+        Assert.Equal(2, Assert.Single(Web.Plane.Status()!.Targets).Instances.Count);
+    }
+
+    [Fact]
+    public async Task A_drain_answers_the_next_request_of_a_busy_client_and_then_closes_idle_ones()
+    {
+        await AddBackendAsync("a");
+        Serve(Rule("a"));
+        using RawPeer busy = await UsedConnectionAsync();
+        using RawPeer idle = await UsedConnectionAsync();
+
+        Task drained = Web.Plane.DrainAsync(inboundOnly: true);
+        await busy.SendAsync("GET / HTTP/1.1\r\nHost: h\r\n\r\n");
+
+        Assert.Matches("(?s)^HTTP/1.1 200.*Connection: close.*a GET /$", await busy.ReadThroughAsync(end: null));
+        Assert.Equal("closed", await GetAsync());
+        await AdvanceUntilAsync(idle.ReadThroughAsync(end: null));
+        await AdvanceUntilAsync(drained);
+    }
+
+    [Fact]
+    public async Task Near_the_bound_the_oldest_connection_makes_room_and_at_the_bound_new_ones_are_refused()
+    {
+        await AddBackendAsync("a");
+        Serve(Rule("a"));
+        List<RawPeer> clients = [];
+        for (int i = 0; i < Bound; i++)
+        {
+            clients.Add(await UsedConnectionAsync());
+        }
+
+        Assert.Equal("closed", await GetAsync());
+        await AdvanceUntilAsync(clients[0].ReadThroughAsync(end: null));
+        clients[0].Dispose();
+
+        await Eventually.TrueAsync("there is room", async () => await GetAsync() == "200 a GET /");
+        Assert.Contains("cause='connection_limit_reached'", await MetricsAsync());
+        clients.ForEach(client => client.Dispose());
+    }
+
+    private async Task<RawPeer> UsedConnectionAsync()
+    {
+        RawPeer client = await RawPeer.ConnectAsync(Port);
+        await client.SendAsync("GET / HTTP/1.1\r\nHost: h\r\n\r\n");
+        await client.ReadThroughAsync("a GET /");
+        return client;
+    }
+
+    private Task AdvanceUntilAsync(Task task) => Eventually.TrueAsync(
+        () =>
+        {
+            Time.Advance(Http2ServerConnection.DrainNotice / 4);
+            return task.IsCompletedSuccessfully;
+        },
+        "the connection is closed");
+}

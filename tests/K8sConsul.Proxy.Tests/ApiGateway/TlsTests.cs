@@ -1,0 +1,139 @@
+using System.Net.Security;
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Gateways.Api;
+using K8sConsul.Proxy.Security;
+using K8sConsul.Proxy.Tests.Support;
+using static K8sConsul.Proxy.Tests.ApiGateway.Models;
+
+namespace K8sConsul.Proxy.Tests.ApiGateway;
+
+[Tier(Tier.Ci)]
+public sealed class TlsTests : GatewayTest
+{
+    public TlsTests() => Certificates = Certificates
+        .Add("shop", Certificate("shop", "shop.test"))
+        .Add("apps", Certificate("apps", "*.apps.test"))
+        .Add("deep", Certificate("deep", "a.b.apps.test"));
+
+    [Fact]
+    public async Task The_server_name_chooses_the_listener_and_its_certificate()
+    {
+        Serve(Secure("shop.test", "shop"), Secure("*.apps.test", "apps", "deep"), Secure("broken.test", "missing"));
+
+        Assert.Equal("shop", await SubjectAsync("SHOP.test"));
+        Assert.Equal("apps", await SubjectAsync("x.apps.test"));
+        Assert.Equal("deep", await SubjectAsync("a.b.apps.test"));
+        Assert.Equal("apps", await SubjectAsync("c.b.apps.test"));
+        foreach (string name in new[] { "other.test", "broken.test", "" })
+        {
+            Assert.NotNull(await Record.ExceptionAsync(() => SubjectAsync(name)));
+        }
+
+        Assert.Equal("closed", await GetAsync());
+        await Eventually.TrueAsync(() => Runtime.Metrics.HandshakeFailures.WithLabels("web").Value == 4, "the failures are counted");
+    }
+
+    [Fact]
+    public async Task Clients_choose_the_version_by_ALPN()
+    {
+        Serve(Secure("", "shop"));
+
+        await using SslStream both = await HandshakeAsync("", SslApplicationProtocol.Http11, SslApplicationProtocol.Http2);
+        await using SslStream old = await HandshakeAsync("", SslApplicationProtocol.Http11);
+
+        Assert.Equal(SslApplicationProtocol.Http2, both.NegotiatedApplicationProtocol);
+        Assert.Equal(SslApplicationProtocol.Http11, old.NegotiatedApplicationProtocol);
+    }
+
+    [Theory]
+    [InlineData("shop.test", "shop.test:8080", "302")]
+    [InlineData("x.apps.test", "y.apps.test", "302")]
+    [InlineData("x.apps.test", "pay.apps.test", "421")]
+    [InlineData("pay.apps.test", "x.apps.test", "421")]
+    [InlineData("shop.test", "x.apps.test", "421")]
+    [InlineData("shop.test", "other.test", "404")]
+    public async Task A_request_for_another_listener_than_the_handshake_is_misdirected(string serverName, string host, string status)
+    {
+        Serve(Secure("shop.test", "shop"), Secure("*.apps.test", "apps"), Secure("pay.apps.test", "apps"));
+        await using SslStream tls = await HandshakeAsync(serverName);
+
+        Assert.StartsWith(status, await SendRawAsync(tls, host: host));
+    }
+
+    [Fact]
+    public async Task A_plain_connection_gets_nothing_from_a_port_that_has_changed_to_TLS()
+    {
+        Serve(Rule("", "'Redirect':{}"));
+        await using Stream plain = await ConnectAsync(Port);
+        Assert.StartsWith("302", await SendRawAsync(plain));
+
+        Serve(Secure("", "shop"));
+
+        Assert.StartsWith("421", await SendRawAsync(plain));
+    }
+
+    [Fact]
+    public async Task A_TCP_listener_ends_TLS()
+    {
+        await AddBackendAsync("a");
+        Serve(Secure("", "shop") with { Protocol = GatewayListener.Tcp, Hosts = [Host("", Rule("a"))] });
+        await using SslStream tls = await HandshakeAsync("shop.test");
+
+        Assert.Equal("200 a GET /", await SendRawAsync(tls));
+    }
+
+    [Fact]
+    public async Task A_handshake_that_stalls_is_closed()
+    {
+        Serve(Secure("", "shop"));
+        int timers = Time.Armed;
+        using RawPeer client = await RawPeer.ConnectAsync(Port);
+        await client.SendAsync("\x16\x03\x01");
+        await Eventually.TrueAsync(() => Time.Armed > timers, "the connection is accepted");
+
+        Task<string> closed = client.ReadThroughAsync(end: null);
+        await Eventually.TrueAsync(
+            () =>
+            {
+                Time.Advance(MeshTls.HandshakeTimeout);
+                return closed.IsCompleted;
+            },
+            "the timeout passes");
+
+        Assert.Contains(Log.Lines, line => line.Contains("TLS handshake: timed out"));
+    }
+
+    [Fact]
+    public async Task Files_are_read_again_and_a_pair_that_does_not_fit_changes_nothing()
+    {
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("k8sconsul-gateway-");
+        try
+        {
+            (string chain, string key) = (Path.Combine(folder.FullName, "crt"), Path.Combine(folder.FullName, "key"));
+            Files.Add(new() { Name = "file", CertificateFile = chain, PrivateKeyFile = key });
+            Serve(Secure("", "file"));
+            Assert.Contains("no such file", Assert.Single(Web.Plane.Status()!.ListenerCertificates).Problem);
+
+            (byte[] Chain, byte[] Key) first = Pem("first", "shop.test");
+            (byte[] Chain, byte[] Key) second = Pem("second", "shop.test");
+            foreach ((byte[] newChain, byte[] newKey, string expected) in
+                new[] { (first.Chain, first.Key, "first"), (second.Chain, first.Key, "first"), (second.Chain, second.Key, "second") })
+            {
+                await File.WriteAllBytesAsync(chain, newChain);
+                await File.WriteAllBytesAsync(key, newKey);
+                Time.Advance(CertificateStore.ReloadInterval);
+                Assert.Equal(expected, await SubjectAsync("shop.test"));
+            }
+
+            Assert.Contains("listener_certificate_expiry_timestamp_seconds{name='file'}", await MetricsAsync());
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    /// <summary>It redirects every request.</summary>
+    private GatewayListener Secure(string hostname, params string[] certificates) =>
+        Listener(hostname, Host("", Rule("", "'Redirect':{}"))) with { Tls = new() { Certificates = certificates } };
+}
