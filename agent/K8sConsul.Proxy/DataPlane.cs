@@ -2,6 +2,7 @@ using System.Diagnostics;
 using K8sConsul.Proxy.Admin;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Gateways.Api;
+using K8sConsul.Proxy.Gateways.Mesh;
 using K8sConsul.Proxy.Listeners;
 using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Upstreams;
@@ -153,6 +154,7 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
         TransparentListenerConfig config => new TransparentHandler(config, router, service),
         IngressListenerConfig config => new IngressHandler(config, router, service),
         ApiListenerConfig config => new ApiHandler(config, _certificates, router, service),
+        MeshListenerConfig config => new MeshGatewayHandler(config, _clusters, service),
         MetricsListenerConfig => MetricsEndpoint.Create(runtime),
         _ => throw new UnreachableException(),
     };

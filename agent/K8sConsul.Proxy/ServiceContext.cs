@@ -43,9 +43,13 @@ internal sealed class ServiceContext(ProxyRuntime runtime, ProxySnapshot first)
 
     /// <summary>Reports a connection that is closed before it has a destination.</summary>
     /// <param name="error">One of <see cref="ProxyErrors"/>.</param>
-    public void LogRefusal(Connection connection, string reason, string error = ProxyErrors.DestinationNotFound)
+    public void LogRefusal(Connection connection, string reason, string error = ProxyErrors.DestinationNotFound) =>
+        LogRefusal(connection, ((HttpListenerHandler)connection.Listener.Handler).TrafficOf(connection), reason, error);
+
+    /// <inheritdoc cref="LogRefusal(Connection, string, string)"/>
+    public void LogRefusal(Connection connection, TrafficMetrics traffic, string reason, string error)
     {
-        if (runtime.Failures.Count(((HttpListenerHandler)connection.Listener.Handler).TrafficOf(connection), error))
+        if (runtime.Failures.Count(traffic, error))
         {
             runtime.Logger.Refused(Config.Service, connection.Remote, reason);
         }

@@ -67,7 +67,7 @@ internal sealed class AgentParts
         ApiRoute[] ofMesh =
         [
             .. certificates.Routes(),
-            .. new ServiceConfigEndpoints(agent, _local.Registry, proxyInputs, certificates).Routes(),
+            .. new ServiceConfigEndpoints(agent, _local.Registry, proxyInputs, certificates, new(cluster, agent.Time)).Routes(),
             .. new ProxyHealthEndpoint(agent, reads).Routes(),
             .. new AuthorizeEndpoint(agent, proxyInputs).Routes(),
         ];

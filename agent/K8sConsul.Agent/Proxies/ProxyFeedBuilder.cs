@@ -18,6 +18,9 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
     /// <inheritdoc cref="ProxyFeed.InheritsMutualTlsMode"/>
     public bool InheritsMutualTlsMode { get; init; }
 
+    /// <inheritdoc cref="ProxyFeed.MeshGateway"/>
+    public FeedMeshGateway? MeshGateway { get; init; }
+
     /// <summary>Makes the feed's JSON.</summary>
     /// <param name="proxy">With central configuration merged.</param>
     /// <param name="merge">Applies central configuration to an implicit upstream.</param>
@@ -46,6 +49,7 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
             Datacenter = datacenter,
             TrustDomain = trustDomain,
             ListsMeshGateways = true,
+            MeshGateway = MeshGateway,
             DefaultAllow = inputs.Intentions.AllowsByDefault,
             InheritsMutualTlsMode = InheritsMutualTlsMode,
             Peers = peers,

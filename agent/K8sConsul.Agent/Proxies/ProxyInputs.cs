@@ -20,6 +20,8 @@ internal sealed class ProxyInputs(string service, ulong index, IReadOnlyList<Pro
 
     public IEnumerable<ProxyInput> Upstreams => parts.Where(static part => part.Kind == ProxyInput.Upstream);
 
+    public IEnumerable<ProxyInput> Targets => parts.Where(static part => part.Kind == ProxyInput.Target);
+
     public ConfigEntrySet Entries => field ??= new ConfigEntrySet(parts.SelectMany(static part => part.Entries));
 
     /// <summary>An export that ACLs hide is left out, so the proxy refuses that peer's callers.</summary>

@@ -16,7 +16,7 @@ namespace K8sConsul.Agent.Proxies;
 
 /// <summary>The reads of one local service that include central configuration. They block on a hash of their response.</summary>
 internal sealed class ServiceConfigEndpoints(
-    AgentContext agent, LocalRegistry registry, ProxyInputSource source, MeshCertificates certificates)
+    AgentContext agent, LocalRegistry registry, ProxyInputSource source, MeshCertificates certificates, MeshGatewayFeed meshGateways)
 {
     private const int UpstreamsMax = 4096;
 
@@ -49,12 +49,12 @@ internal sealed class ServiceConfigEndpoints(
             }
 
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
-            Task central = result.WaitForCentralChange(stop.Token);
-            await Task.WhenAny([central, .. registration]).ConfigureAwait(false);
+            Task[] central = result.StartWaits(stop.Token);
+            await Task.WhenAny([.. central, .. registration]).ConfigureAwait(false);
             await stop.CancelAsync().ConfigureAwait(false);
 
             // If the wait has failed, the next read reports why.
-            await central.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(central).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
         }
     }
@@ -106,10 +106,16 @@ internal sealed class ServiceConfigEndpoints(
         var builder = new ProxyFeedBuilder(inputs, request.Source.Datacenter, trustDomain)
         {
             InheritsMutualTlsMode = string.IsNullOrEmpty(registered.Proxy?.MutualTlsMode),
+            MeshGateway = query.IsMeshGateway
+                ? await meshGateways.ReadAsync(request, inputs, cancellationToken).ConfigureAwait(false)
+                : null,
         };
         ServiceRecord merged = WithLocality(WithExposedChecks(central?.Merge(registered) ?? registered));
         (string hash, GoJsonValue feed) = builder.Build(merged, upstream => central?.Merge(registered, upstream) ?? upstream);
-        return new Result(hash, json => json.Value(feed), stop => source.ReadAsync(request, query, inputs, stop));
+        return new Result(hash, json => json.Value(feed), stop => source.ReadAsync(request, query, inputs, stop))
+        {
+            WaitForOtherChange = builder.MeshGateway is { } known ? stop => meshGateways.WaitForChangeAsync(request, known, stop) : null,
+        };
     }
 
     private ProxyQuery QueryOf(string service, ServiceRecord registered)
@@ -155,5 +161,11 @@ internal sealed class ServiceConfigEndpoints(
         };
     }
 
-    private sealed record Result(string Hash, Action<GoJsonWriter> Write, Func<CancellationToken, Task> WaitForCentralChange);
+    private sealed record Result(string Hash, Action<GoJsonWriter> Write, Func<CancellationToken, Task> WaitForCentralChange)
+    {
+        public Func<CancellationToken, Task>? WaitForOtherChange { get; init; }
+
+        public Task[] StartWaits(CancellationToken stop) =>
+            WaitForOtherChange is { } other ? [WaitForCentralChange(stop), other(stop)] : [WaitForCentralChange(stop)];
+    }
 }

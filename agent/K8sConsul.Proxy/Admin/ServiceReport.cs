@@ -2,6 +2,7 @@ using System.Net;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Gateways.Api;
+using K8sConsul.Proxy.Gateways.Mesh;
 using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Upstreams;
 
@@ -60,6 +61,7 @@ internal sealed class ServiceReport(ProxySnapshot snapshot, IReadOnlyList<Cluste
             IngressListenerConfig ingress =>
                 ("ingress", ingress.Protocol, string.Join(", ", ingress.Hosts.Select(static h => $"{h.Pattern} => {h.Upstream.Name}"))),
             ApiListenerConfig api => ("api", api.Protocol, GatewayReport.Describe(api)),
+            MeshListenerConfig mesh => (mesh.IsWanOnly ? "mesh (wan)" : "mesh", Protocol.Tcp, mesh.Table.ToString()),
             MetricsListenerConfig => ("metrics", Protocol.Http, string.Empty),
             _ => ("other", null, string.Empty),
         };

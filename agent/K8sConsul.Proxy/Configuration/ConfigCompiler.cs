@@ -50,7 +50,8 @@ internal sealed partial class ConfigCompiler
         {
             "connect-proxy" => AddSidecar(),
             ConfigEntryKinds.IngressGateway => AddGateway(),
-            var kind => throw new FormatException($"only the kinds connect-proxy and ingress-gateway can be run, not \"{kind}\""),
+            ServiceKinds.MeshGateway => AddMeshGateway(),
+            var kind => throw new FormatException($"a service of the kind \"{kind}\" cannot be run"),
         };
         return Complete(service);
     }
@@ -77,7 +78,7 @@ internal sealed partial class ConfigCompiler
         {
             Listeners = _listeners,
             Clusters = [.. _routes.Clusters],
-            OnDemand = _implicit.Count > EagerQueriesMax ? _implicit : [],
+            OnDemand = _implicit.Count > EagerQueriesMax || _feed.Service.Kind == ServiceKinds.MeshGateway ? _implicit : [],
             Normalization = _mesh.Http?.Incoming?.RequestNormalization,
             OutgoingTls = TlsPolicy.Of(_mesh.Tls?.Outgoing, _warnings),
             AccessLog = _proxy.AccessLogs.Enabled ? new AccessLogConfig(_proxy.AccessLogs, _warnings) : null,

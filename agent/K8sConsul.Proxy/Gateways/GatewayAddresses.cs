@@ -15,7 +15,7 @@ internal static class GatewayAddresses
         GatewaySettings gateway = settings.Gateway ?? new();
         IEnumerable<FeedAddress> tagged = gateway.BindsTaggedAddresses ? service.TaggedAddresses.Values : [];
         List<IPEndPoint> addresses = [];
-        foreach (FeedAddress address in tagged.Concat(gateway.BindAddresses))
+        foreach (FeedAddress address in tagged.Concat(gateway.BindAddresses.Values))
         {
             Add(address.Address, address.Port > 0 ? address.Port : service.Port);
         }
@@ -44,6 +44,22 @@ internal static class GatewayAddresses
                 warnings.Add($"the gateway does not listen at {host}:{port ?? ownPort}: {failure.Message}");
             }
         }
+    }
+
+    /// <summary>The listeners at a tagged or bind address named <c>wan</c>, if the gateway's own datacenter has another one.</summary>
+    public static IReadOnlyList<IPEndPoint> WanOnly(FeedService service, ProxySettings settings)
+    {
+        const string Wan = "wan";
+        GatewaySettings gateway = settings.Gateway ?? new();
+        IReadOnlyList<IPEndPoint> all = Of(service, settings, warnings: []);
+        FeedAddress?[] named = [service.TaggedAddresses.GetValueOrDefault(Wan), gateway.BindAddresses.GetValueOrDefault(Wan)];
+        var lan = new FeedAddress { Address = service.Address, Port = service.Port };
+        IPEndPoint[] wan = [.. all.Where(bound => !Is(bound, lan) && named.Any(address => address is not null && Is(bound, address)))];
+        return wan.Length < all.Count ? wan : [];
+
+        bool Is(IPEndPoint bound, FeedAddress address) =>
+            bound.Port == (address.Port > 0 ? address.Port : service.Port)
+            && (IPAddress.TryParse(address.Address, out IPAddress? ip) ? ip.Equals(bound.Address) : address.Address.Length == 0);
     }
 
     /// <summary>The kernel refuses a second listener on a port that is bound for all addresses. IPv6's wildcard includes IPv4.</summary>

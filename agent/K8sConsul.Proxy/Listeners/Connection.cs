@@ -28,6 +28,9 @@ internal sealed class Connection(Listener listener, Link link)
     /// <summary>Set if the connection is served by the address that the caller dialed.</summary>
     public IPEndPoint? OriginalDestination { get; set; }
 
+    /// <summary>At a mesh gateway: the server name whose removal closes the connection. Guarded by <see cref="ReviewLock"/>.</summary>
+    public string? RevocableName { get; set; }
+
     /// <summary>Passed through to an address that is no upstream.</summary>
     public bool LeavesMesh { get; set; }
 

@@ -9,6 +9,8 @@ internal sealed class UnusedConnections(int countMax)
     /// <summary>The oldest is first.</summary>
     private readonly LinkedList<Connection> _connections = [];
 
+    public int Count => _connections.Count;
+
     /// <summary>Only the code that serves a connection may add or remove it.</summary>
     public void Add(Connection connection)
     {

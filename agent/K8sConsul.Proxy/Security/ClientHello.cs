@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
 using K8sConsul.Proxy.Transport;
@@ -61,6 +62,26 @@ internal static class ClientHello
         }
 
         return false;
+    }
+
+    public static bool OffersPrefix(ReadOnlySpan<byte> record, ReadOnlySpan<byte> prefix)
+    {
+        for (ReadOnlySpan<byte> names = List(record, AlpnExtension); !names.IsEmpty;)
+        {
+            if (Vector(ref names, 1).StartsWith(prefix))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Half of the client's random value, which is enough to tell handshakes apart. Zero if the message is too short.</summary>
+    public static UInt128 Random(ReadOnlySpan<byte> record)
+    {
+        const int End = HelloRecords.HeaderBytes + FixedBytes;
+        return record.Length < End ? UInt128.Zero : BinaryPrimitives.ReadUInt128BigEndian(record[(End - 16)..]);
     }
 
     /// <summary>The port number in the first name that consists of the prefix and such a number.</summary>

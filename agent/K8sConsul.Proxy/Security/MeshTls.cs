@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Gateways.Mesh;
 using K8sConsul.Proxy.Transport;
 using K8sConsul.Proxy.Upstreams;
 using K8sConsul.Timing;
@@ -129,6 +130,11 @@ internal static class MeshTls
                 return true;
             },
         };
+        if (cluster.Gateways is not null && credentials.Datacenter is { } origin)
+        {
+            options.ApplicationProtocols.Add(CallerOrigin.ProtocolOf(origin));
+        }
+
         using var deadline = new Deadline(cluster.ConnectTimeout, time, cancellationToken);
         Link link = await Link.ConnectAsync(instance.EndPoint, cluster.ConnectTimeout, time, cancellationToken);
         try

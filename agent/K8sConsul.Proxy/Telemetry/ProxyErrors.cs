@@ -19,5 +19,6 @@ internal static class ProxyErrors
     public const string ResponseTimeout = "http_response_timeout";
     public const string ProtocolError = "http_protocol_error";
     public const string ConfigurationError = "proxy_configuration_error";
+    public const string LoopDetected = "proxy_loop_detected";
     public const string InternalResponse = "proxy_internal_response";
 }

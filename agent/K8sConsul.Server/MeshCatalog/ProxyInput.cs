@@ -29,6 +29,9 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
     /// <summary>The defaults of the service, the <c>mesh</c> entry, and a gateway's entry.</summary>
     public const string Settings = "settings";
 
+    /// <summary>A service that a mesh gateway routes to, with its resolver.</summary>
+    public const string Target = "target";
+
     /// <summary>The entries of an upstream's discovery chain.</summary>
     public const string Upstream = "upstream";
 

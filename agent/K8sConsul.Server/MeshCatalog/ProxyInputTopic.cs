@@ -60,6 +60,7 @@ internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Top
             .. peers,
             .. routes,
             new(ProxyInput.Settings, service, [.. settings.OfType<ConfigEntry>()]),
+            .. query.IsMeshGateway ? MeshGatewayInputs.Targets(state, watches) : [],
             .. upstreams,
         ];
         return (Math.Max(state.MeshIndex(), peersIndex), [.. inputs.Select(input => ForReader(input, query))]);

@@ -12,6 +12,8 @@ public sealed record ProxyQuery(string Service)
     /// <summary>Adds the entries of an API gateway, and the services that its routes lead to.</summary>
     public bool IsApiGateway { get; init; }
 
+    public bool IsMeshGateway { get; init; }
+
     /// <summary>The registration's <c>Proxy.Mode</c>; empty inherits.</summary>
     public string Mode { get; init; } = "direct";
 
@@ -30,6 +32,7 @@ public sealed record ProxyQuery(string Service)
     {
         IsIngress = proxy.Kind == "ingress-gateway",
         IsApiGateway = proxy.Kind == ConfigEntryKinds.ApiGateway,
+        IsMeshGateway = proxy.Kind == ServiceKinds.MeshGateway,
         Mode = proxy.Kind == "connect-proxy" ? proxy.Proxy?.Mode ?? string.Empty : "direct",
         Upstreams = [.. proxy.Proxy?.Upstreams.Where(HasLocalChain).Select(static u => u.DestinationName) ?? []],
         Peers = [.. proxy.Proxy?.Upstreams.Select(static u => u.DestinationPeer).Where(static peer => peer.Length > 0).Distinct() ?? []],
@@ -40,6 +43,7 @@ public sealed record ProxyQuery(string Service)
         new("service", Service),
         new("ingress", IsIngress ? "1" : "0"),
         new("api", IsApiGateway ? "1" : "0"),
+        new("mesh-gateway", IsMeshGateway ? "1" : "0"),
         new("mode", Mode),
         new("default", DefaultPolicy),
         new(FormatVersions.Parameter, Format.ToNumber()),
@@ -51,6 +55,7 @@ public sealed record ProxyQuery(string Service)
     {
         IsIngress = parameters["ingress"] == "1",
         IsApiGateway = parameters["api"] == "1",
+        IsMeshGateway = parameters["mesh-gateway"] == "1",
         Mode = parameters["mode"],
         DefaultPolicy = parameters["default"],
         Format = FormatVersions.Negotiate(parameters[FormatVersions.Parameter]),

@@ -98,7 +98,7 @@ public sealed class PermissionTests
             .Concat(new MetricsEndpoint(null!, null!, "n1").Routes())
             .Concat(new AgentTokenEndpoints(null!, "n1", null!).Routes())
             .Concat(new LocalServiceEndpoints(null!, null!, "n1").Routes())
-            .Concat(new ServiceConfigEndpoints(null!, null!, null!, null!).Routes())
+            .Concat(new ServiceConfigEndpoints(null!, null!, null!, null!, null!).Routes())
             .Concat(new ProxyHealthEndpoint(null!, null!).Routes())
             .Concat(new AuthorizeEndpoint(null!, null!).Routes())
             .Append(new AgentStatusEndpoint(null!, null!, null!).Route())

@@ -48,7 +48,8 @@ internal sealed class ConfigReader(string owner, IReadOnlyDictionary<string, obj
     }
 
     /// <summary>For an object whose keys are names that users choose: each value that is an object, unless it is empty.</summary>
-    public ConfigReader[] Sections() => [.. values.Keys.Select(Section).Where(static section => !section.IsEmpty)];
+    public (string Key, ConfigReader Section)[] Sections() =>
+        [.. values.Keys.Select(key => (Key: key, Section: Section(key))).Where(static named => !named.Section.IsEmpty)];
 
     public void WarnOfUnread()
     {

@@ -1,3 +1,5 @@
+using System.Collections.ObjectModel;
+
 namespace K8sConsul.Mesh;
 
 /// <summary>The values of a <c>Config</c> that only gateways have. Null stands for a key that is absent, zero or invalid.</summary>
@@ -8,7 +10,8 @@ public sealed record GatewaySettings
 
     public bool BindsTaggedAddresses { get; init; }
 
-    public IReadOnlyList<FeedAddress> BindAddresses { get; init; } = [];
+    /// <summary>By the names that the user gave them.</summary>
+    public IReadOnlyDictionary<string, FeedAddress> BindAddresses { get; init; } = ReadOnlyDictionary<string, FeedAddress>.Empty;
 
     /// <summary>Of a mesh or terminating gateway, for its connections to instances and to other gateways.</summary>
     public TimeSpan? ConnectTimeout { get; init; }
@@ -28,7 +31,8 @@ public sealed record GatewaySettings
         {
             NoDefaultBind = config.Flag(ConfigKeys.NoDefaultBind) ?? false,
             BindsTaggedAddresses = config.Flag(ConfigKeys.BindTaggedAddresses) ?? false,
-            BindAddresses = [.. config.Section(ConfigKeys.BindAddresses).Sections().Select(AddressOf)],
+            BindAddresses = config.Section(ConfigKeys.BindAddresses).Sections()
+                .ToDictionary(static named => named.Key, static named => AddressOf(named.Section), StringComparer.Ordinal),
         };
         if (kind is ServiceKinds.MeshGateway or ServiceKinds.TerminatingGateway)
         {

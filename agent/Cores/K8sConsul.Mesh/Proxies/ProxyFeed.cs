@@ -27,6 +27,9 @@ public sealed partial record ProxyFeed
 
     public FeedService Service { get; init; } = new();
 
+    /// <summary>Null unless the proxy is a mesh gateway.</summary>
+    public FeedMeshGateway? MeshGateway { get; init; }
+
     /// <summary>The registration leaves <see cref="FeedProxy.MutualTlsMode"/> to the central configuration. Absent before 2.1.</summary>
     [MeshField("InheritsMutualTLSMode")]
     public bool InheritsMutualTlsMode { get; init; }

@@ -1,0 +1,53 @@
+using System.Net;
+using System.Net.Security;
+using System.Text;
+using K8sConsul.Proxy.Security;
+
+namespace K8sConsul.Proxy.Gateways.Mesh;
+
+/// <summary>Tells a mesh gateway's own callers from those of other places, which it must not forward to a third place. Pure.</summary>
+/// <remarks>
+/// A gateway authenticates nobody, so it goes by signs. Only its listeners cannot be fooled: a load balancer can hide the caller's
+/// address, and a caller can leave out its datacenter. Such a caller gains no more than a connection to another gateway.
+/// </remarks>
+internal static class CallerOrigin
+{
+    private const int ProtocolBytesMax = 255;
+
+    private static readonly IPNetwork[] _privateNetworks =
+    [
+        .. ((string[])
+        [
+            "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "169.254.0.0/16", "127.0.0.0/8", "fc00::/7", "fe80::/10",
+            "::1/128",
+        ]).Select(IPNetwork.Parse),
+    ];
+
+    private static ReadOnlySpan<byte> Prefix => "k8sconsul-from/"u8;
+
+    /// <summary>The ALPN name by which a caller states its datacenter. It is never selected.</summary>
+    public static SslApplicationProtocol ProtocolOf(string datacenter)
+    {
+        byte[] name = [.. Prefix, .. Encoding.UTF8.GetBytes(datacenter)];
+        return new SslApplicationProtocol(name[..Math.Min(name.Length, ProtocolBytesMax)]);
+    }
+
+    /// <param name="own">The gateway's end of the connection.</param>
+    /// <returns>Null if nothing shows that the caller is in another place.</returns>
+    public static string? WhyForeign(MeshListenerConfig listener, ReadOnlySpan<byte> hello, IPAddress caller, IPAddress own)
+    {
+        if (listener.IsWanOnly)
+        {
+            return "it came to the WAN address";
+        }
+
+        if (ClientHello.OffersPrefix(hello, Prefix) && !ClientHello.Offers(hello, ProtocolOf(listener.Datacenter).Protocol.Span))
+        {
+            return "its caller is in another datacenter";
+        }
+
+        return IsPrivate(own) && !IsPrivate(caller) ? "it came from a public address" : null;
+    }
+
+    private static bool IsPrivate(IPAddress address) => Array.Exists(_privateNetworks, network => network.Contains(address));
+}

@@ -1,0 +1,69 @@
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Upstreams;
+
+namespace K8sConsul.Proxy.Gateways.Mesh;
+
+/// <summary>Lists every name that a mesh gateway routes. Callers have applied routers, splitters, redirects and failover.</summary>
+internal sealed class SniTableCompiler(ProxyFeed feed, GatewaySettings settings, ICollection<string> warnings)
+{
+    /// <summary>Well below the 5 s of a caller, so that the gateway can try another instance while the caller still waits.</summary>
+    private static readonly TimeSpan _defaultConnectTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly SniTable _table = new();
+
+    public SniTable Compile()
+    {
+        FeedMeshGateway gateway = feed.MeshGateway ?? new();
+
+        // The subset "v1" of "web" and the service "v1.web" have the same name. Services come first, so that no resolver can hide one.
+        foreach (FeedGatewayService service in gateway.Services)
+        {
+            AddService(service, subsetName: string.Empty, new ResolverSubset());
+        }
+
+        foreach (FeedGatewayService service in gateway.Services)
+        {
+            foreach ((string name, ResolverSubset subset) in service.Subsets)
+            {
+                AddService(service, name, subset);
+            }
+        }
+
+        foreach (string datacenter in gateway.Datacenters)
+        {
+            ClusterConfig cluster = ClusterOf(InstanceQuery.MeshGateways(datacenter, wan: true), $"{datacenter}.dc");
+            _table.AddDomain(SniNames.Datacenter(datacenter, feed.TrustDomain), new SniTarget(cluster) { IsRemote = true });
+        }
+
+        return _table;
+    }
+
+    private void AddService(FeedGatewayService service, string subsetName, ResolverSubset subset)
+    {
+        string name = SniNames.Service(service.Name, subsetName, feed.Datacenter, feed.TrustDomain);
+        if (!_table.TryAdd(name, TargetOf(service, subsetName, subset)))
+        {
+            warnings.Add($"the subset {subsetName} of {service.Name} is not served: another target has the name {name}");
+        }
+    }
+
+    /// <summary>A hash policy needs the request, or the caller's address, and the gateway knows neither.</summary>
+    private SniTarget TargetOf(FeedGatewayService service, string subsetName, ResolverSubset subset)
+    {
+        var query = new InstanceQuery(service.Name, feed.Datacenter, subset.Filter);
+        ClusterConfig cluster = ClusterOf(query, subsetName.Length == 0 ? service.Name : $"{subsetName}.{service.Name}");
+        return new SniTarget(cluster with { OnlyPassing = subset.OnlyPassing })
+        {
+            LoadBalancer = service.LoadBalancer is { IsHashBased: false } balancing ? balancing : null,
+        };
+    }
+
+    /// <summary>The caller's own TLS passes through, so the gateway adds none.</summary>
+    private ClusterConfig ClusterOf(InstanceQuery query, string label) =>
+        new(query, Protocol.Tcp, Sni: string.Empty, ConfigValues.Timeout(settings.ConnectTimeout) ?? _defaultConnectTimeout)
+        {
+            Outside = OutsideTransport.PlainText,
+            Label = label,
+        };
+}
