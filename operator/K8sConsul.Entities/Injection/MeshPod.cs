@@ -8,7 +8,7 @@ namespace K8sConsul.Entities.Injection;
 public sealed record MeshService(string Name, int Port, int ProxyPort);
 
 /// <param name="Port">Where the proxy listens on loopback.</param>
-public sealed record MeshUpstream(string Name, int Port, string? Datacenter = null, bool IsQuery = false);
+public sealed record MeshUpstream(string Name, int Port, string? Datacenter = null, bool IsQuery = false, string? Peer = null);
 
 /// <summary>What a pod is in the mesh. The webhook reads it to inject the proxy, and the registrator to register it. Pure.</summary>
 /// <param name="GatewayKind">One of <see cref="GatewayKinds"/>; null for a pod with a sidecar.</param>
@@ -135,15 +135,15 @@ public sealed record MeshPod(
                 [var name] => new MeshUpstream(name, Port(port)),
                 [var name, "svc"] => new MeshUpstream(name, Port(port)),
                 [var name, "svc", var datacenter, "dc"] => new MeshUpstream(name, Port(port), datacenter),
-                [_, "svc", _, "peer"] => throw MeshAnnotations.Invalid(UpstreamsAnnotation, "upstreams in a peer are not supported"),
+                [var name, "svc", var peer, "peer"] => new MeshUpstream(name, Port(port), Peer: peer),
                 _ => null,
             },
             _ => null,
         };
-        return upstream is not null && new[] { upstream.Name, upstream.Datacenter }.OfType<string>().All(IsName)
+        return upstream is not null && new[] { upstream.Name, upstream.Datacenter, upstream.Peer }.OfType<string>().All(IsName)
             ? upstream
             : throw MeshAnnotations.Invalid(
-                UpstreamsAnnotation, $"\"{text}\" is not NAME:PORT[:DC], NAME.svc[.DC.dc]:PORT or prepared_query:NAME:PORT");
+                UpstreamsAnnotation, $"\"{text}\" is not NAME:PORT[:DC], NAME.svc[.DC.dc|.PEER.peer]:PORT or prepared_query:NAME:PORT");
 
         static bool IsName(string name) => name.Length > 0 && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
     }
