@@ -54,7 +54,7 @@ internal sealed class CallerCheck(MeshReader reader, string source, string desti
         List<NodeService> lacking = sidecars.FindAll(sidecar => sidecar.Proxy.Mode != "transparent" && Declared(sidecar) is null);
         if (lacking is [var first, ..])
         {
-            string others = string.Join(", ", first.Proxy.Upstreams?.Select(static upstream => upstream.DestinationName) ?? []);
+            string others = string.Join(", ", first.Proxy.Upstreams?.Select(NameOf) ?? []);
             return new(
                 lacking.Count == sidecars.Count ? Severity.Failure : Severity.Warning,
                 Upstream,
@@ -74,7 +74,10 @@ internal sealed class CallerCheck(MeshReader reader, string source, string desti
     }
 
     private CatalogUpstream? Declared(NodeService sidecar) => sidecar.Proxy.Upstreams?.Find(
-        upstream => upstream.DestinationName == destination && upstream.DestinationType != UpstreamDefinition.PreparedQuery);
+        upstream => NameOf(upstream) == destination && upstream.DestinationType != UpstreamDefinition.PreparedQuery);
+
+    private static string NameOf(CatalogUpstream upstream) =>
+        upstream.DestinationPeer is { Length: > 0 } peer ? $"{upstream.DestinationName} in the peer {peer}" : upstream.DestinationName;
 
     private Finding CheckGateway()
     {

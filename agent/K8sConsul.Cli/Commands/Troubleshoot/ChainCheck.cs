@@ -30,7 +30,8 @@ internal sealed class ChainCheck(MeshReader reader, string source, DiscoveryChai
             yield return hasAlternative ? AtMostWarning(health[target.Id]) : health[target.Id];
         }
 
-        foreach (IGrouping<string, ChainTarget> service in targets.GroupBy(static target => target.Service, StringComparer.Ordinal))
+        IEnumerable<ChainTarget> local = targets.Where(static target => target.Peer.Length == 0);
+        foreach (IGrouping<string, ChainTarget> service in local.GroupBy(static target => target.Service, StringComparer.Ordinal))
         {
             string[] protocols = [.. service.SelectMany(ProtocolsOf).Distinct(StringComparer.Ordinal)];
             bool isCalled = service.Any(target => _used.Any(ids => (Array.Find(ids, Works) ?? ids[0]) == target.Id));
@@ -47,7 +48,7 @@ internal sealed class ChainCheck(MeshReader reader, string source, DiscoveryChai
             }
         }
 
-        if (isImplicit && !targets.Any(target => target.Service == chain.ServiceName))
+        if (isImplicit && !local.Any(target => target.Service == chain.ServiceName))
         {
             yield return CheckIntention(chain.ServiceName, protocols: []);
         }
@@ -92,15 +93,20 @@ internal sealed class ChainCheck(MeshReader reader, string source, DiscoveryChai
     {
         const string Subject = "instances";
         string name = NameOf(target);
-        if (target.Peer.Length > 0 || target.External)
+        if (target.External)
         {
-            return new(Severity.Failure, Subject, $"{name}: peers and ExternalSNI are not supported", "Route to a service of this mesh.");
+            return new(Severity.Failure, Subject, $"{name}: ExternalSNI is not supported", "Route to a service of this mesh.");
         }
 
         string filter = target.Subset.Filter;
         List<ServiceEntry> instances;
         try
         {
+            if (target.Peer.Length > 0)
+            {
+                return CheckPeer(Subject, target);
+            }
+
             instances = _instances[target.Id] = reader.Instances(target.Service, target.Datacenter, filter);
         }
         catch (ConsulException failure) when (failure.StatusCode is not (0 or 403))
@@ -111,6 +117,19 @@ internal sealed class ChainCheck(MeshReader reader, string source, DiscoveryChai
         return instances.Count == 0
             ? HealthFindings.Absent(Subject, name, reader.Absence(target.Service, target.Datacenter, filter), filter)
             : HealthFindings.Of(Subject, name, instances, target.Subset.OnlyPassing, Severity.Failure);
+    }
+
+    /// <summary>A peer shows neither its sidecars nor its intentions, only the gateways in front of them.</summary>
+    private Finding CheckPeer(string subject, ChainTarget target)
+    {
+        List<ServiceEntry> gateways = reader.PeerInstances(target.Service, target.Peer);
+        return gateways.Count > 0
+            ? HealthFindings.Of(subject, NameOf(target), gateways, onlyPassing: false, Severity.Failure)
+            : new(
+                Severity.Failure,
+                subject,
+                $"{NameOf(target)}: the peer lists no instance",
+                "The peer must export the service, and run a mesh gateway and a sidecar for it.");
     }
 
     private IEnumerable<string> ProtocolsOf(ChainTarget target) =>

@@ -16,6 +16,9 @@ internal sealed class MeshReader(ConsulClient client, QueryOptions options, stri
     public List<ServiceEntry> Instances(string service, string datacenter = "", string filter = "") =>
         ReadAll(service, ProxyApi.MergedInstances(service, options with { Datacenter = datacenter, Filter = filter }));
 
+    public List<ServiceEntry> PeerInstances(string service, string peer) =>
+        ReadAll(service, HealthApi.Connect(service, options: options with { Peer = peer }));
+
     /// <summary>Finds out why <see cref="Instances"/> is empty, by widening the query until it has results.</summary>
     /// <returns>A value of <see cref="InstanceAbsence"/>.</returns>
     public string Absence(string service, string datacenter, string filter = "")
