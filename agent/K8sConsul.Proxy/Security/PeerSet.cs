@@ -19,6 +19,8 @@ internal sealed class PeerSet
 
     public static PeerSet None { get; } = new([]);
 
+    public IEnumerable<TrustedPeer> All => _byName.Values;
+
     /// <summary>All peers of a feed, which the proxy may call.</summary>
     public static PeerSet Of(ProxyFeed feed) => new(Unambiguous(feed));
 

@@ -16,6 +16,9 @@ internal sealed class TrustedPeer(FeedPeer peer) : IEquatable<TrustedPeer>
 
     public string TrustDomain => _peer.TrustDomain;
 
+    /// <summary>The domain of all names from <see cref="SniOf"/>.</summary>
+    public string SniDomain => SniNames.Exports(_peer.NameAtPeer, TrustDomain);
+
     public bool Equals(TrustedPeer? other) => _peer == other?._peer;
 
     public override bool Equals(object? obj) => Equals(obj as TrustedPeer);

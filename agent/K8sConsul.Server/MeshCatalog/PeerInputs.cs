@@ -31,7 +31,7 @@ internal sealed class PeerInputs
 
         ProxyInput[] exports =
         [
-            .. ServedBy(query)
+            .. ServedBy(query, state)
                 .Select(service => ExportOf(service, trusted, state))
                 .Where(static export => export.Peers.Count > 0)
                 .OrderBy(static export => export.Key, StringComparer.Ordinal),
@@ -41,12 +41,26 @@ internal sealed class PeerInputs
             StringComparer.OrdinalIgnoreCase);
         var trust = new ProxyInput(ProxyInput.PeerTrust, query.Service, [])
         {
-            Peers = [.. trusted.Where(peering => named.Contains(peering.Name)).Select(TrustOf)],
+            // A mesh gateway forwards to every peer, and verifies none.
+            Peers = query.IsMeshGateway
+                ? [.. trusted.Select(static peering => TrustOf(peering) with { Roots = string.Empty })]
+                : [.. trusted.Where(peering => named.Contains(peering.Name)).Select(TrustOf)],
         };
         return (Math.Max(index, state.ExportedServices(watches).Index), [.. exports, trust]);
     }
 
-    private static IEnumerable<string> ServedBy(ProxyQuery query) => query.IsIngress || query.IsApiGateway ? [] : [query.Service];
+    /// <summary>The services that peers can call through the proxy. The proxy's other inputs watch what this reads.</summary>
+    private static IEnumerable<string> ServedBy(ProxyQuery query, StateSnapshot state) => query switch
+    {
+        { IsIngress: true } or { IsApiGateway: true } => [],
+        { IsMeshGateway: true } => state.MeshServices().Union(NamedExports(state), StringComparer.Ordinal),
+        _ => [query.Service],
+    };
+
+    private static IEnumerable<string> NamedExports(StateSnapshot state) =>
+        (state.ExportedServices().Exports?.Services ?? [])
+            .Select(static export => export.Name)
+            .Where(static name => name != MeshNames.Wildcard);
 
     private static IEnumerable<string> TargetsOf(IEnumerable<ProxyInput> upstreams) =>
         from upstream in upstreams

@@ -11,5 +11,10 @@ public static class SniNames
     public static string Datacenter(string datacenter, string trustDomain) => $"{datacenter}.internal.{trustDomain}";
 
     public static string Peered(string service, string peer, string trustDomain) =>
-        $"{service}.default.default.{peer}.external.{trustDomain}";
+        $"{service}.default.default.{Exports(peer, trustDomain)}";
+
+    /// <summary>The domain of all services that a cluster exports to one peer.</summary>
+    /// <param name="peer">What the exporter calls the importer.</param>
+    /// <param name="trustDomain">The exporter's.</param>
+    public static string Exports(string peer, string trustDomain) => $"{peer}.external.{trustDomain}";
 }

@@ -16,7 +16,9 @@ internal sealed partial class ConfigCompiler
         GatewaySettings gateway = _settings.Gateway ?? new();
         SniTable table = new SniTableCompiler(_feed, gateway, _warnings).Compile();
         _routes.Clusters.UnionWith(table.Targets.Select(static target => target.Cluster));
-        _implicit.UnionWith(_routes.Clusters.Select(static cluster => cluster.Query));
+
+        // A peer's gateways are watched from the start, because its servers may be away at the first call.
+        _implicit.UnionWith(_routes.Clusters.Select(static cluster => cluster.Query).Where(static query => query.Peer.Length == 0));
         IReadOnlyList<IPEndPoint> wanOnly = GatewayAddresses.WanOnly(_feed.Service, _settings);
         AddAtGatewayAddresses("the listener", port: null, address => new MeshListenerConfig(address, table, _feed.Datacenter)
         {

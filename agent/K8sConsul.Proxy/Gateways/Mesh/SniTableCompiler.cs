@@ -1,5 +1,6 @@
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Upstreams;
 
 namespace K8sConsul.Proxy.Gateways.Mesh;
@@ -36,7 +37,34 @@ internal sealed class SniTableCompiler(ProxyFeed feed, GatewaySettings settings,
             _table.AddDomain(SniNames.Datacenter(datacenter, feed.TrustDomain), new SniTarget(cluster) { IsRemote = true });
         }
 
+        AddPeers(gateway);
         return _table;
+    }
+
+    /// <summary>Inbound, the services that are exported to each peer. Outbound, the peer's gateways, for the mode <c>local</c>.</summary>
+    private void AddPeers(FeedMeshGateway gateway)
+    {
+        var services = gateway.Services.ToDictionary(static service => service.Name, StringComparer.Ordinal);
+        foreach (FeedPeer peer in feed.Peers)
+        {
+            foreach (string name in peer.Exports)
+            {
+                // A service whose last instance is leaving the catalog keeps its name here, so that its open connections may finish.
+                FeedGatewayService service = services.GetValueOrDefault(name) ?? new() { Name = name };
+                SniTarget target = TargetOf(service, subsetName: string.Empty, new ResolverSubset()) with { IsRevocable = true };
+                if (!_table.TryAdd(SniNames.Peered(name, peer.Name, feed.TrustDomain), target))
+                {
+                    warnings.Add($"{name} is not served to the peer {peer.Name}: another exported service differs from it only in case");
+                }
+            }
+        }
+
+        foreach (TrustedPeer peer in PeerSet.Of(feed).All)
+        {
+            InstanceQuery gateways = InstanceQuery.MeshGateways(datacenter: string.Empty, wan: true) with { Peer = peer.Name };
+            ClusterConfig cluster = ClusterOf(gateways, $"{peer.Name}.peer");
+            _table.AddDomain(peer.SniDomain, new SniTarget(cluster) { IsRemote = true, IsRevocable = true });
+        }
     }
 
     private void AddService(FeedGatewayService service, string subsetName, ResolverSubset subset)
