@@ -19,6 +19,7 @@ public sealed class GuideTests
     [InlineData("docs/guides/dns.md")]
     [InlineData("docs/guides/health-checks.md")]
     [InlineData("docs/guides/keys-and-locks.md")]
+    [InlineData("docs/guides/peering.md")]
     [InlineData("docs/guides/prepared-queries.md")]
     [InlineData("docs/guides/zones.md")]
     [InlineData("docs/operate/backup-machines.md")]
