@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using K8sConsul.Benchmarks.Contestants;
 using K8sConsul.Benchmarks.Load;
+using static K8sConsul.Benchmarks.Scenarios.Fixtures;
 
 namespace K8sConsul.Benchmarks.Scenarios;
 
@@ -9,8 +10,6 @@ namespace K8sConsul.Benchmarks.Scenarios;
 /// </summary>
 internal sealed class MeshScenario(BenchmarkOptions options, int layer, int connections = 32) : Scenario
 {
-    private const int ResponseBytes = 1024;
-
     private readonly Row _rate = Row.Rate(Prefix(layer, connections));
     private readonly Row _cpu = new($"{Prefix(layer, connections)}-cpu", "CPU µs", MoreIsBetter: false);
     private readonly Row _memory = Row.Memory($"{Prefix(layer, connections)}-memory");
@@ -103,18 +102,6 @@ internal sealed class MeshScenario(BenchmarkOptions options, int layer, int conn
             ["connect", "proxy", "-sidecar-for=" + service, "-http-addr=" + agent.HttpAddress, "-log-level=err", .. metrics]);
     }
 
-    private static ChildProcess StartApplication(string directory, int port) => new("nginx", "-c", Write(directory, "nginx.conf", $$"""
-        daemon off;
-        master_process off;
-        pid {{directory}}/nginx.pid;
-        events {}
-        http {
-          access_log off;
-          keepalive_requests 100000000;
-          server { listen 127.0.0.1:{{port}}; return 200 {{new string('x', ResponseBytes)}}; }
-        }
-        """));
-
     private static ChildProcess StartHaproxy(string directory, string name, string bind, string server) =>
         new("haproxy", "-db", "-f", Write(directory, name + ".cfg", $"""
             global
@@ -137,12 +124,5 @@ internal sealed class MeshScenario(BenchmarkOptions options, int layer, int conn
         JsonNode root = JsonNode.Parse(agent.TryGet("/v1/agent/connect/ca/roots")!)!["Roots"]![0]!;
         string certificate = Write(directory, service + ".pem", (string)leaf["CertPEM"]! + "\n" + (string)leaf["PrivateKeyPEM"]!);
         return $"ssl verify required crt {certificate} ca-file {Write(directory, service + "-ca.pem", (string)root["RootCert"]!)}";
-    }
-
-    private static string Write(string directory, string name, string text)
-    {
-        string path = Path.Combine(directory, name);
-        File.WriteAllText(path, text + "\n");
-        return path;
     }
 }

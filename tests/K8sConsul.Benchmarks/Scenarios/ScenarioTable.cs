@@ -1,4 +1,5 @@
 using K8sConsul.Benchmarks.Scenarios.Cost;
+using K8sConsul.Benchmarks.Scenarios.Gateways;
 
 namespace K8sConsul.Benchmarks.Scenarios;
 
@@ -32,6 +33,10 @@ internal static class ScenarioTable
         new MeshScenario(options, layer: 4),
         new MeshScenario(options, layer: 7),
         new MeshScenario(options, layer: 7, connections: 1),
+        new GatewayScenario(options, "traefik", routes: 10),
+        new GatewayScenario(options, "traefik", routes: 1000),
+        new GatewayScenario(options, "haproxy", routes: 10),
+        new GatewayScenario(options, "haproxy", routes: 1000),
         new GrowthScenario(options),
     ];
 }

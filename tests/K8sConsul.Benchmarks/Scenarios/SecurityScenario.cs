@@ -1,7 +1,4 @@
 using System.Globalization;
-using System.Net;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using K8sConsul.Benchmarks.Contestants;
 using K8sConsul.Benchmarks.Load;
@@ -28,7 +25,7 @@ internal sealed class SecurityScenario(BenchmarkOptions options) : Scenario
     public override void Measure(Contestant contestant, string directory, Sink sink)
     {
         int httpsPort = Ports.Take();
-        (string certificate, string key) = MakeCertificate(directory);
+        (string certificate, string key) = Fixtures.MakeCertificate(directory);
         string tls = string.Create(
             CultureInfo.InvariantCulture, $"ports {{ https = {httpsPort} }} cert_file = \"{certificate}\" key_file = \"{key}\"");
         using (Cluster open = Cluster.Start(contestant, Path.Combine(directory, "open"), servers: 1, configuration: tls))
@@ -87,22 +84,5 @@ internal sealed class SecurityScenario(BenchmarkOptions options) : Scenario
         const string Reader = "0b1f4c57-0df6-4c2c-8f7e-3f2a5d0c9a11";
         server.Put("/v1/acl/token", $$"""{"SecretID": "{{Reader}}", "Policies": [{"Name": "reader"}]}""");
         return Reader;
-    }
-
-    private static (string Certificate, string Key) MakeCertificate(string directory)
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256);
-        var names = new SubjectAlternativeNameBuilder();
-        names.AddDnsName("localhost");
-        names.AddIpAddress(IPAddress.Loopback);
-        request.CertificateExtensions.Add(names.Build());
-        DateTimeOffset now = DateTimeOffset.UtcNow;
-        using X509Certificate2 certificate = request.CreateSelfSigned(now.AddHours(-1), now.AddHours(12));
-        string certificatePath = Path.Combine(directory, "server.pem");
-        string keyPath = Path.Combine(directory, "server-key.pem");
-        File.WriteAllText(certificatePath, certificate.ExportCertificatePem());
-        File.WriteAllText(keyPath, key.ExportECPrivateKeyPem());
-        return (certificatePath, keyPath);
     }
 }
