@@ -133,8 +133,8 @@ internal sealed class ServiceSummary(string name)
     private static void AddGateways(Dictionary<string, ServiceSummary> services, StateSnapshot state)
     {
         IConfigEntries entries = state.ConfigEntryView();
-        IEnumerable<ConfigEntry> ingresses = entries.OfKind(ConfigEntryKinds.IngressGateway);
-        foreach (ConfigEntry gateway in ingresses.Concat(entries.OfKind(ConfigEntryKinds.TerminatingGateway)))
+        string[] kinds = [ConfigEntryKinds.ApiGateway, ConfigEntryKinds.IngressGateway, ConfigEntryKinds.TerminatingGateway];
+        foreach (ConfigEntry gateway in kinds.SelectMany(entries.OfKind))
         {
             var linked = state.GatewayServices(gateway.Name).Services.Select(static link => link.Service).ToHashSet(StringComparer.Ordinal);
             services.GetValueOrDefault(gateway.Name)?.LinkedServiceCount = linked.Count;

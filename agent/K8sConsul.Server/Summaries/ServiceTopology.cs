@@ -38,9 +38,15 @@ internal sealed class ServiceTopology
 
         HashSet<(string Caller, string Upstream)> declared =
             [.. state.DeclaredUpstreams.Where(IsLocal).Select(static link => (link.Caller, link.Upstream))];
-        foreach (ConfigEntry gateway in state.ConfigEntries(ConfigEntryKinds.IngressGateway).Entries)
+        IConfigEntries entries = state.ConfigEntryView();
+        foreach (ConfigEntry gateway in entries.OfKind(ConfigEntryKinds.IngressGateway).Concat(entries.OfKind(ConfigEntryKinds.ApiGateway)))
         {
             declared.UnionWith(state.GatewayServices(gateway.Name).Services.Select(linked => (gateway.Name, linked.Service)));
+        }
+
+        foreach (ConfigEntry gateway in entries.OfKind(ConfigEntryKinds.TerminatingGateway))
+        {
+            _inMesh.UnionWith(state.GatewayServices(gateway.Name).Services.Select(static linked => linked.Service));
         }
 
         foreach (var callers in declared.GroupBy(static pair => pair.Upstream, static pair => pair.Caller, StringComparer.Ordinal))

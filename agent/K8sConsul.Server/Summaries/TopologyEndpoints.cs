@@ -25,7 +25,7 @@ internal sealed class TopologyEndpoints(StateReader reader, string datacenter, M
             throw ApiRefusedException.BadRequest("Missing service kind");
         }
 
-        if (request.Query["kind"] is not ("" or ConfigEntryKinds.IngressGateway) and var kind)
+        if (request.Query["kind"] is not ("" or ServiceKinds.IngressGateway or ServiceKinds.ApiGateway) and var kind)
         {
             throw ApiRefusedException.BadRequest($"Unsupported service kind {GoText.Quote(kind)}");
         }
@@ -99,6 +99,12 @@ internal sealed class TopologyEndpoints(StateReader reader, string datacenter, M
         json.String(view.Whole.ConfigEntryView().ProtocolOf(service));
         json.Name("TransparentProxy"u8);
         json.Bool(summaries[service].HasTransparentProxy);
+        if (summaries[service].HasGateway)
+        {
+            json.Name("ConnectedWithGateway"u8);
+            json.Bool(true);
+        }
+
         json.Name("Upstreams"u8);
         RecordJson.WriteList(json, upstreams, (writer, edge) => WriteNeighbor(writer, summaries[edge.Destination], edge, view));
         json.Name("Downstreams"u8);
