@@ -13,7 +13,7 @@ public sealed class ImportTests
     [InlineData("2 {'Key':'k','Later':'secret'}", "Loss: key \"k\": not stored: \"Later\"")]
     [InlineData("2 {'Key':'k','Namespace':'team'}", "Blocker: Namespace \"team\"")]
     [InlineData("3 {'ID':'12345678-secret','Node':'n','Later':1}", "Loss: session \"12345678...\"")]
-    [InlineData("0 {'Node':'n','Service':{'ID':'g','Service':'g','Kind':'api-gateway'}}", "Envoy cannot run this \"api-gateway\"")]
+    [InlineData("0 {'Node':'n','Service':{'ID':'g','Service':'g','Kind':'destination'}}", "Envoy cannot run this \"destination\"")]
     [InlineData("0 {'Node':'n','Service':{'ID':'p','Service':'p','Kind':'connect-proxy'}}", "Note: service \"p\"")]
     [InlineData("22 {'Kind':'proxy-defaults','Name':'global','Config':{'envoy_tracing_json':'secret'}}", "\"envoy_tracing_json\" needs")]
     [InlineData("22 {'Kind':'inline-certificate','Name':'c','PrivateKey':'secret'}", "Loss: config entry \"inline-certificate/c\"")]

@@ -48,16 +48,19 @@ internal static class ImportRules
             findings.Add(Severity.Loss, id, loss);
         }
 
-        if (id.Kind == ItemId.Service && item.Text("Kind") is "connect-proxy" or "ingress-gateway")
+        if (id.Kind == ItemId.Service && IsProxy(item))
         {
             findings.Add(Severity.Note, id, $"if Envoy runs this proxy, replace it with 'consul connect proxy': {NoXds}");
         }
     }
 
+    private static bool IsProxy(Fields service) => service.Text("Kind") is ServiceKinds.Sidecar
+        or ServiceKinds.ApiGateway or ServiceKinds.IngressGateway or ServiceKinds.MeshGateway or ServiceKinds.TerminatingGateway;
+
     /// <summary>What is stored, but has no effect.</summary>
     private static IEnumerable<string> LossesOf(string kind, Fields item) => kind switch
     {
-        ItemId.Service when item.Text("Kind") is not ("" or "connect-proxy" or "ingress-gateway") =>
+        ItemId.Service when item.Text("Kind").Length > 0 && !IsProxy(item) =>
             [$"Envoy cannot run this {GoText.Quote(item.Text("Kind"))}: {NoXds}"],
         ItemId.Service => item.Map("Proxy").Maps("Upstreams").Prepend(item.Map("Proxy")).SelectMany(EnvoySettings),
         ItemId.ConfigEntry => EnvoySettings(item),
