@@ -15,6 +15,7 @@ public sealed class GuideTests
     [Theory]
     [InlineData("docs/start/machine.md")]
     [InlineData("docs/start/mesh.md")]
+    [InlineData("docs/guides/api-gateway-machines.md")]
     [InlineData("docs/guides/applications.md")]
     [InlineData("docs/guides/dns.md")]
     [InlineData("docs/guides/health-checks.md")]

@@ -48,6 +48,7 @@ internal sealed partial class ConfigCompiler
     {
         string service = _feed.Service.Kind switch
         {
+            ServiceKinds.ApiGateway => AddApiGateway(ModelOfEntries()),
             "connect-proxy" => AddSidecar(),
             ConfigEntryKinds.IngressGateway => AddGateway(),
             ServiceKinds.MeshGateway => AddMeshGateway(),

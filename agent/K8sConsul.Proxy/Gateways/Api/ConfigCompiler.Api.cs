@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using K8sConsul.Mesh;
+using K8sConsul.Mesh.ApiEntries;
 using K8sConsul.Proxy.Gateways.Api;
 using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Telemetry;
@@ -31,6 +32,18 @@ internal sealed partial class ConfigCompiler
         }
 
         return compiler.Complete(feed.Service.Service);
+    }
+
+    /// <summary>The model of a gateway on a machine.</summary>
+    private GatewayModel ModelOfEntries()
+    {
+        if (ApiGatewayEntries.Find(_feed.Service.Service, new ConfigEntrySet(_feed.Entries)) is { } entries)
+        {
+            return entries.ToModel(_warnings);
+        }
+
+        _warnings.Add($"this gateway has no listeners, because there is no api-gateway entry with the name {_feed.Service.Service}");
+        return new GatewayModel();
     }
 
     /// <summary>Adds the listeners of an API gateway.</summary>
