@@ -46,6 +46,7 @@ export interface Service {
   Tags: string[] | null;
   Address: string;
   Port: number;
+  TaggedAddresses?: Record<string, { Address: string; Port: number }>;
   Proxy?: { DestinationServiceID?: string; Upstreams?: Upstream[] | null };
   Meta: Record<string, string> | null;
 }

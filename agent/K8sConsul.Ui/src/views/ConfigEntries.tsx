@@ -17,7 +17,7 @@ interface Entry {
 
 const kinds = [
   'proxy-defaults', 'mesh', 'service-defaults', 'service-router', 'service-splitter', 'service-resolver', 'service-intentions',
-  'ingress-gateway', 'terminating-gateway', 'exported-services',
+  'api-gateway', 'http-route', 'tcp-route', 'file-system-certificate', 'ingress-gateway', 'terminating-gateway', 'exported-services',
 ];
 
 export function ConfigEntries({ datacenter, parts: [kind, name] }: { datacenter: string; parts: string[] }) {

@@ -19,6 +19,15 @@ import { Upstreams } from './mesh/Upstreams';
 const serviceTabs = { instances: 'Instances', topology: 'Topology', routing: 'Routing', intentions: 'Intentions' };
 const gatewayTabs = { instances: 'Instances', topology: 'Topology', services: 'Linked services', intentions: 'Intentions' };
 
+/** The kinds of gateway that call services under their own name. Calls through the other kinds keep the caller's. */
+const edgeKinds = ['api-gateway', 'ingress-gateway'];
+
+const tabsByKind = new Map<string, Record<string, string>>([
+  ...edgeKinds.map((kind) => [kind, gatewayTabs] as const),
+  ['terminating-gateway', { instances: 'Instances', services: 'Linked services', intentions: 'Intentions' }],
+  ['mesh-gateway', { instances: 'Instances' }],
+]);
+
 /** Tabs of Consul's UI, and the tabs that show their content here. */
 const aliases = new Map([['tags', 'instances'], ['upstreams', 'services']]);
 
@@ -36,7 +45,7 @@ export function ServiceView({ datacenter, name, parts }: Props) {
   const live = useLive<Instance[]>(apiPath(datacenter, ['health', 'service', name]));
   const tab = aliases.get(parts[0] ?? '') ?? (parts[0] || 'instances');
   const kind = live.data?.[0]?.Service.Kind ?? '';
-  const tabs = kind === 'ingress-gateway' || kind === 'terminating-gateway' ? gatewayTabs : serviceTabs;
+  const tabs = tabsByKind.get(kind) ?? serviceTabs;
   if (!Object.hasOwn(serviceTabs, tab) && !Object.hasOwn(gatewayTabs, tab)) {
     return <NotFound />;
   }
@@ -56,7 +65,7 @@ export function ServiceView({ datacenter, name, parts }: Props) {
         : tab === 'services' ? <GatewayServices datacenter={datacenter} name={name} />
         : (
           <Loaded live={live} missing="" needs="service:read and node:read">
-            {(all) => tab === 'topology' ? <Topology datacenter={datacenter} name={name} kind={kind === 'ingress-gateway' ? kind : ''} />
+            {(all) => tab === 'topology' ? <Topology datacenter={datacenter} name={name} kind={edgeKinds.includes(kind) ? kind : ''} />
               : all.length === 0 ? <p class="empty">{empty}</p>
               : <InstancesTab datacenter={datacenter} name={name} parts={parts} instances={all} hasNotice={!!live.error || live.hasHidden} />}
           </Loaded>
@@ -126,6 +135,7 @@ function InstanceList({ datacenter, instances }: { datacenter: string; instances
             of={{
               Node: <a href={to([datacenter, 'nodes', instance.Node.Node])}>{instance.Node.Node}</a>,
               Address: <code>{addressOf(instance)}</code>,
+              'WAN address': wanAddressOf(instance),
               Sidecar: instance.Sidecar && <a href={to([datacenter, 'services', instance.Sidecar.Service])}>{instance.Sidecar.ID}</a>,
               Tags: instance.Service.Tags?.length ? <Tags tags={instance.Service.Tags} /> : undefined,
               ...instance.Service.Meta,
@@ -157,8 +167,17 @@ function statusOfInstance(instance: Instance): Status {
 }
 
 function addressOf(instance: Instance): string {
-  const address = instance.Service.Address || instance.Node.Address;
-  return instance.Service.Port ? `${address.includes(':') ? `[${address}]` : address}:${instance.Service.Port}` : address;
+  return withPort(instance.Service.Address || instance.Node.Address, instance.Service.Port);
+}
+
+/** Where other datacenters and peers reach a mesh gateway. */
+function wanAddressOf({ Service: service }: Instance) {
+  const wan = service.Kind === 'mesh-gateway' ? service.TaggedAddresses?.wan : undefined;
+  return wan && <code>{withPort(wan.Address, wan.Port)}</code>;
+}
+
+function withPort(address: string, port: number | undefined): string {
+  return port ? `${address.includes(':') ? `[${address}]` : address}:${port}` : address;
 }
 
 function textOf(instance: Instance): string {

@@ -11,7 +11,7 @@ interface LinkedService extends ServiceSummary {
   GatewayConfig: { Addresses?: string[] };
 }
 
-/** The services that an ingress gateway exposes, or that a terminating gateway represents. */
+/** The services that an API or ingress gateway exposes, or that a terminating gateway represents. */
 export function GatewayServices({ datacenter, name }: { datacenter: string; name: string }) {
   const live = useLive<LinkedService[]>(apiPath(datacenter, ['internal', 'ui', 'gateway-services-nodes', name]));
   return (

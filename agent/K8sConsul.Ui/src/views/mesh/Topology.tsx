@@ -12,12 +12,14 @@ import { addressOf, type Verdict } from './intention';
 import { VerdictFilter, VerdictMark, verdictWords } from './Verdict';
 
 interface Neighbor extends ServiceSummary {
+  ConnectedWithGateway?: boolean;
   Intention: { Allowed: boolean; HasPermissions: boolean; HasExact: boolean };
 }
 
 interface ServiceTopology {
   Protocol: string;
   TransparentProxy: boolean;
+  ConnectedWithGateway?: boolean;
   Upstreams: Neighbor[] | null;
   Downstreams: Neighbor[] | null;
   FilteredByACLs: boolean;
@@ -75,7 +77,9 @@ function Picture({ datacenter, name, topology }: Props & { topology: ServiceTopo
         <Side {...side} neighbors={callers} isCallers />
         <p class="subject">
           <b title={name}>{name}</b>
-          <span class="muted">{topology.Protocol}{topology.TransparentProxy && ', transparent proxy'}</span>
+          <span class="muted">
+            {topology.Protocol}{topology.TransparentProxy && ', transparent proxy'}{topology.ConnectedWithGateway && ', behind a gateway'}
+          </span>
         </p>
         <Side {...side} neighbors={upstreams} isCallers={false} />
       </div>
@@ -141,11 +145,23 @@ function Card({ datacenter, name, neighbor, isCaller }: Props & { neighbor: Neig
       <StatusIcon status={health.status} label={health.word} />
       <div>
         <a class="name" title={neighbor.Name} href={to([datacenter, 'services', neighbor.Name, 'topology'])}>{neighbor.Name}</a>
-        <span class="muted">{health.text}</span>
+        <span class="muted">{roleOf(neighbor, isCaller)}{health.text}</span>
       </div>
       <a href={intention} aria-label={label} title={label}><VerdictMark verdict={verdict} /></a>
     </li>
   );
+}
+
+function roleOf(neighbor: Neighbor, isCaller: boolean): string {
+  if (neighbor.Kind === 'api-gateway') {
+    return 'API gateway, ';
+  }
+
+  if (neighbor.Kind === 'ingress-gateway') {
+    return 'Ingress gateway, ';
+  }
+
+  return !isCaller && neighbor.ConnectedWithGateway ? 'Behind a gateway, ' : '';
 }
 
 function verdictOf({ Intention }: Neighbor): Verdict {
