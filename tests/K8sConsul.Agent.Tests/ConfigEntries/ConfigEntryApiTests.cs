@@ -148,6 +148,12 @@ public sealed class ConfigEntryApiTests(SecuredAgents agents)
         Assert.Equal(["h-db proxy-registration false", "h-log wildcard-intention true"], Edges(topology["Upstreams"]));
         Assert.Equal(["h-edge proxy-registration false", "h-job specific-intention true"], Edges(topology["Downstreams"]));
 
+        await Client.JsonAsync("PUT config", """{"Kind":"api-gateway","Name":"h-api","Listeners":[{"Port":80}]}""");
+        await Client.JsonAsync(
+            "PUT config", """{"Kind":"tcp-route","Name":"h-route","Parents":[{"Name":"h-api"}],"Services":[{"Name":"h-log"}]}""");
+        topology = await Client.JsonAsync("GET internal/ui/service-topology/h-api?kind=api-gateway");
+        Assert.Equal(["h-log proxy-registration true"], Edges(topology["Upstreams"]));
+
         JsonNode web = (await Client.JsonAsync("GET internal/ui/gateway-services-nodes/h-edge"))[0]!;
         Assert.Equal((true, true, 1), ((bool)web["ConnectedWithProxy"]!, (bool)web["TransparentProxy"]!, (int)web["ChecksCritical"]!));
         Assert.Equal("h-web.ingress.dc1.consul:80", (string?)Assert.Single(web["GatewayConfig"]!["Addresses"]!.AsArray()));
