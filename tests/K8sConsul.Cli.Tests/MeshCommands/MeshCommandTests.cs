@@ -221,6 +221,34 @@ public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClass
         await ExpectAsync("troubleshoot upstream door store", 0, "(?s)serves store on port 3.*Nothing to fix");
     }
 
+    [Fact]
+    public async Task Troubleshoot_follows_the_routes_of_an_API_gateway()
+    {
+        await RegisterAsync("portal", proxy: null, kind: "api-gateway");
+        await RegisterAsync("wiki", "{}");
+        await ExpectAsync("troubleshoot upstream portal wiki", 1, "to fix: there is no api-gateway entry portal");
+        await WriteAsync("""kind = "api-gateway" name = "portal" listeners = [{ name = "web", port = 80, protocol = "http" }]""");
+        await ExpectAsync("troubleshoot upstream portal wiki", 1, "to fix: no route of portal leads to wiki");
+        await WriteAsync("""kind = "http-route" name = "pages" parents { name = "portal" } rules { services { name = "wiki" } }""");
+        await ExpectAsync("troubleshoot upstream portal wiki", 0, "(?s)serves wiki on port 80, by the route pages.*Nothing to fix");
+    }
+
+    [Fact]
+    public async Task Troubleshoot_looks_behind_a_terminating_gateway_and_at_a_peering()
+    {
+        const string Upstreams = """
+            {"Upstreams":[
+              {"DestinationName":"ledger","LocalBindPort":1},{"DestinationName":"rates","DestinationPeer":"bank","LocalBindPort":2}]}
+            """;
+        await RegisterAsync("teller", Upstreams);
+        await RegisterAsync("exit", proxy: null, kind: "terminating-gateway");
+        await WriteAsync("""kind = "terminating-gateway" name = "exit" services { name = "ledger" }""");
+        await ExpectAsync("troubleshoot upstream teller ledger", 1, "to fix: ledger in dc1, behind the terminating gateway exit: no instance");
+        await RegisterAsync("ledger", proxy: null, kind: "");
+        await ExpectAsync("troubleshoot upstream teller ledger", 0, "behind the terminating gateway exit: 1 of 1 instances healthy");
+        await ExpectAsync("troubleshoot upstream teller rates", 1, "(?s)the peer bank decides.*to fix: there is no peering bank");
+    }
+
     [Theory]
     [InlineData("troubleshoot upstream a", 2, "exactly two service names")]
     [InlineData("troubleshoot upstream a *", 2, "exactly two service names")]

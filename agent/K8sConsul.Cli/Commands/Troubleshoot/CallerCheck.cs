@@ -25,7 +25,7 @@ internal sealed class CallerCheck(MeshReader reader, string source, string desti
 
         List<ServiceEntry> gateways = reader.Gateways(source);
         return gateways.Count > 0
-            ? [Health(gateways), CheckGateway()]
+            ? [Health(gateways), gateways[0].Service.Kind == ServiceKinds.ApiGateway ? CheckRoutes(gateways[0].Service) : CheckGateway()]
             : [HealthFindings.Absent(Caller, source, reader.Absence(source, datacenter: string.Empty))];
     }
 
@@ -48,7 +48,13 @@ internal sealed class CallerCheck(MeshReader reader, string source, string desti
         CatalogUpstream? declared = sidecars.Select(Declared).FirstOrDefault(static upstream => upstream is not null);
         if (declared is not null)
         {
-            Definition = Definition with { Datacenter = declared.Datacenter, Config = MeshReader.ToConfig(declared.Config) };
+            Definition = Definition with
+            {
+                Datacenter = declared.Datacenter,
+                DestinationPeer = declared.DestinationPeer ?? string.Empty,
+                Config = MeshReader.ToConfig(declared.Config),
+                MeshGateway = new() { Mode = declared.MeshGateway.Mode ?? string.Empty },
+            };
         }
 
         List<NodeService> lacking = sidecars.FindAll(sidecar => sidecar.Proxy.Mode != "transparent" && Declared(sidecar) is null);
@@ -73,11 +79,41 @@ internal sealed class CallerCheck(MeshReader reader, string source, string desti
         return new(Severity.Ok, Upstream, $"{source} reaches {destination} at {listener}");
     }
 
-    private CatalogUpstream? Declared(NodeService sidecar) => sidecar.Proxy.Upstreams?.Find(
-        upstream => NameOf(upstream) == destination && upstream.DestinationType != UpstreamDefinition.PreparedQuery);
+    /// <summary>A service of this cluster comes before a peer's of the same name.</summary>
+    private CatalogUpstream? Declared(NodeService sidecar) => sidecar.Proxy.Upstreams?
+        .Where(upstream => upstream.DestinationName == destination && upstream.DestinationType != UpstreamDefinition.PreparedQuery)
+        .MinBy(static upstream => upstream.DestinationPeer?.Length ?? 0);
 
     private static string NameOf(CatalogUpstream upstream) =>
         upstream.DestinationPeer is { Length: > 0 } peer ? $"{upstream.DestinationName} in the peer {peer}" : upstream.DestinationName;
+
+    private Finding CheckRoutes(NodeService instance)
+    {
+        if (instance.Meta?.ContainsKey(PodMeta.Node) == true)
+        {
+            return new(Severity.Ok, Upstream, $"the routes of {source} are in Kubernetes; `kubectl describe httproute` shows their status");
+        }
+
+        if (reader.ApiGateway(source) is not { } gateway)
+        {
+            return new(Severity.Failure, Upstream, $"there is no api-gateway entry {source}", "Its Name must be that of the service.");
+        }
+
+        List<string> warnings = [];
+        IEnumerable<(int Port, string Route)> served =
+            from listener in gateway.ToModel(warnings).Listeners
+            from host in listener.Hosts
+            from rule in host.Rules
+            where rule.Targets.Any(target => target.Backend == destination)
+            select (listener.Port, rule.Route);
+        if (served.FirstOrDefault() is (int port, { } route))
+        {
+            return new(Severity.Ok, Upstream, $"the gateway {source} serves {destination} on port {port}, by the route {route}");
+        }
+
+        string fix = warnings.FirstOrDefault() ?? "Add a route, or see its Status with `consul config read`.";
+        return new(Severity.Failure, Upstream, $"no route of {source} leads to {destination}", fix);
+    }
 
     private Finding CheckGateway()
     {

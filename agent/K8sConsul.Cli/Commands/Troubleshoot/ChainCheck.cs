@@ -28,6 +28,15 @@ internal sealed class ChainCheck(MeshReader reader, string source, DiscoveryChai
         {
             bool hasAlternative = _used.Where(ids => ids.Contains(target.Id, StringComparer.Ordinal)).All(ids => ids.Any(Works));
             yield return hasAlternative ? AtMostWarning(health[target.Id]) : health[target.Id];
+            foreach (Finding finding in GatewaysOf(target).MeshGateways())
+            {
+                yield return finding;
+            }
+        }
+
+        foreach (ChainTarget target in targets.Where(static target => target.Peer.Length > 0))
+        {
+            yield return new(Severity.Ok, "intention", $"not checked: the peer {target.Peer} decides who may call its {target.Service}");
         }
 
         IEnumerable<ChainTarget> local = targets.Where(static target => target.Peer.Length == 0);
@@ -104,7 +113,7 @@ internal sealed class ChainCheck(MeshReader reader, string source, DiscoveryChai
         {
             if (target.Peer.Length > 0)
             {
-                return CheckPeer(Subject, target);
+                return GatewaysOf(target).PeerInstances();
             }
 
             instances = _instances[target.Id] = reader.Instances(target.Service, target.Datacenter, filter);
@@ -114,23 +123,22 @@ internal sealed class ChainCheck(MeshReader reader, string source, DiscoveryChai
             return new(Severity.Failure, Subject, $"{name}: the instances cannot be read", failure.Body.Trim());
         }
 
-        return instances.Count == 0
-            ? HealthFindings.Absent(Subject, name, reader.Absence(target.Service, target.Datacenter, filter), filter)
-            : HealthFindings.Of(Subject, name, instances, target.Subset.OnlyPassing, Severity.Failure);
+        if (instances.Count == 0)
+        {
+            return HealthFindings.Absent(Subject, name, reader.Absence(target.Service, target.Datacenter, filter), filter);
+        }
+
+        Finding listed = HealthFindings.Of(Subject, name, instances, target.Subset.OnlyPassing, Severity.Failure);
+        if (!instances.TrueForAll(static instance => instance.Service.Kind == ServiceKinds.TerminatingGateway))
+        {
+            return listed;
+        }
+
+        Finding behind = GatewaysOf(target).BehindTerminatingGateway(instances[0].Service.Service);
+        return listed.Severity > behind.Severity ? listed : behind;
     }
 
-    /// <summary>A peer shows neither its sidecars nor its intentions, only the gateways in front of them.</summary>
-    private Finding CheckPeer(string subject, ChainTarget target)
-    {
-        List<ServiceEntry> gateways = reader.PeerInstances(target.Service, target.Peer);
-        return gateways.Count > 0
-            ? HealthFindings.Of(subject, NameOf(target), gateways, onlyPassing: false, Severity.Failure)
-            : new(
-                Severity.Failure,
-                subject,
-                $"{NameOf(target)}: the peer lists no instance",
-                "The peer must export the service, and run a mesh gateway and a sidecar for it.");
-    }
+    private GatewayCheck GatewaysOf(ChainTarget target) => new(reader, target, NameOf(target));
 
     private IEnumerable<string> ProtocolsOf(ChainTarget target) =>
         from instance in _instances.GetValueOrDefault(target.Id) ?? []

@@ -3,6 +3,7 @@ using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Mesh;
+using K8sConsul.Mesh.ApiEntries;
 using K8sConsul.Mesh.Serialization;
 
 namespace K8sConsul.Cli.Commands.Troubleshoot;
@@ -12,6 +13,8 @@ namespace K8sConsul.Cli.Commands.Troubleshoot;
 /// <param name="callerDatacenter">Empty for the agent's.</param>
 internal sealed class MeshReader(ConsulClient client, QueryOptions options, string callerDatacenter)
 {
+    private static readonly TimeSpan _healthWait = TimeSpan.FromSeconds(30);
+
     /// <summary>The sidecars of a service, and its instances that need none.</summary>
     public List<ServiceEntry> Instances(string service, string datacenter = "", string filter = "") =>
         ReadAll(service, ProxyApi.MergedInstances(service, options with { Datacenter = datacenter, Filter = filter }));
@@ -34,12 +37,52 @@ internal sealed class MeshReader(ConsulClient client, QueryOptions options, stri
             return InstanceAbsence.EmptySubset;
         }
 
-        List<ServiceEntry> plain = ReadAll(service, HealthApi.Service(service, options: options with { Datacenter = place }));
-        return plain.Count > 0 ? InstanceAbsence.NoSidecar : InstanceAbsence.NoSuchService;
+        return PlainInstances(service, place).Count > 0 ? InstanceAbsence.NoSidecar : InstanceAbsence.NoSuchService;
     }
 
+    /// <summary>A service's own instances, and not their sidecars.</summary>
+    public List<ServiceEntry> PlainInstances(string service, string datacenter, string filter = "") =>
+        ReadAll(service, HealthApi.Service(service, options: options with { Datacenter = datacenter, Filter = filter }));
+
+    public Peering? Peering(string name) => client.Send(PeeringApi.Get(name, options)).Value;
+
+    /// <summary>The instances of an ingress or API gateway.</summary>
     public List<ServiceEntry> Gateways(string name) => ReadAll(name, HealthApi.Service(name, options: options))
-        .FindAll(static entry => entry.Service.Kind == ConfigEntryKinds.IngressGateway);
+        .FindAll(static entry => entry.Service.Kind is ServiceKinds.IngressGateway or ServiceKinds.ApiGateway);
+
+    /// <param name="datacenter">Empty for the caller's.</param>
+    public List<ServiceEntry> MeshGateways(string datacenter)
+    {
+        string place = datacenter.Length > 0 ? datacenter : callerDatacenter;
+        var target = new ProxyHealthTarget { Service = ServiceKinds.MeshGateway, Datacenter = place, ListsMeshGateways = true };
+        using var results = JsonDocument.Parse(client.Send(ProxyApi.HealthOf([target], _healthWait)).Value);
+        JsonElement result = results.RootElement.EnumerateArray().FirstOrDefault();
+        if (result.ValueKind != JsonValueKind.Object || !result.TryGetProperty("Instances", out JsonElement instances))
+        {
+            throw new ConsulException($"the mesh gateways cannot be read: {result}");
+        }
+
+        return instances.Deserialize(ConsulJsonContext.Default.ListServiceEntry) ?? [];
+    }
+
+    /// <returns>Null if the gateway has no config entry.</returns>
+    public ApiGatewayEntries? ApiGateway(string name)
+    {
+        if (client.Send(ConfigEntryApi.Get(ConfigEntryKinds.ApiGateway, name, options)).Value is not { } gateway)
+        {
+            return null;
+        }
+
+        JsonElement[] all = [gateway, .. Routes(ConfigEntryKinds.HttpRoute), .. Routes(ConfigEntryKinds.TcpRoute)];
+        var entries = new ConfigEntrySet(all.Select(static json => MeshTree.DecodeEntry(MeshJson.ToTree(json), strict: false)));
+        return ApiGatewayEntries.Find(name, entries);
+
+        List<JsonElement> Routes(string kind)
+        {
+            (List<JsonElement> routes, QueryMeta meta) = client.Send(ConfigEntryApi.List(kind, options));
+            return meta.IsFilteredByAcls ? throw new ConsulException("the token needs mesh:read to see the gateway's routes") : routes;
+        }
+    }
 
     public IngressGatewayEntry GatewayEntry(string name) =>
         client.Send(ConfigEntryApi.Get(ConfigEntryKinds.IngressGateway, name, options)).Value is { } json
@@ -48,6 +91,11 @@ internal sealed class MeshReader(ConsulClient client, QueryOptions options, stri
 
     public DiscoveryChain Chain(UpstreamDefinition upstream)
     {
+        if (upstream.DestinationPeer.Length > 0)
+        {
+            return PeerChain(upstream);
+        }
+
         byte[] overrides = MeshJson.Serialize(UpstreamSettings.OverridesOf(upstream));
         byte[] response = client.Send(ProxyApi.DiscoveryChain(upstream.DestinationName, upstream.Datacenter, overrides)).Value;
         return MeshJson.Parse<DiscoveryChainResponse>(response).Chain;
@@ -64,11 +112,24 @@ internal sealed class MeshReader(ConsulClient client, QueryOptions options, stri
     public static Dictionary<string, object?> ToConfig(Dictionary<string, JsonElement>? config) =>
         (config ?? []).ToDictionary(static pair => pair.Key, static pair => MeshJson.ToTree(pair.Value), StringComparer.Ordinal);
 
+    /// <summary>No config entry applies to a peer's service, so the servers have no endpoint for its chain.</summary>
+    private DiscoveryChain PeerChain(UpstreamDefinition upstream)
+    {
+        var request = new ChainRequest(upstream.DestinationName, callerDatacenter, "consul")
+        {
+            Peer = upstream.DestinationPeer,
+            Overrides = UpstreamSettings.OverridesOf(upstream),
+        };
+        return ChainCompiler.TryCompile(new ConfigEntrySet([]), request, out DiscoveryChain? chain, out string? error)
+            ? chain
+            : throw new ConsulException(error);
+    }
+
     /// <summary>Asks the agent in the way that a proxy does, which also works for a caller without a token.</summary>
     /// <remarks>The agent's other reasons come from its views, which may not have the latest registration yet.</remarks>
     private bool IsHidden(string service, string datacenter, string filter)
     {
-        ConsulRequest<byte[]> request = ProxyApi.Health([(service, datacenter, filter, 0)], TimeSpan.FromSeconds(30));
+        ConsulRequest<byte[]> request = ProxyApi.Health([(service, datacenter, filter, 0)], _healthWait);
         object? results = MeshJson.ParseTree(client.Send(ProxyApi.WithAbsences(request, [InstanceAbsence.None])).Value);
         return results is IReadOnlyList<object?> and [IReadOnlyDictionary<string, object?> result]
             && result.GetValueOrDefault("Absence") is InstanceAbsence.NotVisible;

@@ -1,0 +1,67 @@
+using K8sConsul.Contracts.Model;
+using K8sConsul.Mesh;
+
+namespace K8sConsul.Cli.Commands.Troubleshoot;
+
+/// <summary>Checks the gateways between a caller and one target of its discovery chain.</summary>
+/// <param name="name">Of the target, for findings.</param>
+internal sealed class GatewayCheck(MeshReader reader, ChainTarget target, string name)
+{
+    private const string Subject = "gateway";
+
+    /// <summary>A mode without a healthy gateway is no failure, because the caller then dials the next hop itself.</summary>
+    public IEnumerable<Finding> MeshGateways()
+    {
+        if (target.MeshGateway.Mode == MeshGatewayModes.Local)
+        {
+            yield return MeshGatewaysOf(datacenter: string.Empty, "the caller's datacenter");
+        }
+
+        if (target is { Peer: "", MeshGateway.Mode: MeshGatewayModes.Local or MeshGatewayModes.Remote })
+        {
+            yield return MeshGatewaysOf(target.Datacenter, target.Datacenter);
+        }
+    }
+
+    /// <summary>The catalog lists terminating gateways as the mesh instances of a service, whether its own are healthy or not.</summary>
+    public Finding BehindTerminatingGateway(string gateway)
+    {
+        List<ServiceEntry> instances = reader.PlainInstances(target.Service, target.Datacenter, target.Subset.Filter);
+        string linked = $"{name}, behind the terminating gateway {gateway}";
+        return instances.Count == 0
+            ? new(Severity.Failure, Subject, $"{linked}: no instance", "Register one, or correct the name in the terminating-gateway entry.")
+            : HealthFindings.Of(Subject, linked, instances, target.Subset.OnlyPassing, Severity.Failure);
+    }
+
+    /// <summary>A peer lists its mesh gateways as the instances of a service, each with the health of that service.</summary>
+    public Finding PeerInstances()
+    {
+        if (reader.Peering(target.Peer) is not { } peering)
+        {
+            return new(Severity.Failure, Subject, $"there is no peering {target.Peer}", "`consul peering list` shows the names.");
+        }
+
+        if (string.IsNullOrEmpty(peering.PeerTrustDomain))
+        {
+            string fix = "Start a mesh gateway in the peer. The servers of both clusters need release 2.1.";
+            return new(Severity.Failure, Subject, $"the peer {target.Peer} has not sent its roots", fix);
+        }
+
+        List<ServiceEntry> gateways = reader.PeerInstances(target.Service, target.Peer);
+        return gateways.Count == 0
+            ? new(Severity.Failure, Subject, $"{name}: no instance", "The peer must export it, and run its sidecar and a mesh gateway.")
+            : HealthFindings.Of(Subject, $"the mesh gateways of {name}", gateways, onlyPassing: false, Severity.Failure);
+    }
+
+    private Finding MeshGatewaysOf(string datacenter, string place)
+    {
+        List<ServiceEntry> gateways = reader.MeshGateways(datacenter);
+        return gateways.Count == 0
+            ? new(
+                Severity.Warning,
+                Subject,
+                $"{place} has no mesh gateway, so calls to {name} bypass it",
+                "Start one with `consul connect proxy -gateway=mesh -register`, or remove the MeshGateway mode.")
+            : HealthFindings.Of(Subject, $"the mesh gateways of {place}", gateways, onlyPassing: false, Severity.Warning);
+    }
+}
