@@ -117,6 +117,23 @@ public sealed class GatewayModeTests : MeshGatewayTest
         Assert.Contains("c", await GetManyAsync(GatewayPools.CountMin));
     }
 
+    [Fact]
+    public async Task Connections_move_away_from_a_second_hop_that_leaves()
+    {
+        AddGateway("dc1");
+        Sidecar leaving = AddGateway("dc2", "leaving");
+        await AddInstanceAsync("dc2", "far");
+        ApplyEverywhere(Mode("local", "http"), ToDc2);
+        await GetManyAsync(GatewayPools.CountMin);
+
+        AddGateway("dc2");
+        leaving.IsHealthy = false;
+        ApplyEverywhere(Mode("local", "http"), ToDc2);
+
+        await leaving.Plane.DrainAsync(inboundOnly: true).InTimeAsync();
+        Assert.Equal(["far"], await GetManyAsync(1));
+    }
+
     [Theory]
     [InlineData("tcp")]
     [InlineData("http")]

@@ -58,7 +58,12 @@ internal static class CatalogReader
                 (int weight, bool isPassing) = Health(entry);
                 var address = new InstanceAddress(EndPoints.Dial(host, port.Value), query.Name, query.Datacenter);
                 _ = int.TryParse(registration.Member("Meta").Text(PeerMeta.HealthyInstances), CultureInfo.InvariantCulture, out int behind);
-                gateways.Add(new CatalogInstance(address, weight, isPassing) { IsGateway = true, InstancesBehind = behind });
+                gateways.Add(new CatalogInstance(address, weight, isPassing)
+                {
+                    IsGateway = true,
+                    GatewayId = $"{query.Datacenter}/{node.Text("Node")}/{registration.Text("ID")}",
+                    InstancesBehind = behind,
+                });
             }
         }
 

@@ -43,6 +43,11 @@ internal sealed class Cluster(ClusterConfig config, ServiceContext service)
         if (!ReferenceEquals(catalog, Catalog) || !gateways.IsSame(_gateways))
         {
             LogChange(gateways);
+            if (gateways.LacksGatewayOf(_gateways))
+            {
+                _instances.Values.ToList().ForEach(static instance => instance.GatewayPools?.Renew());
+            }
+
             Catalog = catalog;
             _gateways = gateways;
             IReadOnlyList<CatalogInstance> selected = config.Selection?.Apply(catalog) ?? catalog;

@@ -9,6 +9,9 @@ internal sealed record GatewayChoice(IReadOnlyList<CatalogInstance> Gateways, In
 {
     public static readonly GatewayChoice None = new([], Missing: null);
 
+    /// <summary>The <see cref="CatalogInstance.GatewayId"/> of each healthy gateway that a connection may pass, at either hop.</summary>
+    private HashSet<string?> Members { get; init; } = [];
+
     /// <summary>Gateway modes had no effect in release 2.0, so a mode without gateways must not stop the calls that work.</summary>
     /// <returns>Null until the lists of gateways are known.</returns>
     public static GatewayChoice? Of(ClusterConfig cluster, IReadOnlyDictionary<InstanceQuery, IReadOnlyList<CatalogInstance>> lists)
@@ -25,13 +28,17 @@ internal sealed record GatewayChoice(IReadOnlyList<CatalogInstance> Gateways, In
                 return null;
             }
 
-            if (!gateways.Any(static gateway => gateway.Weight > 0))
+            if (!gateways.Any(IsHealthy))
             {
                 return new GatewayChoice([], hop);
             }
         }
 
-        return new GatewayChoice([.. lists[first].Where(static gateway => gateway.Weight > 0)], Missing: null);
+        IEnumerable<CatalogInstance> onward = cluster.OnwardGateways is { } second ? lists[second] : [];
+        return new GatewayChoice([.. lists[first].Where(IsHealthy)], Missing: null)
+        {
+            Members = [.. lists[first].Concat(onward).Where(IsHealthy).Select(static gateway => gateway.GatewayId)],
+        };
     }
 
     /// <summary>The addresses to dial. Without a healthy instance there is none, so that calls fail over.</summary>
@@ -50,5 +57,15 @@ internal sealed record GatewayChoice(IReadOnlyList<CatalogInstance> Gateways, In
     }
 
     public bool IsSame(GatewayChoice other) =>
-        Missing == other.Missing && Gateways.SequenceEqual<CatalogInstance>(other.Gateways, ReferenceEqualityComparer.Instance);
+        Missing == other.Missing
+        && Members.SetEquals(other.Members)
+        && Gateways.SequenceEqual<CatalogInstance>(other.Gateways, ReferenceEqualityComparer.Instance);
+
+    /// <summary>
+    /// Whether a gateway has left since the earlier choice. A caller cannot tell which of its connections pass that one, if it is a
+    /// second hop or shares its address with other replicas.
+    /// </summary>
+    public bool LacksGatewayOf(GatewayChoice earlier) => !Members.IsSupersetOf(earlier.Members);
+
+    private static bool IsHealthy(CatalogInstance gateway) => gateway.Weight > 0;
 }

@@ -53,11 +53,22 @@ internal sealed class GatewayPools(Func<ConnectionPool> create, TimeProvider tim
     /// <inheritdoc cref="ConnectionPool.Retire"/>
     public void Retire()
     {
-        ConnectionPool?[] pools;
         lock (_lock)
         {
             _isRetired = true;
+        }
+
+        Renew();
+    }
+
+    /// <summary>Later requests open new connections. Those in progress complete.</summary>
+    public void Renew()
+    {
+        ConnectionPool?[] pools;
+        lock (_lock)
+        {
             pools = Array.ConvertAll(_slots, static slot => slot.Pool);
+            Array.Clear(_slots);
         }
 
         Array.ForEach(pools, static pool => pool?.Retire());

@@ -34,6 +34,9 @@ internal sealed record CatalogInstance(InstanceAddress Address, int Weight = 1, 
     /// <summary>The address is that of mesh gateways, which relay each connection to one of many instances.</summary>
     public bool IsGateway { get; init; }
 
+    /// <summary>Tells apart the mesh gateways of a datacenter, which may share their address.</summary>
+    public string? GatewayId { get; init; }
+
     /// <summary>Of a peer's gateway: the number of healthy instances of the service, which the peer does not list.</summary>
     public int InstancesBehind { get; init; }
 

@@ -111,7 +111,7 @@ public abstract class MeshGatewayTest(int outsiderBound = 1024) : MeshTest(outsi
             int port = IsGateway(proxy) || IsFlatNetwork || reader == query.Datacenter ? proxy.Port : _closedPort;
             EndPoint? wan = query.UsesWanAddresses ? WanAddresses.GetValueOrDefault(proxy) : null;
             var address = new InstanceAddress(wan ?? new IPEndPoint(IPAddress.Loopback, port), query.Name, query.Datacenter);
-            return new CatalogInstance(address, proxy.IsHealthy ? 1 : 0) { IsGateway = IsGateway(proxy) };
+            return new CatalogInstance(address, proxy.IsHealthy ? 1 : 0) { IsGateway = IsGateway(proxy), GatewayId = proxy.Name };
         }
     }
 }
