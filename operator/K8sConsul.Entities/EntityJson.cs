@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using k8s;
+using K8sConsul.Entities.GatewayApi;
 
 namespace K8sConsul.Entities;
 
@@ -25,6 +26,7 @@ public sealed partial class EntityJson : JsonSerializerContext
     private static readonly Lazy<bool> s_registered = new(() =>
     {
         KubernetesJson.AddJsonOptions(options => options.TypeInfoResolverChain.Add(new EntityJson()));
+        KubernetesJson.AddJsonOptions(options => options.TypeInfoResolverChain.Add(new GatewayApiJson()));
         return true;
     });
 

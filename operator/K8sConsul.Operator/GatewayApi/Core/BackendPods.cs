@@ -1,0 +1,63 @@
+using k8s.Models;
+using K8sConsul.Entities.Injection;
+using K8sConsul.Operator.Objects;
+
+namespace K8sConsul.Operator.GatewayApi.Core;
+
+/// <summary>What a gateway needs to know of the pods behind a Service: whether they are in the mesh, and as what.</summary>
+internal static class BackendPods
+{
+    private const string ServiceAnnotation = MeshAnnotations.Prefix + MeshPod.ServiceAnnotation;
+    private const string PortAnnotation = MeshAnnotations.Prefix + MeshPod.PortAnnotation;
+    private const string GatewayAnnotation = MeshAnnotations.Prefix + GatewayAnnotations.Kind;
+
+    /// <summary>The operator caches every pod of the cluster, so it keeps only what this class reads.</summary>
+    public static V1Pod Reduce(V1Pod pod)
+    {
+        string[] kept = [MeshAnnotations.Status, MeshAnnotations.Cluster, ServiceAnnotation, PortAnnotation, GatewayAnnotation];
+        bool hasSidecar = pod.Spec?.Containers is not null && HasSidecar(pod);
+        return new V1Pod
+        {
+            Metadata = new V1ObjectMeta
+            {
+                NamespaceProperty = pod.Namespace(),
+                Name = pod.Name(),
+                Uid = pod.Uid(),
+                ResourceVersion = pod.ResourceVersion(),
+                Annotations = hasSidecar ? pod.Annotations()?.IntersectBy(kept, it => it.Key).ToDictionary(StringComparer.Ordinal) : null,
+            },
+            Spec = new V1PodSpec
+            {
+                ServiceAccountName = hasSidecar ? pod.Spec!.ServiceAccountName : null,
+                Containers = hasSidecar ? [new V1Container { Name = MeshPod.ProxyContainer }] : [],
+            },
+            Status = hasSidecar ? new V1PodStatus { Phase = pod.Status?.Phase, PodIPs = pod.Status?.PodIPs } : null,
+        };
+    }
+
+    /// <summary>Either sign is enough, so that a pod of a foreign mesh, or one that has lost an annotation, is not called in plain text.</summary>
+    /// <remarks>Ingress and API gateways have the same signs, but their listeners are meant for callers outside of the mesh.</remarks>
+    public static bool HasSidecar(V1Pod pod) =>
+        pod.Metadata.Annotation(GatewayAnnotation) is null
+        && (pod.Metadata.Annotation(MeshAnnotations.Status) is not null
+            || MeshPod.ContainersOf(pod).Any(container => container.Name == MeshPod.ProxyContainer));
+
+    /// <summary>A pod that has ended keeps its address in its status, although another pod may have it.</summary>
+    public static IEnumerable<string> AddressesOf(V1Pod pod) =>
+        pod.Status is { Phase: not ("Succeeded" or "Failed"), PodIPs: { } addresses } ? addresses.Select(address => address.Ip) : [];
+
+    /// <summary>The mesh service that takes the calls to a port of the pod.</summary>
+    /// <param name="isOwnPort">Whether that is the port with which the service is registered.</param>
+    /// <returns>Null if the pod is in another mesh, or claims a name that its service account cannot have.</returns>
+    public static string? ServiceOf(V1Pod pod, int port, MeshIdentities identities, out bool isOwnPort)
+    {
+        string[] names = (pod.Metadata.Annotation(ServiceAnnotation) ?? "").Split(',', StringSplitOptions.TrimEntries);
+        string[] ports = (pod.Metadata.Annotation(PortAnnotation) ?? "").Split(',', StringSplitOptions.TrimEntries);
+        int index = Array.IndexOf(ports, $"{port}");
+        isOwnPort = index >= 0 && index < names.Length;
+        string name = names[isOwnPort ? index : 0];
+        return MeshPod.ClusterOf(pod) == identities.Cluster && identities.WhyDenied(pod.Namespace(), MeshPod.AccountOf(pod), name) is null
+            ? name
+            : null;
+    }
+}

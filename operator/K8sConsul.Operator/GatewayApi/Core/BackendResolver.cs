@@ -1,0 +1,213 @@
+using System.Net;
+using System.Text.Json;
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Entities;
+using K8sConsul.Entities.GatewayApi;
+using K8sConsul.Entities.Injection;
+using K8sConsul.Mesh;
+
+namespace K8sConsul.Operator.GatewayApi.Core;
+
+/// <summary>Either a backend or the reason why a reference has none.</summary>
+internal sealed record ResolvedBackend(GatewayBackend? Backend, Objection? Fault = null);
+
+/// <summary>Resolves the backend references of the routes of one Gateway.</summary>
+/// <param name="mesh">Null if the gateway is in no mesh.</param>
+/// <param name="whyNoMesh">The reason for that.</param>
+internal sealed class BackendResolver(GatewayApiInput input, ServiceEndpoints endpoints, GatewayMesh? mesh, string whyNoMesh)
+{
+    public const string MeshServiceKind = "MeshService";
+
+    private const string ServiceKind = "Service";
+    private const string NotFound = "BackendNotFound";
+    private const string NotPermitted = "RefNotPermitted";
+    private const string UnsupportedProtocol = "UnsupportedProtocol";
+
+    private readonly Dictionary<(ObjectKey Service, int? Port, bool IsGrpc), ResolvedBackend> _services = [];
+
+    /// <summary>All that a route was permitted to name, whether they exist or not.</summary>
+    public IEnumerable<ObjectKey> Services => _services.Keys.Select(key => key.Service);
+
+    public ResolvedBackend Resolve(TranslatedRoute route, BackendReference reference)
+    {
+        string group = reference.Group ?? "";
+        string kind = reference.Kind ?? ServiceKind;
+        if ((group, kind) is not (("", ServiceKind) or (MeshResource.Group, MeshServiceKind)))
+        {
+            return Fail("InvalidKind", $"the backend {reference.Name} must be a Service, or a MeshService of the group {MeshResource.Group}");
+        }
+
+        var key = new ObjectKey(reference.Namespace ?? route.Source.Namespace(), reference.Name ?? "");
+        if (!input.Permits(route.Source, group, kind, key))
+        {
+            return Fail(NotPermitted, $"no ReferenceGrant in {key.Namespace} lets this route use the {kind} {key.Name}");
+        }
+
+        if (kind == MeshServiceKind)
+        {
+            return OfMeshService(key, route.IsGrpc);
+        }
+
+        if (!_services.TryGetValue((key, reference.Port, route.IsGrpc), out ResolvedBackend? resolved))
+        {
+            resolved = OfService(key, reference.Port, route.IsGrpc);
+            _services[(key, reference.Port, route.IsGrpc)] = resolved;
+        }
+
+        return resolved;
+    }
+
+    private static ResolvedBackend Fail(string reason, string message) => new(null, new Objection(reason, message));
+
+    /// <summary>HTTPRoutes and GRPCRoutes may speak different protocols to one port, so they have separate backends.</summary>
+    private static string NameOf(string target, bool isGrpc) => isGrpc ? target + "/grpc" : target;
+
+    private ResolvedBackend OfService(ObjectKey key, int? number, bool isGrpc)
+    {
+        if (!input.Services.TryGetValue(key, out V1Service? service))
+        {
+            return Fail(NotFound, $"the Service {key} does not exist");
+        }
+
+        // Such a name could lead to any namespace without a grant, or to the gateway's own admin port (CVE-2021-25740).
+        if (service.Spec.Type == "ExternalName")
+        {
+            return Fail("InvalidKind", $"the Service {key} is of the type ExternalName, which is not supported");
+        }
+
+        if (service.Spec.Ports?.FirstOrDefault(it => it.Port == number && it.Protocol is null or "TCP") is not { } port)
+        {
+            return Fail(NotFound, $"the Service {key} has no TCP port {number}");
+        }
+
+        string? protocol = port.AppProtocol?.ToLowerInvariant();
+        if (protocol is "https" or "tls" or "kubernetes.io/wss" || HasTlsPolicy(key, port))
+        {
+            return Fail(UnsupportedProtocol, $"the Service {key} demands TLS by appProtocol or a BackendTLSPolicy, which is not supported");
+        }
+
+        string name = NameOf($"{key}:{number}", isGrpc);
+        List<ServiceEndpoint> all = endpoints.Of(service, port);
+        ServiceEndpoint[] usable = [.. all.Where(endpoint => endpoint.IsUsable)];
+
+        // A Service that moves into the mesh keeps its old pods until the first new one is ready. From then on, only the mesh is called.
+        if ((usable.Length > 0 ? usable : [.. all]).Any(endpoint => endpoint.MeshPod is not null))
+        {
+            return OfMeshPods(name, service, port, [.. all.Where(endpoint => endpoint.MeshPod is not null)]);
+        }
+
+        return new ResolvedBackend(new GatewayBackend
+        {
+            Name = name,
+            Kind = GatewayBackend.Fixed,
+            UsesHttp2 = isGrpc || protocol is "kubernetes.io/h2c" or "h2c" or "http2" or "grpc",
+            Endpoints = [.. usable.Select(it => it.Address.ToString()).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)],
+        });
+    }
+
+    private bool HasTlsPolicy(ObjectKey service, V1ServicePort port) => input.TlsPolicies
+        .Where(policy => policy.Namespace() == service.Namespace)
+        .SelectMany(policy => policy.Spec.TargetRefs ?? [])
+        .Any(target => (target.Group ?? "", target.Kind, target.Name, target.SectionName ?? port.Name) == ("", ServiceKind, service.Name, port.Name));
+
+    private ResolvedBackend OfMeshPods(string name, V1Service service, V1ServicePort port, ServiceEndpoint[] members)
+    {
+        var key = ObjectKey.Of(service);
+        if (mesh is null)
+        {
+            return Fail(UnsupportedProtocol, $"the pods of the Service {key} are in a mesh, but the gateway is not: {whyNoMesh}");
+        }
+
+        // Registrators record the ports of a Service only for the pods that it selects.
+        bool hasSelector = service.Spec.Selector is { Count: > 0 };
+        SortedSet<string> names = new(StringComparer.Ordinal);
+        foreach (ServiceEndpoint member in members.Where(member => member.MeshPod!.Namespace() == key.Namespace))
+        {
+            string? identity = BackendPods.ServiceOf(member.MeshPod!, member.Address.Port, mesh.Identities, out bool isOwnPort);
+            if (identity is not null && (hasSelector || isOwnPort))
+            {
+                names.Add(identity);
+            }
+        }
+
+        if (names.Count == 0)
+        {
+            return Fail(
+                UnsupportedProtocol,
+                $"the pods of the Service {key} have sidecars, but are no services of its namespace and port in the mesh of {mesh.Identities.Cluster}");
+        }
+
+        Frontend frontend = IPAddress.TryParse(service.Spec.ClusterIP, out IPAddress? address)
+            ? new Frontend(new IPEndPoint(address, port.Port), input.ClusterId)
+            : new Frontend(new IPEndPoint(IPAddress.Any, members.Min(member => member.Address.Port)), input.ClusterId) { IsHeadless = true };
+        return new ResolvedBackend(new GatewayBackend
+        {
+            Name = name,
+            Kind = GatewayBackend.Mesh,
+            Services = [.. names],
+            Frontend = hasSelector ? frontend.ToString() : "",
+        });
+    }
+
+    /// <summary>It names a service without any grant from its owner, so the namespace rule of the mesh resources limits it.</summary>
+    private ResolvedBackend OfMeshService(ObjectKey key, bool isGrpc)
+    {
+        if (!input.MeshServices.TryGetValue(key, out MeshResource? resource))
+        {
+            return Fail(NotFound, $"the MeshService {key} does not exist");
+        }
+
+        if (Parse(resource.Spec) is not { Services: [var service] } backend)
+        {
+            return Fail(NotFound, $"the spec of the MeshService {key} must have a name, and may have either a peer or plainText");
+        }
+
+        if (mesh is null)
+        {
+            return Fail(NotFound, $"the MeshService {key} needs a mesh: {whyNoMesh}");
+        }
+
+        bool isOwn = backend.Peer.Length == 0 && mesh.Identities.NamespaceOf(service) == key.Namespace
+            && !service.Equals(MeshIdentities.ServersService, StringComparison.OrdinalIgnoreCase);
+        if (!isOwn && key.Namespace != mesh.Layout.Namespace)
+        {
+            return Fail(
+                NotPermitted,
+                $"the service \"{service}\" does not belong to the namespace of the MeshService {key}. Move the MeshService to the namespace "
+                + $"of the service or of the ConsulCluster {mesh.Identities.Cluster}, and add a ReferenceGrant there");
+        }
+
+        return new ResolvedBackend(backend with { Name = NameOf($"{key}:catalog", isGrpc), UsesHttp2 = isGrpc });
+    }
+
+    /// <returns>Null if the spec is invalid.</returns>
+    private static GatewayBackend? Parse(JsonElement? spec)
+    {
+        if (spec is not { ValueKind: JsonValueKind.Object } fields)
+        {
+            return null;
+        }
+
+        var backend = new GatewayBackend { Kind = GatewayBackend.Mesh };
+        foreach (JsonProperty field in fields.EnumerateObject())
+        {
+            switch (field.Name, field.Value.ValueKind)
+            {
+                case ("name", JsonValueKind.String) when field.Value.GetString() is { Length: > 0 } name and not "*":
+                    backend = backend with { Services = [name] };
+                    break;
+                case ("peer", JsonValueKind.String):
+                    backend = backend with { Peer = field.Value.ToString() };
+                    break;
+                case ("plainText", JsonValueKind.True or JsonValueKind.False):
+                    backend = backend with { Kind = field.Value.GetBoolean() ? GatewayBackend.Catalog : GatewayBackend.Mesh };
+                    break;
+                default:
+                    return null;
+            }
+        }
+
+        return backend is { Kind: GatewayBackend.Catalog, Peer.Length: > 0 } ? null : backend;
+    }
+}

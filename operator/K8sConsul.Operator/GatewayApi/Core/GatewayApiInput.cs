@@ -1,0 +1,67 @@
+using System.Collections.ObjectModel;
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Entities;
+using K8sConsul.Entities.GatewayApi;
+using K8sConsul.Operator.Objects;
+
+namespace K8sConsul.Operator.GatewayApi.Core;
+
+/// <summary>All objects from which the gateways' configurations and the statuses follow.</summary>
+internal sealed record GatewayApiInput(GatewayApiSettings Settings)
+{
+    public Platform Platform { get; init; } = Platform.Default;
+
+    /// <summary>The UID of the namespace kube-system, by which registrators mark the Services of this Kubernetes cluster.</summary>
+    public string ClusterId => Namespaces.GetValueOrDefault(new ObjectKey("", "kube-system"))?.Metadata.Uid ?? "";
+
+    /// <summary>Those of this installation.</summary>
+    public IReadOnlyList<ConsulCluster> Clusters { get; init; } = [];
+
+    public IReadOnlyDictionary<ObjectKey, GatewayClass> Classes { get; init; } = None<GatewayClass>();
+
+    public IReadOnlyDictionary<ObjectKey, KubeGateway> Gateways { get; init; } = None<KubeGateway>();
+
+    public IReadOnlyList<KubeRoute> Routes { get; init; } = [];
+
+    public IReadOnlyList<ReferenceGrant> Grants { get; init; } = [];
+
+    public IReadOnlyList<BackendTlsPolicy> TlsPolicies { get; init; } = [];
+
+    public IReadOnlyDictionary<ObjectKey, MeshResource> MeshServices { get; init; } = None<MeshResource>();
+
+    public IReadOnlyDictionary<ObjectKey, V1Namespace> Namespaces { get; init; } = None<V1Namespace>();
+
+    public IReadOnlyDictionary<ObjectKey, V1Service> Services { get; init; } = None<V1Service>();
+
+    public IEnumerable<V1EndpointSlice> Slices { get; init; } = [];
+
+    public IReadOnlyDictionary<ObjectKey, V1Pod> Pods { get; init; } = None<V1Pod>();
+
+    /// <summary>Those of gateways.</summary>
+    public IReadOnlyDictionary<ObjectKey, V1Deployment> Deployments { get; init; } = None<V1Deployment>();
+
+    /// <summary>What <see cref="GatewayApiPlanner.SecretsOf"/> names. A Secret that could not be read so far is absent.</summary>
+    public IReadOnlyDictionary<ObjectKey, CertificateSecret> Secrets { get; init; } = None<CertificateSecret>();
+
+    /// <returns>Null unless the Gateway's class exists and names this controller.</returns>
+    public GatewayClass? OwnClassOf(KubeGateway gateway) =>
+        Classes.GetValueOrDefault(new ObjectKey("", gateway.Spec.GatewayClassName)) is { } found && IsOwn(found) ? found : null;
+
+    public bool IsOwn(GatewayClass gatewayClass) => gatewayClass.Spec.ControllerName == Settings.ControllerName;
+
+    /// <summary>Whether a Gateway that has pods from this controller now has the class of another. Without any class, it keeps them.</summary>
+    public bool HasLeft(KubeGateway gateway) =>
+        Classes.TryGetValue(new ObjectKey("", gateway.Spec.GatewayClassName), out GatewayClass? found) && !IsOwn(found)
+        && Deployments.GetValueOrDefault(new ObjectKey(gateway.Namespace(), GatewayParts.NameOf(gateway.Name())))
+            ?.Metadata.Annotation(GatewayParts.ControllerAnnotation) == Settings.ControllerName;
+
+    /// <summary>Whether an object of the Gateway API may refer to a target: it is in the same namespace, or has a ReferenceGrant.</summary>
+    public bool Permits(GatewayApiObject from, string group, string kind, ObjectKey target) =>
+        from.Namespace() == target.Namespace || Grants.Any(grant =>
+            grant.Namespace() == target.Namespace
+            && (grant.Spec.From ?? []).Any(it => (it.Group, it.Kind, it.Namespace) == (GatewayApiObject.Group, from.Kind, from.Namespace()))
+            && (grant.Spec.To ?? []).Any(it => (it.Group ?? "", it.Kind, it.Name ?? target.Name) == (group, kind, target.Name)));
+
+    private static ReadOnlyDictionary<ObjectKey, T> None<T>() => ReadOnlyDictionary<ObjectKey, T>.Empty;
+}

@@ -1,0 +1,51 @@
+using System.Runtime.CompilerServices;
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Entities.GatewayApi;
+
+namespace K8sConsul.Operator.GatewayApi.Core;
+
+/// <summary>The pure core of the Gateway API: objects in, and a plan for each Gateway of this controller out.</summary>
+internal sealed class GatewayApiPlanner
+{
+    /// <summary>Checking a regular expression takes milliseconds, and every change of an endpoint causes a new plan.</summary>
+    private readonly ConditionalWeakTable<KubeRoute, TranslatedRoute> _translations = [];
+
+    /// <summary>The Secrets that listeners name and may read. The operator reads no others.</summary>
+    public static HashSet<ObjectKey> SecretsOf(GatewayApiInput input) =>
+    [
+        .. OwnGateways(input).SelectMany(gateway => gateway.Spec.Listeners.SelectMany(it => ListenerPlan.SecretsOf(gateway, it, input))),
+    ];
+
+    public GatewayApiPlan Plan(GatewayApiInput input)
+    {
+        var endpoints = new ServiceEndpoints(input);
+        ILookup<ObjectKey?, KubeRoute> routes = input.Routes
+            .OrderBy(route => route.Metadata.CreationTimestamp)
+            .ThenBy(route => ObjectKey.Of(route).ToString(), StringComparer.Ordinal)
+            .SelectMany(route => ParentsOf(route).Distinct(), (route, parent) => (Route: route, Parent: parent))
+            .ToLookup(one => one.Parent, one => one.Route);
+        Dictionary<ObjectKey, GatewayPlan> plans = [];
+        Dictionary<ObjectKey, Exception> failures = [];
+        foreach (KubeGateway gateway in OwnGateways(input))
+        {
+            var key = ObjectKey.Of(gateway);
+            try
+            {
+                IEnumerable<TranslatedRoute> own = routes[key].Select(route => _translations.GetValue(route, it => new TranslatedRoute(it)));
+                plans[key] = new GatewayPlan(gateway, own, input, endpoints);
+            }
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                failures[key] = failure;
+            }
+        }
+
+        return new GatewayApiPlan(input, plans, failures);
+    }
+
+    private static IEnumerable<KubeGateway> OwnGateways(GatewayApiInput input) =>
+        input.Gateways.Values.Where(gateway => gateway.DeletionTimestamp() is null && input.OwnClassOf(gateway) is not null);
+
+    private static IEnumerable<ObjectKey?> ParentsOf(KubeRoute route) => (route.Spec.ParentRefs ?? []).Select(route.GatewayOf);
+}

@@ -1,0 +1,208 @@
+using System.IO.Compression;
+using System.Security.Cryptography;
+using System.Text;
+using k8s;
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Entities.GatewayApi;
+using K8sConsul.Entities.Injection;
+using K8sConsul.Mesh;
+using K8sConsul.Operator.Gateways;
+using K8sConsul.Operator.Objects;
+
+namespace K8sConsul.Operator.GatewayApi.Core;
+
+/// <summary>Builds the objects that run a Gateway. They all have the same name.</summary>
+/// <remarks>The pod template depends on neither listeners nor routes, so a change of those restarts no pod.</remarks>
+internal sealed class GatewayParts(GatewayPlan plan)
+{
+    /// <summary>Its value is the name of the objects.</summary>
+    public const string SelectorLabel = "k8sconsul.io/api-gateway";
+
+    /// <summary>On the Deployment. Installations with different controller names leave each other's gateways alone.</summary>
+    public const string ControllerAnnotation = "k8sconsul.io/gateway-controller";
+
+    public const string ModelEntry = "model.json.gz";
+
+    /// <summary>What a gateway accepts.</summary>
+    private const int ModelBytesMax = 32 * 1024 * 1024;
+
+    /// <summary>A ConfigMap holds 1 MiB.</summary>
+    private const int CompressedBytesMax = 1_000_000;
+
+    private const string Suffix = "-gateway";
+    private const int LabelLengthMax = 63;
+    private const int HashLength = 8;
+
+    private KubeGateway Gateway => plan.Gateway;
+
+    private GatewayApiSettings Settings => plan.Input.Settings;
+
+    private string Name => plan.Parts.Name;
+
+    private Dictionary<string, string> Selector => new(StringComparer.Ordinal) { [SelectorLabel] = Name };
+
+    /// <summary>NAME-gateway. A name that would not be valid for a Service and for an identity in the mesh gets a hash.</summary>
+    public static string NameOf(string gateway)
+    {
+        if (MeshIdentities.IsPlainName(gateway + Suffix) && char.IsAsciiLetter(gateway[0]))
+        {
+            return gateway + Suffix;
+        }
+
+        string words = string.Join('-', gateway.Split(['.', '-'], StringSplitOptions.RemoveEmptyEntries));
+        string stem = char.IsAsciiLetter(words[0]) ? words : "g" + words;
+        string hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(gateway)))[..HashLength];
+        return $"{stem[..Math.Min(stem.Length, LabelLengthMax - Suffix.Length - HashLength - 1)].TrimEnd('-')}-{hash}{Suffix}";
+    }
+
+    /// <summary>The labels and annotations from which the operator, the webhook and the registrator learn what a pod is.</summary>
+    public static bool IsReservedKey(string key) => key.Split('/') switch
+    {
+        [var domain, _] when domain is "k8sconsul.io" or "consul.hashicorp.com" or GatewayApiObject.Group => true,
+        var parts => parts[^1].StartsWith("SERVICE_", StringComparison.Ordinal),
+    };
+
+    /// <summary>The owner is compared by name: a Gateway that was restored from a backup has another UID.</summary>
+    public static bool IsOwned(IKubernetesObject<V1ObjectMeta> live, KubeGateway gateway) =>
+        live.Metadata.Label(SelectorLabel) == live.Name()
+        && live.Metadata.OwnerReferences?.FirstOrDefault(owner => owner.Controller == true) is var controller
+        && (controller is null || (controller.Kind, controller.Name) == (KubeGateway.KindName, gateway.Name()));
+
+    /// <exception cref="ReconcileException">The model is too large.</exception>
+    public V1ConfigMap ConfigMap()
+    {
+        byte[] json = MeshJson.Serialize(plan.Model);
+        using var compressed = new MemoryStream();
+        using (var gzip = new GZipStream(compressed, CompressionLevel.Optimal, leaveOpen: true))
+        {
+            gzip.Write(json);
+        }
+
+        if (json.Length > ModelBytesMax || compressed.Length > CompressedBytesMax)
+        {
+            throw new ReconcileException(
+                "TooLarge", "the routes and endpoints do not fit into a ConfigMap, so the pods keep the former ones: use several Gateways");
+        }
+
+        return new V1ConfigMap
+        {
+            Metadata = Metadata(),
+            BinaryData = new Dictionary<string, byte[]>(StringComparer.Ordinal) { [ModelEntry] = compressed.ToArray() },
+        };
+    }
+
+    public V1Secret Secret()
+    {
+        Dictionary<string, byte[]> data = new(StringComparer.Ordinal);
+        foreach (ObjectKey key in plan.Certificates)
+        {
+            data[CertificateSecret.NameOf(key) + ".crt"] = plan.Input.Secrets[key].Chain;
+            data[CertificateSecret.NameOf(key) + ".key"] = plan.Input.Secrets[key].Key;
+        }
+
+        return new V1Secret { Metadata = Metadata(), Type = "Opaque", Data = data };
+    }
+
+    public V1ServiceAccount Account() => new() { Metadata = AnnotatedMetadata() };
+
+    public V1Role Role() => new()
+    {
+        Metadata = Metadata(),
+        Rules =
+        [
+            new V1PolicyRule { ApiGroups = [""], Resources = ["configmaps"], ResourceNames = [Name], Verbs = ["get", "watch"] },
+            new V1PolicyRule { ApiGroups = [""], Resources = ["secrets"], ResourceNames = [Name], Verbs = ["get"] },
+        ],
+    };
+
+    public V1RoleBinding RoleBinding() => new()
+    {
+        Metadata = Metadata(),
+        RoleRef = new V1RoleRef { ApiGroup = KubeResources.Roles.Group, Kind = KubeResources.Roles.Kind, Name = Name },
+        Subjects = [new() { Kind = KubeResources.ServiceAccounts.Kind, Name = Name, NamespaceProperty = Gateway.Namespace() }],
+    };
+
+    public V1Service Service() => new()
+    {
+        Metadata = AnnotatedMetadata(),
+        Spec = new V1ServiceSpec
+        {
+            Type = Settings.ServiceType,
+            Selector = Selector,
+            Ports =
+            [
+                .. plan.Model.Listeners.DistinctBy(listener => listener.Port).OrderBy(listener => listener.Port).Select(listener =>
+                    new V1ServicePort
+                    {
+                        Name = $"{(listener.Tls is null ? "http" : "https")}-{listener.Port}",
+                        Port = listener.Port,
+                        TargetPort = listener.BindPort,
+                        Protocol = "TCP",
+                    }),
+            ],
+        },
+    };
+
+    /// <param name="image">The operator's own, since that of a cluster may be too old to be an API gateway.</param>
+    public V1Deployment Deployment(string image)
+    {
+        string service = plan.Mesh?.Service ?? Name;
+        V1ObjectMeta metadata = AnnotatedMetadata();
+        var pod = new GatewayPod(GatewayKinds.Api, service, Name, image)
+        {
+            Cluster = plan.Mesh?.Layout,
+            AgentIp = plan.Mesh?.AgentIp,
+            Labels = metadata.Labels,
+            Annotations = metadata.Annotations?.AsEnumerable() ?? [],
+            Arguments = ["-gateway=api", "-service=" + service, $"-config-map={plan.Parts}"],
+            Resources = Settings.Resources,
+            IsOpenShift = Settings.OpenShift,
+            ImagePullPolicy = Settings.ImagePullPolicy,
+            ImagePullSecrets = Settings.ImagePullSecrets,
+        };
+        var annotations = pod.Annotations.ToDictionary(StringComparer.Ordinal);
+        annotations[ControllerAnnotation] = Settings.ControllerName;
+        V1Deployment deployment = pod.Deployment(metadata with { Annotations = annotations }, Selector, Settings.Replicas);
+        V1PodSpec spec = deployment.Spec.Template.Spec;
+        spec.NodeSelector = Settings.NodeSelector;
+        spec.Tolerations = Settings.Tolerations;
+        spec.TopologySpreadConstraints =
+        [
+            new V1TopologySpreadConstraint
+            {
+                MaxSkew = 1,
+                TopologyKey = "kubernetes.io/hostname",
+                WhenUnsatisfiable = "ScheduleAnyway",
+                LabelSelector = new V1LabelSelector { MatchLabels = Selector },
+            },
+        ];
+        return deployment;
+    }
+
+    /// <summary>Other controllers copy a Secret or a Role elsewhere because of an annotation, so those do not get the Gateway's.</summary>
+    private V1ObjectMeta AnnotatedMetadata() => Metadata() with { Annotations = Gateway.Spec.Infrastructure?.Annotations };
+
+    private V1ObjectMeta Metadata()
+    {
+        var labels = new SortedDictionary<string, string>(StringComparer.Ordinal) { [ClusterLayout.ComponentLabel] = GatewayKinds.Api };
+
+        // The pods of a Gateway that is refused because of its labels still get their model.
+        foreach ((string key, string value) in plan.Refusal is null ? Gateway.Spec.Infrastructure?.Labels?.AsEnumerable() ?? [] : [])
+        {
+            labels[key] = value;
+        }
+
+        labels[SelectorLabel] = Name;
+        labels[GatewayApiObject.Group + "/gateway-name"] = Gateway.Name().Length <= LabelLengthMax ? Gateway.Name() : Name;
+        var owner = new V1OwnerReference
+        {
+            ApiVersion = Gateway.ApiVersion,
+            Kind = KubeGateway.KindName,
+            Name = Gateway.Name(),
+            Uid = Gateway.Uid(),
+            Controller = true,
+        };
+        return new V1ObjectMeta { NamespaceProperty = Gateway.Namespace(), Name = Name, Labels = labels, OwnerReferences = [owner] };
+    }
+}

@@ -1,0 +1,13 @@
+using K8sConsul.Entities.GatewayApi;
+using K8sConsul.Mesh;
+
+namespace K8sConsul.Operator.GatewayApi.Core;
+
+/// <param name="Action">What happens to a request. It has no match yet, and its targets name no backends.</param>
+/// <param name="Backends">The reference of each target.</param>
+/// <param name="Fault">Why the rule, or one of its matches, is not served as it was written.</param>
+internal sealed record TranslatedRule(
+    IReadOnlyList<HttpMatch> Matches, GatewayRule Action, IReadOnlyList<BackendReference> Backends, string? Fault)
+{
+    public bool IsServed => Matches.Count > 0 && Action.Error.Length == 0;
+}

@@ -1,0 +1,146 @@
+using k8s.Models;
+using K8sConsul.Entities;
+using K8sConsul.Entities.GatewayApi;
+using K8sConsul.Mesh;
+
+namespace K8sConsul.Operator.Tests.GatewayApi;
+
+/// <summary>Where a route's requests go, and whether in plain text.</summary>
+public sealed class BackendTests
+{
+    private const string Web = "rules: [{backendRefs: [{name: web, port: 80}]}]";
+    private const string Ready = "{addresses: [10.0.0.1]}";
+    private const string Starting = "{addresses: [10.0.0.2], conditions: {ready: false, serving: false}}";
+    private const string Stopping = "{addresses: [10.0.0.3], conditions: {ready: false, serving: true, terminating: true}}";
+    private const string InMesh = "{addresses: [10.0.0.4], targetRef: {kind: Pod, name: meshed}}";
+
+    [Theory]
+    [InlineData("name: absent, port: 80", "BackendNotFound")]
+    [InlineData("name: web, port: 81", "BackendNotFound")]
+    [InlineData("name: web", "BackendNotFound")]
+    [InlineData("name: web, port: 80, group: a.example", "InvalidKind")]
+    [InlineData("name: web, port: 80, kind: Pod", "InvalidKind")]
+    [InlineData("name: external, port: 80", "InvalidKind")]
+    [InlineData("name: ledger, namespace: bank, port: 80", "RefNotPermitted")]
+    [InlineData("name: absent, namespace: bank, port: 80", "RefNotPermitted")]
+    [InlineData("name: secure, port: 80", "UnsupportedProtocol")]
+    [InlineData("name: protected, port: 80", "UnsupportedProtocol")]
+    public void A_bad_backend_fails_its_share_and_the_others_go_on(string backend, string reason)
+    {
+        var scene = new Scene();
+        scene.Service("shop/external", "type: ExternalName, externalName: localhost, ports: [{port: 80}]");
+        scene.Service("shop/secure", "ports: [{port: 80, appProtocol: HTTPS}]");
+        scene.Service("shop/protected");
+        scene.Service("bank/ledger");
+        scene.Service("bank/rates");
+        scene.Add<BackendTlsPolicy>("BackendTLSPolicy", "shop/tls", "spec: {targetRefs: [{group: '', kind: Service, name: protected}]}");
+        scene.Add<ReferenceGrant>(
+            "ReferenceGrant",
+            "bank/grant",
+            "spec: {from: [{group: gateway.networking.k8s.io, kind: HTTPRoute, namespace: shop}], to: [{kind: Service, name: rates}]}");
+        KubeRoute route = scene.Route($"rules: [{{backendRefs: [{{{backend}}}, {{name: rates, namespace: bank, port: 80}}]}}]");
+
+        Assert.Equal("ResolvedRefs:" + reason, scene.FaultsOf(route));
+        Assert.Equal([("", true), ("bank/rates:80", false)], scene.Rules[0].Targets.Select(it => (it.Backend, it.Error.Length > 0)));
+    }
+
+    [Theory]
+    [InlineData("", "")]
+    [InlineData($"{Ready}, {Starting}, {Stopping}, {Ready}", "10.0.0.1:8080")]
+    [InlineData($"{Starting}, {Stopping}", "10.0.0.3:8080")]
+    [InlineData(Starting, "")]
+    [InlineData($"{Ready}, {{addresses: ['fd00::1']}}, {{addresses: [a.example]}}", "10.0.0.1:8080")]
+    [InlineData("{addresses: ['fd00::1']}", "[fd00::1]:8080")]
+    [InlineData("{addresses: [10.0.0.5], targetRef: {kind: Pod, name: plain, uid: one}}", "10.0.0.5:8080")]
+    [InlineData("{addresses: [10.0.0.5], targetRef: {kind: Pod, name: plain, uid: successor}}", "")]
+    [InlineData("{addresses: [10.0.0.5], targetRef: {kind: Pod, name: unseen}}", "")]
+    [InlineData($"{Ready}, {{addresses: [10.0.0.4], conditions: {{ready: false}}}}", "10.0.0.1:8080")]
+    public void Plain_text_goes_only_to_usable_endpoints_that_are_known_to_have_no_sidecar(string endpoints, string expected)
+    {
+        Scene scene = WithMeshPod();
+        scene.Add<V1Pod>("Pod", "shop/plain", "spec: {containers: [{name: web}]}", "uid: one");
+        scene.Slice(endpoints);
+        scene.Slice("{addresses: [10.0.0.9]}", "web-2", "{name: metrics, port: 9090}");
+        GatewayBackend backend = Assert.Single(scene.Plan.Model.Backends);
+        Assert.Equal((GatewayBackend.Fixed, expected), (backend.Kind, string.Join(' ', backend.Endpoints)));
+    }
+
+    [Theory]
+    [InlineData("HTTPRoute", "http", false)]
+    [InlineData("HTTPRoute", "kubernetes.io/ws", false)]
+    [InlineData("HTTPRoute", "kubernetes.io/h2c", true)]
+    [InlineData("GRPCRoute", "http", true)]
+    public void The_port_and_the_kind_of_route_choose_the_protocol(string kind, string appProtocol, bool usesHttp2)
+    {
+        var scene = new Scene();
+        scene.Service("shop/web", $"ports: [{{port: 80, appProtocol: {appProtocol}}}]");
+        scene.Route(Web, kind: kind);
+        Assert.Equal(usesHttp2, Assert.Single(scene.Plan.Model.Backends).UsesHttp2);
+    }
+
+    [Theory]
+    [InlineData("clusterIP: 10.96.0.5, selector: {a: b}", InMesh, "10.96.0.5:80,cluster=east")]
+    [InlineData("clusterIP: 10.96.0.5, selector: {a: b}", $"{Ready}, {InMesh}", "10.96.0.5:80,cluster=east")]
+    [InlineData("clusterIP: None, selector: {a: b}", InMesh, "0.0.0.0:8080,cluster=east,headless")]
+    [InlineData("clusterIP: 10.96.0.5", "{addresses: [10.0.0.4]}", "")]
+    public void A_Service_with_a_pod_of_the_mesh_is_called_only_through_the_mesh(string service, string endpoints, string frontend)
+    {
+        Scene scene = WithMeshPod();
+        scene.Service("shop/web", service + ", ports: [{name: main, port: 80}]");
+        scene.Slice(endpoints);
+        Assert.Empty(scene.Plan.Model.Backends);
+        Assert.NotEmpty(scene.Rules[0].Targets[0].Error);
+
+        scene.Mesh();
+        GatewayBackend backend = Assert.Single(scene.Plan.Model.Backends);
+        Assert.Equal((GatewayBackend.Mesh, "web--shop", frontend), (backend.Kind, Assert.Single(backend.Services), backend.Frontend));
+        Assert.Empty(backend.Endpoints);
+    }
+
+    [Theory]
+    [InlineData("shop", "ledger--bank", "consul/main")]
+    [InlineData("shop", "web--shop", "consul/other")]
+    [InlineData("bank", "web--bank", "consul/main")]
+    public void A_pod_or_a_slice_cannot_lead_the_gateway_to_the_service_of_another_namespace(string inNamespace, string service, string cluster)
+    {
+        Scene scene = WithMeshPod(inNamespace, service, cluster);
+        scene.Mesh();
+        scene.Slice("{addresses: [10.0.0.4]}");
+        Assert.Equal("ResolvedRefs:UnsupportedProtocol", scene.FaultsOf(scene.Route(Web)));
+        Assert.Empty(scene.Plan.Model.Backends);
+    }
+
+    [Theory]
+    [InlineData("shop", "name: billing--shop", GatewayBackend.Mesh)]
+    [InlineData("shop", "name: billing--shop, plainText: true", GatewayBackend.Catalog)]
+    [InlineData("shop", "name: billing", "ResolvedRefs:RefNotPermitted")]
+    [InlineData("shop", "name: billing--bank", "ResolvedRefs:RefNotPermitted")]
+    [InlineData("shop", "name: billing--shop, peer: west", "ResolvedRefs:RefNotPermitted")]
+    [InlineData("shop", "name: billing--shop, plaintext: true", "ResolvedRefs:BackendNotFound")]
+    [InlineData("default", "name: billing", GatewayBackend.Mesh)]
+    [InlineData("default", "name: Consul, plainText: true", "ResolvedRefs:RefNotPermitted")]
+    [InlineData("consul", "name: billing--bank, peer: west", GatewayBackend.Mesh)]
+    [InlineData("consul", "name: billing, peer: west, plainText: true", "ResolvedRefs:BackendNotFound")]
+    public void A_MeshService_names_only_the_services_of_its_namespace(string inNamespace, string spec, string expected)
+    {
+        var scene = new Scene("{name: http, port: 80, protocol: HTTP, allowedRoutes: {namespaces: {from: All}}}");
+        scene.Mesh();
+        scene.Add<MeshResource>("MeshService", inNamespace + "/vm", $"spec: {{{spec}}}");
+        KubeRoute route = scene.Route("rules: [{backendRefs: [{group: consul.hashicorp.com, kind: MeshService, name: vm}]}]", inNamespace + "/a");
+        Assert.Equal(expected, scene.FaultsOf(route) + scene.Plan.Model.Backends.SingleOrDefault()?.Kind);
+    }
+
+    private static Scene WithMeshPod(string inNamespace = "shop", string service = "web--shop", string cluster = "consul/main")
+    {
+        var scene = new Scene();
+        scene.Route(Web);
+        scene.Add<V1Pod>(
+            "Pod",
+            inNamespace + "/meshed",
+            "spec: {serviceAccountName: web, containers: [{name: web}], initContainers: [{name: consul-dataplane}]}, "
+            + "status: {podIPs: [{ip: 10.0.0.4}]}",
+            $"annotations: {{consul.hashicorp.com/connect-inject-status: injected, k8sconsul.io/mesh-cluster: {cluster}, "
+            + $"consul.hashicorp.com/connect-service: {service}, consul.hashicorp.com/connect-service-port: '8080'}}");
+        return scene;
+    }
+}
