@@ -1,7 +1,10 @@
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Election;
 using K8sConsul.Controllers.Reconciliation;
+using K8sConsul.Entities;
+using K8sConsul.Entities.GatewayApi;
 using K8sConsul.Operator.ConfigEntries;
+using K8sConsul.Operator.GatewayApi;
 using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.SelfService;
@@ -19,6 +22,9 @@ public sealed record OperatorOptions(
     string Listen, string Image, string? Namespace, string? Kubeconfig, IReadOnlyList<string>? WatchNamespaces = null)
 {
     public WebhookEndpoint? Webhook { get; init; }
+
+    /// <summary>Null: the operator leaves the objects of the Gateway API alone.</summary>
+    public GatewayApiSettings? GatewayApi { get; init; }
 }
 
 /// <summary>The operator's process: one of its copies works, all answer probes.</summary>
@@ -66,9 +72,14 @@ public static class OperatorRun
         {
             ListedScopes = () => namespaces.Where((_, index) => scopes[index].Clusters.Synced.IsCompleted),
         };
+        IEnumerable<ConsulCluster>? OwnClusters() => scopes[0].Clusters.Synced.IsCompleted ? scopes[0].OwnClusters : null;
+        GatewayApiController? gatewayApi = options.GatewayApi is { } settings
+            ? new GatewayApiController(api, settings, options.Image, OwnClusters, time, loggers) { Platform = platform }
+            : null;
         Task LeadAsync(CancellationToken leading) => Task.WhenAll(
             Task.WhenAll(scopes.Select(scope => scope.RunAsync(options.Image, platform, leading))),
             entries.RunAsync(leading),
+            gatewayApi?.RunAsync(leading) ?? Task.CompletedTask,
             selfService.RunAsync(leading));
         bool isOrderly = await election.RunAsync(LeadAsync, ending.Token).ConfigureAwait(false);
         await ending.CancelAsync().ConfigureAwait(false);

@@ -1,6 +1,9 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.Net;
+using System.Text.Json;
 using K8sConsul.Entities;
+using K8sConsul.Entities.GatewayApi;
 using K8sConsul.Operator;
 using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Snapshots;
@@ -51,9 +54,15 @@ var webhookAddress = new Option<IPEndPoint?>("--webhook-address")
         return address;
     },
 };
+var gatewayApi = new Option<GatewayApiSettings?>("--gateway-api")
+{
+    Description = $"Run the Gateways of the Gateway API, with the chart's gatewayApi values as JSON. Default: ${GatewayApiSettings.Variable}.",
+    DefaultValueFactory = result => ParseGatewayApi(result, Environment.GetEnvironmentVariable(GatewayApiSettings.Variable)),
+    CustomParser = result => ParseGatewayApi(result, result.Tokens[0].Value),
+};
 var command = new RootCommand("Turns each ConsulCluster into a running cluster, and keeps it running.")
 {
-    listen, image, inNamespace, watchNamespaces, kubeconfig, webhookService, webhookAddress, SnapshotCommand.Create(),
+    listen, image, inNamespace, watchNamespaces, kubeconfig, webhookService, webhookAddress, gatewayApi, SnapshotCommand.Create(),
 };
 command.SetAction((arguments, stop) => OperatorRun.RunAsync(
     new OperatorOptions(
@@ -67,6 +76,31 @@ command.SetAction((arguments, stop) => OperatorRun.RunAsync(
             ? new WebhookEndpoint(service) { Owner = Environment.GetEnvironmentVariable("OPERATOR_WEBHOOK_OWNER") }
             : arguments.GetValue(webhookAddress) is { } address ? new WebhookEndpoint(Service: null, address)
             : null,
+        GatewayApi = arguments.GetValue(gatewayApi),
     },
     stop));
 return await command.Parse(args).InvokeAsync();
+
+GatewayApiSettings? ParseGatewayApi(ArgumentResult result, string? json)
+{
+    if (string.IsNullOrEmpty(json))
+    {
+        return null;
+    }
+
+    if (result.GetValue(inNamespace) is not null || result.GetValue(watchNamespaces) is { Length: > 0 })
+    {
+        result.AddError("--gateway-api needs all namespaces, so it cannot be combined with --namespace or --watch-namespaces.");
+        return null;
+    }
+
+    try
+    {
+        return GatewayApiSettings.Parse(json);
+    }
+    catch (JsonException invalid)
+    {
+        result.AddError("--gateway-api: " + invalid.Message);
+        return null;
+    }
+}

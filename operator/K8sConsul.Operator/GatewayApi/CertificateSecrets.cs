@@ -1,0 +1,59 @@
+using System.Collections.Concurrent;
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Operator.GatewayApi.Core;
+
+namespace K8sConsul.Operator.GatewayApi;
+
+/// <summary>The Secrets that listeners name. The operator may not list or watch Secrets, so it reads these again on a timer.</summary>
+internal sealed partial class CertificateSecrets(KubeApi api, ILogger logger)
+{
+    private const int ParallelReadsMax = 8;
+
+    private readonly ConcurrentDictionary<ObjectKey, (string? Version, CertificateSecret Content)> _read = new();
+
+    /// <summary>Reads the Secrets that are new, and forgets those that are not wanted. One that cannot be read is left out.</summary>
+    public async Task<Dictionary<ObjectKey, CertificateSecret>> GetAsync(HashSet<ObjectKey> wanted, CancellationToken cancellationToken)
+    {
+        foreach (ObjectKey key in _read.Keys.Except(wanted))
+        {
+            _read.TryRemove(key, out _);
+        }
+
+        await ReadAsync(wanted.Except(_read.Keys), cancellationToken);
+        return _read.Where(one => wanted.Contains(one.Key)).ToDictionary(one => one.Key, one => one.Value.Content);
+    }
+
+    /// <summary>A Secret that cannot be read keeps its last content.</summary>
+    public Task RefreshAsync(CancellationToken cancellationToken) => ReadAsync(_read.Keys, cancellationToken);
+
+    private Task ReadAsync(IEnumerable<ObjectKey> keys, CancellationToken cancellationToken) => Parallel.ForEachAsync(
+        keys, new ParallelOptions { MaxDegreeOfParallelism = ParallelReadsMax, CancellationToken = cancellationToken }, ReadAsync);
+
+    private async ValueTask ReadAsync(ObjectKey key, CancellationToken cancellationToken)
+    {
+        // The API allows any text as the name of a reference, and the API server answers some with an error.
+        if (!key.Name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '.') || key.Name.StartsWith('.'))
+        {
+            _read[key] = (null, CertificateSecret.Of(null));
+            return;
+        }
+
+        try
+        {
+            V1Secret? secret = await api.GetAsync(KubeResources.Secrets, key.Namespace, key.Name, cancellationToken);
+            string? version = secret?.ResourceVersion();
+            if (!_read.TryGetValue(key, out (string? Version, CertificateSecret Content) known) || known.Version != version)
+            {
+                _read[key] = (version, CertificateSecret.Of(secret));
+            }
+        }
+        catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
+        {
+            LogUnreadable(key, failure.Message);
+        }
+    }
+
+    [LoggerMessage(191, LogLevel.Warning, "the certificate in the Secret {Secret} cannot be read: {Reason}")]
+    private partial void LogUnreadable(ObjectKey secret, string reason);
+}

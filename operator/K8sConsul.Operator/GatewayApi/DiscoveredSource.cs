@@ -1,0 +1,67 @@
+using System.Net;
+using System.Runtime.CompilerServices;
+using k8s;
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Controllers.Caching;
+
+namespace K8sConsul.Operator.GatewayApi;
+
+/// <summary>The objects of a kind in all namespaces, in the first version that the API server has. Without the kind there are none.</summary>
+/// <remarks>A missing permission is an error. If it looked like an empty list, running gateways would lose their routes.</remarks>
+/// <param name="reduce">Returns what to keep of an object.</param>
+internal sealed class DiscoveredSource<T>(
+    KubeApi api, IReadOnlyList<KubeResource<T>> versions, Selection selection, Func<T, T> reduce, TimeProvider time) : IResourceSource<T>
+    where T : class, IKubernetesObject<V1ObjectMeta>
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(10);
+
+    private volatile KubeResource<T>? _served;
+
+    /// <summary>Null while the API server does not have the kind.</summary>
+    public KubeResource<T>? Served => _served;
+
+    public async Task<ResourceList<T>> ListAsync(CancellationToken cancellation)
+    {
+        KubeResource<T>? served = await DiscoverAsync(cancellation);
+        ResourceList<T> list = served is null
+            ? new ResourceList<T>([], ResourceVersion: "")
+            : await api.ListWithUnreadableAsync(served, inNamespace: null, selection, cancellation, reduce);
+        _served = served;
+        return list;
+    }
+
+    public async IAsyncEnumerable<WatchEvent<T>> WatchAsync(string resourceVersion, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        if (_served is not { } served)
+        {
+            do
+            {
+                await Task.Delay(PollInterval, time, cancellation);
+            }
+            while (await DiscoverAsync(cancellation) is null);
+
+            // This makes the informer list again.
+            throw new KubeApiException("watch " + versions[0].Plural, HttpStatusCode.Gone, status: null, "the kind has been installed");
+        }
+
+        var source = new KubeSource<T>(api, served, inNamespace: null, selection, Random.Shared);
+        await foreach (WatchEvent<T> change in source.WatchAsync(resourceVersion, cancellation))
+        {
+            yield return change with { Object = reduce(change.Object) };
+        }
+    }
+
+    private async Task<KubeResource<T>?> DiscoverAsync(CancellationToken cancellationToken)
+    {
+        foreach (KubeResource<T> version in versions)
+        {
+            if (await api.ServesAsync(version, cancellationToken))
+            {
+                return version;
+            }
+        }
+
+        return null;
+    }
+}

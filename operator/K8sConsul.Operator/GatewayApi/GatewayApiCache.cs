@@ -1,0 +1,126 @@
+using k8s;
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Controllers.Caching;
+using K8sConsul.Entities;
+using K8sConsul.Entities.GatewayApi;
+using K8sConsul.Operator.GatewayApi.Core;
+
+namespace K8sConsul.Operator.GatewayApi;
+
+/// <summary>Watches all kinds that <see cref="GatewayApiInput"/> holds, except for Secrets and ConsulClusters.</summary>
+internal sealed class GatewayApiCache
+{
+    private readonly KubeApi _api;
+    private readonly Action _changed;
+    private readonly TimeProvider _time;
+    private readonly ILoggerFactory _loggers;
+    private readonly List<(Task Synced, Func<CancellationToken, Task> Run)> _informers = [];
+    private readonly Informer<GatewayClass> _classes;
+    private readonly Informer<KubeGateway> _gateways;
+    private readonly Informer<KubeRoute> _httpRoutes;
+    private readonly Informer<KubeRoute> _grpcRoutes;
+    private readonly Informer<ReferenceGrant> _grants;
+    private readonly Informer<BackendTlsPolicy> _tlsPolicies;
+    private readonly Informer<MeshResource> _meshServices;
+    private readonly Informer<V1Namespace> _namespaces;
+    private readonly Informer<V1Service> _services;
+    private readonly Informer<V1EndpointSlice> _slices;
+    private readonly Informer<V1Pod> _pods;
+    private readonly Informer<V1Deployment> _deployments;
+    private readonly DiscoveredSource<GatewayClass> _classSource;
+
+    /// <summary>The Services that the latest plan has used. Null while a plan is being made, when any change may matter.</summary>
+    private volatile IReadOnlySet<ObjectKey>? _usedServices;
+
+    /// <param name="changed">It must return at once.</param>
+    public GatewayApiCache(KubeApi api, Action changed, TimeProvider time, ILoggerFactory loggers)
+    {
+        _api = api;
+        _changed = changed;
+        _time = time;
+        _loggers = loggers;
+        _classSource = Source(Versions<GatewayClass>("gatewayclasses", "GatewayClass", "v1beta1", isNamespaced: false));
+        _classes = Watch(_classSource);
+        _gateways = Watch(Source(Versions<KubeGateway>("gateways", KubeGateway.KindName, "v1beta1")));
+        _httpRoutes = Watch(Source(Versions<KubeRoute>("httproutes", KubeRoute.HttpKind, "v1beta1")));
+        _grpcRoutes = Watch(Source(Versions<KubeRoute>("grpcroutes", KubeRoute.GrpcKind, "v1alpha2")));
+        _grants = Watch(Source(Versions<ReferenceGrant>("referencegrants", "ReferenceGrant", "v1beta1")));
+        _tlsPolicies = Watch(Source(Versions<BackendTlsPolicy>("backendtlspolicies", "BackendTLSPolicy", "v1alpha3")));
+        _meshServices = Watch(Source<MeshResource>([new(MeshResource.Group, "v1alpha1", "meshservices", BackendResolver.MeshServiceKind)]));
+        _namespaces = Watch(Source([KubeResources.Namespaces]));
+        _deployments = Watch(Source([KubeResources.Deployments], new Selection(GatewayParts.SelectorLabel)));
+        _services = Watch(Source([KubeResources.Services]), service => IsUsed(ObjectKey.Of(service)));
+        _slices = Watch(
+            Source<V1EndpointSlice>([new("discovery.k8s.io", "v1", "endpointslices", "EndpointSlice")]),
+            slice => IsUsed(ServiceEndpoints.ServiceOf(slice)));
+        _pods = Watch(
+            new DiscoveredSource<V1Pod>(api, [KubeResources.Pods], Selection.All, BackendPods.Reduce, time),
+            pod => _usedServices?.Any(service => service.Namespace == pod.Namespace()) != false);
+    }
+
+    /// <summary>Completes when every kind is listed or known to be missing.</summary>
+    public Task Synced => Task.WhenAll(_informers.Select(informer => informer.Synced));
+
+    /// <summary>Null while the API server does not have the kind.</summary>
+    public KubeResource<GatewayClass>? ClassResource => _classSource.Served;
+
+    public Task RunAsync(CancellationToken cancellationToken) => Task.WhenAll(_informers.Select(informer => informer.Run(cancellationToken)));
+
+    /// <summary>Until the next call of <see cref="Focus"/>, every change is reported.</summary>
+    public GatewayApiInput Snapshot(GatewayApiSettings settings)
+    {
+        _usedServices = null;
+        return new GatewayApiInput(settings)
+        {
+            Classes = _classes.Objects,
+            Gateways = _gateways.Objects,
+            Routes = [.. _httpRoutes.Objects.Values, .. _grpcRoutes.Objects.Values],
+            Grants = [.. _grants.Objects.Values],
+            TlsPolicies = [.. _tlsPolicies.Objects.Values],
+            MeshServices = _meshServices.Objects,
+            Namespaces = _namespaces.Objects,
+            Services = _services.Objects,
+            Slices = _slices.Objects.Values,
+            Pods = _pods.Objects,
+            Deployments = _deployments.Objects,
+        };
+    }
+
+    /// <summary>Stops reporting the changes of the Services, endpoints and pods that no gateway uses.</summary>
+    public void Focus(GatewayApiPlan plan) => _usedServices = plan.Services;
+
+    /// <summary>Platforms install their own releases of the CRDs, in which a kind may not have reached v1.</summary>
+    private static KubeResource<T>[] Versions<T>(string plural, string kind, string older, bool isNamespaced = true)
+        where T : GatewayApiObject =>
+        [new(GatewayApiObject.Group, "v1", plural, kind, isNamespaced), new(GatewayApiObject.Group, older, plural, kind, isNamespaced)];
+
+    private static T WithoutManagedFields<T>(T entity)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        entity.Metadata.ManagedFields = null;
+        return entity;
+    }
+
+    private bool IsUsed(ObjectKey service) => _usedServices?.Contains(service) != false;
+
+    private DiscoveredSource<T> Source<T>(KubeResource<T>[] versions, Selection? selection = null)
+        where T : class, IKubernetesObject<V1ObjectMeta> => new(_api, versions, selection ?? Selection.All, WithoutManagedFields, _time);
+
+    private Informer<T> Watch<T>(DiscoveredSource<T> source, Func<T, bool>? matters = null)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        var informer = new Informer<T>(source, _time, _loggers.CreateLogger<GatewayApiCache>())
+        {
+            Changed = change =>
+            {
+                if (matters is null || new[] { change.Before, change.After }.OfType<T>().Any(matters))
+                {
+                    _changed();
+                }
+            },
+        };
+        _informers.Add((informer.Synced, informer.RunAsync));
+        return informer;
+    }
+}

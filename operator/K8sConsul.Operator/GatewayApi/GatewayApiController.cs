@@ -1,0 +1,212 @@
+using System.Net;
+using System.Threading.Channels;
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Controllers.Queueing;
+using K8sConsul.Entities;
+using K8sConsul.Entities.GatewayApi;
+using K8sConsul.Operator.GatewayApi.Core;
+using K8sConsul.Operator.Objects;
+
+namespace K8sConsul.Operator.GatewayApi;
+
+/// <summary>Runs the Gateways of the Gateway API. After each change it makes a new plan, and workers write what differs from it.</summary>
+/// <remarks>Each kind has its own queue, so that new endpoints do not wait for the statuses of many routes.</remarks>
+/// <param name="clusters">Those of this installation. Null until they are listed.</param>
+public sealed partial class GatewayApiController(
+    KubeApi api, GatewayApiSettings settings, string image, Func<IEnumerable<ConsulCluster>?> clusters, TimeProvider time, ILoggerFactory loggers)
+{
+    private const int Workers = 4;
+
+    /// <summary>Between plans without a change, and between reads of the certificates.</summary>
+    private static readonly TimeSpan ResyncInterval = TimeSpan.FromSeconds(10);
+
+    /// <summary>Changes within this time after a plan share the next one.</summary>
+    private static readonly TimeSpan PlanInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly ILogger _logger = loggers.CreateLogger<GatewayApiController>();
+    private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly GatewayApiPlanner _planner = new();
+    private readonly CertificateSecrets _secrets = new(api, loggers.CreateLogger<GatewayApiController>());
+    private readonly GatewayWriter _writer = new(api, image, time);
+    private readonly StatusPatcher _statuses = new(api, time);
+
+    /// <summary>Set before the first key is queued. Workers always use the latest one.</summary>
+    private volatile GatewayApiPlan _plan = null!;
+
+    /// <summary>By kind and key: the routes of <see cref="_plan"/> whose status is out of date.</summary>
+    private volatile Dictionary<(string Kind, ObjectKey Key), (KubeRoute Route, KubeRouteStatus Status)> _routeStatuses = [];
+
+    public Platform Platform { get; init; } = Platform.Default;
+
+    /// <summary>Runs while this replica holds the Lease.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        using var classes = new WorkQueue<ObjectKey>(time);
+        using var gateways = new WorkQueue<ObjectKey>(time);
+        using var routes = new WorkQueue<(string Kind, ObjectKey Key)>(time);
+        var cache = new GatewayApiCache(api, Wake, time, loggers);
+        Task caching = cache.RunAsync(cancellationToken);
+        try
+        {
+            await cache.Synced.WaitAsync(cancellationToken);
+            await Task.WhenAll(
+                ResyncAsync(cancellationToken),
+                PlanAsync(cache, QueueAll, cancellationToken),
+                WorkAsync(classes, key => ReconcileClassAsync(key, cache.ClassResource, cancellationToken), cancellationToken),
+                WorkAsync(gateways, key => ReconcileGatewayAsync(key, cancellationToken), cancellationToken),
+                WorkAsync(routes, key => ReconcileRouteAsync(key, cancellationToken), cancellationToken));
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            // Stopped as requested.
+        }
+
+        await caching;
+
+        void QueueAll(GatewayApiInput input)
+        {
+            input.Classes.Keys.Append(new ObjectKey("", settings.ClassName)).ToList().ForEach(classes.Add);
+            input.Gateways.Keys.ToList().ForEach(gateways.Add);
+            _routeStatuses.Keys.ToList().ForEach(routes.Add);
+        }
+    }
+
+    private void Wake() => _changes.Writer.TryWrite(true);
+
+    private async Task ResyncAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            Wake();
+            await Task.Delay(ResyncInterval, time, cancellationToken);
+            await _secrets.RefreshAsync(cancellationToken);
+        }
+    }
+
+    private async Task PlanAsync(GatewayApiCache cache, Action<GatewayApiInput> planned, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            await _changes.Reader.ReadAsync(cancellationToken);
+            try
+            {
+                // A plan without the clusters would take every gateway out of its mesh.
+                if (clusters() is { } own)
+                {
+                    GatewayApiInput input = cache.Snapshot(settings) with { Clusters = [.. own], Platform = Platform };
+                    input = input with { Secrets = await _secrets.GetAsync(GatewayApiPlanner.SecretsOf(input), cancellationToken) };
+                    Publish(_planner.Plan(input));
+                    cache.Focus(_plan);
+                    planned(input);
+                }
+            }
+            catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
+            {
+                LogNoPlan(failure);
+            }
+
+            await Task.Delay(PlanInterval, time, cancellationToken);
+        }
+    }
+
+    private void Publish(GatewayApiPlan plan)
+    {
+        _plan = plan;
+        _routeStatuses = plan.Input.Routes
+            .Select(route => (Route: route, Status: GatewayApiStatus.OfRoute(route, plan, _statuses.Now)))
+            .Where(one => StatusPatcher.Differs(new KubeRouteStatus(one.Route.Status?.Parents ?? []), one.Status))
+            .ToDictionary(one => (one.Route.Kind, ObjectKey.Of(one.Route)));
+    }
+
+    private Task WorkAsync<TKey>(WorkQueue<TKey> queue, Func<TKey, Task> reconcile, CancellationToken cancellationToken)
+        where TKey : notnull => Task.WhenAll(Enumerable.Range(0, Workers).Select(async _ =>
+        {
+            while (true)
+            {
+                TKey key = await queue.TakeAsync(cancellationToken);
+                try
+                {
+                    await reconcile(key);
+                    queue.Succeeded(key, again: null);
+                }
+                catch (Exception failure)
+                {
+                    cancellationToken.ThrowIfCancellationRequested();
+                    queue.Failed(key);
+                    LogFailure(key, failure.Message);
+                }
+            }
+        }));
+
+    /// <summary>The operator creates the class, and not the chart, because the CRDs may be installed after the chart.</summary>
+    private async Task ReconcileClassAsync(ObjectKey key, KubeResource<GatewayClass>? resource, CancellationToken cancellationToken)
+    {
+        GatewayApiInput input = _plan.Input;
+        if (input.Classes.TryGetValue(key, out GatewayClass? found))
+        {
+            if (input.IsOwn(found))
+            {
+                GatewayClassStatus status = GatewayApiStatus.OfClass(found, _statuses.Now);
+                await _statuses.PatchAsync(found, "gatewayclasses", found.Status, status, cancellationToken);
+            }
+        }
+        else if (resource is not null && key.Name.Length > 0 && key.Name == settings.ClassName)
+        {
+            var created = new GatewayClass { Metadata = new() { Name = key.Name }, Spec = new(settings.ControllerName, ParametersRef: null) };
+            if (settings.Owner is { } name && await api.GetAsync(KubeResources.ClusterRoles, null, name, cancellationToken) is { } role)
+            {
+                created.Metadata.OwnerReferences = [new() { ApiVersion = role.ApiVersion, Kind = role.Kind, Name = name, Uid = role.Uid() }];
+            }
+
+            await api.ApplyAsync(resource, created, cancellationToken, force: false);
+        }
+    }
+
+    private async Task ReconcileGatewayAsync(ObjectKey key, CancellationToken cancellationToken)
+    {
+        GatewayApiPlan all = _plan;
+        if (all.Failures.TryGetValue(key, out Exception? failure))
+        {
+            LogNoGatewayPlan(key, failure);
+        }
+        else if (all.Gateways.TryGetValue(key, out GatewayPlan? plan) && !plan.IsIncomplete)
+        {
+            try
+            {
+                await _writer.ApplyAsync(plan, cancellationToken);
+            }
+            catch (Exception refused) when (refused is ReconcileException or KubeApiException { Code: < HttpStatusCode.TooManyRequests })
+            {
+                await ReportAsync(plan, refused.Message, cancellationToken);
+                throw;
+            }
+
+            await ReportAsync(plan, writeError: null, cancellationToken);
+        }
+        else if (all.Input.Gateways.TryGetValue(key, out KubeGateway? gateway) && all.Input.HasLeft(gateway))
+        {
+            await _writer.DeleteAsync(gateway, cancellationToken);
+        }
+    }
+
+    private Task ReportAsync(GatewayPlan plan, string? writeError, CancellationToken cancellationToken) => _statuses.PatchAsync(
+        plan.Gateway, "gateways", plan.Gateway.Status, GatewayApiStatus.OfGateway(plan, writeError, _statuses.Now), cancellationToken);
+
+    private async Task ReconcileRouteAsync((string Kind, ObjectKey Key) key, CancellationToken cancellationToken)
+    {
+        if (_routeStatuses.TryGetValue(key, out (KubeRoute Route, KubeRouteStatus Status) one))
+        {
+            await _statuses.PatchAsync(one.Route, key.Kind.ToLowerInvariant() + "s", one.Route.Status, one.Status, cancellationToken);
+        }
+    }
+
+    [LoggerMessage(192, LogLevel.Warning, "Gateway API: {Key} is not reconciled: {Reason}")]
+    private partial void LogFailure(object key, string reason);
+
+    [LoggerMessage(193, LogLevel.Error, "Gateway API: the objects cannot be evaluated, so all gateways keep their configuration")]
+    private partial void LogNoPlan(Exception failure);
+
+    [LoggerMessage(194, LogLevel.Error, "Gateway API: the Gateway {Key} cannot be evaluated, so it keeps its configuration")]
+    private partial void LogNoGatewayPlan(ObjectKey key, Exception failure);
+}

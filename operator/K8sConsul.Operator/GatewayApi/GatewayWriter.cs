@@ -1,0 +1,90 @@
+using k8s;
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Entities.GatewayApi;
+using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.GatewayApi.Core;
+
+namespace K8sConsul.Operator.GatewayApi;
+
+/// <summary>Writes the objects of Gateways. An unchanged object is written again only every minute, to repair drift.</summary>
+internal sealed class GatewayWriter(KubeApi api, string image, TimeProvider time)
+{
+    private readonly ExpiringCache _written = new(TimeSpan.FromMinutes(1), time);
+
+    /// <exception cref="ReconcileException">The model is too large, or an object of the same name belongs to somebody else.</exception>
+    public async Task ApplyAsync(GatewayPlan plan, CancellationToken cancellationToken)
+    {
+        if (!plan.CanServe && plan.Deployment is null)
+        {
+            return;
+        }
+
+        // A pod reads the Secret when the model names a new certificate, so the Secret comes first. Both come before the objects that a
+        // quota or a policy may refuse, so that running pods still follow their routes.
+        var objects = new GatewayParts(plan);
+        V1ConfigMap configuration = objects.ConfigMap();
+        await ApplyAsync(KubeResources.Secrets, objects.Secret());
+        await ApplyAsync(KubeResources.ConfigMaps, configuration);
+        if (plan.Refusal is not null)
+        {
+            return;
+        }
+
+        await ApplyAsync(KubeResources.ServiceAccounts, objects.Account());
+        await ApplyAsync(KubeResources.Roles, objects.Role());
+        await ApplyAsync(KubeResources.RoleBindings, objects.RoleBinding());
+        await ApplyAsync(KubeResources.Services, objects.Service(), isMissing: plan.Service is null);
+        await ApplyAsync(KubeResources.Deployments, objects.Deployment(image), isMissing: plan.Deployment is null);
+
+        async Task ApplyAsync<T>(KubeResource<T> resource, T wanted, bool isMissing = false)
+            where T : class, IKubernetesObject<V1ObjectMeta>
+        {
+            string key = KeyOf(plan.Gateway, resource.Kind);
+            string content = ContentHash.Of(KubernetesJson.Serialize(wanted));
+            if (!isMissing && _written.Has(key, content))
+            {
+                return;
+            }
+
+            // A failed request may still have had an effect.
+            _written.Remove(key);
+            T? live = await api.GetAsync(resource, wanted.Namespace(), wanted.Name(), cancellationToken);
+            if (live is not null && !GatewayParts.IsOwned(live, plan.Gateway))
+            {
+                throw new ReconcileException(
+                    "NameConflict", $"the {resource.Kind} {plan.Parts} exists and does not belong to this Gateway: rename one of them");
+            }
+
+            await api.ApplyAsync(resource, wanted, cancellationToken);
+            _written.Set(key, content);
+        }
+    }
+
+    /// <summary>For a Gateway that has moved to another controller's class. Kubernetes deletes the objects of a deleted Gateway.</summary>
+    public async Task DeleteAsync(KubeGateway gateway, CancellationToken cancellationToken)
+    {
+        await DeleteAsync(KubeResources.Services);
+        await DeleteAsync(KubeResources.RoleBindings);
+        await DeleteAsync(KubeResources.Roles);
+        await DeleteAsync(KubeResources.ServiceAccounts);
+        await DeleteAsync(KubeResources.Secrets);
+        await DeleteAsync(KubeResources.ConfigMaps);
+
+        // The Deployment is the sign that something is left, so it goes last.
+        await DeleteAsync(KubeResources.Deployments);
+
+        async Task DeleteAsync<T>(KubeResource<T> resource)
+            where T : class, IKubernetesObject<V1ObjectMeta>
+        {
+            _written.Remove(KeyOf(gateway, resource.Kind));
+            T? live = await api.GetAsync(resource, gateway.Namespace(), GatewayParts.NameOf(gateway.Name()), cancellationToken);
+            if (live is not null && GatewayParts.IsOwned(live, gateway))
+            {
+                await api.DeleteAsync(resource, live.Namespace(), live.Name(), cancellationToken, live.Uid());
+            }
+        }
+    }
+
+    private static string KeyOf(KubeGateway gateway, string kind) => $"{gateway.Uid()}/{kind}";
+}
