@@ -305,6 +305,22 @@ connectInject:
     # Empty: the operator's defaults.
     resources: {}
 
+# Kubernetes's Gateway API: see docs/guides/api-gateway.md. The chart does not install its CRDs.
+gatewayApi:
+  # Whether the operator runs Gateways. It then gets the permissions for that, and watches all pods, Services and EndpointSlices.
+  enabled: false
+  # The GatewayClass that the operator creates as soon as that kind exists. Empty: none.
+  className: k8sconsul
+  # The operator runs the Gateways of every class with this controller. A second installation needs other names here and above.
+  controllerName: k8sconsul.io/gateway-controller
+  # The other values apply to each Gateway. The type is LoadBalancer, NodePort or ClusterIP.
+  serviceType: LoadBalancer
+  replicas: 2
+  resources:
+    requests: {memory: 64Mi, cpu: 50m}
+  nodeSelector: {}
+  tolerations: []
+
 # Limits who can connect to servers and agents. Each list holds peers, as in the "from" of a NetworkPolicy.
 networkPolicy:
   enabled: false

@@ -135,13 +135,4 @@ public abstract class ControllerInstallation : IAsyncLifetime
         var running = new JsonObject { ["status"] = new JsonObject { ["phase"] = "Running", ["podIP"] = _agent.Address } };
         await Api.MergeAsync(KubeResources.Pods, Namespace, pod.Metadata.Name, running, default, "status");
     }
-
-    private sealed class LogProvider(ILogger logger) : ILoggerProvider
-    {
-        public ILogger CreateLogger(string categoryName) => logger;
-
-        public void Dispose()
-        {
-        }
-    }
 }

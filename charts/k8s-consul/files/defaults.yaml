@@ -180,6 +180,16 @@ connectInject:
     defaultEnabled: false
   sidecarProxy:
     resources: {}
+gatewayApi:
+  enabled: false
+  className: k8sconsul
+  controllerName: k8sconsul.io/gateway-controller
+  serviceType: LoadBalancer
+  replicas: 2
+  resources:
+    requests: {memory: 64Mi, cpu: 50m}
+  nodeSelector: {}
+  tolerations: []
 networkPolicy:
   enabled: false
   apiFrom: [{podSelector: {}}]

@@ -9,7 +9,7 @@
 - {value: meshGateway.enabled, why: there are no mesh gateways}
 - {value: ingressGateways.enabled, why: "the chart deploys no gateway; see docs/reference/mesh-proxy.md"}
 - {value: terminatingGateways.enabled, why: the proxy cannot run as a terminating gateway}
-- {value: apiGateway.enabled, why: there is no API gateway}
+- {value: apiGateway.enabled, why: set gatewayApi.enabled instead}
 - {value: server.snapshotAgent.enabled, why: create a ConsulBackup instead}
 - {value: server.exposeGossipAndRPCPorts, why: "servers advertise their pod IPs; for other datacenters see federation.expose"}
 - {value: server.exposeService.enabled, why: "ui.service exposes the HTTP API; for other datacenters see federation.expose"}
@@ -38,7 +38,7 @@
 - {harmless: true, value: connectInject.cni.enabled, why: "an init container redirects traffic, and needs NET_ADMIN"}
 - {harmless: true, value: connectInject.metrics, why: "see monitoring.podMonitor, and the annotations of a pod"}
 - {harmless: true, value: connectInject.envoyExtraArgs, why: the proxy is not Envoy}
-- {harmless: true, value: connectInject.apiGateway, why: there is no API gateway}
+- {harmless: true, value: connectInject.apiGateway, why: see gatewayApi}
 - {harmless: true, value: connectInject.consulNamespaces, why: there are no Consul namespaces}
 - {harmless: true, value: connectInject.aclBindingRuleSelector, why: see connectInject.identities, unless: serviceaccount.name!=default}
 - {harmless: true, value: webhookCertManager, why: the operator renews the webhook's certificate}

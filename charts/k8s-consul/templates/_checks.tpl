@@ -108,6 +108,7 @@
     (list `connectInject\.(default|k8s|identities|transparent|sidecar)` $hasMesh "connectInject.enabled and a cluster of the release")
     (list `connectInject\.namespaceSelector` (and $hasMesh $v.connectInject.default) "connectInject.default")
     (list `syncCatalog` .Consul.sync "syncCatalog.enabled")
+    (list `gatewayApi` $v.gatewayApi.enabled "gatewayApi.enabled")
     (list `networkPolicy` $v.networkPolicy.enabled "networkPolicy.enabled")
     (list `monitoring\.podMonitor` $v.monitoring.podMonitor.enabled "monitoring.podMonitor.enabled")
   -}}

@@ -7,6 +7,7 @@ Every template begins with this. It reads the values once, fails with all errors
   cluster          name, namespace, tls, http, acls and domain of the release's or an existing ConsulCluster; absent without one
   crds, ui, sync   what their templates render; absent if they are off
   mesh             see _mesh.tpl
+  gatewayApi       see _gateway-api.tpl
   errors, warnings
 */ -}}
 {{- define "consul.prepare" -}}
@@ -21,6 +22,7 @@ Every template begins with this. It reads the values once, fails with all errors
 
     {{- /* With --reuse-values, Helm also leaves out the defaults of sections that chart 0.2.0 did not have. */ -}}
     {{- include "consul.fillDefaults" (list .Values (pick $defaults "cluster" "syncCatalog" "networkPolicy" "connectInject")) -}}
+    {{- include "consul.fillDefaults" (list .Values (pick $defaults "gatewayApi")) -}}
     {{- include "consul.fillDefaults" (list .Values.ui (pick $defaults.ui "service" "ingress")) -}}
     {{- include "consul.fillDefaults" (list .Values.monitoring (pick $defaults.monitoring "podMonitor")) -}}
     {{- $_ := set .Values.server "replicas" (.Values.server.replicas | default .Values.server.bootstrapExpect | default 1) -}}
@@ -28,7 +30,7 @@ Every template begins with this. It reads the values once, fails with all errors
     {{- $_ := set .Values.global "imagePullPolicy" (.Values.global.imagePullPolicy | default "IfNotPresent") -}}
 
     {{- $steps := list "decideCluster" "prepareCluster" "prepareMesh" "prepareCrds" "prepareMeshCrds" "prepareUi" "prepareSync" -}}
-    {{- range concat $steps (list "checkImages" "checkAddOns" "checkUnused") -}}
+    {{- range concat $steps (list "prepareGatewayApi" "checkImages" "checkAddOns" "checkUnused") -}}
       {{- include (print "consul." .) $ -}}
     {{- end -}}
     {{- with .Consul.errors -}}

@@ -89,6 +89,9 @@ spec:
             - {name: OPERATOR_WEBHOOK_SERVICE, value: {{ quote .Consul.mesh.service }}}
             - {name: OPERATOR_WEBHOOK_OWNER, value: "{{ .Release.Namespace }}:{{ $meta.name }}:webhook"}
             {{- end }}
+            {{- with .Consul.gatewayApi }}
+            - {name: OPERATOR_GATEWAY_API, value: {{ toJson . | quote }}}
+            {{- end }}
             {{- with .Values.global.tracing.endpoint }}
             - name: OTEL_EXPORTER_OTLP_ENDPOINT
               value: {{ . | quote }}

@@ -1,0 +1,21 @@
+{{- /* What the operator needs for the Gateway API beyond its usual permissions. The CRDs are not ours, and may be absent. */ -}}
+{{- include "consul.prepare" . }}
+{{- with .Consul.gatewayApi }}
+{{- $account := dict "root" $ "component" "operator" "name" (include "consul.operator" $) "namespace" $.Release.Namespace }}
+{{ include "consul.role" (list $account "" .owner) }}
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [gatewayclasses, gateways, httproutes, grpcroutes, referencegrants, backendtlspolicies]
+    verbs: [list, watch]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [gatewayclasses/status, gateways/status, httproutes/status, grpcroutes/status]
+    verbs: [patch]
+  {{- with .className }}
+  # Server-side apply names the object, so resourceNames limits "create" too.
+  - {apiGroups: [gateway.networking.k8s.io], resources: [gatewayclasses], resourceNames: [{{ quote . }}], verbs: [create, patch]}
+  {{- end }}
+  - {apiGroups: [consul.hashicorp.com], resources: [meshservices], verbs: [list, watch]}
+  - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list, watch]}
+  - {apiGroups: [apps], resources: [deployments], verbs: [get, list, watch, create, patch, delete]}
+  # Each gateway watches its own ConfigMap. Kubernetes lets the operator grant only what it holds itself.
+  - {apiGroups: [""], resources: [services, configmaps], verbs: [watch]}
+{{- end }}
