@@ -23,7 +23,8 @@ public static class MeshServiceDefinitionWriter
             ["metadata"] = new JsonObject { ["type"] = "object" },
             ["spec"] = new JsonObject { ["type"] = "object", ["x-kubernetes-preserve-unknown-fields"] = true, ["properties"] = fields },
         };
-        PrinterColumnAttribute[] columns = [new("Service", "string", ".spec.name", ""), new("Age", "date", ".metadata.creationTimestamp", "")];
+        PrinterColumnAttribute[] columns =
+            [new("Service", "string", ".spec.name", ""), new("Age", "date", ".metadata.creationTimestamp", "")];
         var names = new CustomResourceAttribute("meshservices", "meshservice");
         string yaml = DefinitionWriter.Definition(MeshResource.Group, "MeshService", names, columns, root);
         return ($"mesh/{names.Plural}.yaml", "# Generated: dotnet run --project operator/K8sConsul.Crds\n" + yaml);

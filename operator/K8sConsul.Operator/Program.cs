@@ -56,7 +56,7 @@ var webhookAddress = new Option<IPEndPoint?>("--webhook-address")
 };
 var gatewayApi = new Option<GatewayApiSettings?>("--gateway-api")
 {
-    Description = $"Run the Gateways of the Gateway API, with the chart's gatewayApi values as JSON. Default: ${GatewayApiSettings.Variable}.",
+    Description = $"Run the Gateways of the Gateway API with these settings in JSON. Default: ${GatewayApiSettings.Variable}.",
     DefaultValueFactory = result => ParseGatewayApi(result, Environment.GetEnvironmentVariable(GatewayApiSettings.Variable)),
     CustomParser = result => ParseGatewayApi(result, result.Tokens[0].Value),
 };

@@ -77,7 +77,8 @@ public sealed class GatewayApiTests
     [Fact]
     public void It_is_refused_for_an_operator_of_some_namespaces()
     {
-        HelmException refusal = Assert.Throws<HelmException>(() => Charts.RenderPlain("gatewayApi.enabled=true,operator.watchNamespaces={shop}"));
+        HelmException refusal =
+            Assert.Throws<HelmException>(() => Charts.RenderPlain("gatewayApi.enabled=true,operator.watchNamespaces={shop}"));
         Assert.Equal(["gatewayApi.enabled"], Charts.Reported(refusal.Message, "ERROR: "));
     }
 
@@ -100,7 +101,8 @@ public sealed class GatewayApiTests
         _server = await KubeApiServer.SharedAsync();
         _namespace = await _server.CreateNamespaceAsync();
         using KubeApi admin = _api = KubeApi.Connect("test", _server.Kubeconfig);
-        var chart = Charts.Deploy(_server, _namespace, "--set", "crds.install=false,gatewayApi.enabled=true,gatewayApi.serviceType=ClusterIP");
+        var chart = Charts.Deploy(
+            _server, _namespace, "--set", "crds.install=false,gatewayApi.enabled=true,gatewayApi.serviceType=ClusterIP");
         var settings = GatewayApiSettings.Parse(chart.Single("Deployment").Text(Setting));
         using KubeApi limited = KubeApi.Connect(OperatorRun.Name, await _server.KubeconfigOfAsync(_namespace, "consul-operator"));
         using var loggers = new LoggerFactory([new LogProvider(_log)]);
@@ -160,7 +162,8 @@ public sealed class GatewayApiTests
         // The pods can read their own objects, and not the Secret from which the certificate comes.
         using KubeApi pod = KubeApi.Connect("pod", await _server.KubeconfigOfAsync(_namespace, Parts));
         Assert.NotNull(await pod.GetAsync(KubeResources.Secrets, _namespace, Parts, default));
-        Assert.True((await Assert.ThrowsAsync<KubeApiException>(() => pod.GetAsync(KubeResources.Secrets, _namespace, "tls", default))).IsForbidden);
+        Task<V1Secret?> source = pod.GetAsync(KubeResources.Secrets, _namespace, "tls", default);
+        Assert.True((await Assert.ThrowsAsync<KubeApiException>(() => source)).IsForbidden);
 
         // A Gateway does not take over an account, which may have permissions and an identity.
         await UntilGatewayAsync("clash", "Accepted Pending");
@@ -174,7 +177,8 @@ public sealed class GatewayApiTests
         await _server.ApplyAsync(_namespace, Slice);
         await UntilAsync("the model has the endpoint", async () => (await ModelAsync()).Backends is [{ Endpoints: ["10.0.0.1:8080"] }]);
         await _server.ApplyAsync(_namespace, Objects.Replace("port: 443", "port: 8443", StringComparison.Ordinal));
-        await UntilAsync("the Service has the port", async () => (await GetAsync(KubeResources.Services, Parts))!.Spec.Ports is [_, { Port: 8443 }]);
+        await UntilAsync("the Service has the port", async () =>
+            (await GetAsync(KubeResources.Services, Parts))!.Spec.Ports is [_, { Port: 8443 }]);
         await UntilGatewayAsync("edge", "Accepted Programmed");
         Assert.Equal(1, (await GetAsync(KubeResources.Deployments, Parts))!.Generation());
     }
@@ -190,13 +194,15 @@ public sealed class GatewayApiTests
         async Task<string[]> VersionsAsync() =>
         [
             (await GetAsync(Gateways, "edge")).ResourceVersion(), (await GetAsync(Routes, "web")).ResourceVersion(),
-            (await GetAsync(KubeResources.ConfigMaps, Parts)).ResourceVersion(), (await GetAsync(KubeResources.Secrets, Parts)).ResourceVersion(),
+            (await GetAsync(KubeResources.ConfigMaps, Parts)).ResourceVersion(),
+            (await GetAsync(KubeResources.Secrets, Parts)).ResourceVersion(),
         ];
     }
 
     private async Task MoveToAnotherClassAsync()
     {
-        await _api.CreateAsync(Classes, new GatewayClass { Metadata = new() { Name = "theirs" }, Spec = new("a.example/b", null) }, default);
+        var theirs = new GatewayClass { Metadata = new() { Name = "theirs" }, Spec = new("a.example/b", null) };
+        await _api.CreateAsync(Classes, theirs, default);
         await _server.ApplyAsync(_namespace, Objects.Replace("k8sconsul", "theirs", StringComparison.Ordinal));
         await UntilAsync("the pods are gone", async () => await GetAsync(KubeResources.Deployments, Parts) is null);
         await UntilAsync("the route has no parent", async () => (await GetAsync(Routes, "web"))!.Status!.Parents is []);
@@ -211,9 +217,13 @@ public sealed class GatewayApiTests
         using X509Certificate2 certificate = new CertificateRequest("CN=shop.example", key, HashAlgorithmName.SHA256)
             .CreateSelfSigned(_time.GetUtcNow(), _time.GetUtcNow().AddDays(1));
         byte[] chain = Encoding.ASCII.GetBytes(certificate.ExportCertificatePem());
-        var data = new Dictionary<string, byte[]> { ["tls.crt"] = chain, ["tls.key"] = Encoding.ASCII.GetBytes(key.ExportPkcs8PrivateKeyPem()) };
-        await _api.ApplyAsync(
-            KubeResources.Secrets, new V1Secret { Metadata = new() { NamespaceProperty = _namespace, Name = "tls" }, Data = data }, default);
+        byte[] privateKey = Encoding.ASCII.GetBytes(key.ExportPkcs8PrivateKeyPem());
+        var secret = new V1Secret
+        {
+            Metadata = new() { NamespaceProperty = _namespace, Name = "tls" },
+            Data = new Dictionary<string, byte[]> { ["tls.crt"] = chain, ["tls.key"] = privateKey },
+        };
+        await _api.ApplyAsync(KubeResources.Secrets, secret, default);
 
         string digest = Convert.ToHexStringLower(SHA256.HashData(chain));
         await UntilAsync("the model has the certificate", async () => (await ModelAsync()).Certificates.Any(it => it.Digest == digest));

@@ -3,7 +3,7 @@ using k8s.Models;
 
 namespace K8sConsul.Entities.GatewayApi;
 
-/// <summary>An object of Kubernetes's Gateway API. Its CRD is not ours, so these types have only the fields that the operator reads.</summary>
+/// <summary>An object of Kubernetes's Gateway API. These types have only the fields that the operator reads.</summary>
 /// <remarks>Optional fields stay null. The code that reads them applies the API's defaults, because not every CRD does.</remarks>
 public abstract class GatewayApiObject : IKubernetesObject<V1ObjectMeta>
 {

@@ -7,7 +7,7 @@ using K8sConsul.Controllers.Caching;
 
 namespace K8sConsul.Operator.GatewayApi;
 
-/// <summary>The objects of a kind in all namespaces, in the first version that the API server has. Without the kind there are none.</summary>
+/// <summary>The objects of a kind in all namespaces, in the first version that is served. Without the kind there are none.</summary>
 /// <remarks>A missing permission is an error. If it looked like an empty list, running gateways would lose their routes.</remarks>
 /// <param name="reduce">Returns what to keep of an object.</param>
 internal sealed class DiscoveredSource<T>(

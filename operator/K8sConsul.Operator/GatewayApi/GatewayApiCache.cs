@@ -65,7 +65,8 @@ internal sealed class GatewayApiCache
     /// <summary>Null while the API server does not have the kind.</summary>
     public KubeResource<GatewayClass>? ClassResource => _classSource.Served;
 
-    public Task RunAsync(CancellationToken cancellationToken) => Task.WhenAll(_informers.Select(informer => informer.Run(cancellationToken)));
+    public Task RunAsync(CancellationToken cancellationToken) =>
+        Task.WhenAll(_informers.Select(informer => informer.Run(cancellationToken)));
 
     /// <summary>Until the next call of <see cref="Focus"/>, every change is reported.</summary>
     public GatewayApiInput Snapshot(GatewayApiSettings settings)

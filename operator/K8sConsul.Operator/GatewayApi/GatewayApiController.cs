@@ -14,7 +14,12 @@ namespace K8sConsul.Operator.GatewayApi;
 /// <remarks>Each kind has its own queue, so that new endpoints do not wait for the statuses of many routes.</remarks>
 /// <param name="clusters">Those of this installation. Null until they are listed.</param>
 public sealed partial class GatewayApiController(
-    KubeApi api, GatewayApiSettings settings, string image, Func<IEnumerable<ConsulCluster>?> clusters, TimeProvider time, ILoggerFactory loggers)
+    KubeApi api,
+    GatewayApiSettings settings,
+    string image,
+    Func<IEnumerable<ConsulCluster>?> clusters,
+    TimeProvider time,
+    ILoggerFactory loggers)
 {
     private const int Workers = 4;
 
@@ -25,7 +30,7 @@ public sealed partial class GatewayApiController(
     private static readonly TimeSpan PlanInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly ILogger _logger = loggers.CreateLogger<GatewayApiController>();
-    private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(capacity: 1);
     private readonly GatewayApiPlanner _planner = new();
     private readonly CertificateSecrets _secrets = new(api, loggers.CreateLogger<GatewayApiController>());
     private readonly GatewayWriter _writer = new(api, image, time);
@@ -72,6 +77,7 @@ public sealed partial class GatewayApiController(
         }
     }
 
+    /// <summary>If the channel is full, a plan is due anyway.</summary>
     private void Wake() => _changes.Writer.TryWrite(true);
 
     private async Task ResyncAsync(CancellationToken cancellationToken)
@@ -153,10 +159,11 @@ public sealed partial class GatewayApiController(
         }
         else if (resource is not null && key.Name.Length > 0 && key.Name == settings.ClassName)
         {
-            var created = new GatewayClass { Metadata = new() { Name = key.Name }, Spec = new(settings.ControllerName, ParametersRef: null) };
+            var created = new GatewayClass { Metadata = new() { Name = key.Name }, Spec = new(settings.ControllerName, null) };
             if (settings.Owner is { } name && await api.GetAsync(KubeResources.ClusterRoles, null, name, cancellationToken) is { } role)
             {
-                created.Metadata.OwnerReferences = [new() { ApiVersion = role.ApiVersion, Kind = role.Kind, Name = name, Uid = role.Uid() }];
+                created.Metadata.OwnerReferences =
+                    [new() { ApiVersion = role.ApiVersion, Kind = role.Kind, Name = name, Uid = role.Uid() }];
             }
 
             await api.ApplyAsync(resource, created, cancellationToken, force: false);

@@ -31,7 +31,8 @@ internal sealed class StatusPatcher(KubeApi api, TimeProvider time)
             return;
         }
 
-        var resource = new KubeResource<T>(GatewayApiObject.Group, entity.ApiGroupVersion(), plural, entity.Kind, entity is not GatewayClass);
+        var resource =
+            new KubeResource<T>(GatewayApiObject.Group, entity.ApiGroupVersion(), plural, entity.Kind, entity is not GatewayClass);
         var patch = new JsonObject
         {
             ["metadata"] = new JsonObject { ["resourceVersion"] = entity.ResourceVersion() },

@@ -101,7 +101,7 @@ public sealed class BackendTests
     [InlineData("shop", "ledger--bank", "consul/main")]
     [InlineData("shop", "web--shop", "consul/other")]
     [InlineData("bank", "web--bank", "consul/main")]
-    public void A_pod_or_a_slice_cannot_lead_the_gateway_to_the_service_of_another_namespace(string inNamespace, string service, string cluster)
+    public void A_pod_or_a_slice_cannot_lead_to_a_service_of_another_namespace(string inNamespace, string service, string cluster)
     {
         Scene scene = WithMeshPod(inNamespace, service, cluster);
         scene.Mesh();
@@ -126,7 +126,8 @@ public sealed class BackendTests
         var scene = new Scene("{name: http, port: 80, protocol: HTTP, allowedRoutes: {namespaces: {from: All}}}");
         scene.Mesh();
         scene.Add<MeshResource>("MeshService", inNamespace + "/vm", $"spec: {{{spec}}}");
-        KubeRoute route = scene.Route("rules: [{backendRefs: [{group: consul.hashicorp.com, kind: MeshService, name: vm}]}]", inNamespace + "/a");
+        KubeRoute route =
+            scene.Route("rules: [{backendRefs: [{group: consul.hashicorp.com, kind: MeshService, name: vm}]}]", inNamespace + "/a");
         Assert.Equal(expected, scene.FaultsOf(route) + scene.Plan.Model.Backends.SingleOrDefault()?.Kind);
     }
 

@@ -25,7 +25,8 @@ public sealed class ListenerTests
     [InlineData(
         "name: a, port: 80, protocol: HTTPS, tls: {certificateRefs: [{name: good}]}", "",
         "Accepted:ProtocolConflict Conflicted:ProtocolConflict" + Invalid)]
-    [InlineData("name: a, port: 81, protocol: HTTP, allowedRoutes: {kinds: [{kind: TCPRoute}]}", "", "ResolvedRefs:InvalidRouteKinds" + Invalid)]
+    [InlineData(
+        "name: a, port: 81, protocol: HTTP, allowedRoutes: {kinds: [{kind: TCPRoute}]}", "", "ResolvedRefs:InvalidRouteKinds" + Invalid)]
     [InlineData(
         "name: a, port: 81, protocol: HTTP, allowedRoutes: {kinds: [{group: a.example, kind: HTTPRoute}, {kind: GRPCRoute}]}", "",
         "ResolvedRefs:InvalidRouteKinds")]
@@ -37,7 +38,8 @@ public sealed class ListenerTests
     [InlineData(Https + ", tls: {certificateRefs: [{name: absent}, {name: good}]}", "", "ResolvedRefs:InvalidCertificateRef")]
     [InlineData(Https + ", tls: {certificateRefs: [{name: good, namespace: bank}]}", "", "ResolvedRefs:RefNotPermitted" + Invalid)]
     [InlineData(Https + ", tls: {certificateRefs: [{name: good}], options: {a.example/b: c}}", "", "Accepted:UnsupportedValue" + Invalid)]
-    [InlineData(Https + ", tls: {certificateRefs: [{name: good}]}", "tls: {frontend: {default: {}}}", "Accepted:UnsupportedValue" + Invalid)]
+    [InlineData(
+        Https + ", tls: {certificateRefs: [{name: good}]}", "tls: {frontend: {default: {}}}", "Accepted:UnsupportedValue" + Invalid)]
     public void A_listener_reports_its_faults(string listener, string gateway, string expected)
     {
         var scene = new Scene($"{{{listener}}}, {Http}, {{name: spare, port: 9000, protocol: HTTP}}", gateway);
@@ -122,7 +124,8 @@ public sealed class ListenerTests
         Assert.Equal(
             KubernetesJson.Serialize(new GatewayParts(before.Plan).Deployment("image")),
             KubernetesJson.Serialize(new GatewayParts(after.Plan).Deployment("image")));
-        Assert.Equal(["80:61080", "8080:8080"], new GatewayParts(after.Plan).Service().Spec.Ports.Select(it => $"{it.Port}:{it.TargetPort.Value}"));
+        Assert.Equal(["80:61080", "8080:8080"],
+            new GatewayParts(after.Plan).Service().Spec.Ports.Select(it => $"{it.Port}:{it.TargetPort.Value}"));
     }
 
     [Theory]
@@ -154,7 +157,8 @@ public sealed class ListenerTests
     [Fact]
     public void Every_Gateway_gets_its_own_valid_name()
     {
-        string[] gateways = ["a", "a.b", "a-b", "a--b", "1", "g1", "db--bank", new('x', 55), new('x', 56), new('x', 253), new string('x', 45) + "-y.z"];
+        string[] gateways =
+            ["a", "a.b", "a-b", "a--b", "1", "g1", "db--bank", new('x', 55), new('x', 56), new('x', 253), new string('x', 45) + "-y.z"];
         string[] names = [.. gateways.Select(GatewayParts.NameOf)];
         Assert.Distinct(names);
         Assert.All(names, name => Assert.True(MeshIdentities.IsPlainName(name) && char.IsAsciiLetter(name[0]), name));

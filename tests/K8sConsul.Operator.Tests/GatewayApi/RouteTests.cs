@@ -23,7 +23,8 @@ public sealed class RouteTests
     [InlineData("namespaces: {from: Selector, selector: {matchLabels: {team: money}}}", "bank", "", "")]
     [InlineData("namespaces: {from: Selector, selector: {matchLabels: {team: money}}}", "shop", "", NotAllowed)]
     [InlineData("namespaces: {from: Selector, selector: {matchExpressions: [{key: team, operator: In, values: [money]}]}}", "bank", "", "")]
-    [InlineData("namespaces: {from: Selector, selector: {matchExpressions: [{key: team, operator: NotIn, values: [money]}]}}", "bank", "", NotAllowed)]
+    [InlineData("namespaces: {from: Selector, selector: {matchExpressions: [{key: team, operator: NotIn, values: [money]}]}}",
+        "bank", "", NotAllowed)]
     [InlineData("namespaces: {from: Selector, selector: {matchExpressions: [{key: tier, operator: DoesNotExist}]}}", "bank", "", "")]
     [InlineData("namespaces: {from: Selector, selector: {matchExpressions: [{key: team, operator: Like}]}}", "bank", "", NotAllowed)]
     public void A_route_attaches_where_it_is_named_and_admitted(string allowed, string inNamespace, string parent, string expected)
@@ -46,7 +47,8 @@ public sealed class RouteTests
     {
         var scene = new Scene($"{{name: http, port: 80, protocol: HTTP, hostname: '{listener}'}}");
         KubeRoute route = scene.Route($"hostnames: [{names}]");
-        Assert.Equal(expected, string.Join(' ', scene.Plan.Model.Listeners[0].Hosts.Select(it => it.Hostname is "" ? "<all>" : it.Hostname)));
+        Assert.Equal(
+            expected, string.Join(' ', scene.Plan.Model.Listeners[0].Hosts.Select(it => it.Hostname is "" ? "<all>" : it.Hostname)));
         Assert.Equal(expected == "" ? "Accepted:NoMatchingListenerHostname" : "", scene.FaultsOf(route));
     }
 
@@ -57,7 +59,8 @@ public sealed class RouteTests
         scene.Route("rules: [{name: 5th}, {name: 6th}, {name: 3rd, matches: [{method: GET}]}]", "shop/z");
         KubeRoute c = scene.Route("rules: [{name: 8th}, {name: 4th, matches: [{headers: [{name: a, value: b}]}]}]", "shop/c");
         KubeRoute b = scene.Route(
-            "rules: [{name: 7th}, {name: 2nd, matches: [{path: {value: /a/}}]}, {name: 1st, matches: [{path: {type: Exact, value: /}}]}]", "shop/b");
+            "rules: [{name: 7th}, {name: 2nd, matches: [{path: {value: /a/}}]}, {name: 1st, matches: [{path: {type: Exact, value: /}}]}]",
+            "shop/b");
         b.Metadata.CreationTimestamp = c.Metadata.CreationTimestamp;
         Assert.Equal("1st 2nd 3rd 4th 5th 6th 7th 8th", Order(scene));
     }
@@ -68,7 +71,8 @@ public sealed class RouteTests
         var scene = new Scene();
         scene.Route("rules: [{name: http}]");
         scene.Route(
-            "rules: [{name: any}, {name: method, matches: [{method: {method: Get}}]}, {name: service, matches: [{method: {service: a.B}}]}, "
+            "rules: [{name: any}, {name: method, matches: [{method: {method: Get}}]}, "
+            + "{name: service, matches: [{method: {service: a.B}}]}, "
             + "{name: regex, matches: [{method: {type: RegularExpression, service: '^a|b$'}}]}, "
             + "{name: both, matches: [{method: {service: a.B, method: Get}}]}]",
             kind: "GRPCRoute");
@@ -96,7 +100,8 @@ public sealed class RouteTests
             rules: [
               {matches: [{path: {value: /old}}], filters: [{type: RequestRedirect, requestRedirect: {scheme: https}}]},
               {timeouts: {request: 1m30s, backendRequest: 0s},
-               matches: [{headers: [{name: A, value: b}, {name: a, value: c}], queryParams: [{name: q, type: RegularExpression, value: x+}]}],
+               matches: [{headers: [{name: A, value: b}, {name: a, value: c}],
+                          queryParams: [{name: q, type: RegularExpression, value: x+}]}],
                filters: [
                  {type: URLRewrite, urlRewrite: {hostname: b.org, path: {type: ReplacePrefixMatch, replacePrefixMatch: /v2}}},
                  {type: ResponseHeaderModifier, responseHeaderModifier: {remove: [Server]}}],
@@ -183,7 +188,8 @@ public sealed class RouteTests
         Assert.Equal([null, "http"], route.Status.Parents.Skip(1).Select(parent => parent.ParentRef!.SectionName));
         Assert.Equal((1, 1), (scene.Status.Listeners![0].AttachedRoutes, scene.Rules.Count));
         Assert.Equal(
-            KubernetesJson.Serialize(route.Status), KubernetesJson.Serialize(GatewayApiStatus.OfRoute(route, scene.Plans, Scene.Now.AddDays(1))));
+            KubernetesJson.Serialize(route.Status),
+            KubernetesJson.Serialize(GatewayApiStatus.OfRoute(route, scene.Plans, Scene.Now.AddDays(1))));
     }
 
     private static string Order(Scene scene) => string.Join(' ', scene.Rules.Select(rule => rule.Route.Split(' ')[^1]));

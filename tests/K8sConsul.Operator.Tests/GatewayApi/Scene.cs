@@ -104,7 +104,8 @@ internal sealed class Scene
     public ConsulCluster Mesh(string mesh = "", string ready = "True") => Add<ConsulCluster>(
         "ConsulCluster",
         "consul/main",
-        $"spec: {{acl: {{enabled: true}}, mesh: {{enabled: true, {mesh}}}}}, status: {{conditions: [{{type: MeshReady, status: '{ready}'}}]}}");
+        $"spec: {{acl: {{enabled: true}}, mesh: {{enabled: true, {mesh}}}}}, "
+        + $"status: {{conditions: [{{type: MeshReady, status: '{ready}'}}]}}");
 
     public string FaultsOf(KubeRoute route) => Faults(Assert.Single(GatewayApiStatus.OfRoute(route, Plans, Now).Parents!).Conditions);
 

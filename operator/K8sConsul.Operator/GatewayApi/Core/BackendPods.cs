@@ -35,7 +35,7 @@ internal static class BackendPods
         };
     }
 
-    /// <summary>Either sign is enough, so that a pod of a foreign mesh, or one that has lost an annotation, is not called in plain text.</summary>
+    /// <summary>Either sign is enough, so that a pod that has lost its annotation is not called in plain text.</summary>
     /// <remarks>Ingress and API gateways have the same signs, but their listeners are meant for callers outside of the mesh.</remarks>
     public static bool HasSidecar(V1Pod pod) =>
         pod.Metadata.Annotation(GatewayAnnotation) is null

@@ -35,7 +35,7 @@ internal sealed class BackendResolver(GatewayApiInput input, ServiceEndpoints en
         string kind = reference.Kind ?? ServiceKind;
         if ((group, kind) is not (("", ServiceKind) or (MeshResource.Group, MeshServiceKind)))
         {
-            return Fail("InvalidKind", $"the backend {reference.Name} must be a Service, or a MeshService of the group {MeshResource.Group}");
+            return Fail("InvalidKind", $"the backend {reference.Name} must be a Service, or a MeshService of {MeshResource.Group}");
         }
 
         var key = new ObjectKey(reference.Namespace ?? route.Source.Namespace(), reference.Name ?? "");
@@ -109,7 +109,8 @@ internal sealed class BackendResolver(GatewayApiInput input, ServiceEndpoints en
     private bool HasTlsPolicy(ObjectKey service, V1ServicePort port) => input.TlsPolicies
         .Where(policy => policy.Namespace() == service.Namespace)
         .SelectMany(policy => policy.Spec.TargetRefs ?? [])
-        .Any(target => (target.Group ?? "", target.Kind, target.Name, target.SectionName ?? port.Name) == ("", ServiceKind, service.Name, port.Name));
+        .Where(target => target is { Group: null or "", Kind: ServiceKind })
+        .Any(target => target.Name == service.Name && (target.SectionName ?? port.Name) == port.Name);
 
     private ResolvedBackend OfMeshPods(string name, V1Service service, V1ServicePort port, ServiceEndpoint[] members)
     {
@@ -135,12 +136,14 @@ internal sealed class BackendResolver(GatewayApiInput input, ServiceEndpoints en
         {
             return Fail(
                 UnsupportedProtocol,
-                $"the pods of the Service {key} have sidecars, but are no services of its namespace and port in the mesh of {mesh.Identities.Cluster}");
+                $"the pods of the Service {key} have sidecars, but are no services of its namespace and port "
+                + $"in the mesh of {mesh.Identities.Cluster}");
         }
 
+        int target = members.Min(member => member.Address.Port);
         Frontend frontend = IPAddress.TryParse(service.Spec.ClusterIP, out IPAddress? address)
             ? new Frontend(new IPEndPoint(address, port.Port), input.ClusterId)
-            : new Frontend(new IPEndPoint(IPAddress.Any, members.Min(member => member.Address.Port)), input.ClusterId) { IsHeadless = true };
+            : new Frontend(new IPEndPoint(IPAddress.Any, target), input.ClusterId) { IsHeadless = true };
         return new ResolvedBackend(new GatewayBackend
         {
             Name = name,
@@ -174,8 +177,8 @@ internal sealed class BackendResolver(GatewayApiInput input, ServiceEndpoints en
         {
             return Fail(
                 NotPermitted,
-                $"the service \"{service}\" does not belong to the namespace of the MeshService {key}. Move the MeshService to the namespace "
-                + $"of the service or of the ConsulCluster {mesh.Identities.Cluster}, and add a ReferenceGrant there");
+                $"the service \"{service}\" does not belong to the namespace of the MeshService {key}. Move the MeshService to the "
+                + $"namespace of the service or of the ConsulCluster {mesh.Identities.Cluster}, and add a ReferenceGrant there");
         }
 
         return new ResolvedBackend(backend with { Name = NameOf($"{key}:catalog", isGrpc), UsesHttp2 = isGrpc });

@@ -28,7 +28,7 @@ internal sealed class CertificateSecret
     /// <summary>It covers only the chain, which is public and determines the key.</summary>
     public string Digest { get; private init; } = "";
 
-    /// <summary>The certificate's name in the model and in the gateway's own Secret. A namespace contains no dot, so it is unique.</summary>
+    /// <summary>The name in the model and in the gateway's own Secret. A namespace contains no dot, so it is unique.</summary>
     public static string NameOf(ObjectKey secret)
     {
         string name = $"{secret.Namespace}.{secret.Name}";

@@ -50,7 +50,7 @@ internal sealed record GatewayApiInput(GatewayApiSettings Settings)
 
     public bool IsOwn(GatewayClass gatewayClass) => gatewayClass.Spec.ControllerName == Settings.ControllerName;
 
-    /// <summary>Whether a Gateway that has pods from this controller now has the class of another. Without any class, it keeps them.</summary>
+    /// <summary>Whether a Gateway with pods from this controller has the class of another. Without any class, it keeps them.</summary>
     public bool HasLeft(KubeGateway gateway) =>
         Classes.TryGetValue(new ObjectKey("", gateway.Spec.GatewayClassName), out GatewayClass? found) && !IsOwn(found)
         && Deployments.GetValueOrDefault(new ObjectKey(gateway.Namespace(), GatewayParts.NameOf(gateway.Name())))

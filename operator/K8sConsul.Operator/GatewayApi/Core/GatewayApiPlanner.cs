@@ -32,8 +32,7 @@ internal sealed class GatewayApiPlanner
             var key = ObjectKey.Of(gateway);
             try
             {
-                IEnumerable<TranslatedRoute> own = routes[key].Select(route => _translations.GetValue(route, it => new TranslatedRoute(it)));
-                plans[key] = new GatewayPlan(gateway, own, input, endpoints);
+                plans[key] = new GatewayPlan(gateway, routes[key].Select(Translate), input, endpoints);
             }
             catch (Exception failure) when (failure is not OutOfMemoryException)
             {
@@ -43,6 +42,8 @@ internal sealed class GatewayApiPlanner
 
         return new GatewayApiPlan(input, plans, failures);
     }
+
+    private TranslatedRoute Translate(KubeRoute route) => _translations.GetValue(route, it => new TranslatedRoute(it));
 
     private static IEnumerable<KubeGateway> OwnGateways(GatewayApiInput input) =>
         input.Gateways.Values.Where(gateway => gateway.DeletionTimestamp() is null && input.OwnClassOf(gateway) is not null);

@@ -60,7 +60,8 @@ internal static class GatewayApiStatus
 
         Objection? noAddress = addresses is [] ? new Objection("AddressNotAssigned", $"the Service {plan.Parts} has no address yet") : null;
         conditions.Report(Programmed, notServing ?? noAddress);
-        return new KubeGatewayStatus(addresses, conditions.All, [.. plan.Listeners.Select(one => OfListener(gateway, one, notServing, now))]);
+        ListenerStatus[] listeners = [.. plan.Listeners.Select(one => OfListener(gateway, one, notServing, now))];
+        return new KubeGatewayStatus(addresses, conditions.All, listeners);
     }
 
     /// <summary>Entries keep their places, or two controllers would reorder the list for ever.</summary>
@@ -113,7 +114,8 @@ internal static class GatewayApiStatus
             return null;
         }
 
-        string? cause = plan.Deployment?.Status?.Conditions?.FirstOrDefault(it => it is { Type: "ReplicaFailure", Status: "True" })?.Message;
+        string? cause = plan.Deployment?.Status?.Conditions
+            ?.FirstOrDefault(it => it is { Type: "ReplicaFailure", Status: "True" })?.Message;
         return new Objection(Pending, $"the Deployment {plan.Parts} has no available pod" + (cause is null ? "" : ": " + cause));
     }
 
@@ -124,8 +126,10 @@ internal static class GatewayApiStatus
         var conditions = new Conditions(former?.Conditions, gateway.Generation(), now);
         conditions.Report(Accepted, listener.Refusal);
         conditions.Report(ResolvedRefs, listener.Unresolved);
-        conditions.Set("Conflicted", listener.Conflict is not null, listener.Conflict?.Reason ?? "NoConflicts", listener.Conflict?.Message ?? "");
-        conditions.Report(Programmed, listener.IsServed ? notServing : new Objection(Invalid, (listener.Refusal ?? listener.Unresolved)!.Message));
+        Objection? conflict = listener.Conflict;
+        conditions.Set("Conflicted", isTrue: conflict is not null, conflict?.Reason ?? "NoConflicts", conflict?.Message ?? "");
+        Objection? fault = listener.Refusal ?? listener.Unresolved;
+        conditions.Report(Programmed, listener.IsServed ? notServing : fault! with { Reason = Invalid });
         RouteGroupKind[] kinds = [.. listener.Kinds.Select(kind => new RouteGroupKind(GatewayApiObject.Group, kind))];
         return new ListenerStatus(listener.Spec.Name, kinds, routes.AttachedRoutes, conditions.All);
     }
@@ -138,8 +142,8 @@ internal static class GatewayApiStatus
     {
         // The API wants this condition to be absent unless it is true.
         string? faults = attachment.Refusal is null ? attachment.Route.Faults : null;
-        var conditions = new Conditions(
-            former?.Where(condition => faults is not null || condition.Type != PartiallyInvalid), attachment.Route.Source.Generation(), now);
+        IEnumerable<V1Condition>? kept = former?.Where(condition => faults is not null || condition.Type != PartiallyInvalid);
+        var conditions = new Conditions(kept, attachment.Route.Source.Generation(), now);
         conditions.Report(Accepted, attachment.Refusal);
         conditions.Report(ResolvedRefs, attachment.Unresolved);
         if (faults is not null)

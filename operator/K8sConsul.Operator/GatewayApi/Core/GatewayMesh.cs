@@ -9,7 +9,7 @@ using K8sConsul.Operator.Objects;
 namespace K8sConsul.Operator.GatewayApi.Core;
 
 /// <summary>The mesh that a Gateway's pods join. They join whatever the routes are, so that a new route restarts no pod.</summary>
-/// <param name="Service">The identity of the pods' service account, so a Gateway can be no service that a pod of its namespace cannot.</param>
+/// <param name="Service">The identity of the pods' service account, which follows the same rules as that of any other pod.</param>
 /// <param name="AgentIp">The cluster IP of the Service that leads to a node's agent.</param>
 internal sealed record GatewayMesh(ClusterLayout Layout, MeshIdentities Identities, string Service, string? AgentIp)
 {

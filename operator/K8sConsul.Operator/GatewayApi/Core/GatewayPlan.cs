@@ -39,10 +39,7 @@ internal sealed class GatewayPlan
         {
             Listeners = [.. Listeners.Where(one => one.Listener.IsBound).Select(one => one.ToModel())],
             Backends = [.. _backends.Values],
-            Certificates =
-            [
-                .. Certificates.Select(key => new GatewayCertificate { Name = CertificateSecret.NameOf(key), Digest = input.Secrets[key].Digest }),
-            ],
+            Certificates = [.. Certificates.Select(CertificateOf)],
         };
     }
 
@@ -54,7 +51,7 @@ internal sealed class GatewayPlan
 
     public IReadOnlyList<ListenerRoutes> Listeners { get; }
 
-    /// <summary>Why the Gateway is not Accepted. Its Deployment and Service then stay as they are, but running pods still get the model.</summary>
+    /// <summary>Why it is not Accepted. Its Deployment and Service then stay as they are, but running pods still get the model.</summary>
     public Objection? Refusal { get; }
 
     public IReadOnlyList<RouteAttachment> Attachments => _attachments;
@@ -69,17 +66,22 @@ internal sealed class GatewayPlan
 
     public V1Deployment? Deployment => Input.Deployments.GetValueOrDefault(Parts);
 
-    public V1Service? Service => Input.Services.GetValueOrDefault(Parts) is { } found && GatewayParts.IsOwned(found, Gateway) ? found : null;
+    public V1Service? Service =>
+        Input.Services.GetValueOrDefault(Parts) is { } found && GatewayParts.IsOwned(found, Gateway) ? found : null;
 
     /// <summary>Pods are started only if there is something to serve.</summary>
     public bool CanServe => Refusal is null && Listeners.Any(one => one.Listener.IsServed);
 
-    /// <summary>A Secret could not be read yet, as after a restart of the operator. The model would take its certificate from the pods.</summary>
+    /// <summary>A Secret could not be read since the operator started, so the model would take a certificate from the pods.</summary>
     public bool IsIncomplete =>
-        Gateway.Spec.Listeners.SelectMany(listener => ListenerPlan.SecretsOf(Gateway, listener, Input)).Any(key => !Input.Secrets.ContainsKey(key));
+        Gateway.Spec.Listeners.SelectMany(listener => ListenerPlan.SecretsOf(Gateway, listener, Input))
+            .Any(key => !Input.Secrets.ContainsKey(key));
 
     /// <summary>The Services whose changes affect this plan.</summary>
     public IEnumerable<ObjectKey> Services => _resolver.Services.Append(Parts);
+
+    private GatewayCertificate CertificateOf(ObjectKey secret) =>
+        new() { Name = CertificateSecret.NameOf(secret), Digest = Input.Secrets[secret].Digest };
 
     private Objection? CheckSpec()
     {
@@ -168,14 +170,14 @@ internal sealed class GatewayPlan
 
         if (!Keep(one => !one.IsClaimedByOtherKind(route)))
         {
-            return new Objection("HostnameConflict", "an HTTPRoute and a GRPCRoute cannot list the same host name, and the other one is older");
+            return new Objection("HostnameConflict", "an older route of the other kind (HTTPRoute or GRPCRoute) lists this host name");
         }
 
         // Two references of one route may lead to the same listener.
         candidates.RemoveAll(one => one.Contains(route));
         if (!TryReserve(rules, copies: candidates.Sum(one => one.Listener.HostnamesOf(route.Source).Length)))
         {
-            return new Objection("UnsupportedValue", $"the Gateway would have more than {RulesMax} rules or {RegexCountMax} regular expressions");
+            return new Objection("UnsupportedValue", $"a Gateway has at most {RulesMax} rules and {RegexCountMax} regular expressions");
         }
 
         bool isAccepted = route.Faults is null || route.Rules.Any(rule => rule.IsServed);

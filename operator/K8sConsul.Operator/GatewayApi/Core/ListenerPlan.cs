@@ -88,7 +88,8 @@ internal sealed class ListenerPlan
             .Where(reference => CheckReference(gateway, reference, input) is null)
             .Select(reference => KeyOf(gateway, reference));
 
-    public bool IsNamedBy(TargetReference parent) => (parent.SectionName ?? Spec.Name) == Spec.Name && (parent.Port ?? Spec.Port) == Spec.Port;
+    public bool IsNamedBy(TargetReference parent) =>
+        (parent.SectionName ?? Spec.Name) == Spec.Name && (parent.Port ?? Spec.Port) == Spec.Port;
 
     public bool Admits(KubeRoute route)
     {
@@ -118,7 +119,7 @@ internal sealed class ListenerPlan
         BindPort = BindPort,
         Protocol = GatewayListener.Http,
         Hostname = Hostname,
-        Tls = UsesTls ? new GatewayListenerTls { Certificates = [.. Certificates.Select(CertificateSecret.NameOf)], Policy = Policy() } : null,
+        Tls = UsesTls ? new() { Certificates = [.. Certificates.Select(CertificateSecret.NameOf)], Policy = Policy() } : null,
         Hosts = IsServed ? hosts : [],
     };
 
@@ -158,7 +159,7 @@ internal sealed class ListenerPlan
     private Objection? FindConflict()
     {
         ListenerSpec[] others =
-            [.. _gateway.Spec.Listeners.Where(other => !ReferenceEquals(other, Spec) && other.Port == Spec.Port && HasKnownProtocol(other))];
+            [.. _gateway.Spec.Listeners.Where(HasKnownProtocol).Where(other => !ReferenceEquals(other, Spec) && other.Port == Spec.Port)];
         if (Array.Find(others, other => other.Protocol != Spec.Protocol) is { } different)
         {
             return new Objection("ProtocolConflict", $"the listener {different.Name} uses the same port for {different.Protocol}");

@@ -35,7 +35,8 @@ internal static class MatchTranslator
     /// <summary>It matches only gRPC calls, so an HTTPRoute on the same listener keeps the other requests.</summary>
     public static HttpMatch OfGrpc(MatchSpec match)
     {
-        var translated = new HttpMatch { Header = [.. Headers(match), new HeaderMatch { Name = "content-type", Prefix = "application/grpc" }] };
+        var isGrpc = new HeaderMatch { Name = "content-type", Prefix = "application/grpc" };
+        var translated = new HttpMatch { Header = [.. Headers(match), isGrpc] };
         GrpcMethodMatch call = MethodOf(match);
         return (call.Type ?? Exact, call.Service ?? "", call.Method ?? "") switch
         {

@@ -19,7 +19,8 @@ internal sealed class ServiceEndpoints(GatewayApiInput input)
         .SelectMany(BackendPods.AddressesOf, (pod, address) => (Pod: pod, Address: address))
         .ToLookup(one => one.Address, one => one.Pod, StringComparer.Ordinal);
 
-    public static ObjectKey ServiceOf(V1EndpointSlice slice) => new(slice.Namespace(), slice.Metadata.Label("kubernetes.io/service-name") ?? "");
+    public static ObjectKey ServiceOf(V1EndpointSlice slice) =>
+        new(slice.Namespace(), slice.Metadata.Label("kubernetes.io/service-name") ?? "");
 
     public List<ServiceEndpoint> Of(V1Service service, V1ServicePort port)
     {
@@ -29,7 +30,8 @@ internal sealed class ServiceEndpoints(GatewayApiInput input)
             int? target = slice.Ports?.FirstOrDefault(it => (it.Name ?? "") == (port.Name ?? "") && it.Protocol is null or "TCP")?.Port;
             foreach (V1Endpoint endpoint in slice.Endpoints ?? [])
             {
-                if (target is > 0 and <= ushort.MaxValue && IPAddress.TryParse(endpoint.Addresses?.FirstOrDefault(), out IPAddress? address))
+                if (target is > 0 and <= ushort.MaxValue
+                    && IPAddress.TryParse(endpoint.Addresses?.FirstOrDefault(), out IPAddress? address))
                 {
                     listed.Add((new IPEndPoint(address, target.Value), endpoint));
                 }

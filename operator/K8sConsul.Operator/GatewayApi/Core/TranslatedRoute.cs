@@ -73,7 +73,8 @@ internal sealed class TranslatedRoute
     private static GatewayRule ActionOf(RuleSpec rule, List<HttpMatch> matches)
     {
         RefuseUnknownFields(rule);
-        FilterSpec? redirect = rule.Filters.FirstOrDefault(filter => filter is { Type: FilterTranslator.Redirect, RequestRedirect: not null });
+        FilterSpec? redirect =
+            rule.Filters.FirstOrDefault(filter => filter is { Type: FilterTranslator.Redirect, RequestRedirect: not null });
         var action = new GatewayRule
         {
             Redirect = redirect is null ? null : FilterTranslator.RedirectOf(redirect.RequestRedirect!),
