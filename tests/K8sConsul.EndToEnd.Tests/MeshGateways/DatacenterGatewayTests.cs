@@ -160,22 +160,8 @@ public sealed class DatacenterGatewayTests(ITestOutputHelper output) : IAsyncLif
             $"{There.Address(1)}:{JsonNode.Parse(await There.Server.Http.GetStringAsync($"/v1/agent/service/{id}-sidecar-proxy"))!["Port"]}";
     }
 
-    /// <summary>Calls all routes in turn until the change is complete, and once more after it.</summary>
-    private async Task WithoutFailureAsync(string what, Func<Task> change)
-    {
-        Task changing = Task.Run(change);
-        List<string> answers = [];
-        for (bool isDone = false; !isDone;)
-        {
-            isDone = changing.IsCompleted;
-            answers.AddRange(await Task.WhenAll(Here.CallAsync(Api), Here.CallAsync(LocalMode), Here.CallAsync(RemoteMode)));
-        }
-
-        await changing;
-        string[] failed = [.. answers.Where(static answer => !answer.StartsWith("200"))];
-        output.WriteLine($"{what}: {failed.Length} of {answers.Count} calls failed");
-        Assert.True(failed.Length == 0, $"during {what}: {string.Join(", ", failed.Distinct())}{_sites!.Logs}");
-    }
+    private Task WithoutFailureAsync(string what, Func<Task> change) =>
+        _sites!.WithoutFailureAsync(what, change, [Api, LocalMode, RemoteMode], output);
 
     private Task ExpectAsync(int port, string answer) => Eventually.TrueAsync(
         $"port {port} answers {answer}", async () => (await Here.CallAsync(port)).StartsWith(answer), () => _sites!.Logs);

@@ -8,8 +8,6 @@ namespace K8sConsul.EndToEnd.Tests.MeshGateways;
 /// </summary>
 internal sealed class TwoSites : IAsyncDisposable
 {
-    private const string RoutedPorts = "8300,8302,8443";
-
     private static int _created;
 
     private readonly string _directory = Directory.CreateTempSubdirectory("k8sconsul-sites-").FullName;
@@ -45,7 +43,8 @@ internal sealed class TwoSites : IAsyncDisposable
         var sites = new TwoSites();
         try
         {
-            sites.Connect();
+            // Datacenters talk over RPC and WAN gossip, and peers over the HTTP API.
+            sites.Connect(routedPorts: federated ? "8300,8302,8443" : "8500,8443");
             string[] join = federated ? ["-hcl=primary_datacenter = \"dc1\"", "-retry-join-wan=" + sites.First.Address(1)] : [];
             await Task.WhenAll(sites.First.StartServerAsync([]), sites.Second.StartServerAsync(join));
             return sites;
@@ -55,6 +54,23 @@ internal sealed class TwoSites : IAsyncDisposable
             await sites.DisposeAsync();
             throw;
         }
+    }
+
+    /// <summary>Calls upstreams of the first site until the change is complete, and once more after it.</summary>
+    public async Task WithoutFailureAsync(string what, Func<Task> change, int[] ports, ITestOutputHelper output)
+    {
+        Task changing = Task.Run(change);
+        List<string> answers = [];
+        for (bool isDone = false; !isDone;)
+        {
+            isDone = changing.IsCompleted;
+            answers.AddRange(await Task.WhenAll(ports.Select(port => First.CallAsync(port))));
+        }
+
+        await changing;
+        string[] failed = [.. answers.Where(static answer => !answer.StartsWith("200"))];
+        output.WriteLine($"{what}: {failed.Length} of {answers.Count} calls failed");
+        Assert.True(failed.Length == 0, $"during {what}: {string.Join(", ", failed.Distinct())}{Logs}");
     }
 
     public async ValueTask DisposeAsync()
@@ -73,7 +89,7 @@ internal sealed class TwoSites : IAsyncDisposable
         Assert.True(process.ExitCode == 0, $"ip {arguments}: {error}");
     }
 
-    private void Connect()
+    private void Connect(string routedPorts)
     {
         foreach (Site site in (Site[])[First, Second])
         {
@@ -95,7 +111,7 @@ internal sealed class TwoSites : IAsyncDisposable
         foreach ((Site site, Site other) in ((Site, Site)[])[(First, Second), (Second, First)])
         {
             string filter = $"netns exec {site.Namespace} {Testbed.Program("iptables")} -A INPUT -i wan -p tcp --syn";
-            Ip($"{filter} -m multiport ! --dports {RoutedPorts} -j REJECT --reject-with tcp-reset");
+            Ip($"{filter} -m multiport ! --dports {routedPorts} -j REJECT --reject-with tcp-reset");
             Ip($"-n {site.Namespace} link set wan up");
             Ip($"-n {site.Namespace} route add {other.Subnet}.0/24 dev wan");
         }
