@@ -99,6 +99,39 @@ public sealed class MeshPeeringTests : IAsyncLifetime
         }
     }
 
+    [Fact]
+    public async Task A_resolver_gives_a_transparent_proxy_an_address_for_a_service_of_a_peer()
+    {
+        const string Feed = "GET agent/connect/proxy-config/transparent?format-version=8";
+        await East.JsonAsync("GET connect/ca/roots");
+        await RegisterGatewayAsync("one", "passing");
+        await WriteAsync(_west, "config", "'Kind':'service-resolver','Name':'db-east','Redirect':{'Service':'db','Peer':'east'}");
+        await WriteAsync(
+            _west,
+            "agent/service/register",
+            "'Kind':'connect-proxy','Name':'transparent','Port':2,'Proxy':{'DestinationServiceName':'app','Mode':'transparent'}");
+
+        await PeerInAsync(_west, Feed, roots: 1);
+
+        JsonNode? upstream = (await _west.JsonAsync(Feed))["Upstreams"]!.AsArray()
+            .Single(static upstream => upstream!["Upstream"].Text("DestinationName") == "db-east");
+        Assert.StartsWith("240.", (string?)Assert.Single(upstream!["VirtualIPs"]!.AsArray()), StringComparison.Ordinal);
+        Assert.Equal("east", Assert.Single(upstream["Chain"]!["Targets"]!.AsObject()).Value.Text("Peer"));
+    }
+
+    [Theory]
+    [InlineData("'Datacenter':'dc2'", "both a peer and a datacenter")]
+    [InlineData("'DestinationType':'prepared_query'", "cannot be a prepared query")]
+    public async Task An_upstream_in_a_peer_is_a_service_without_a_datacenter(string member, string error)
+    {
+        string upstream = $"{{'DestinationName':'db','DestinationPeer':'east','LocalBindPort':1,{member}}}";
+        string proxy = $"{{'Kind':'connect-proxy','Name':'p','Port':2,'Proxy':{{'DestinationServiceName':'a','Upstreams':[{upstream}]}}}}";
+
+        (_, string body) = await _west.SendAsync(AclHttp.Root, "PUT agent/service/register", proxy.Replace('\'', '"'));
+
+        Assert.Contains(error, body, StringComparison.Ordinal);
+    }
+
     private static async Task WriteAsync(OurAgent agent, string path, string members)
     {
         (int status, string body) = await agent.SendAsync(AclHttp.Root, "PUT " + path, $"{{{members}}}".Replace('\'', '"'));
