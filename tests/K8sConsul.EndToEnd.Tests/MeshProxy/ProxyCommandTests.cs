@@ -39,6 +39,34 @@ public sealed class ProxyCommandTests
     }
 
     [Fact]
+    [Tier(Tier.Full)]
+    public async Task A_gateway_registers_itself_again_when_the_agent_has_lost_it_and_deregisters()
+    {
+        using var shell = new Shell(AgentProcess.Program);
+        await using var agent = new AgentProcess("agent", shell.Directory, "-dev");
+        await agent.StartWithLeaderAsync();
+        string command = $"connect proxy -http-addr {agent.Address}:{agent.HttpPort} -gateway";
+        await using var gateway = new BackgroundProcess(AgentProcess.Program, $"{command} ingress -register -service edge".Split(' '));
+        await UntilHealthyAsync();
+
+        await agent.KillAsync();
+        await agent.StartWithLeaderAsync();
+        await UntilHealthyAsync();
+        await agent.PutAsync("agent/service/deregister/edge", "");
+        await UntilHealthyAsync();
+        Assert.Contains("No mesh-gateway is registered", (await shell.RunAsync($"consul {command} mesh")).Error);
+        Assert.Contains("is the ingress-gateway edge", (await shell.RunAsync($"consul {command} mesh -proxy-id edge")).Error);
+        Assert.Contains("need -gateway and -register", (await shell.RunAsync($"consul {command} mesh -address :1")).Error);
+
+        await gateway.SignalAsync("TERM");
+        Assert.Equal(0, await gateway.WaitForExitAsync());
+        Assert.DoesNotContain("edge", await agent.Http.GetStringAsync("/v1/agent/services"));
+
+        Task UntilHealthyAsync() => gateway.WaitUntilAsync(
+            "the gateway is healthy", async () => (await agent.Http.GetAsync("/v1/agent/health/service/id/edge")).IsSuccessStatusCode);
+    }
+
+    [Fact]
     public async Task A_restarted_agent_has_checked_its_sidecars_before_it_serves()
     {
         using var shell = new Shell(AgentProcess.Program);
