@@ -8,7 +8,7 @@ namespace K8sConsul.EndToEnd.Tests;
 /// </summary>
 public sealed class GuideTests
 {
-    private static readonly string[] _documentedPorts = ["8500", "8600", "9001", "9002", "9191"];
+    private static readonly string[] _documentedPorts = ["8500", "8600", "9001", "9002", "9102", "9191"];
 
     private readonly int[] _ports = Ports.Take(_documentedPorts.Length + 3);
 
@@ -65,6 +65,10 @@ public sealed class GuideTests
         }
     }
 
+    [Fact]
+    [Tier(Tier.Full)]
+    public Task The_guide_for_mesh_gateways_works() => The_commands_print_what_the_page_shows("docs/guides/mesh-gateway.md");
+
     private static string Logs(Shell shell) =>
         string.Join('\n', Directory.GetFiles(shell.Directory, "*.log").SelectMany(log => File.ReadLines(log).TakeLast(8).Prepend(log)));
 
@@ -79,6 +83,7 @@ public sealed class GuideTests
 
         string flags = $"-http-port={_ports[0]} -dns-port={_ports[1]} "
             + $"-server-port={_ports[^3]} -serf-lan-port={_ports[^2]} -serf-wan-port={_ports[^1]}";
+        text = text.Replace(":8302", $":{_ports[^1]}", StringComparison.Ordinal);
         return text.Replace("agent -dev", "agent -dev " + flags, StringComparison.Ordinal)
             .Split("sidecar_service {")
             .Aggregate(static (before, after) => $"{before}sidecar_service {{ port = {Ports.Take()} {after}");
