@@ -25,6 +25,9 @@ internal sealed class MeshCatalogModule(ServerContext server) : IServerModule<Me
         ];
     }
 
+    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() =>
+        [new LinkedAddressActivator(server.Store, server.Log, server.Time).RunAsync];
+
     private ValueTask<ApiResponse> GatewayServicesAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         string gateway = request.RequireArgument("Missing gateway name");

@@ -103,15 +103,49 @@ public sealed class MeshCatalogTests
         _store.Proxy("n", "p", "db");
         _store.Service("n", "db");
         _store.Service("n", "out", like: ServiceRecord.Empty with { Kind = "terminating-gateway" });
+        var destination = new ServiceDefaultsEntry { Name = "db", Destination = new() { Addresses = ["db.example"], Port = 1 } };
 
-        AssertChange(Read, () => Write(entry), "p", "out");
-        AssertChange(Read, () => _store.Check("n", "c", service: "out"), "p", "out");
-        AssertChange(Read, () => _store.Deregister("n", "db"), "p");
-        AssertChange(Read, () => _store.Service("n", "db"), "p", "out");
+        AssertChange(Read, () => Write(entry with { Services = [new() { Name = "db" }] }), "p", "out");
+        AssertChange(Read, () => Write(entry), "p");
         AssertChange(Read, () => _store.Deregister("n", "p"), "out");
+        AssertChange(Read, () => _store.Check("n", "c", service: "out"), "out");
+        AssertChange(Read, () => _store.Proxy("n", "p", "db"), "p");
+        AssertChange(Read, () => _store.Deregister("n", "p"), "out");
+        AssertChange(Read, () => _store.Deregister("n", "db"));
+        AssertChange(Read, () => Write(destination), "out");
+        AssertChange(Read, () => Write(destination, isDeletion: true));
+        AssertChange(Read, () => _store.Service("n", "db"), "out");
         AssertChange(Read, () => Write(entry, isDeletion: true));
 
         (ulong, IReadOnlyList<HealthRecord>) Read(WatchSet? watches) => _store.Now.ConnectHealth("db", watches);
+    }
+
+    [Fact]
+    public void Linked_services_have_virtual_ips_once_a_gateway_is_healthy_and_all_servers_know_of_that()
+    {
+        var entry = new TerminatingGatewayEntry { Name = "out", Services = [new() { Name = "db" }] };
+        Write(entry);
+        _store.Service("n", "legacy");
+        Assert.False(_store.Now.LacksLinkedAddresses());
+        _store.Service("n", "out", like: ServiceRecord.Empty with { Kind = "terminating-gateway" });
+        Assert.True(_store.Now.LacksLinkedAddresses());
+        Assert.Empty(_store.Now.MeshServices());
+
+        var activation = new ConfigEntryCommand([]) { ActivatesLinkedAddresses = true };
+        Assert.Equal(FormatVersion.Release21, activation.RequiredVersion());
+        _store.Apply(StateCommand.Decode(activation.Encode()));
+        Assert.False(_store.Now.LacksLinkedAddresses());
+        Write(new ServiceDefaultsEntry { Name = "db" });
+        Write(new ServiceDefaultsEntry { Name = "db" }, isDeletion: true);
+        Assert.Equal("240.0.0.1", IpOf("db"));
+
+        Write(entry with { Services = [new() { Name = "*" }] });
+        _store.Service("n", "new");
+        Assert.Equal(["legacy", "new"], _store.Now.MeshServices());
+        _store.Deregister("n", "legacy");
+        Assert.Equal(["new"], _store.Now.MeshServices());
+        Write(entry, isDeletion: true);
+        Assert.Empty(_store.Now.MeshServices());
     }
 
     private static void AssertChange(

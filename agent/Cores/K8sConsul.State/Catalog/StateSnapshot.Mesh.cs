@@ -80,11 +80,9 @@ public sealed partial class StateSnapshot
             return (index, [.. Expand(named, MeshServices()).SelectMany(service => Links(ingress, service))]);
         }
 
-        if (ConfigEntry(ConfigEntryKinds.TerminatingGateway, gateway).Entry is TerminatingGatewayEntry terminating)
+        if (TerminatingLinks(gateway).Links is { Count: > 0 } links)
         {
-            IEnumerable<string> named = terminating.Services.Select(static link => link.Name);
-            IEnumerable<string> all = _tables.All(Schema.Derived.OrdinaryServices).Select(static row => row.Value);
-            return (index, [.. Expand(named, all).Select(service => Link(terminating, service)).OfType<GatewayService>()]);
+            return (index, links);
         }
 
         return (index, ApiGatewayEntries.Find(gateway, ConfigEntryView()) is { } api ? GatewayService.Of(api) : []);
@@ -103,15 +101,6 @@ public sealed partial class StateSnapshot
         MeshIndex(watches),
         Entries<IngressGatewayEntry>(ConfigEntryKinds.IngressGateway).Where(gateway => Links(gateway, service).Any()),
         watches);
-
-    private (ulong Index, IReadOnlyList<HealthRecord> Instances) TerminatingHealth(string service, WatchSet? watches)
-    {
-        ulong index = IndexOf(StateTransaction.TerminatingGatewaysIndex, watches);
-        return index == 0 ? (0, []) : GatewayHealth(
-            Math.Max(index, ServiceInstances(service, watches).Index),
-            Entries<TerminatingGatewayEntry>(ConfigEntryKinds.TerminatingGateway).Where(gateway => Link(gateway, service) is not null),
-            watches);
-    }
 
     private (ulong Index, IReadOnlyList<HealthRecord> Instances) GatewayHealth(
         ulong index, IEnumerable<ConfigEntry> gateways, WatchSet? watches)
@@ -144,20 +133,6 @@ public sealed partial class StateSnapshot
                 yield return new GatewayService(gateway, service, FromWildcard: true) { Listener = listener };
             }
         }
-    }
-
-    /// <summary>A wildcard stands for the ordinary services that are not native, except for the servers.</summary>
-    private GatewayService? Link(TerminatingGatewayEntry gateway, string service)
-    {
-        if (gateway.Services.FirstOrDefault(link => link.Name.Equals(service, StringComparison.OrdinalIgnoreCase)) is { } exact)
-        {
-            return new GatewayService(gateway, exact.Name, FromWildcard: false) { Link = exact };
-        }
-
-        return gateway.Services.FirstOrDefault(static link => link.Name == MeshNames.Wildcard) is { } wildcard
-            && !_tables.Prefix(Schema.Derived.OrdinaryServices, TableKey.Under(service)).IsEmpty
-                ? new GatewayService(gateway, service, FromWildcard: true) { Link = wildcard }
-                : null;
     }
 
     private RadixRange<Counted<(string Service, string? Address)>> MeshAddresses(string name, WatchSet? watches) =>

@@ -46,6 +46,7 @@ internal sealed partial class StateTransaction
         if ((after ?? before) is TerminatingGatewayEntry)
         {
             Touch(TerminatingGatewaysIndex);
+            OnLinksChanged(before, after);
         }
         else if (after is null)
         {
@@ -65,6 +66,7 @@ internal sealed partial class StateTransaction
     /// <summary>Runs after an instance was added, replaced or removed.</summary>
     private void OnServiceChanged(ServiceRecord? before, ServiceRecord? after)
     {
+        OnLinkableInstanceChanged(before, after);
         if (ChangesFrontends(before, after) && KnowsMesh)
         {
             Touch(MeshServicesIndex);
@@ -139,6 +141,7 @@ internal sealed partial class StateTransaction
         if (!Has(Schema.ServicesByConnect, TableKey.Under(name))
             && !Prefix(Schema.Derived.EntriesByName, DerivedTables.EntriesNamed(name))
                 .Any(e => HoldsVirtualIp(e) && e.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
+            && !IsLinked(name)
             && Remove(Schema.Indexes, new(VirtualIpRecord.RowFamily + name)) is not null)
         {
             Touch(MeshServicesIndex);

@@ -20,6 +20,10 @@ public sealed partial record ConfigEntryCommand(IReadOnlyList<ConfigEntryChange>
 {
     public override CommandType Type => CommandType.ConfigEntry;
 
+    /// <summary>From this command on, the services of terminating gateways get virtual IPs.</summary>
+    [Since(FormatVersion.Release21)]
+    public bool ActivatesLinkedAddresses { get; init; }
+
     internal static ConfigEntryCommand Read(ref MsgPackReader reader)
     {
         var command = new ConfigEntryCommand([]);
@@ -29,6 +33,7 @@ public sealed partial record ConfigEntryCommand(IReadOnlyList<ConfigEntryChange>
             {
                 "Changes" => command with { Changes = ReadChanges(ref reader) },
                 "ValidatedAt" => command with { ValidatedAt = reader.ReadUInt() },
+                "ActivatesLinkedAddresses" => command with { ActivatesLinkedAddresses = reader.ReadBool() },
                 _ => CatalogCodec.Skip(ref reader, command),
             };
         }
@@ -38,7 +43,7 @@ public sealed partial record ConfigEntryCommand(IReadOnlyList<ConfigEntryChange>
 
     protected internal override void WriteBody(MsgPackWriter writer)
     {
-        writer.WriteMapHeader(ValidatedAt is null ? 1 : 2);
+        writer.WriteMapHeader(1 + (ValidatedAt is null ? 0 : 1) + (ActivatesLinkedAddresses ? 1 : 0));
         writer.WriteRaw("Changes"u8);
         writer.WriteListHeader(Changes.Count);
         foreach (ConfigEntryChange change in Changes)
@@ -51,6 +56,12 @@ public sealed partial record ConfigEntryCommand(IReadOnlyList<ConfigEntryChange>
         if (ValidatedAt is { } index)
         {
             writer.Field("ValidatedAt"u8, index);
+        }
+
+        if (ActivatesLinkedAddresses)
+        {
+            writer.WriteRaw("ActivatesLinkedAddresses"u8);
+            writer.WriteBool(value: true);
         }
     }
 
@@ -71,6 +82,11 @@ public sealed partial record ConfigEntryCommand(IReadOnlyList<ConfigEntryChange>
             {
                 transaction.ConfigEntrySet(entry);
             }
+        }
+
+        if (ActivatesLinkedAddresses)
+        {
+            transaction.ActivateLinkedAddresses();
         }
 
         return CommandResult.Done;
