@@ -58,9 +58,11 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
             [
                 .. intentions,
                 .. inputs.Settings.Entries.OfType<MeshEntry>(),
+                .. inputs.Settings.Entries.OfType<TerminatingGatewayEntry>(),
                 .. inputs.Settings.Entries.OfType<IngressGatewayEntry>().Select(WithoutSds),
                 .. proxy.Kind == ConfigEntryKinds.ApiGateway ? inputs.Routes.Entries : [],
             ],
+            Links = FeedLinks.Of(inputs),
             Upstreams = [.. registered.Concat(implied).Select(u => Compile(u, byName.GetValueOrDefault(u.DestinationName)))],
         };
         return WithRegistration(feed, proxy);
@@ -117,6 +119,11 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
         FeedUpstream upstream = input is not null && IsLocalService(definition)
             ? new() { Upstream = definition, VirtualIps = input.VirtualIps, Frontends = FrontendsOf(input) }
             : new() { Upstream = definition };
+        if (input is not null && IsLocalService(definition))
+        {
+            upstream = upstream with { Destination = inputs.Entries.ServiceDefaults(input.Service)?.Destination };
+        }
+
         if (EscapeHatches.Find(EscapeHatches.Outbound, definition.Config) is { } key)
         {
             // Proxies look for an error only in an upstream of the type service.

@@ -176,7 +176,7 @@ internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluste
         {
             KeyValuePair<string, string>[] optional =
             [
-                new("dc", Datacenter), new("peer", Peer), new("filter", Filter),
+                new("dc", Datacenter), new("peer", Peer), new("filter", Route == Connect ? InstanceFilters.OrTerminating(Filter) : Filter),
                 new("index", Index == 0 ? string.Empty : Index.ToString(CultureInfo.InvariantCulture)),
             ];
             return new ApiRequest

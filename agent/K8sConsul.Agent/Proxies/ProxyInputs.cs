@@ -18,6 +18,8 @@ internal sealed class ProxyInputs(string service, ulong index, IReadOnlyList<Pro
     public ProxyInput Routes => parts.FirstOrDefault(static part => part.Kind == ProxyInput.Routes)
         ?? throw AclDenial.Deny($"the routes of {GoText.Quote(service)} need a token with mesh:read, and servers of release 2.1");
 
+    public IEnumerable<ProxyInput> Links => parts.Where(static part => part.Kind == ProxyInput.Link);
+
     public IEnumerable<ProxyInput> Upstreams => parts.Where(static part => part.Kind == ProxyInput.Upstream);
 
     public IEnumerable<ProxyInput> Targets => parts.Where(static part => part.Kind == ProxyInput.Target);

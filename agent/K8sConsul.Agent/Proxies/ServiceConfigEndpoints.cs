@@ -140,13 +140,18 @@ internal sealed class ServiceConfigEndpoints(
         ? service.Record
         : throw new ApiRefusedException(404, $"unknown service ID: {id}");
 
-    /// <summary>A proxy that is configured by its flags.</summary>
+    /// <summary>A proxy that is configured by its flags, or that has lost its registration.</summary>
     private static ServiceRecord Unregistered(ApiQuery query)
     {
         string[] upstreams = [.. query.All("upstream")];
         if (query["service"] is not { Length: > 0 } service || upstreams.Length > UpstreamsMax)
         {
             throw ApiRefusedException.BadRequest($"Expected a proxy ID, or ?service with at most {UpstreamsMax} upstreams");
+        }
+
+        if (query["kind"] is { Length: > 0 } kind and not ServiceKinds.Sidecar)
+        {
+            return ServiceRecord.Empty with { Kind = kind, Service = service };
         }
 
         return ServiceRecord.Empty with

@@ -54,6 +54,7 @@ internal sealed class PeerInputs
     {
         { IsIngress: true } or { IsApiGateway: true } => [],
         { IsMeshGateway: true } => state.MeshServices().Union(NamedExports(state), StringComparer.Ordinal),
+        { IsTerminating: true } => state.TerminatingLinks(query.Service).Links.Select(static link => link.Service),
         _ => [query.Service],
     };
 

@@ -32,6 +32,9 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
     /// <summary>A service that a mesh gateway routes to, with its resolver.</summary>
     public const string Target = "target";
 
+    /// <summary>The defaults, the resolver and the intentions of a service that a terminating gateway links.</summary>
+    public const string Link = "link";
+
     /// <summary>The entries of an upstream's discovery chain.</summary>
     public const string Upstream = "upstream";
 
@@ -95,6 +98,7 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
 
     internal bool IsVisibleTo(Authorizer authorizer) =>
         authorizer.May(AclAccess.Read, Kind == Intentions ? AclResource.Intention : AclResource.Service, Service)
+        && (Kind != Link || authorizer.May(AclAccess.Read, AclResource.Intention, Service))
         && (Kind != Routes || authorizer.May(AclAccess.Read, AclResource.Mesh, string.Empty));
 
     internal bool IsSame(ProxyInput other) =>

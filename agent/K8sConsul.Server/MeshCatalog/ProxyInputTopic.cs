@@ -38,7 +38,9 @@ internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Top
             entries.ServiceDefaults(service),
             entries.Mesh(),
             query.IsIngress ? entries.Find(ConfigEntryKinds.IngressGateway, service) : null,
+            query.IsTerminating ? entries.Find(ConfigEntryKinds.TerminatingGateway, service) : null,
         ];
+        (ulong linksIndex, ProxyInput[] links) = LinkInputs.Of(query, state, watches);
         ApiGatewayEntries? api = query.IsApiGateway ? ApiGatewayEntries.Find(service, entries) : null;
         ProxyInput[] routes = query.IsApiGateway ? [new(ProxyInput.Routes, service, [.. api?.All ?? []])] : [];
         IEnumerable<ProxyInput> upstreams =
@@ -57,13 +59,15 @@ internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Top
         IEnumerable<ProxyInput> inputs =
         [
             new(ProxyInput.Intentions, service, state.IntentionEntriesTo(service, watches)) { AllowsByDefault = allowsByDefault },
+            .. links,
             .. peers,
             .. routes,
             new(ProxyInput.Settings, service, [.. settings.OfType<ConfigEntry>()]),
             .. query.IsMeshGateway ? MeshGatewayInputs.Targets(state, watches) : [],
             .. upstreams,
         ];
-        return (Math.Max(state.MeshIndex(), peersIndex), [.. inputs.Select(input => ForReader(input, query))]);
+        ulong index = Math.Max(state.MeshIndex(), Math.Max(peersIndex, linksIndex));
+        return (index, [.. inputs.Select(input => ForReader(input, query))]);
     }
 
     protected override (ulong Index, IReadOnlyList<ProxyInput> Records) Read(StateSnapshot state, string subject, WatchSet watches) =>

@@ -17,6 +17,9 @@ public sealed record ProxyQuery(string Service)
     /// <summary>The registration's <c>Proxy.Mode</c>; empty inherits.</summary>
     public string Mode { get; init; } = "direct";
 
+    /// <summary>Adds the entry of a terminating gateway, and its links.</summary>
+    public bool IsTerminating { get; init; }
+
     /// <summary>The agent's <c>default_intention_policy</c>; empty leaves it to the servers.</summary>
     public string DefaultPolicy { get; init; } = string.Empty;
 
@@ -30,6 +33,7 @@ public sealed record ProxyQuery(string Service)
 
     public static ProxyQuery Of(string service, ServiceRecord proxy) => new(service)
     {
+        IsTerminating = proxy.Kind == ServiceKinds.TerminatingGateway,
         IsIngress = proxy.Kind == "ingress-gateway",
         IsApiGateway = proxy.Kind == ConfigEntryKinds.ApiGateway,
         IsMeshGateway = proxy.Kind == ServiceKinds.MeshGateway,
@@ -41,6 +45,7 @@ public sealed record ProxyQuery(string Service)
     public ApiQuery ToParameters() => ApiQuery.Of(
     [
         new("service", Service),
+        new("terminating", IsTerminating ? "1" : "0"),
         new("ingress", IsIngress ? "1" : "0"),
         new("api", IsApiGateway ? "1" : "0"),
         new("mesh-gateway", IsMeshGateway ? "1" : "0"),
@@ -53,6 +58,7 @@ public sealed record ProxyQuery(string Service)
 
     internal static ProxyQuery Parse(ApiQuery parameters) => new(parameters["service"])
     {
+        IsTerminating = parameters["terminating"] == "1",
         IsIngress = parameters["ingress"] == "1",
         IsApiGateway = parameters["api"] == "1",
         IsMeshGateway = parameters["mesh-gateway"] == "1",

@@ -33,11 +33,12 @@ public sealed class ProxyInputTests
             new("api") { Mode = string.Empty, DefaultPolicy = "allow" },
             new("api") { Upstreams = ["db", "a-b"] },
             new("web") { IsIngress = true },
+            new("api") { IsTerminating = true },
         ];
         (WatchSet Watches, IReadOnlyList<ProxyInput> Inputs)[] known = [.. queries.Select(Watch)];
         for (int step = 0; step < 450; step++)
         {
-            _log.Apply(writes.Next());
+            _log.Apply(step == 150 ? new ConfigEntryCommand([]) { ActivatesLinkedAddresses = true } : writes.Next());
             foreach ((int at, ProxyQuery query) in queries.Index())
             {
                 IReadOnlyList<ProxyInput> inputs = _topic.Read(State, query, watches: null).Inputs;

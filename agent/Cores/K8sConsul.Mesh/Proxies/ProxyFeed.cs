@@ -44,6 +44,9 @@ public sealed partial record ProxyFeed
     [MeshField(KeepEmpty = true)]
     public IReadOnlyList<ConfigEntry> Entries { get; init; } = [];
 
+    /// <summary>The services of a terminating gateway.</summary>
+    public IReadOnlyList<FeedLink> Links { get; init; } = [];
+
     /// <summary>Those of the registration, then the implicit ones of a transparent proxy or a gateway.</summary>
     [MeshField(KeepEmpty = true)]
     public IReadOnlyList<FeedUpstream> Upstreams { get; init; } = [];
@@ -139,6 +142,9 @@ public sealed partial record FeedUpstream
 
     /// <summary>The text of each <see cref="Frontend"/> that leads to one of its instances. Absent before 2.1.</summary>
     public IReadOnlyList<string> Frontends { get; init; } = [];
+
+    /// <summary>From its <c>service-defaults</c>. Absent before 2.1.</summary>
+    public DestinationConfig? Destination { get; init; }
 }
 
 [MeshRecord]

@@ -17,6 +17,9 @@ public static class ProxyApi
         upstreams.Aggregate(
             Config(string.Empty, hash, wait).With("service", service), static (request, name) => request.With("upstream", name));
 
+    /// <summary>Makes a <c>Config</c> request without a registration ask for a gateway of this kind in place of a sidecar.</summary>
+    public static ConsulRequest<byte[]> WithKind(ConsulRequest<byte[]> config, string kind) => config.With("kind", kind);
+
     /// <summary>Adds the highest format version of config entries that the proxy reads to a <c>Config</c> request.</summary>
     public static ConsulRequest<byte[]> WithFormatVersion(ConsulRequest<byte[]> config, int version) =>
         config.With("format-version", version.ToString(CultureInfo.InvariantCulture));

@@ -1,0 +1,78 @@
+using System.Text.Json.Nodes;
+using K8sConsul.Agent.Tests.Acl;
+using K8sConsul.Agent.Tests.Telemetry;
+
+namespace K8sConsul.Agent.Tests.Proxies;
+
+/// <summary>What a terminating gateway and its callers learn from their agents.</summary>
+public sealed class TerminatingFeedTests(MeshAgents agents) : IClassFixture<MeshAgents>
+{
+    // Each test has services of its own.
+    private readonly string _gateway = $"out-{Guid.NewGuid():N}";
+    private readonly string _db = $"db-{Guid.NewGuid():N}";
+
+    [Theory]
+    [InlineData("server")]
+    [InlineData("client")]
+    public async Task A_link_arrives_whole_or_with_an_error_and_a_lost_registration_changes_nothing(string role)
+    {
+        OurAgent agent = agents[role];
+        await RegisterGatewayAsync(agent, new { Name = _db, CAFile = "ca.pem" }, new { Name = "hidden" }, new { Name = "*" });
+        await agent.JsonAsync("PUT agent/service/register", new { Name = _db + "-any" });
+        await agent.JsonAsync("PUT agent/service/register", new { Name = "secret" });
+        await agent.JsonAsync("PUT config", new { Kind = "service-defaults", Name = _db, Protocol = "http" });
+        object[] sources = [new { Name = "web", Action = "deny" }];
+        await agent.JsonAsync("PUT config", new { Kind = "service-intentions", Name = _db, Sources = sources });
+        object[] identities = [.. new[] { _gateway, _db, _db + "-any" }.Select(name => new { ServiceName = name })];
+        const string Rules = """service "hidden" { policy = "deny" } service "secret" { policy = "read", intentions = "deny" }""";
+        JsonNode policy = await agent.JsonAsync("PUT acl/policy", new { Name = _gateway, Rules });
+        object request = new { ServiceIdentities = identities, Policies = new[] { new { ID = policy.Text("ID") } } };
+        string token = (await agent.JsonAsync("PUT acl/token", request)).Text("SecretID");
+
+        JsonArray links = await LinksAsync(_gateway);
+        Assert.Equal(("ca.pem", "http"), (links[0]!["Service"].Text("CAFile"), links[0].Text("Protocol")));
+        Assert.Contains("service:write on \"hidden\"", links[1].Text("Error"));
+        Assert.Contains(links, link => link!["Service"].Text("Name") == _db + "-any");
+        Assert.DoesNotContain("secret", links.ToJsonString());
+
+        await agent.JsonAsync("PUT agent/service/deregister/" + _gateway);
+        Assert.Equal(links[0]!.ToJsonString(), (await LinksAsync($"?service={_gateway}&kind=terminating-gateway"))[0]!.ToJsonString());
+
+        Task<JsonArray> LinksAsync(string proxy) => Eventually.GetAsync("the intentions arrive", async () =>
+            (await agent.JsonAsync("GET agent/connect/proxy-config/" + proxy, token: token))["Links"] is JsonArray found
+            && found[0]!["Entries"]?.AsArray().Count(entry => entry.Text("Name") == _db) == 2
+                ? found
+                : null);
+    }
+
+    [Fact]
+    public async Task A_transparent_caller_gets_a_virtual_IP_a_destination_and_the_gateway_for_every_subset()
+    {
+        OurAgent agent = agents["client"];
+        string web = "web-" + _db;
+        await RegisterGatewayAsync(agent, new { Name = _db }, new { Name = _db + "-far" });
+        var destination = new { Addresses = new[] { "far.example" }, Port = 443 };
+        await agent.JsonAsync("PUT config", new { Kind = "service-defaults", Name = _db + "-far", Destination = destination });
+        object[] sources = [new { Name = web, Action = "allow" }];
+        await agent.JsonAsync("PUT config", new { Kind = "service-intentions", Name = "*", Sources = sources });
+        var sidecar = new { Proxy = new { Mode = "transparent" }, Check = new { TTL = "1h" } };
+        await agent.JsonAsync("PUT agent/service/register", new { Name = web, Connect = new { SidecarService = sidecar } });
+
+        Assert.StartsWith("240.", (string?)(await UpstreamAsync(_db))["VirtualIPs"]![0]);
+        Assert.Equal(443, (int)(await UpstreamAsync(_db + "-far"))["Destination"]!["Port"]!);
+
+        string target = Uri.EscapeDataString($"service={_db}&filter={Uri.EscapeDataString("v1 in Service.Tags")}");
+        JsonNode health = await agent.JsonAsync("GET agent/connect/proxy-health?target=" + target);
+        Assert.Contains(health[0]!["Instances"]!.AsArray(), instance => instance!["Service"].Text("Service") == _gateway);
+
+        Task<JsonNode> UpstreamAsync(string name) => Eventually.GetAsync($"{name} is an upstream", async () =>
+            (await agent.JsonAsync($"GET agent/connect/proxy-config/{web}-sidecar-proxy"))["Upstreams"]!.AsArray()
+                .FirstOrDefault(upstream => upstream!["Upstream"].Text("DestinationName") == name));
+    }
+
+    private async Task RegisterGatewayAsync(OurAgent agent, params object[] links)
+    {
+        await agent.JsonAsync("PUT agent/service/register", new { Name = _gateway, Kind = "terminating-gateway", Port = 1 });
+        await agent.JsonAsync("PUT config", new { Kind = "terminating-gateway", Name = _gateway, Services = links });
+    }
+}
