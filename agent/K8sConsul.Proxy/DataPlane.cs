@@ -3,6 +3,7 @@ using K8sConsul.Proxy.Admin;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Gateways.Api;
 using K8sConsul.Proxy.Gateways.Mesh;
+using K8sConsul.Proxy.Gateways.Terminating;
 using K8sConsul.Proxy.Listeners;
 using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Upstreams;
@@ -148,7 +149,8 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
 
     private ListenerHandler HandlerOf(ListenerConfig listener, Router router, ServiceContext service) => listener switch
     {
-        PublicListenerConfig config => new PublicHandler(config, _applications, service),
+        PublicListenerConfig config => new PublicHandler(config, new SidecarTarget(config, _applications, service), service),
+        TerminatingListenerConfig config => new TerminatingHandler(config, _clusters, service),
         ExposeListenerConfig config => new ExposeHandler(config, _applications[config.Application], service.Config.Service, runtime),
         UpstreamListenerConfig config => new UpstreamHandler(config.Upstream, router),
         TransparentListenerConfig config => new TransparentHandler(config, router, service),

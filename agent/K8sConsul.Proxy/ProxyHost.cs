@@ -33,7 +33,12 @@ public sealed class ProxyHost : IAsyncDisposable
     {
         _options = options;
         _started = time.GetTimestamp();
-        _runtime = new ProxyRuntime(logger, time) { Output = options.Output, ErrorOutput = options.ErrorOutput };
+        _runtime = new ProxyRuntime(logger, time)
+        {
+            Output = options.Output,
+            ErrorOutput = options.ErrorOutput,
+            TlsDirectories = options.TlsDirectories,
+        };
         _session = new AgentSession(options.Agent, options.Login, _runtime, options.AgentIp);
         _probes = new ProbeListeners(options.PodIp, _runtime);
         foreach (ProxySource source in options.Sources)

@@ -33,6 +33,9 @@ public sealed record ProxyOptions(ConsulClientOptions Agent, IReadOnlyList<Proxy
     /// <summary>The agent's address for as long as its name has never been resolved.</summary>
     public IPAddress? AgentIp { get; init; }
 
+    /// <summary>Where the files that a terminating gateway's entry names must be.</summary>
+    public IReadOnlyList<string> TlsDirectories { get; init; } = [];
+
     public TimeSpan ShutdownDelay { get; init; }
 
     public TimeSpan ShutdownGracePeriod { get; init; }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Proxy.Control;
 using K8sConsul.Proxy.Http;
 using K8sConsul.Proxy.Listeners;
 using K8sConsul.Proxy.Telemetry;
@@ -30,6 +31,12 @@ internal sealed class ProxyRuntime : IAsyncDisposable
     public Random Random { get; init; } = Random.Shared;
 
     public Func<Socket, IPEndPoint?> OriginalDestination { get; init; } = Transport.OriginalDestination.Of;
+
+    /// <summary>Fails with a <see cref="SocketException"/>.</summary>
+    public Func<string, Task<IPAddress[]>> LookUpHost { get; init; } = AgentAddressCache.LookUpOnOwnThreadAsync;
+
+    /// <inheritdoc cref="ProxyOptions.TlsDirectories"/>
+    public IReadOnlyList<string> TlsDirectories { get; init; } = [];
 
     /// <summary>For each listener: the connections of outsiders that have not sent a request yet.</summary>
     public int UnusedConnectionsMax { get; init; } = 2048;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Gateways.Terminating;
 using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Upstreams;
 
@@ -13,6 +14,9 @@ internal sealed record ProxySnapshot(
 {
     /// <summary>The reasons for the empty lists in <see cref="Instances"/>.</summary>
     public ImmutableDictionary<InstanceQuery, NoInstanceReason> Absences { get; init; } = [];
+
+    /// <summary>Of a terminating gateway.</summary>
+    public LinkResources Links { get; init; } = LinkResources.None;
 
     /// <summary>Asks for a later snapshot with a query of <see cref="ProxyConfig.OnDemand"/>.</summary>
     public Action<InstanceQuery>? Demand { get; init; }
@@ -61,9 +65,8 @@ internal sealed record ProxySnapshot(
 
         if (instances.Count == 0)
         {
-            return cluster.Query.IsFixed
-                ? NoInstanceReason.NoEndpoints
-                : Absences.GetValueOrDefault(cluster.Query, NoInstanceReason.NotListed);
+            NoInstanceReason usual = cluster.Query.IsFixed ? NoInstanceReason.NoEndpoints : NoInstanceReason.NotListed;
+            return Absences.GetValueOrDefault(cluster.Query, usual);
         }
 
         IReadOnlyList<CatalogInstance> selected = cluster.Selection?.Apply(instances) ?? instances;

@@ -1,5 +1,6 @@
 using System.Net;
 using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Gateways.Terminating;
 using K8sConsul.Proxy.Listeners;
 using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Telemetry;
@@ -18,6 +19,9 @@ internal sealed class ServiceContext(ProxyRuntime runtime, ProxySnapshot first)
 
     /// <exception cref="ConnectException">The proxy is an API gateway that has no certificate of the mesh yet.</exception>
     public Credentials Credentials => _snapshot.Credentials ?? throw new ConnectException("the agent has not sent a certificate yet");
+
+    /// <inheritdoc cref="ProxySnapshot.Links"/>
+    public LinkResources Links => _snapshot.Links;
 
     /// <inheritdoc cref="ProxySnapshot.WhyNoInstance(Split)"/>
     public NoInstanceReason? WhyNoInstance(Split split) => _snapshot.WhyNoInstance(split);

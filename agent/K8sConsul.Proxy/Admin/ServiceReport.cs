@@ -3,6 +3,7 @@ using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Gateways.Api;
 using K8sConsul.Proxy.Gateways.Mesh;
+using K8sConsul.Proxy.Gateways.Terminating;
 using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Upstreams;
 
@@ -16,17 +17,25 @@ internal sealed class ServiceReport(ProxySnapshot snapshot, IReadOnlyList<Cluste
         ProxyConfig config = snapshot.Config;
         IEnumerable<RouteTable> upstreams =
             config.Listeners.SelectMany(UpstreamsOf).Distinct<RouteTable>(ReferenceEqualityComparer.Instance);
+        LinkTable? links = LinkTable.Of(config);
+        IEnumerable<PublicListenerConfig> inbound =
+            links?.Services.Select(static link => link.Inbound) ?? config.Listeners.OfType<PublicListenerConfig>();
         return new ServiceStatus
         {
             Name = config.Service,
             Certificate = snapshot.Credentials is { } credentials ? Describe(credentials) : new(),
             Listeners = [.. config.Listeners.Select(Describe)],
-            Intentions = [.. config.Listeners.OfType<PublicListenerConfig>().SelectMany(static listener => Describe(listener.Intentions))],
+            Intentions = [.. inbound.SelectMany(static listener => Describe(listener.Intentions)).Distinct(StringComparer.Ordinal)],
             ListenerCertificates = [.. GatewayReport.Certificates(config.Listeners.OfType<ApiListenerConfig>(), certificates)],
             Rules = [.. GatewayReport.Rules(config.Listeners.OfType<ApiListenerConfig>())],
-            Routes = [.. upstreams.SelectMany(Describe)],
+            Routes = [.. upstreams.Concat(links?.Upstreams ?? []).SelectMany(Describe)],
             Targets = [.. clusters.Select(Describe).OrderBy(static target => target.Name, StringComparer.Ordinal)],
-            Warnings = [.. config.Warnings, .. clusters.Select(BypassWarning).OfType<string>().Distinct(StringComparer.Ordinal)],
+            Warnings =
+            [
+                .. config.Warnings,
+                .. snapshot.Links.Problems,
+                .. clusters.Select(BypassWarning).OfType<string>().Distinct(StringComparer.Ordinal),
+            ],
         };
     }
 
@@ -62,6 +71,7 @@ internal sealed class ServiceReport(ProxySnapshot snapshot, IReadOnlyList<Cluste
                 ("ingress", ingress.Protocol, string.Join(", ", ingress.Hosts.Select(static h => $"{h.Pattern} => {h.Upstream.Name}"))),
             ApiListenerConfig api => ("api", api.Protocol, GatewayReport.Describe(api)),
             MeshListenerConfig mesh => (mesh.IsWanOnly ? "mesh (wan)" : "mesh", Protocol.Tcp, mesh.Table.ToString()),
+            TerminatingListenerConfig gateway => ("terminating", null, string.Join(", ", gateway.Links.Services.Select(it => it.Service))),
             MetricsListenerConfig => ("metrics", Protocol.Http, string.Empty),
             _ => ("other", null, string.Empty),
         };

@@ -50,6 +50,7 @@ internal sealed partial class ConfigCompiler
         {
             ServiceKinds.ApiGateway => AddApiGateway(ModelOfEntries()),
             "connect-proxy" => AddSidecar(),
+            ServiceKinds.TerminatingGateway => AddTerminatingGateway(),
             ConfigEntryKinds.IngressGateway => AddGateway(),
             ServiceKinds.MeshGateway => AddMeshGateway(),
             var kind => throw new FormatException($"a service of the kind \"{kind}\" cannot be run"),

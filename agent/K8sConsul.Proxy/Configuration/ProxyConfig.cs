@@ -2,6 +2,7 @@ using System.Net;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Gateways.Api;
 using K8sConsul.Proxy.Gateways.Mesh;
+using K8sConsul.Proxy.Gateways.Terminating;
 using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Telemetry;
 
@@ -39,7 +40,8 @@ internal sealed record ProxyConfig(string Service)
 internal abstract record ListenerConfig(EndPoint Address)
 {
     /// <summary>Takes other hosts' traffic, so it closes first in a shutdown.</summary>
-    public bool IsInbound => this is PublicListenerConfig or IngressListenerConfig or ApiListenerConfig or MeshListenerConfig;
+    public bool IsInbound =>
+        this is PublicListenerConfig or IngressListenerConfig or ApiListenerConfig or MeshListenerConfig or TerminatingListenerConfig;
 }
 
 /// <param name="Address">Null if the service has no port.</param>

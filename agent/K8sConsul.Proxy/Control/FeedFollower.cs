@@ -34,7 +34,8 @@ internal sealed class FeedFollower(ProxySource source, AgentSession session)
     public static ProxyFeed Combine(ProxyFeed registered, ProxyFeed first, ProxyFeed last)
     {
         FeedProxy proxy = registered.Service.Proxy;
-        if (EscapeHatches.Find(EscapeHatches.Inbound, proxy.Config) is not null && DeniesAll(registered))
+        bool hasLinks = registered.Service.Kind == ServiceKinds.TerminatingGateway;
+        if (!hasLinks && EscapeHatches.Find(EscapeHatches.Inbound, proxy.Config) is not null && DeniesAll(registered))
         {
             // The agent has replaced the intentions with a deny for all callers. The feed by name may lack it.
             return registered;
@@ -59,6 +60,7 @@ internal sealed class FeedFollower(ProxySource source, AgentSession session)
             Peers = [.. last.Peers.UnionBy(registered.Peers.Select(static peer => peer with { Exports = [] }), static peer => peer.Name)],
             Service = registered.Service with { Proxy = proxy },
             Entries = [.. registered.Entries.Where(static entry => !DecidesAccess(entry)), .. last.Entries.Where(DecidesAccess)],
+            Links = last.Links,
         };
     }
 
@@ -89,7 +91,7 @@ internal sealed class FeedFollower(ProxySource source, AgentSession session)
     private static bool IsAboutRegistration(ConsulException failure) =>
         failure is { StatusCode: 400 or 404 } or { Code: RefusalCode.PermissionDenied };
 
-    private static bool DecidesAccess(ConfigEntry entry) => entry is ServiceIntentionsEntry or MeshEntry;
+    private static bool DecidesAccess(ConfigEntry entry) => entry is ServiceIntentionsEntry or MeshEntry or TerminatingGatewayEntry;
 
     private static bool DeniesAll(ProxyFeed feed) =>
         feed.Entries.OfType<ServiceIntentionsEntry>().SelectMany(static entry => entry.Sources).ToArray()
@@ -105,7 +107,9 @@ internal sealed class FeedFollower(ProxySource source, AgentSession session)
     {
         string service = ServiceOf(registered);
         string? hash = isFresh ? null : _byName?.Last.Hash;
-        ProxyFeed last = await ProxySource.ReadByNameAsync(client, service, hash, _retryInterval, cancellationToken);
+        ProxyFeed last = registered.Service.Kind == ServiceKinds.TerminatingGateway
+            ? await ProxySource.ReadGatewayByNameAsync(client, registered.Service, hash, _retryInterval, cancellationToken)
+            : await ProxySource.ReadByNameAsync(client, service, hash, _retryInterval, cancellationToken);
         if (_byName is null)
         {
             session.Runtime.Logger.FollowingByName(service, refusal.Message);

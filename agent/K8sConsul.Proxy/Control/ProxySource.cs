@@ -23,6 +23,11 @@ public abstract class ProxySource
         ConsulClient client, string service, string? hash, TimeSpan wait, CancellationToken cancellationToken) =>
         FetchAsync(client, ProxyApi.Config(service, upstreams: [], hash, wait), cancellationToken);
 
+    /// <summary>The feed of a gateway without a registration.</summary>
+    internal static Task<ProxyFeed> ReadGatewayByNameAsync(
+        ConsulClient client, FeedService gateway, string? hash, TimeSpan wait, CancellationToken cancellationToken) =>
+        FetchAsync(client, ProxyApi.WithKind(ProxyApi.Config(gateway.Service, upstreams: [], hash, wait), gateway.Kind), cancellationToken);
+
     /// <summary>States this proxy's format version, so that the agent sends no field that the proxy would skip.</summary>
     private protected static async Task<ProxyFeed> FetchAsync(
         ConsulClient client, ConsulRequest<byte[]> request, CancellationToken cancellationToken)

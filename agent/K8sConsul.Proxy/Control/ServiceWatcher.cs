@@ -6,6 +6,7 @@ using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Gateways.Terminating;
 using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Upstreams;
 
@@ -17,7 +18,7 @@ internal sealed class ServiceWatcher : IProxyWatcher
     private readonly FeedFollower _feed;
     private readonly LockoutDetector _lockout;
     private readonly AgentSession _session;
-    private readonly Action<ProxySnapshot> _publish;
+    private readonly LinkWatcher _links;
     private readonly AgentWatch _configWatch;
     private readonly AgentWatch _rootsWatch;
     private readonly AgentWatch _leafWatch;
@@ -40,7 +41,7 @@ internal sealed class ServiceWatcher : IProxyWatcher
         _feed = new FeedFollower(source, session);
         _lockout = new LockoutDetector(session);
         _session = session;
-        _publish = publish;
+        _links = new LinkWatcher(session, publish);
         _configWatch = new AgentWatch("configuration", session)
         {
             Attempted = ReportAgent,
@@ -58,6 +59,7 @@ internal sealed class ServiceWatcher : IProxyWatcher
     public async Task RunAsync(CancellationToken stop)
     {
         await using var certificates = new KeyedTasks<string>(WatchCertificatesAsync);
+        await using var links = new KeyedTasks<string>((_, cancellationToken) => _links.RunAsync(cancellationToken));
         Task instances = WatchInstancesAsync();
         string? hash = null;
         try
@@ -79,6 +81,7 @@ internal sealed class ServiceWatcher : IProxyWatcher
                 Change(() => _config = config);
                 _queriesChanged.Writer.TryWrite(true);
                 await certificates.SetAsync([config.Service]);
+                await links.SetAsync(LinkTable.Of(config) is null ? [] : [config.Service]);
                 hash = feed.Hash;
             }
         }
@@ -95,6 +98,7 @@ internal sealed class ServiceWatcher : IProxyWatcher
                 _watched =
                 [
                     .. _config!.Clusters.SelectMany(static cluster => cluster.Queries)
+                        .Where(static query => !query.IsFixed)
                         .Where(query => _demanded.TryRemove(query, out _) || _watched.Contains(query) || !_config.OnDemand.Contains(query)),
                 ];
                 _instances = _instances.RemoveRange(_instances.Keys.Except(_watched));
@@ -167,7 +171,7 @@ internal sealed class ServiceWatcher : IProxyWatcher
             change();
             if (_config is not null && _credentials is not null && _leaf?.Service == _config.Service)
             {
-                _publish(new ProxySnapshot(_config, _credentials, _instances) { Absences = _absences, Demand = Demand });
+                _links.Update(new ProxySnapshot(_config, _credentials, _instances) { Absences = _absences, Demand = Demand }, _roots!);
             }
         }
     }

@@ -1,5 +1,6 @@
 using System.Net;
 using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Gateways.Terminating;
 using K8sConsul.Proxy.Http;
 using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Transport;
@@ -24,6 +25,9 @@ internal sealed class Connection(Listener listener, Link link)
 
     /// <summary>Set on the public listener after the handshake.</summary>
     public Caller? Caller { get; set; }
+
+    /// <summary>Set at a terminating gateway before the handshake.</summary>
+    public LinkKey? LinkKey { get; set; }
 
     /// <summary>Set if the connection is served by the address that the caller dialed.</summary>
     public IPEndPoint? OriginalDestination { get; set; }

@@ -42,13 +42,8 @@ internal sealed partial class PublicHandler
         try
         {
             // 6. Forward, within the local timeouts. Routes and their retries are the caller's business.
-            if (ApplicationOf(caller) is not { } application)
-            {
-                return LocalReply.Unreachable.Because(NotTargeted(caller));
-            }
-
             exchange.StartTimeouts(config.Timeouts);
-            return (await application.SendAsync(exchange, config.Protocol == Protocol.Tcp ? connection.Protocol : config.Protocol)).Reply;
+            return (await target.SendAsync(exchange, config.Protocol == Protocol.Tcp ? connection.Protocol : config.Protocol)).Reply;
         }
         finally
         {
@@ -75,7 +70,7 @@ internal sealed partial class PublicHandler
     {
         lock (exchange.Connection.ReviewLock)
         {
-            return Current(exchange.Connection).Allows(caller, new RequestView(exchange.Request, joinsHeaders: true))
+            return Current(exchange.Connection)?.Allows(caller, new RequestView(exchange.Request, joinsHeaders: true)) == true
                 && exchange.Connection.Requests.Add(exchange);
         }
     }

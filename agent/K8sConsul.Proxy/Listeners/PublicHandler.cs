@@ -10,13 +10,13 @@ using K8sConsul.Proxy.Transport;
 
 namespace K8sConsul.Proxy.Listeners;
 
-/// <summary>The public listener: mutual TLS, then intentions, then the application.</summary>
-internal sealed partial class PublicHandler(
-    PublicListenerConfig config, IReadOnlyDictionary<ApplicationConfig, Application> applications, ServiceContext service)
-    : HttpListenerHandler
+/// <summary>Serves the mesh's calls to one service: mutual TLS, then intentions, then the service itself.</summary>
+/// <remarks>It is the public listener of a sidecar. A terminating gateway has one for each name that it serves.</remarks>
+internal sealed partial class PublicHandler(PublicListenerConfig config, IInboundTarget target, ServiceContext service)
+    : HttpListenerHandler, IInboundListener
 {
     private readonly ProxyRuntime _runtime = service.Runtime;
-    private readonly string _name = service.Config.Service;
+    private readonly string _name = target.Name;
 
     public override async Task ServeAsync(Connection connection)
     {
@@ -25,17 +25,18 @@ internal sealed partial class PublicHandler(
             return;
         }
 
-        Credentials credentials = service.Credentials;
+        Credentials credentials = target.Credentials;
         if (config.PermissivePort is { } port
             && _runtime.OriginalDestination(connection.Link.Socket) is { } dialed && dialed.Port == port)
         {
             connection.OriginalDestination = dialed;
-            Current(connection).Review(connection);
-            using Link local = await applications[config.Application].ConnectAsync(connection.Aborted);
-            await service.RelayAsync(connection, local, _runtime.Metrics.Inbound(string.Empty, _name));
+            connection.Listener.Handler.Review(connection);
+            TrafficMetrics traffic = _runtime.Metrics.Inbound(string.Empty, _name);
+            await target.ConnectAsync(connection, local => service.RelayAsync(connection, local, traffic));
         }
         else if (await AuthenticateAsync(connection, credentials) is { } caller)
         {
+            connection.Listener.Unused.Remove(connection);
             await (caller.UsesTunnel ? ServeTunnelAsync(connection, caller, credentials) : AdmitAndServeAsync(connection, caller));
         }
     }
@@ -57,7 +58,10 @@ internal sealed partial class PublicHandler(
         }
     }
 
-    private static PublicHandler Current(Connection connection) => (PublicHandler)connection.Listener.Handler;
+    public PublicHandler HandlerOf(Connection connection) => this;
+
+    /// <returns>Null if a terminating gateway no longer serves what the connection has asked for.</returns>
+    private static PublicHandler? Current(Connection connection) => ((IInboundListener)connection.Listener.Handler).HandlerOf(connection);
 
     private static Task GreetAsync(Connection connection, Caller caller, Greeting greeting)
     {
@@ -65,19 +69,15 @@ internal sealed partial class PublicHandler(
         return caller.IsOwnProxy ? connection.Link.Stream.WriteAsync(message, connection.Aborted).AsTask() : Task.CompletedTask;
     }
 
-    private static string NotTargeted(Caller caller) => $"port {caller.TargetPort} is the proxy's own, or no Service targets it";
-
     private static Task AdmitAndServeAsync(Connection connection, Caller caller)
     {
-        PublicHandler current;
-        bool isAdmitted;
+        PublicHandler? admitting;
         lock (connection.ReviewLock)
         {
-            current = Current(connection);
-            isAdmitted = current.Admit(connection, caller);
+            admitting = Current(connection) is { } current && current.Admit(connection, caller) ? current : null;
         }
 
-        return isAdmitted ? current.ServeAsync(connection, caller) : GreetAsync(connection, caller, Greeting.Denied);
+        return admitting?.ServeAsync(connection, caller) ?? GreetAsync(connection, caller, Greeting.Denied);
     }
 
     private bool IsOverLimit(Connection connection)
@@ -98,13 +98,18 @@ internal sealed partial class PublicHandler(
         await GreetAsync(carrier, caller, Greeting.Tunnel);
         await carrier.Listener.ServeTunnelAsync(
             carrier,
-            () => ReferenceEquals(service.Credentials, verifiedWith) && Current(carrier).TakesTunnels(config.Tls),
-            stream => Current(stream).IsOverLimit(stream)
-                ? GreetAsync(stream, caller, Greeting.Unavailable)
-                : AdmitAndServeAsync(stream, caller));
+            () => Current(carrier)?.TakesTunnels(config.Tls, verifiedWith) == true,
+            stream =>
+            {
+                stream.LinkKey = carrier.LinkKey;
+                return Current(stream)?.IsOverLimit(stream) == true
+                    ? GreetAsync(stream, caller, Greeting.Unavailable)
+                    : AdmitAndServeAsync(stream, caller);
+            });
     }
 
-    private bool TakesTunnels(TlsPolicy negotiatedUnder) => config.Protocol == Protocol.Tcp && config.Tls == negotiatedUnder;
+    private bool TakesTunnels(TlsPolicy negotiatedUnder, Credentials verifiedWith) =>
+        config.Protocol == Protocol.Tcp && config.Tls == negotiatedUnder && ReferenceEquals(target.Credentials, verifiedWith);
 
     private async Task<Caller?> AuthenticateAsync(Connection connection, Credentials credentials)
     {
@@ -156,11 +161,11 @@ internal sealed partial class PublicHandler(
 
         try
         {
-            Application application =
-                ApplicationOf(caller) ?? throw new ConnectException(NotTargeted(caller), ProxyErrors.DestinationNotFound);
-            using Link local = await application.ConnectAsync(connection.Aborted);
-            await GreetAsync(connection, caller, Greeting.Opaque);
-            await service.RelayAsync(connection, local, caller.Metrics);
+            await target.ConnectAsync(connection, async callee =>
+            {
+                await GreetAsync(connection, caller, Greeting.Opaque);
+                await service.RelayAsync(connection, callee, caller.Metrics);
+            });
         }
         catch (ConnectException failure)
         {
@@ -169,15 +174,6 @@ internal sealed partial class PublicHandler(
             await GreetAsync(connection, caller, Greeting.Unavailable);
         }
     }
-
-    /// <returns>Null if the caller asked for a port that no Kubernetes Service targets, or on which this process listens.</returns>
-    private Application? ApplicationOf(Caller caller) => caller.TargetPort switch
-    {
-        null => applications[config.Application],
-        int port when config.TargetPorts.TryGetValue(port, out ApplicationConfig? target) && !_runtime.OwnPorts.Contains(port) =>
-            applications[target],
-        _ => null,
-    };
 
     /// <summary>Decides a request, or else a whole connection, and reports a denial.</summary>
     private bool Allows(Caller caller, RequestView? request)

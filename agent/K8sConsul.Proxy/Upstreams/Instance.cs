@@ -15,6 +15,9 @@ internal sealed record InstanceAddress(EndPoint EndPoint, string Service, string
 {
     /// <summary>The port of the application that its proxy is asked for; null for the port of the service.</summary>
     public int? TargetPort { get; init; }
+
+    /// <summary>The name that a terminating gateway has resolved to <see cref="EndPoint"/>; null if the instance has none.</summary>
+    public string? HostName { get; init; }
 }
 
 /// <summary>An instance as the catalog lists it.</summary>

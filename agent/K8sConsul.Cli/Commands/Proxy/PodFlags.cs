@@ -5,7 +5,7 @@ using K8sConsul.Proxy.Transport;
 
 namespace K8sConsul.Cli.Commands.Proxy;
 
-/// <summary>The flags of <c>connect proxy</c> that Consul lacks: login, probes, metrics and shutdown.</summary>
+/// <summary>The flags of <c>connect proxy</c> that Consul lacks: login, probes, metrics, TLS files and shutdown.</summary>
 internal sealed class PodFlags(FlagSet flags)
 {
     private readonly Flag<bool> _waits = flags.Bool("wait-for-registration", "Wait for the agent and the registration, and do not fail.");
@@ -20,6 +20,9 @@ internal sealed class PodFlags(FlagSet flags)
     private readonly Flag<string> _merge = flags.String("merge-metrics-url", "The application's metrics, to append to the proxy's.");
     private readonly ListFlag<string> _probes = flags.Strings(
         "probe", "Passes a probe to the application: http[s]:PORT:APP_PORT:/PATH, grpc:PORT:APP_PORT or tcp:PORT:APP_PORT. Repeatable.");
+
+    private readonly ListFlag<string> _tlsDirectories = flags.Strings(
+        "tls-dir", "A directory from which a terminating gateway may read the files that its entry names. Repeatable.");
 
     private readonly Flag<TimeSpan> _delay = flags.Duration("shutdown-delay", "How long to keep accepting after SIGTERM.");
     private readonly Flag<TimeSpan> _grace = flags.Duration(
@@ -57,11 +60,16 @@ internal sealed class PodFlags(FlagSet flags)
             Probes = [.. _probes.Values.Select(flag => ProbeOf(flag, environment))],
             PodIp = AddressOf("K8SCONSUL_POD_IP", environment),
             AgentIp = AddressOf("K8SCONSUL_AGENT_IP", environment),
+            TlsDirectories = [.. _tlsDirectories.Values.Select(DirectoryOf)],
             ShutdownDelay = Bounded(_delay),
             ShutdownGracePeriod = Bounded(_grace),
             DrainTimeout = Bounded(_drain),
         };
     }
+
+    /// <summary>It need not exist yet. An empty value, as from a variable that is not set, must not open the working directory.</summary>
+    private static string DirectoryOf(string value) =>
+        value.Length > 0 ? Path.GetFullPath(value) : throw new FormatException("-tls-dir must not be empty");
 
     private static Probe ProbeOf(string flag, Func<string, string?> environment)
     {

@@ -35,6 +35,9 @@ internal sealed class MessageHead(HeaderList headers)
     /// <summary>One character for each byte.</summary>
     public string Target { get; set; } = string.Empty;
 
+    /// <summary>The caller's <c>Host</c>, if a terminating gateway has replaced it. Intentions keep judging this one.</summary>
+    public string? OriginalHost { get; set; }
+
     /// <summary>Zero in a request.</summary>
     public int Status { get; set; }
 

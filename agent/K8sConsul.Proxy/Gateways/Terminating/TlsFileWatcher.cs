@@ -1,0 +1,43 @@
+using System.Collections.Immutable;
+using K8sConsul.Timing;
+
+namespace K8sConsul.Proxy.Gateways.Terminating;
+
+/// <summary>Polls the files of links. Kubernetes replaces them by switching a symbolic link, so their content is compared.</summary>
+/// <param name="changed">Called after <see cref="Current"/> has changed.</param>
+internal sealed class TlsFileWatcher(TlsFileReader reader, TimeProvider time, Action changed)
+{
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+
+    private readonly WakeSignal _wake = new();
+    private volatile IReadOnlyList<TlsFiles> _wanted = [];
+    private volatile ImmutableDictionary<TlsFiles, Loaded<TlsMaterial>> _current = [];
+
+    public ImmutableDictionary<TlsFiles, Loaded<TlsMaterial>> Current => _current;
+
+    public void Follow(IEnumerable<TlsFiles> files)
+    {
+        _wanted = [.. files.Distinct()];
+        _wake.Wake();
+    }
+
+    public async Task RunAsync(CancellationToken stop)
+    {
+        while (true)
+        {
+            await _wake.WaitAsync(Interval, time, stop);
+
+            // A slow file system must not hold a thread of the small pool.
+            ImmutableDictionary<TlsFiles, Loaded<TlsMaterial>> next =
+                await Task.Factory.StartNew(ReadAll, stop, TaskCreationOptions.LongRunning, TaskScheduler.Default).WaitAsync(stop);
+            if (next.Count != _current.Count || !next.All(_current.Contains))
+            {
+                _current = next;
+                changed();
+            }
+        }
+    }
+
+    private ImmutableDictionary<TlsFiles, Loaded<TlsMaterial>> ReadAll() =>
+        _wanted.ToImmutableDictionary(static files => files, files => reader.Read(files, _current.GetValueOrDefault(files)?.Value));
+}

@@ -1,0 +1,63 @@
+using System.Net;
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Proxy.Security;
+using K8sConsul.Proxy.Transport;
+using K8sConsul.Proxy.Upstreams;
+
+namespace K8sConsul.Proxy.Gateways.Terminating;
+
+/// <summary>TLS from a terminating gateway to the instances of a linked service. Each connection uses the latest files.</summary>
+/// <param name="Sni">The name that the instances must prove. If it is empty, each must prove its own host name or IP address.</param>
+internal sealed record TlsOrigination(TlsFiles Files, string Sni) : OutsideTransport
+{
+    public override SslClientAuthenticationOptions TlsOptions(InstanceAddress instance, Offer offer, ServiceContext service)
+    {
+        TlsMaterial material = service.Links.Files.GetValueOrDefault(Files)?.Value
+            ?? throw new ConnectException($"{Files.CaFile} is not loaded");
+        string name = Sni.Length > 0 ? Sni.TrimEnd('.') : instance.HostName ?? ((IPEndPoint)instance.EndPoint).Address.ToString();
+        var policy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+            DisableCertificateDownloads = true,
+            VerificationTime = service.Runtime.Time.GetUtcNow().UtcDateTime,
+            VerificationTimeIgnored = false,
+        };
+        policy.CustomTrustStore.AddRange(material.Roots);
+        return new SslClientAuthenticationOptions
+        {
+            TargetHost = name,
+            ClientCertificateContext = material.Certificate,
+            CertificateChainPolicy = policy,
+            EnabledSslProtocols = TlsPolicy.Of(config: null, warnings: []).Versions,
+            AllowTlsResume = false,
+            AllowRenegotiation = false,
+            ApplicationProtocols = offer switch
+            {
+                Offer.Http2 => [SslApplicationProtocol.Http2],
+                Offer.Http1 => [SslApplicationProtocol.Http11],
+                _ => null,
+            },
+            RemoteCertificateValidationCallback = (_, _, chain, errors) => Verify(name, chain, errors),
+        };
+    }
+
+    /// <summary>Throws in place of returning false, so that the log has the reason.</summary>
+    private bool Verify(string name, X509Chain? chain, SslPolicyErrors errors)
+    {
+        if (errors == SslPolicyErrors.RemoteCertificateNameMismatch)
+        {
+            throw new AuthenticationException($"the instance's certificate is not valid for {name}; set SNI to a name that it has");
+        }
+
+        if (errors != SslPolicyErrors.None)
+        {
+            string reasons = string.Join(", ", chain?.ChainStatus.Select(static status => status.StatusInformation) ?? []);
+            throw new AuthenticationException($"the instance's certificate is not trusted by {Files.CaFile}: {reasons}");
+        }
+
+        return true;
+    }
+}

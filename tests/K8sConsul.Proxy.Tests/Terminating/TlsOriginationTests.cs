@@ -1,0 +1,96 @@
+using System.Net;
+using K8sConsul.Proxy.Gateways.Terminating;
+using K8sConsul.Proxy.Transport;
+
+namespace K8sConsul.Proxy.Tests.Terminating;
+
+public sealed class TlsOriginationTests : GatewayTest
+{
+    [Theory]
+    [InlineData("db.example", "127.0.0.1", "db.example", "200 sni=db.example client=")]
+    [InlineData("db.example", "db.example", "", "200 sni=db.example client=")]
+    [InlineData("*.db.example", "a.db.example", "", "200 sni=a.db.example client=")]
+    [InlineData("127.0.0.1", "127.0.0.1", "", "200 sni= client=")]
+    [InlineData("db.example", "127.0.0.1", "", "not valid for 127.0.0.1")]
+    [InlineData("127.0.0.1", "db.example", "", "not valid for db.example")]
+    [InlineData("db.example", "db.example", "other.example", "not valid for other.example")]
+    public async Task An_instance_proves_the_SNI_or_else_its_own_address(string certified, string address, string sni, string expected)
+    {
+        using TlsSite site = Link(address, sni);
+        site.Serve(certified);
+        Configure(Http);
+        await AssertCallAsync(expected);
+    }
+
+    [Fact]
+    public async Task Each_new_connection_uses_the_latest_files()
+    {
+        using TlsSite site = Link("db.example", sni: "");
+        Links[0] = Links[0] with { CertFile = site.PathOf("client.pem"), KeyFile = site.PathOf("client.key") };
+        site.Serve("db.example", demandsCertificate: true);
+        Configure();
+        await AssertCallAsync("client.pem: no such file or directory");
+
+        foreach (string name in new[] { "first", "second" })
+        {
+            site.WriteClient(name);
+            Configure();
+            await AssertCallAsync($"200 sni=db.example client=CN={name}");
+        }
+
+        await File.WriteAllTextAsync(site.PathOf("ca.pem"), TlsSite.NewRoot().ExportCertificatePem());
+        Configure();
+        await AssertCallAsync("is not trusted by");
+    }
+
+    [Theory]
+    [InlineData("DIR/ca.pem", "DIR/client.pem", "DIR/client.key", null)]
+    [InlineData("DIR/sub/../ca.pem", "", "", null)]
+    [InlineData("DIR/../ca.pem", "", "", "is not in a directory")]
+    [InlineData("DIR-other/ca.pem", "", "", "is not in a directory")]
+    [InlineData("ca.pem", "", "", "is not in a directory")]
+    [InlineData("DIR/ca.pem\0", "", "", "is not in a directory")]
+    [InlineData("DIR/ca.pem", "DIR/client.pem", "/etc/ssl/certs/absent.key", "KeyFile /etc/ssl/certs/absent.key is not in a directory")]
+    [InlineData("/etc/ssl/certs/absent.pem", "", "", "no such file")]
+    [InlineData("DIR/client.key", "", "", "has no certificate")]
+    [InlineData("DIR/large.pem", "", "", "longer than")]
+    [InlineData("DIR/ca.pem", "DIR/ca.pem", "DIR/client.key", "are not a certificate and its key")]
+    [InlineData("DIR/ca.pem", "DIR/client.pem", "DIR/client.pem", "are not a certificate and its key")]
+    public void Only_valid_files_in_the_named_directories_replace_the_last_ones(string ca, string certificate, string key, string? problem)
+    {
+        using var site = new TlsSite();
+        site.WriteClient("client");
+        File.WriteAllBytes(site.PathOf("large.pem"), new byte[TlsFileReader.FileBytesMax + 1]);
+        string Expand(string path) => path.Replace("DIR", site.Folder);
+        var last = new TlsMaterial([], null, "last");
+
+        Loaded<TlsMaterial> read = new TlsFileReader([site.Folder]).Read(new(Expand(ca), Expand(certificate), Expand(key)), last);
+        Assert.Equal(problem is not null, ReferenceEquals(last, read.Value));
+        Assert.Equal(problem is null, read.Problem is null);
+        Assert.Contains(problem ?? "", read.Problem ?? "");
+    }
+
+    private TlsSite Link(string address, string sni)
+    {
+        var site = new TlsSite();
+        TlsDirectories.Add(site.Folder);
+        Links[0] = Links[0] with { CaFile = site.PathOf("ca.pem"), Sni = sni };
+        Hosts[address] = new([IPAddress.Loopback]);
+        Instances.Add(("db", EndPoints.Dial(address, site.Port), ""));
+        return site;
+    }
+
+    /// <param name="expected">The response, or else what the gateway must log.</param>
+    private async Task AssertCallAsync(string expected)
+    {
+        string response = await CallAsync();
+        if (expected.StartsWith("200"))
+        {
+            Assert.Equal(expected, response);
+            return;
+        }
+
+        Assert.DoesNotContain("200", response);
+        await Eventually.TrueAsync(() => Log.Lines.Any(line => line.Contains(expected)), $"the log has \"{expected}\"");
+    }
+}
