@@ -1,5 +1,6 @@
 using System.Net;
 using K8sConsul.Mesh;
+using K8sConsul.Proxy.Gateways.Terminating;
 
 namespace K8sConsul.Proxy.Configuration;
 
@@ -25,12 +26,18 @@ internal sealed class DestinationTable
         AddAddresses(feed, [.. claims.Select(static claim => claim.Frontend.Address.Address)], routes, warnings);
         AddFrontends(feed, claims.Where(static claim => !claim.Frontend.IsHeadless), routes);
         _needed.UnionWith(claims.Where(static claim => claim.Frontend.IsHeadless).Select(it => routes.CompileDirect(it.Upstream).Query));
+        Egress = new EgressTable(feed, routes, warnings);
+        _needed.UnionWith(Egress.Queries);
     }
+
+    /// <summary>The addresses outside of the mesh. They count only if no upstream has the address.</summary>
+    public EgressTable Egress { get; }
 
     /// <summary>The queries whose instances decide where a connection goes, so that they cannot wait for their first use.</summary>
     public IReadOnlySet<InstanceQuery> NeededQueries => _needed;
 
-    public IEnumerable<RouteTable> Upstreams => _byAddress.Values.Concat(_byFrontend.Values).SelectMany(static it => it.Upstreams);
+    public IEnumerable<RouteTable> Upstreams =>
+        _byAddress.Values.Concat(_byFrontend.Values).SelectMany(static it => it.Upstreams).Concat(Egress.Upstreams);
 
     /// <returns>Null if it is no upstream's address.</returns>
     public Destination? Find(IPEndPoint dialed) => _byFrontend.GetValueOrDefault(dialed) ?? _byAddress.GetValueOrDefault(dialed.Address);
@@ -38,7 +45,8 @@ internal sealed class DestinationTable
     public override string ToString()
     {
         IEnumerable<string> addresses = _byAddress.Select(static pair => Describe(pair.Key, pair.Value));
-        return string.Join(", ", addresses.Concat(_byFrontend.Select(static pair => Describe(pair.Key, pair.Value))));
+        IEnumerable<string> frontends = _byFrontend.Select(static pair => Describe(pair.Key, pair.Value));
+        return string.Join(", ", addresses.Concat(frontends).Concat(Egress.Descriptions));
 
         static string Describe(object address, Destination destination) =>
             $"{address} => {string.Join(" or ", destination.Upstreams.Select(static upstream => upstream.Name))}";

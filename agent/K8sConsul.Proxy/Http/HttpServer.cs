@@ -27,7 +27,7 @@ internal sealed class HttpServer(ProxyRuntime runtime)
     public static readonly TimeSpan UnreadTimeout = TimeSpan.FromMinutes(5);
 
     /// <summary>The start of the HTTP/2 preface. No HTTP/1 method has this name (RFC 9113 §3.4).</summary>
-    private static ReadOnlySpan<byte> Http2Start => "PRI "u8;
+    public static ReadOnlySpan<byte> Http2Start => "PRI "u8;
 
     /// <summary>How long a connection may stay without a request.</summary>
     public static TimeSpan IdleTimeoutOf(Connection connection, bool isUnused) =>

@@ -1,5 +1,6 @@
 using System.Net;
 using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Gateways.Terminating;
 using K8sConsul.Proxy.Http;
 using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Transport;
@@ -10,6 +11,8 @@ namespace K8sConsul.Proxy.Listeners;
 /// <summary>Takes the application's redirected connections, and picks the upstream by the address and port that were dialed.</summary>
 internal sealed class TransparentHandler(TransparentListenerConfig config, Router router, ServiceContext service) : HttpListenerHandler
 {
+    private readonly EgressSelector _egress = new(config.Destinations.Egress, service);
+
     public override bool ServesLocalApplication => true;
 
     public override async Task ServeAsync(Connection connection)
@@ -26,13 +29,23 @@ internal sealed class TransparentHandler(TransparentListenerConfig config, Route
         }
         else if (!await router.TryRelayDirectlyAsync(connection, dialed))
         {
-            await PassThroughAsync(connection, dialed);
+            RouteTable? external = await _egress.SelectAsync(connection, dialed);
+            await (external is null ? PassThroughAsync(connection, dialed) : router.ServeAsync(connection, external));
         }
     }
 
-    public override ValueTask<LocalReply?> HandleAsync(Exchange exchange) => UpstreamOf(exchange.Connection) is { } upstream
-        ? router.ForwardAsync(exchange, upstream)
-        : new ValueTask<LocalReply?>(LocalReply.NoInstance.Because($"{exchange.Connection.OriginalDestination} is no longer an upstream"));
+    public override ValueTask<LocalReply?> HandleAsync(Exchange exchange)
+    {
+        IPEndPoint dialed = exchange.Connection.OriginalDestination!;
+        if ((UpstreamOf(exchange.Connection) ?? _egress.Select(exchange.Request, dialed)) is { } upstream)
+        {
+            return router.ForwardAsync(exchange, upstream);
+        }
+
+        return new(_egress.TakesRequests(dialed)
+            ? LocalReply.NoRoute.Because("the connection leads to a terminating gateway, and no destination has the request's host")
+            : LocalReply.NoInstance.Because($"{dialed} is no longer an upstream"));
+    }
 
     public override TrafficMetrics TrafficOf(Connection connection) => router.TrafficTo(UpstreamOf(connection)?.Name ?? string.Empty);
 
@@ -43,11 +56,15 @@ internal sealed class TransparentHandler(TransparentListenerConfig config, Route
             service.LogRefusal(connection, $"{connection.OriginalDestination} is no upstream, and MeshDestinationsOnly is set");
             connection.Abort();
         }
-        else if (connection.Protocol != Protocol.Tcp && UpstreamOf(connection) is null or { Protocol: Protocol.Tcp })
+        else if (connection.Protocol != Protocol.Tcp && !TakesRequests(connection))
         {
             connection.Drain();
         }
     }
+
+    private bool TakesRequests(Connection connection) => UpstreamOf(connection) is { } upstream
+        ? upstream.Protocol != Protocol.Tcp
+        : _egress.TakesRequests(connection.OriginalDestination!);
 
     /// <remarks>
     /// A proxy is not told of the services that it may not call, so a denied call looks like one to the outside. What shows the

@@ -55,11 +55,12 @@ internal sealed class SocketStream(Socket socket) : AsyncStream
     /// <summary>Returns the first bytes of the connection without consuming them; none if it ends sooner. Call before any read.</summary>
     public async ValueTask<ReadOnlyMemory<byte>> PeekAsync(int count, CancellationToken cancellationToken)
     {
-        if (_end < count)
+        // Each read is recorded at once, so that a cancelled peek loses no bytes.
+        for (int received = -1; _end < count && received != 0; _end += received)
         {
             // Doubling, because a client that sends tiny TLS records makes its reader peek a little further each time.
             Array.Resize(ref _ahead, Math.Max((int)BitOperations.RoundUpToPowerOf2((uint)count), _ahead.Length));
-            _end += await _network.ReadAtLeastAsync(_ahead.AsMemory(_end), count - _end, throwOnEndOfStream: false, cancellationToken);
+            received = await _network.ReadAsync(_ahead.AsMemory(_end), cancellationToken);
         }
 
         return _ahead.AsMemory(0, _end < count ? 0 : count);

@@ -1,0 +1,141 @@
+using System.Net;
+using System.Net.Security;
+using K8sConsul.Mesh;
+using K8sConsul.Proxy.Gateways.Terminating;
+using K8sConsul.Proxy.Tests.Support;
+
+namespace K8sConsul.Proxy.Tests.Terminating;
+
+/// <summary>A transparent sidecar's calls to the addresses of a <c>Destination</c>. The gateway counts those that it serves.</summary>
+public sealed class DestinationTests : GatewayTest
+{
+    private const string Served = "direction='inbound',source='web',destination='db'";
+
+    private readonly int _outbound = Ports.Take();
+
+    public DestinationTests()
+    {
+        Web.Proxy = Web.Proxy with { Mode = "transparent", TransparentProxy = new() { OutboundListenerPort = _outbound } };
+        Hosts["db.example"] = new([IPAddress.Loopback]);
+    }
+
+    [Theory]
+    [InlineData("tcp", "127.0.0.1", "any", true)]
+    [InlineData("http", "127.0.0.1", "any", true)]
+    [InlineData("http", "db.example", "DB.example:80", true)]
+    [InlineData("http", "db.example", "other.example", false)]
+    [InlineData("tcp", "db.example", "db.example", false)]
+    [InlineData("http", "127.0.0.2", "127.0.0.2", false)]
+    public async Task A_call_is_recognized_by_its_address_or_host(string protocol, string address, string host, bool isRecognized)
+    {
+        Dialed = new IPEndPoint(IPAddress.Loopback, await StartServerAsync(TestServer.Echo("outside")));
+        Configure(Destination(protocol, Dialed.Port, address));
+        Assert.Equal("200 outside GET /", await CallAsync(_outbound, host: host));
+        Assert.Equal(isRecognized, (await MetricsAsync()).Contains(Served));
+
+        Configure(Destination(protocol, Dialed.Port, address), DenyWeb);
+        Assert.Equal(isRecognized, !(await CallAsync(_outbound, host: host)).StartsWith("200"));
+    }
+
+    [Fact]
+    public async Task The_gateway_dials_the_configured_address_and_each_request_needs_its_host()
+    {
+        Dialed = new IPEndPoint(IPAddress.Parse("127.0.0.99"), await StartServerAsync(TestServer.Echo("outside")));
+        Configure(Destination("http", Dialed.Port, "db.example"));
+        await using Stream open = await ConnectAsync(_outbound);
+        Assert.Equal("200 outside GET /", await SendRawAsync(open, host: "db.example"));
+        Assert.Equal("404 no route", await SendRawAsync(open, host: "other.example"));
+    }
+
+    [Theory]
+    [InlineData("a.site.example", true)]
+    [InlineData("b.site.example", false)]
+    public async Task The_applications_own_TLS_is_recognized_by_its_server_name(string serverName, bool isRecognized)
+    {
+        using var site = new TlsSite();
+        site.Serve("*.site.example");
+        Hosts["a.site.example"] = new([IPAddress.Loopback]);
+        Dialed = new IPEndPoint(IPAddress.Loopback, site.Port);
+        Configure(Destination("tcp", site.Port, "a.site.example"));
+
+        await using var tls = new SslStream(await ConnectAsync(_outbound));
+        await tls.AuthenticateAsClientAsync(site.ClientOptions(serverName));
+        Assert.Equal($"200 sni={serverName} client=", await SendRawAsync(tls));
+        Assert.Equal(isRecognized, (await MetricsAsync()).Contains(Served));
+    }
+
+    [Fact]
+    public async Task A_client_of_HTTP2_is_recognized_by_its_authority()
+    {
+        Dialed = new IPEndPoint(IPAddress.Parse("127.0.0.99"), await StartServerAsync(TestServer.Echo("outside"), http2: true));
+        Configure(Destination("grpc", Dialed.Port, "db.example"));
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://127.0.0.1:{_outbound}/")
+        {
+            Version = HttpVersion.Version20,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            Headers = { Host = "db.example" },
+        };
+        using HttpResponseMessage response = await Client.SendAsync(request);
+        Assert.Equal("outside GET /", await response.Content.ReadAsStringAsync());
+    }
+
+    [Fact]
+    public async Task A_connection_that_names_no_host_in_time_passes_through_whole()
+    {
+        Dialed = new IPEndPoint(IPAddress.Loopback, await StartServerAsync(TestServer.Echo("outside")));
+        Configure(Destination("http", Dialed.Port, "db.example"));
+        await using Stream slow = await ConnectAsync(_outbound);
+        await slow.WriteAsync("GE"u8.ToArray());
+        await Eventually.TrueAsync(
+            "the connection is relayed",
+            async () =>
+            {
+                Time.Advance(EgressSelector.NameTimeout / 10);
+                return (await MetricsAsync()).Contains("direction='outbound',source='web',destination=''");
+            });
+        Assert.Equal("200 outside GET /", await SendRawAsync(slow, "T /", host: "db.example"));
+    }
+
+    [Fact]
+    public async Task Without_a_healthy_gateway_a_call_leaves_as_before_unless_that_is_forbidden()
+    {
+        Dialed = new IPEndPoint(IPAddress.Loopback, await StartServerAsync(TestServer.Echo("outside")));
+        IsGatewayHealthy = false;
+        Configure(Destination("tcp", Dialed.Port, "127.0.0.1"), DenyWeb);
+        Assert.Equal("200 outside GET /", await CallAsync(_outbound));
+        Assert.Single(Log.Lines, line => line.Contains("No terminating gateway is healthy"));
+
+        const string MeshOnly = "{'Kind':'mesh','TransparentProxy':{'MeshDestinationsOnly':true}}";
+        Configure(Destination("tcp", Dialed.Port, "127.0.0.1"), MeshOnly);
+        Assert.Equal("closed", await CallAsync(_outbound));
+
+        IsGatewayHealthy = true;
+        Configure(Destination("tcp", Dialed.Port, "127.0.0.1"), MeshOnly);
+        Assert.Equal("200 outside GET /", await CallAsync(_outbound));
+    }
+
+    [Fact]
+    public async Task The_services_own_resolver_cannot_divert_the_calls_to_an_address()
+    {
+        Links.Add(new() { Name = "other" });
+        await AddInstanceAsync("other");
+        Dialed = new IPEndPoint(IPAddress.Loopback, await StartServerAsync(TestServer.Echo("outside")));
+        Configure(Destination("tcp", Dialed.Port, "127.0.0.1"), "{'Kind':'service-resolver','Name':'db','Redirect':{'Service':'other'}}");
+        Assert.Equal("200 outside GET /", await CallAsync(_outbound));
+    }
+
+    [Fact]
+    public void Each_address_has_a_valid_server_name_of_its_own()
+    {
+        string[] addresses = ["10.0.0.1", "api.example.com", "a-b.c", "a.b-c", "::1", new string('a', 60) + ".example", "dot.example."];
+        string[] names = [.. DestinationNames.Of("db", new() { Addresses = addresses }, "dc1", "td").Select(it => it.ServerName)];
+
+        Assert.Equal("destination.10-0-0-1.db.default.dc1.internal.td", names[0]);
+        Assert.Equal("destination.api-example-com.db.default.dc1.internal.td", names[1]);
+        Assert.Equal(addresses.Length, names.Distinct().Count());
+        Assert.All(names, name => Assert.Equal(UriHostNameType.Dns, Uri.CheckHostName(name)));
+    }
+
+    private static string Destination(string protocol, int port, string address) =>
+        $"{{'Kind':'service-defaults','Name':'db','Protocol':'{protocol}','Destination':{{'Addresses':['{address}'],'Port':{port}}}}}";
+}
