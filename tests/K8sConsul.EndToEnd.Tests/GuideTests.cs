@@ -22,6 +22,7 @@ public sealed class GuideTests
     [InlineData("docs/guides/keys-and-locks.md")]
     [InlineData("docs/guides/peering.md")]
     [InlineData("docs/guides/prepared-queries.md")]
+    [InlineData("docs/guides/terminating-gateway.md")]
     [InlineData("docs/guides/zones.md")]
     [InlineData("docs/operate/backup-machines.md")]
     public async Task The_commands_print_what_the_page_shows(string page)
@@ -30,6 +31,7 @@ public sealed class GuideTests
         Testbed.Program("curl");
         Testbed.Program("dig");
         Testbed.Program("jq");
+        Testbed.Program("openssl");
         using var shell = new Shell(AgentProcess.Program, new(StringComparer.Ordinal) { ["CONSUL_HTTP_ADDR"] = $"127.0.0.1:{_ports[0]}" });
         IEnumerable<string> blocks = Readme.BlocksOf(page, "hcl").Concat(Readme.BlocksOf(page, "python"));
         foreach (string file in blocks.Where(static block => block.StartsWith("# ", StringComparison.Ordinal)))
