@@ -82,7 +82,7 @@ public sealed class YamlTests
     [Theory]
     [InlineData("{{toTOML .m}}", "a = 1\nb = 2")]
     [InlineData("{{toTOML (sprig_dict \"s\" \"q\\\"x\" \"f\" 2.0 \"l\" .l \"b\" true)}}", "b = true\nf = 2.0\nl = [1, 2, 3]\ns = \"q\\\"x\"")]
-    [InlineData("{{toTOML (sprig_dict \"z\" 1 \"t\" (sprig_dict \"k\" \"v\" \"u\" (sprig_dict \"w\" 1)))}}", "z = 1\n\n[t]\n  k = \"v\"\n\n  [t.u]\n    w = 1")]
+    [InlineData("{{toTOML (sprig_dict \"z\" 1 \"t\" (sprig_dict \"k\" \"v\" \"u\" (sprig_dict \"w\" 1)))}}", "z = 1\n\n[t]\n  k = \"v\"\n  [t.u]\n    w = 1")]
     [InlineData("{{toTOML (sprig_dict \"a b\" (sprig_list (sprig_dict \"k\" 1) (sprig_dict \"k\" 2)))}}", "[[\"a b\"]]\n  k = 1\n\n[[\"a b\"]]\n  k = 2")]
     [InlineData("{{toTOML 1}}", "! error calling toTOML: toTOML: toml: top-level values must be Go maps or structs")]
     public void Toml(string template, string expected) => Assert.Equal(expected, Sample.Run(template));

@@ -52,23 +52,23 @@ internal sealed class TomlOutput
             string inner = path.Length == 0 ? "" : indent;
             if (EntriesOf(value) is { } table)
             {
-                Header(inner + "[" + name + "]");
+                Header(inner + "[" + name + "]", afterBlankLine: path.Length == 0);
                 Table(table, name, path.Length == 0 ? 1 : depth + 1);
             }
             else if (value is not null && IsListOfTables(value))
             {
                 foreach (object? item in GoData.TryItems(value)!)
                 {
-                    Header(inner + "[[" + name + "]]");
+                    Header(inner + "[[" + name + "]]", afterBlankLine: true);
                     Table(EntriesOf(item)!, name, path.Length == 0 ? 1 : depth + 1);
                 }
             }
         }
     }
 
-    private void Header(string line)
+    private void Header(string line, bool afterBlankLine)
     {
-        _text.Append(_text.Length > 0 ? "\n" : "").Append(line).Append('\n');
+        _text.Append(afterBlankLine && _text.Length > 0 ? "\n" : "").Append(line).Append('\n');
     }
 
     private static bool IsListOfTables(object value)
