@@ -56,7 +56,7 @@ internal sealed partial class Frame
         }
 
         _at = node;
-        throw Fail($"error calling {name}: {failed.Message}", cause: failed);
+        throw Fail($"error calling {name}: {failed.Message}", cause: failed, withoutValues: $"error calling {name}");
     }
 
     /// <summary>A call may look at the whole of each text that it is given.</summary>

@@ -64,7 +64,9 @@ internal sealed partial class Frame
         if (value.Type!.IsWhole)
         {
             return range.Pipe.Declarations.Length > 1
-                ? throw Fail($"can't use {Formatter.Describe(Execution, value)} to iterate over more than one variable")
+                ? throw Fail(
+                    $"can't use {Formatter.Describe(Execution, value)} to iterate over more than one variable",
+                    withoutValues: "can't use a number to iterate over more than one variable")
                 : Numbered(value);
         }
 
@@ -72,7 +74,9 @@ internal sealed partial class Frame
         {
             GoKind.Slice => Listed(value),
             GoKind.Map => value.SortedEntries().Select(entry => (entry.Key, entry.Item)),
-            _ => throw Fail($"range can't iterate over {Formatter.Describe(Execution, value)}"),
+            _ => throw Fail(
+                $"range can't iterate over {Formatter.Describe(Execution, value)}",
+                withoutValues: $"range can't iterate over a value of type {value.Type}"),
         };
     }
 

@@ -202,11 +202,16 @@ internal sealed partial class Frame
     }
 
     /// <summary>An error at the node at work.</summary>
-    private TemplateException Fail(string message, TemplateErrorKind kind = TemplateErrorKind.Execute, Exception? cause = null)
+    /// <param name="withoutValues">Required if the message may quote data: the same message without that part.</param>
+    private TemplateException Fail(
+        string message, TemplateErrorKind kind = TemplateErrorKind.Execute, Exception? cause = null, string? withoutValues = null)
     {
         Node at = _at ?? _tree.Root;
-        string place = at.Source.LocationOf(at.Position);
-        return new TemplateException(kind, $"template: {place}: executing {GoText.Quote(_tree.Name)} at <{at}>: {message}", cause);
+        string place = $"template: {at.Source.LocationOf(at.Position)}: executing {GoText.Quote(_tree.Name)} at <{at}>: ";
+        return new TemplateException(kind, place + message, cause)
+        {
+            MessageWithoutValues = withoutValues is null ? null : place + withoutValues,
+        };
     }
 
     private readonly record struct Variable(string Name, Value Value);

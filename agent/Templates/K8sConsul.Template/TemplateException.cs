@@ -12,4 +12,7 @@ public class TemplateException : UserErrorException
     }
 
     public TemplateErrorKind Kind { get; }
+
+    /// <summary>The message without the part that may quote the template's data. Null if the message has no such part.</summary>
+    public string? MessageWithoutValues { get; internal init; }
 }
