@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json.Nodes;
 
 namespace K8sConsul.Vault;
@@ -27,7 +28,7 @@ public sealed class VaultCredentials
 
     /// <summary>A file that another program, such as Vault Agent, keeps up to date.</summary>
     public static VaultCredentials TokenFile(string path, bool unwrap = false) =>
-        new() { ReadToken = files => Read(files, path), IsWrapped = unwrap };
+        new() { ReadToken = files => unwrap ? WrappingTokenIn(Read(files, path)) : Read(files, path), IsWrapped = unwrap };
 
     /// <summary>The auth methods <c>kubernetes</c> and <c>jwt</c>, which take the same request.</summary>
     public static VaultCredentials JwtFile(string mountPath, string role, string path) =>
@@ -54,6 +55,10 @@ public sealed class VaultCredentials
     {
         CreateLogin = files => new VaultRequest(HttpMethod.Post, $"auth/{mountPath.Trim('/')}/login") { Body = createBody(files) },
     };
+
+    /// <summary>Vault Agent writes a wrapped token as a JSON object.</summary>
+    private static string WrappingTokenIn(string content) =>
+        new VaultResponse(statusCode: 0, Encoding.UTF8.GetBytes(content)).Json.Text("token") is { Length: > 0 } token ? token : content;
 
     private static string Read(IVaultFiles files, string path) =>
         files.ReadText(path).Trim() is { Length: > 0 } text ? text : throw new VaultException($"{path} is empty");
