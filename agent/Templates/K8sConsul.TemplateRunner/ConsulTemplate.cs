@@ -1,6 +1,7 @@
 using K8sConsul.TemplateRunner.Configuration;
 using K8sConsul.TemplateRunner.Engine;
 using K8sConsul.TemplateRunner.Running;
+using K8sConsul.TemplateRunner.Secrets;
 using K8sConsul.TemplateRunner.Status;
 using K8sConsul.TemplateRunner.Writing;
 using Microsoft.Extensions.Logging;
@@ -58,11 +59,23 @@ public sealed partial class ConsulTemplate
             (Preparation? next, string error) = await PrepareAsync(config, presence).ConfigureAwait(false);
             IReadOnlyList<int> waiting = [];
             int code = RunnerExit.RunFailed;
-            while (next is not null)
+            VaultSession? vault = null;
+            try
             {
-                using Preparation present = next;
-                (RunEnd end, next, waiting) = await RunAsync(present, presence, reread, waiting, stop).ConfigureAwait(false);
-                (code, error) = (end.Code, end.Error);
+                while (next is not null)
+                {
+                    using Preparation present = next;
+                    vault = await FollowAsync(vault, present.Config).ConfigureAwait(false);
+                    (RunEnd end, next, waiting) = await RunAsync(present, vault, presence, reread, waiting, stop).ConfigureAwait(false);
+                    (code, error) = (end.Code, end.Error);
+                }
+            }
+            finally
+            {
+                if (vault is not null)
+                {
+                    await vault.DisposeAsync().ConfigureAwait(false);
+                }
             }
 
             if (error.Length > 0)
@@ -72,6 +85,22 @@ public sealed partial class ConsulTemplate
 
             return code;
         }
+    }
+
+    /// <summary>Keeps the session with Vault if a configuration has the same settings for it, and replaces it otherwise.</summary>
+    private async Task<VaultSession?> FollowAsync(VaultSession? session, RunnerConfig config)
+    {
+        if (session?.Config == config.Vault.Connection)
+        {
+            return session;
+        }
+
+        if (session is not null)
+        {
+            await session.DisposeAsync().ConfigureAwait(false);
+        }
+
+        return config.HasVault ? new VaultSession(config.Vault.Connection, _time, _logger) : null;
     }
 
     /// <summary>Needs nothing of what the templates will need: neither Consul nor the files of its tokens.</summary>
@@ -91,13 +120,15 @@ public sealed partial class ConsulTemplate
 
     /// <summary>One configuration.</summary>
     /// <param name="present">The configuration.</param>
+    /// <param name="vault">Null without Vault.</param>
     /// <param name="presence">What is shown of the run.</param>
     /// <param name="reread">Reads the next one.</param>
     /// <param name="waiting">Signals that the run before this one did not get to see.</param>
     /// <param name="stop">Stops as the kill signal does.</param>
     /// <returns>How it ended, and what to go on with, null for nothing, with the signals that came meanwhile.</returns>
     private async Task<(RunEnd End, Preparation? Next, IReadOnlyList<int> Waiting)> RunAsync(
-        Preparation present, Presence presence, Func<ConfigResult> reread, IReadOnlyList<int> waiting, CancellationToken stop)
+        Preparation present, VaultSession? vault, Presence presence, Func<ConfigResult> reread, IReadOnlyList<int> waiting,
+        CancellationToken stop)
     {
         RunnerConfig config = present.Config;
         if (stop.IsCancellationRequested)
@@ -116,7 +147,7 @@ public sealed partial class ConsulTemplate
         }
 
         ITemplateOutput output = config.Dry ? new DryOutput(_dryOutput) : new FileOutput(new FileWriter(new Owners()));
-        var run = new TemplateRun(config, present.Units, present.Client, output, _time, _logger, presence.BeginRun(), _childOutput);
+        var run = new TemplateRun(config, present.Units, present.Client, vault, output, _time, _logger, presence.BeginRun(), _childOutput);
         await using (run.ConfigureAwait(false))
         {
             foreach (int signal in waiting)

@@ -81,7 +81,9 @@ public sealed class WireToDataTests
         Assert.Null(WireToData.Node(null).Node);
     }
 
-    public static TheoryData<string> Kinds => [.. Enum.GetNames<DependencyKind>()];
+    /// <summary>Data from Vault is never written as JSON.</summary>
+    public static TheoryData<string> Kinds =>
+        [.. Enum.GetNames<DependencyKind>().Where(static name => !name.StartsWith("Vault", StringComparison.Ordinal))];
 
     [Theory]
     [MemberData(nameof(Kinds))]

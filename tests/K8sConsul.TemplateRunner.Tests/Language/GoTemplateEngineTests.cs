@@ -76,7 +76,7 @@ public sealed class GoTemplateEngineTests
     [InlineData("""{{key "a@b@c"}}""", """template: :1:2: executing "" at <key "a@b@c">: error calling key: kv.get: invalid format: "a@b@c" """)]
     [InlineData("""{{service "web" "any" "x"}}""", """template: :1:2: executing "" at <service "web" "any" "x">: error calling service: service: wrong number of arguments, expected 1 or 2, but got 3 """)]
     [InlineData("""{{(index (service "web") 0).Nope}}""", """template: :1:25: executing "" at <0>: can't evaluate field Nope in type *dependency.HealthService """)]
-    [InlineData("""{{secret "a/b"}}""", """template: :1:2: executing "" at <secret "a/b">: error calling secret: K8sConsul does not read Vault's secrets: put the value into a file and use the function file, or into a key """)]
+    [InlineData("""{{secret "a/b"}}""", """template: :1:2: executing "" at <secret "a/b">: error calling secret: Vault is not configured: set -vault-addr, vault.address or VAULT_ADDR """)]
     [InlineData("""{{nomadServices}}""", """template: :1:2: executing "" at <nomadServices>: error calling nomadServices: K8sConsul does not ask Nomad: register the service in Consul and use the function service """)]
     public void Mistakes_are_told_in_the_languages_words(string template, string error)
     {

@@ -223,7 +223,7 @@ public sealed class ProgramTests : IDisposable
 
     private CommandRunner Runner()
     {
-        return new CommandRunner(new ConsulConfig { Address = "h:1" }, _time);
+        return new CommandRunner(ChildEnvironment.OfConsul(new ConsulConfig { Address = "h:1" }), _time);
     }
 
     private Task RunAsync(string command, EnvConfig? environment = null, CancellationToken stop = default)
@@ -234,7 +234,8 @@ public sealed class ProgramTests : IDisposable
 
     private ChildProcess Child(ExecConfig config)
     {
-        return new ChildProcess(config, new ConsulConfig(), _time, static () => 0.5, code => _ended.TrySetResult(code), _log);
+        return new ChildProcess(
+            config, ChildEnvironment.OfConsul(new ConsulConfig()), _time, static () => 0.5, code => _ended.TrySetResult(code), _log);
     }
 
     /// <summary>A named pipe: whoever opens it waits for the other side.</summary>

@@ -42,11 +42,6 @@ internal sealed class TemplateLog : IDisposable
     /// <summary>Settings that are read and have no effect, of which their user should know.</summary>
     public void WarnOfWhatIsNotThere(RunnerConfig config)
     {
-        if (config.HasVault)
-        {
-            Logger.ConfigWarning("Vault is not supported: templates that use secret, secrets or pkiCert will fail");
-        }
-
         if (config.HasNomad)
         {
             Logger.ConfigWarning("Nomad is not supported: templates that use nomadService, nomadServices or nomadVar will fail");

@@ -4,7 +4,7 @@ using K8sConsul.Go;
 namespace K8sConsul.TemplateRunner.Configuration;
 
 /// <summary>From what was said to what holds: environment, defaults, rules.</summary>
-internal sealed class ConfigBuilder(SettingMap settings, Func<string, string?> environment)
+internal sealed class ConfigBuilder(SettingMap settings, Func<string, string?> environment, List<string> warnings)
 {
     private const string Rename = "rename";
     private const string InPlace = "inplace";
@@ -39,6 +39,7 @@ internal sealed class ConfigBuilder(SettingMap settings, Func<string, string?> e
         return log is null ? null : new RunnerConfig
         {
             Consul = Consul(),
+            Vault = new VaultConfigBuilder(settings, environment, warnings).Build(),
             Templates = templates,
             Exec = Exec(settings, "exec.", settings.Texts("exec.command"), TimeSpan.Zero),
             Deduplicate = Deduplicate(once),
@@ -54,14 +55,12 @@ internal sealed class ConfigBuilder(SettingMap settings, Func<string, string?> e
             Once = once,
             Dry = dry,
             ParseOnly = settings.Flag("parse_only"),
-            HasVault = settings.Text("vault.address").Length > 0 && settings.Flag("vault.enabled", otherwise: true),
             HasNomad = settings.Text("nomad.address").Length > 0 && settings.Flag("nomad.enabled", otherwise: true),
         };
     }
 
     private ConsulConfig Consul()
     {
-        var retry = new RetryConfig();
         var transport = new TransportConfig();
         string user = settings.Text("consul.auth.username");
         string password = settings.Text("consul.auth.password");
@@ -75,13 +74,7 @@ internal sealed class ConfigBuilder(SettingMap settings, Func<string, string?> e
             TokenFile = Or(settings.Text("consul.token_file"), "CONSUL_TOKEN_FILE", "CONSUL_HTTP_TOKEN_FILE"),
             Auth = new Secret(!hasAuth ? Or(string.Empty, "CONSUL_HTTP_AUTH") : password.Length > 0 ? $"{user}:{password}" : user),
             AgentCache = settings.Flag("consul.agent_cache"),
-            Retry = new RetryConfig
-            {
-                Enabled = settings.Flag("consul.retry.enabled", retry.Enabled),
-                Attempts = settings.Number("consul.retry.attempts", retry.Attempts),
-                Backoff = settings.Duration("consul.retry.backoff", retry.Backoff),
-                MaxBackoff = settings.Duration("consul.retry.max_backoff", retry.MaxBackoff),
-            },
+            Retry = RetryConfig.Read(settings, "consul.retry."),
             Ssl = Ssl(address),
             Transport = new TransportConfig
             {

@@ -57,7 +57,7 @@ public static class ConfigReader
         }
 
         settings.Merge(flags.Settings);
-        RunnerConfig? config = new ConfigBuilder(settings, environment).TryBuild(flags.Dry, out error);
+        RunnerConfig? config = new ConfigBuilder(settings, environment, warnings).TryBuild(flags.Dry, out error);
         return config is null
             ? new ConfigResult { Outcome = ConfigOutcome.ConfigRefused, Error = error, Warnings = warnings }
             : new ConfigResult { Outcome = ConfigOutcome.Run, Config = config, Warnings = warnings };

@@ -18,6 +18,7 @@ internal static class FlagHelp
             or "default-left-delimiter" or "default-right-delimiter"),
         ("A program that is run and kept up to date", static f => Begins(f, "exec")),
         ("How Consul is asked", static f => f.Name is "max-stale" or "dedup" || Begins(f, "consul")),
+        ("How Vault is asked", static f => Begins(f, "vault-")),
         ("Logging", static f => Begins(f, "log-") || Begins(f, "syslog")),
         ("This program", static f => f.Name is "kill-signal" or "reload-signal" or "pid-file" or "http-addr" or "h" or "v"),
     ];
@@ -67,13 +68,13 @@ internal static class FlagHelp
             }
         }
 
-        return text.Append("\nVault is not asked: flags that begin with -vault- are accepted, but the\nfunctions secret, secrets and pkiCert fail and say so.").ToString();
+        return text.ToString().TrimEnd('\n');
     }
 
-    /// <summary>Flags that no section holds, besides Vault's; a test wants none.</summary>
+    /// <summary>Flags that no section holds; a test wants none.</summary>
     internal static IEnumerable<FlagDefinition> Unexplained()
     {
-        return FlagTable.All.Where(static flag => flag.Usage.Length > 0 && !Begins(flag, "vault-") && _sections.Count(section => section.Holds(flag)) != 1);
+        return FlagTable.All.Where(static flag => flag.Usage.Length > 0 && _sections.Count(section => section.Holds(flag)) != 1);
     }
 
     private static bool Begins(FlagDefinition flag, string prefix)

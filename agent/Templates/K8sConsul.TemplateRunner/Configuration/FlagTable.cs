@@ -132,23 +132,34 @@ internal static class FlagTable
 
     private static IEnumerable<FlagDefinition> Vault()
     {
-        const string Usage = "Accepted so that existing commands start.";
-        yield return Set("vault-addr", SettingType.Text, "vault.address", Usage);
-        yield return Set("vault-token", SettingType.Text, "vault.token", Usage);
-        yield return Set("vault-agent-token-file", SettingType.Text, "vault.vault_agent_token_file", Usage);
-        yield return Set("vault-namespace", SettingType.Text, "vault.namespace", Usage);
-        yield return Set("vault-unwrap-token", SettingType.Flag, "vault.unwrap_token", Usage);
-        yield return Set("vault-renew-token", SettingType.Flag, "vault.renew_token", Usage);
-        yield return Set("vault-client-user-agent", SettingType.Text, "vault.client_user_agent", Usage);
-        yield return Set("vault-default-lease-duration", SettingType.Duration, "vault.default_lease_duration", Usage);
-        yield return Set("vault-retry", SettingType.Flag, "vault.retry.enabled", Usage);
-        yield return Set("vault-retry-attempts", SettingType.Number, "vault.retry.attempts", Usage);
-        yield return Set("vault-retry-backoff", SettingType.Duration, "vault.retry.backoff", Usage);
-        yield return Set("vault-retry-max-backoff", SettingType.Duration, "vault.retry.max_backoff", Usage);
-        foreach (FlagDefinition flag in Ssl("vault-", "vault.", listed: true).Concat(Transport("vault-", "vault.")))
+        yield return Vault("addr", SettingType.Text, "address", "Vault's URL. The default is VAULT_ADDR.");
+        yield return Vault("token", SettingType.Text, "token", "The token. The default is VAULT_TOKEN, or else ~/.vault-token.");
+        yield return Vault("agent-token-file", SettingType.Text, "vault_agent_token_file", "A token file that another program updates.");
+        yield return Vault("namespace", SettingType.Text, "namespace", "The namespace of Vault Enterprise.");
+        yield return Vault("unwrap-token", SettingType.Flag, "unwrap_token", "The token is a response-wrapping token.");
+        yield return Vault("renew-token", SettingType.Flag, "renew_token", "Renew the token. On by default, except with a token file.");
+        yield return Vault("client-user-agent", SettingType.Text, "client_user_agent", "The User-Agent header of requests.");
+        yield return Vault(
+            "default-lease-duration", SettingType.Duration, "default_lease_duration", "For secrets without a lease. The default is 5m.");
+        yield return Vault("retry", SettingType.Flag, "retry.enabled", "Repeat failed requests. On by default.");
+        yield return Vault("retry-attempts", SettingType.Number, "retry.attempts", "How often: 12 times by default, 0 for ever.");
+        yield return Vault("retry-backoff", SettingType.Duration, "retry.backoff", "The first pause, which doubles. The default is 250ms.");
+        yield return Vault("retry-max-backoff", SettingType.Duration, "retry.max_backoff", "The longest pause. The default is 1m.");
+        foreach (FlagDefinition flag in Ssl("vault-", "vault.", listed: true))
         {
-            yield return flag with { Usage = Usage };
+            yield return flag.Name == "vault-ssl" ? flag with { Usage = "Use TLS for an address without a scheme. On by default." } : flag;
         }
+
+        // These have no effect, so the help does not list them.
+        foreach (FlagDefinition flag in Transport("vault-", "vault."))
+        {
+            yield return flag with { Usage = string.Empty };
+        }
+    }
+
+    private static FlagDefinition Vault(string name, SettingType type, string path, string usage)
+    {
+        return Set("vault-" + name, type, "vault." + path, usage);
     }
 
     private static IEnumerable<FlagDefinition> Ssl(string prefix, string path, bool listed)

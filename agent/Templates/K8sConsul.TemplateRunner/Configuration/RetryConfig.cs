@@ -13,4 +13,18 @@ public sealed record RetryConfig
 
     /// <summary>The longest pause; zero for no limit. 1 min.</summary>
     public TimeSpan MaxBackoff { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <param name="settings">What is configured.</param>
+    /// <param name="block">The path of the block, such as <c>consul.retry.</c>.</param>
+    internal static RetryConfig Read(SettingMap settings, string block)
+    {
+        var defaults = new RetryConfig();
+        return new RetryConfig
+        {
+            Enabled = settings.Flag(block + "enabled", defaults.Enabled),
+            Attempts = settings.Number(block + "attempts", defaults.Attempts),
+            Backoff = settings.Duration(block + "backoff", defaults.Backoff),
+            MaxBackoff = settings.Duration(block + "max_backoff", defaults.MaxBackoff),
+        };
+    }
 }

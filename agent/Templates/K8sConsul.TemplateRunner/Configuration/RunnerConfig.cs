@@ -5,6 +5,8 @@ public sealed record RunnerConfig
 {
     public ConsulConfig Consul { get; init; } = new();
 
+    public VaultConfig Vault { get; init; } = new();
+
     public IReadOnlyList<TemplateConfig> Templates { get; init; } = [];
 
     public ExecConfig Exec { get; init; } = new();
@@ -43,9 +45,8 @@ public sealed record RunnerConfig
 
     public bool ParseOnly { get; init; }
 
-    /// <summary>Vault was configured: a template that uses it is told clearly that it is not supported.</summary>
-    public bool HasVault { get; init; }
+    public bool HasVault => Vault.Connection.Address.Length > 0;
 
-    /// <summary>The same of Nomad.</summary>
+    /// <summary>Nomad was configured: its user is told that it is not supported.</summary>
     public bool HasNomad { get; init; }
 }

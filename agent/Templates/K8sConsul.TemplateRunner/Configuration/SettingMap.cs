@@ -68,6 +68,11 @@ internal sealed class SettingMap
         return _values.TryGetValue(path, out object? value) ? (int)Math.Clamp((long)value, int.MinValue, int.MaxValue) : otherwise;
     }
 
+    public double Real(string path, double otherwise)
+    {
+        return _values.TryGetValue(path, out object? value) ? (double)value : otherwise;
+    }
+
     /// <summary>Not negative, and short enough for a timer.</summary>
     public TimeSpan Duration(string path, TimeSpan otherwise = default)
     {

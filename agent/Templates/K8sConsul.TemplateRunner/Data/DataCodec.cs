@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text;
 using System.Text.Json;
 using K8sConsul.TemplateRunner.Dependencies;
 
@@ -56,6 +57,6 @@ internal static class DataCodec
     /// <summary>Equal for equal data: maps are sorted, and lists are in an order of their own.</summary>
     public static DataDigest DigestOf(DependencyData data)
     {
-        return DataDigest.Of(Encode(data));
+        return DataDigest.Of(data is VaultData secret ? Encoding.UTF8.GetBytes(secret.Content) : Encode(data));
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using K8sConsul.TemplateRunner.Data;
 
 namespace K8sConsul.TemplateRunner.Dependencies;
@@ -31,7 +32,21 @@ public sealed class Dependency : IEquatable<Dependency>, IComparable<Dependency>
         _text = DependencyText.Print(this);
     }
 
+    internal Dependency(DependencyKind kind, string path, SortedDictionary<string, string> parameters)
+    {
+        Kind = kind;
+        Name = path;
+        Parameters = parameters;
+        _text = DependencyText.Print(this);
+    }
+
     public DependencyKind Kind { get; }
+
+    public bool IsVault =>
+        Kind is DependencyKind.VaultRead or DependencyKind.VaultWrite or DependencyKind.VaultList or DependencyKind.VaultCertificate;
+
+    /// <summary>The body of a write to Vault, sorted. It may contain secrets, so only its digest is printed.</summary>
+    public IReadOnlyDictionary<string, string> Parameters { get; } = ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>The key, prefix, service, node or path; empty where the kind has none, and for the agent's own node.</summary>
     public string Name { get; } = string.Empty;
@@ -54,11 +69,11 @@ public sealed class Dependency : IEquatable<Dependency>, IComparable<Dependency>
     public bool IsPassingOnly => Filters is [ServiceStatus.Passing];
 
     /// <summary>
-    /// Means the same on every host, so that one instance may ask for all (de-duplication). A leaf's key stays on its host, and
-    /// the node and files are each host's own.
+    /// Means the same on every host, so that one instance may ask for all (de-duplication). A leaf's key and Vault's secrets
+    /// stay on their host, and the node and files are each host's own.
     /// </summary>
     public bool IsShareable => Kind is not (DependencyKind.CatalogNode or DependencyKind.File or DependencyKind.CaLeaf)
-        && Near is not "_agent";
+        && !IsVault && Near is not "_agent";
 
     public bool Accepts(string status)
     {

@@ -38,4 +38,16 @@ public enum DependencyKind
 
     /// <summary><c>caLeaf</c>: <see cref="Data.CaLeafData"/>.</summary>
     CaLeaf,
+
+    /// <summary><c>secret</c> with only a path: <see cref="Data.VaultSecretData"/>.</summary>
+    VaultRead,
+
+    /// <summary><c>secret</c> with parameters: <see cref="Data.VaultSecretData"/>.</summary>
+    VaultWrite,
+
+    /// <summary><c>secrets</c>: <see cref="Data.VaultListData"/>.</summary>
+    VaultList,
+
+    /// <summary><c>pkiCert</c>: <see cref="Data.VaultCertificateData"/>.</summary>
+    VaultCertificate,
 }

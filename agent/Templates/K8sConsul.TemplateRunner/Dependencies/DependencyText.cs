@@ -18,7 +18,7 @@ internal static class DependencyText
         return isBare ? function : $"{function}({argument})";
     }
 
-    /// <summary>Null for what no dependency prints as.</summary>
+    /// <summary>Null for what no dependency prints as, and for those of Vault, which are never shared.</summary>
     public static Dependency? TryRead(string text)
     {
         int open = text.IndexOf('(', StringComparison.Ordinal);
@@ -57,12 +57,21 @@ internal static class DependencyText
             DependencyKind.File => "file",
             DependencyKind.CaRoots => "connect.caroots",
             DependencyKind.CaLeaf => "connect.caleaf",
+            DependencyKind.VaultRead => "vault.read",
+            DependencyKind.VaultWrite => "vault.write",
+            DependencyKind.VaultList => "vault.list",
+            DependencyKind.VaultCertificate => "vault.pki",
             _ => throw new UnreachableException(),
         };
     }
 
     private static string Argument(Dependency dependency)
     {
+        if (dependency.Parameters.Count > 0)
+        {
+            return $"{dependency.Name} -> {VaultDependencies.DigestOf(dependency.Parameters)}";
+        }
+
         var text = new StringBuilder();
         if (dependency.Tag.Length > 0)
         {
@@ -115,6 +124,7 @@ internal static class DependencyText
             DependencyKind.File => DependencyParser.File(argument),
             DependencyKind.CaRoots => DependencyParser.CaRoots(),
             DependencyKind.CaLeaf => DependencyParser.TryCaLeaf(argument, out _),
+            DependencyKind.VaultRead or DependencyKind.VaultWrite or DependencyKind.VaultList or DependencyKind.VaultCertificate => null,
             _ => throw new UnreachableException(),
         };
     }

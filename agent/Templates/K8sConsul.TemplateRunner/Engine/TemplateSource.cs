@@ -21,6 +21,9 @@ public sealed record TemplateSource
     /// <summary>Variables that go before those of the process: how Consul is reached, as a command would find it.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> Environment { get; init; } = [];
 
+    /// <summary>Vault is configured. Without it, the functions that need it fail.</summary>
+    public bool HasVault { get; init; }
+
     /// <summary>Nothing is to be written anywhere.</summary>
     public bool IsDry { get; init; }
 

@@ -12,8 +12,6 @@ namespace K8sConsul.TemplateRunner.Language;
 /// </remarks>
 internal static class ApiFunctions
 {
-    private static readonly string[] s_vault = ["secret", "secrets", "pkiCert"];
-
     private static readonly string[] s_nomad =
         ["nomadService", "nomadServices", "nomadVar", "nomadVarExists", "nomadVarList", "nomadVarListSafe"];
 
@@ -44,7 +42,6 @@ internal static class ApiFunctions
             .AddVariadicWithCall<string, object?>("caLeaf", static (call, arguments) => IsNameless(arguments) ? null
                 : Pass(call).Ask<CaLeafData>(Parse(DependencyParser.TryCaLeaf, arguments[0])) is { } leaf ? DataShapes.CaLeaf.View(leaf.Leaf) : null)
             .AddWithCall<string, string>("file", (call, path) => File(call, path, sandbox));
-        Refuse(functions, s_vault, "K8sConsul does not read Vault's secrets: put the value into a file and use the function file, or into a key");
         Refuse(functions, s_nomad, "K8sConsul does not ask Nomad: register the service in Consul and use the function service");
         Refuse(functions, s_newer, "this Consul has no partitions and no peers");
         return functions;

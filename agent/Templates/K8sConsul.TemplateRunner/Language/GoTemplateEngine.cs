@@ -67,12 +67,13 @@ public sealed class GoTemplateEngine : ITemplateEngine
             .AddConsulTemplateHelpers(helpers)
             .AddAll(MachineFunctions.Create(_host, source))
             .AddAll(ApiFunctions.Create(source.SandboxPath))
+            .AddAll(VaultFunctions.Create(source.HasVault))
             .AddAll(_added);
     }
 
     private TemplateFunctions TableFor(TemplateSource source)
     {
-        var key = new TableKey(source.SandboxPath, source.IsDry, string.Join('\n', source.FunctionDenylist));
+        var key = new TableKey(source.SandboxPath, source.IsDry, source.HasVault, string.Join('\n', source.FunctionDenylist));
         return _tables.GetValue(source.Environment, static _ => []).GetOrAdd(key, _ => CreateTable(source));
     }
 
@@ -101,7 +102,7 @@ public sealed class GoTemplateEngine : ITemplateEngine
     }
 
     /// <summary>What of a source its functions depend on, beside its variables.</summary>
-    private readonly record struct TableKey(string SandboxPath, bool IsDry, string Denylist);
+    private readonly record struct TableKey(string SandboxPath, bool IsDry, bool HasVault, string Denylist);
 
     private sealed class ParsedTemplate(TemplateSet set, TemplateSource source) : IParsedTemplate
     {
@@ -117,8 +118,22 @@ public sealed class GoTemplateEngine : ITemplateEngine
             }
             catch (Exception failure) when (failure is TemplateException or TemplateFunctionException)
             {
-                return new RenderOutcome { Error = failure.Message, Used = pass.Used, Missing = pass.Missing };
+                return new RenderOutcome { Error = Describe(failure, pass), Used = pass.Used, Missing = pass.Missing };
             }
+        }
+
+        private static string Describe(Exception failure, RenderPass pass)
+        {
+            if (pass.AwaitsSecret)
+            {
+                // As in (secret "a").Data.b | toUpper, the failure may only follow from the absent secret. The next execution will tell.
+                return string.Empty;
+            }
+
+            // A function's message may quote its argument, which may be a secret or derived from one.
+            return pass.HasSecrets && failure is TemplateException { MessageWithoutValues: { } safe }
+                ? safe + " (the details are hidden, because the template uses secrets)"
+                : failure.Message;
         }
     }
 }

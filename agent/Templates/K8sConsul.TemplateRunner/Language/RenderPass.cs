@@ -22,6 +22,12 @@ internal sealed class RenderPass(IDependencyView view) : IScratchHolder
 
     public bool KeepLastOnEmpty { get; init; }
 
+    /// <summary>The execution has received data from Vault.</summary>
+    public bool HasSecrets { get; private set; }
+
+    /// <summary>A function has returned nothing, because its data from Vault has not arrived.</summary>
+    public bool AwaitsSecret { get; private set; }
+
     /// <summary>The data of a dependency; null, and the dependency is missing, when there is none yet.</summary>
     public T? Ask<T>(Dependency dependency)
         where T : DependencyData
@@ -30,10 +36,28 @@ internal sealed class RenderPass(IDependencyView view) : IScratchHolder
         if (view.Recall(dependency) is not { } data)
         {
             _missing.Add(dependency);
+            AwaitsSecret |= dependency.IsVault;
             return null;
         }
 
+        HasSecrets |= dependency.IsVault;
         return data as T ?? throw new InvalidOperationException($"{dependency} has data of type {data.GetType().Name}");
+    }
+
+    /// <summary>
+    /// Like <see cref="Ask"/>, but starts no new write while other data is missing. The write's arguments may have been computed from the
+    /// empty value that stands for that data.
+    /// </summary>
+    public T? AskForWrite<T>(Dependency dependency)
+        where T : DependencyData
+    {
+        if (_missing.Count > 0 && view.Recall(dependency) is null)
+        {
+            AwaitsSecret = true;
+            return null;
+        }
+
+        return Ask<T>(dependency);
     }
 
     /// <summary>There is an answer, but not one to write down.</summary>

@@ -84,4 +84,27 @@ internal static class ChildEnvironment
             }
         }
     }
+
+    /// <summary>So that a program can reach the same Vault. As in consul-template, it does not get the token.</summary>
+    public static IReadOnlyList<KeyValuePair<string, string>> OfVault(VaultConnectionConfig vault)
+    {
+        (string Name, string Value)[] variables =
+        [
+            ("VAULT_ADDR", vault.Address),
+            ("VAULT_SKIP_VERIFY", vault.Ssl.Verify ? string.Empty : "true"),
+            ("VAULT_CACERT", vault.Ssl.CaCert),
+            ("VAULT_CACERT_BYTES", vault.Ssl.CaCertBytes),
+            ("VAULT_CAPATH", vault.Ssl.CaPath),
+            ("VAULT_CLIENT_CERT", vault.Ssl.Cert),
+            ("VAULT_CLIENT_KEY", vault.Ssl.Key),
+            ("VAULT_TLS_SERVER_NAME", vault.Ssl.ServerName),
+        ];
+        return [.. variables.Where(static one => one.Value.Length > 0).Select(static one => KeyValuePair.Create(one.Name, one.Value))];
+    }
+
+    /// <summary>All that the configuration gives to commands, the child, plugins and the function <c>env</c>.</summary>
+    public static IReadOnlyList<KeyValuePair<string, string>> Of(RunnerConfig config)
+    {
+        return [.. OfConsul(config.Consul), .. OfVault(config.Vault.Connection)];
+    }
 }

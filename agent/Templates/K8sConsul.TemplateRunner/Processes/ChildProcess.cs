@@ -8,14 +8,15 @@ namespace K8sConsul.TemplateRunner.Processes;
 /// The program that is kept an eye on. It is told of changes by a signal or by a restart; when it ends by itself, that is told.
 /// </summary>
 /// <param name="config">The program.</param>
-/// <param name="consul">How Consul is reached, for the environment.</param>
+/// <param name="connections">The environment variables that say how Consul and Vault are reached.</param>
 /// <param name="time">For the splay and the time to end.</param>
 /// <param name="random">From 0 to below 1, for the splay.</param>
 /// <param name="onEnded">With the exit code, when it has ended by itself. Called from any thread.</param>
 /// <param name="logger">Starts and stops.</param>
 /// <param name="output">A descriptor for output and errors; null for ours.</param>
 internal sealed partial class ChildProcess(
-    ExecConfig config, ConsulConfig consul, TimeProvider time, Func<double> random, Action<int> onEnded, ILogger logger, int? output = null)
+    ExecConfig config, IReadOnlyList<KeyValuePair<string, string>> connections, TimeProvider time, Func<double> random,
+    Action<int> onEnded, ILogger logger, int? output = null)
 {
     private SpawnedProgram? _program;
 
@@ -33,7 +34,7 @@ internal sealed partial class ChildProcess(
         try
         {
             _program = command.WithLastingShell(config.KillSignal).Start(
-                ChildEnvironment.Build(config.Env, ChildEnvironment.Own(), ChildEnvironment.OfConsul(consul)), output);
+                ChildEnvironment.Build(config.Env, ChildEnvironment.Own(), connections), output);
         }
         catch (SpawnException failure)
         {

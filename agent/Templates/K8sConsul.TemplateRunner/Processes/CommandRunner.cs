@@ -6,10 +6,10 @@ using K8sConsul.TemplateRunner.Configuration;
 namespace K8sConsul.TemplateRunner.Processes;
 
 /// <summary>Runs a template's command to its end.</summary>
-/// <param name="consul">How Consul is reached, for the environment.</param>
+/// <param name="connections">The environment variables that say how Consul and Vault are reached.</param>
 /// <param name="time">For the time limit.</param>
 /// <param name="output">A descriptor for output and errors; null for ours.</param>
-internal sealed class CommandRunner(ConsulConfig consul, TimeProvider time, int? output = null)
+internal sealed class CommandRunner(IReadOnlyList<KeyValuePair<string, string>> connections, TimeProvider time, int? output = null)
 {
     /// <exception cref="ProgramFailedException">It could not be started, took too long, or ended with a code other than 0.</exception>
     /// <exception cref="OperationCanceledException">The runner is being stopped; the command was killed.</exception>
@@ -35,7 +35,7 @@ internal sealed class CommandRunner(ConsulConfig consul, TimeProvider time, int?
         try
         {
             program = command.Start(
-                ChildEnvironment.Build(config.Env, ChildEnvironment.Own(), ChildEnvironment.OfConsul(consul).Concat(variables)), output);
+                ChildEnvironment.Build(config.Env, ChildEnvironment.Own(), connections.Concat(variables)), output);
         }
         catch (SpawnException failure)
         {

@@ -6,6 +6,7 @@ using K8sConsul.TemplateRunner.Data;
 using K8sConsul.TemplateRunner.Deduplication;
 using K8sConsul.TemplateRunner.Dependencies;
 using K8sConsul.TemplateRunner.Processes;
+using K8sConsul.TemplateRunner.Secrets;
 using K8sConsul.TemplateRunner.Status;
 using K8sConsul.TemplateRunner.Watching;
 using K8sConsul.TemplateRunner.Writing;
@@ -59,8 +60,8 @@ internal sealed partial class TemplateRun : IAsyncDisposable, ISharingEvents
     private Task<bool>? _happened;
 
     public TemplateRun(
-        RunnerConfig config, IReadOnlyList<TemplateUnit> units, ConsulClient client, ITemplateOutput output, TimeProvider time,
-        ILogger logger, RunStatus status, int? childOutput = null)
+        RunnerConfig config, IReadOnlyList<TemplateUnit> units, ConsulClient client, VaultSession? vault, ITemplateOutput output,
+        TimeProvider time, ILogger logger, RunStatus status, int? childOutput = null)
     {
         _config = config;
         _status = status;
@@ -74,16 +75,23 @@ internal sealed partial class TemplateRun : IAsyncDisposable, ISharingEvents
         {
             MaxStale = config.MaxStale,
             Retry = config.Consul.Retry,
+            VaultRetry = config.Vault.Retry,
             FailOnAbsentKey = config.FailOnAbsentKey,
             IsOnce = config.Once,
         };
-        _watchers = new WatcherSet(
-            new DependencySource(client, new QueryTurns(config.Consul.Transport.MaxConnsPerHost, config.BlockQueryWait), config.Consul.AgentCache, time), settings, time, logger,
-            () => Post(new NewsEvent()), text => Post(new FailedEvent(text)));
-        _commands = new CommandRunner(config.Consul, time, childOutput);
+        var turns = new QueryTurns(config.Consul.Transport.MaxConnsPerHost, config.BlockQueryWait);
+        var files = new RenderedCertificates(units.Select(static unit => (unit.Text, unit.Configs[0].Destination)));
+        var source = new DependencySource(client, turns, config.Consul.AgentCache, time)
+        {
+            Vault = vault is null ? null : new VaultSource(vault, config.Vault, files, time, logger),
+        };
+        _watchers = new WatcherSet(source, settings, time, logger, () => Post(new NewsEvent()), text => Post(new FailedEvent(text)));
+        IReadOnlyList<KeyValuePair<string, string>> connections = ChildEnvironment.Of(config);
+        _commands = new CommandRunner(connections, time, childOutput);
         if (hasChild)
         {
-            _child = new ChildProcess(config.Exec, config.Consul, time, settings.Random, code => Post(new ChildEndedEvent(code)), logger, childOutput);
+            _child = new ChildProcess(
+                config.Exec, connections, time, settings.Random, code => Post(new ChildEndedEvent(code)), logger, childOutput);
         }
 
         if (config.Deduplicate.Enabled)

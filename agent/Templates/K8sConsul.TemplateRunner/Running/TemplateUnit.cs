@@ -17,6 +17,9 @@ internal sealed class TemplateUnit(string id, string name, IReadOnlyList<Templat
 
     public IReadOnlyList<TemplateConfig> Configs { get; } = configs;
 
+    /// <summary>The template's source text.</summary>
+    public string Text { get; init; } = string.Empty;
+
     public IParsedTemplate Parsed { get; } = parsed;
 
     /// <summary>The first block's that says so, else the global one.</summary>

@@ -23,7 +23,7 @@ internal static class UnitLoader
     public static IReadOnlyList<TemplateUnit>? TryLoad(RunnerConfig config, ITemplateEngine engine, List<string> warnings, out string error)
     {
         List<TemplateUnit> units = [];
-        IReadOnlyList<KeyValuePair<string, string>> environment = ChildEnvironment.OfConsul(config.Consul);
+        IReadOnlyList<KeyValuePair<string, string>> environment = ChildEnvironment.Of(config);
         error = string.Empty;
         foreach (IGrouping<string, TemplateConfig> same in config.Templates.GroupBy(TemplateUnit.IdOf, StringComparer.Ordinal))
         {
@@ -38,7 +38,8 @@ internal static class UnitLoader
             string name = first.Contents.Length > 0 ? DynamicName : first.Source;
             try
             {
-                units.Add(new TemplateUnit(same.Key, name, configs, engine.Parse(SourceOf(first, text, environment, config.Dry)), WaitOf(configs, config.Wait)));
+                IParsedTemplate parsed = engine.Parse(SourceOf(first, text, environment, config.Dry) with { HasVault = config.HasVault });
+                units.Add(new TemplateUnit(same.Key, name, configs, parsed, WaitOf(configs, config.Wait)) { Text = text });
             }
             catch (TemplateRefusedException refused)
             {

@@ -12,10 +12,14 @@ internal sealed class DependencySource(ConsulClient client, QueryTurns turns, bo
 {
     private readonly PatientClient _client = new(client, time);
 
+    /// <summary>Null without Vault. The template functions then create no dependency on it.</summary>
+    public IDependencySource? Vault { get; init; }
+
     public IDependencyFetcher Open(Dependency dependency)
     {
         return dependency.Kind switch
         {
+            _ when dependency.IsVault => (Vault ?? throw new InvalidOperationException("Vault is not configured")).Open(dependency),
             DependencyKind.File => new FileFetcher(dependency.Name, time),
             DependencyKind.CatalogDatacenters => new DatacentersFetcher(_client, ignoreUnreachable: dependency.Filters.Count > 0, time),
             _ => new ConsulFetcher(_client, dependency, turns, useCache),

@@ -16,6 +16,8 @@ internal sealed record WatchSettings
 
     public RetryConfig Retry { get; init; } = new();
 
+    public RetryConfig VaultRetry { get; init; } = new();
+
     /// <summary>An absent key that is waited for ends the run.</summary>
     public bool FailOnAbsentKey { get; init; }
 

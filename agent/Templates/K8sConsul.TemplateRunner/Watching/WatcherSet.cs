@@ -170,7 +170,7 @@ internal sealed partial class WatcherSet : IAsyncDisposable
             }
             catch (DependencyFailedException failure)
             {
-                if (RetryRule.Next(_settings.Retry, failures) is not { } pause)
+                if (RetryRule.Next(dependency.IsVault ? _settings.VaultRetry : _settings.Retry, failures) is not { } pause)
                 {
                     Fail(dependency, $"{failure.Message} (exceeded maximum retries)");
                     return;

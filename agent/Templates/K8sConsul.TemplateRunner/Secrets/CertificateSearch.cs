@@ -1,0 +1,132 @@
+using System.Formats.Asn1;
+using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+
+namespace K8sConsul.TemplateRunner.Secrets;
+
+/// <summary>Finds the result of a <c>pkiCert</c> call in rendered text. In any doubt it finds none, and a new one is issued.</summary>
+internal static class CertificateSearch
+{
+    // The tags of GeneralName (RFC 5280, section 4.2.1.6).
+    private const int EmailTag = 1;
+    private const int DnsTag = 2;
+    private const int UriTag = 6;
+    private const int AddressTag = 7;
+
+    private static readonly string[] NameParameters = ["alt_names", "ip_sans", "uri_sans"];
+
+    /// <param name="text">The content of all files that may have a part of the result.</param>
+    /// <param name="parameters">The call's arguments. The certificate must have exactly the names that they ask for.</param>
+    /// <param name="needsCa">Whether a template uses the CA, which must then be in the text too.</param>
+    public static PkiCertificate? Find(string text, IReadOnlyDictionary<string, string> parameters, bool needsCa)
+    {
+        List<X509Certificate2> certificates = PemBlock.CertificatesIn(text);
+        try
+        {
+            if (certificates.FindAll(certificate => !IsCa(certificate) && Satisfies(certificate, parameters)) is not [var leaf])
+            {
+                return null;
+            }
+
+            string? key = parameters.ContainsKey("csr") ? string.Empty : PemBlock.KeysIn(text).FirstOrDefault(key => HasKey(leaf, key));
+            List<X509Certificate2> chain = ChainOf(leaf, certificates);
+            return key is null || (needsCa && chain.Count == 0) ? null : PkiCertificate.Of(leaf, key, chain);
+        }
+        catch (Exception malformed) when (malformed is CryptographicException or AsnContentException)
+        {
+            return null;
+        }
+        finally
+        {
+            certificates.ForEach(static certificate => certificate.Dispose());
+        }
+    }
+
+    private static bool IsCa(X509Certificate2 certificate) =>
+        certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(static constraints => constraints.CertificateAuthority);
+
+    private static bool Satisfies(X509Certificate2 certificate, IReadOnlyDictionary<string, string> parameters)
+    {
+        if (parameters.TryGetValue("csr", out string? csr))
+        {
+            // Vault takes the names from the request, so the request's key identifies the certificate.
+            byte[] key = CertificateRequest.LoadSigningRequestPem(csr, HashAlgorithmName.SHA256).PublicKey.ExportSubjectPublicKeyInfo();
+            return key.AsSpan().SequenceEqual(certificate.PublicKey.ExportSubjectPublicKeyInfo());
+        }
+
+        string commonName = parameters.GetValueOrDefault("common_name", string.Empty);
+        IEnumerable<string> wanted = NameParameters
+            .SelectMany(name => parameters.GetValueOrDefault(name, string.Empty).Split(',', StringSplitOptions.TrimEntries))
+            .Where(static name => name.Length > 0)
+            .Select(static name => IPAddress.TryParse(name, out IPAddress? address) ? address.ToString() : name);
+        var names = new HashSet<string>(AlternativeNamesOf(certificate).Append(commonName), StringComparer.OrdinalIgnoreCase);
+        return CommonNameOf(certificate).Equals(commonName, StringComparison.OrdinalIgnoreCase)
+            && names.SetEquals(wanted.Append(commonName));
+    }
+
+    private static string CommonNameOf(X509Certificate2 certificate) => certificate.SubjectName.EnumerateRelativeDistinguishedNames()
+        .FirstOrDefault(static name => !name.HasMultipleElements && name.GetSingleElementType().Value == "2.5.4.3")
+        ?.GetSingleElementValue() ?? string.Empty;
+
+    /// <summary>The framework lists only DNS names and addresses, and no URIs.</summary>
+    private static IEnumerable<string> AlternativeNamesOf(X509Certificate2 certificate)
+    {
+        if (certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault() is not { } extension)
+        {
+            yield break;
+        }
+
+        AsnReader names = new AsnReader(extension.RawData, AsnEncodingRules.DER).ReadSequence();
+        while (names.HasData)
+        {
+            int tag = names.PeekTag().TagValue;
+            byte[] value = names.PeekContentBytes().ToArray();
+            names.ReadEncodedValue();
+            if (tag is EmailTag or DnsTag or UriTag)
+            {
+                yield return Encoding.ASCII.GetString(value);
+            }
+            else if (tag == AddressTag && value.Length is 4 or 16)
+            {
+                yield return new IPAddress(value).ToString();
+            }
+        }
+    }
+
+    private static bool HasKey(X509Certificate2 certificate, string key)
+    {
+        try
+        {
+            using var pair = X509Certificate2.CreateFromPem(PemBlock.Encode(certificate), key);
+            return true;
+        }
+        catch (Exception mismatch) when (mismatch is CryptographicException or ArgumentException)
+        {
+            return false;
+        }
+    }
+
+    private static List<X509Certificate2> ChainOf(X509Certificate2 leaf, List<X509Certificate2> certificates)
+    {
+        List<X509Certificate2> chain = [];
+        X509Certificate2 last = leaf;
+        while (certificates.Find(ca => IsCa(ca) && HasIssued(ca, last) && !chain.Exists(known => ReferenceEquals(known, ca))) is { } issuer)
+        {
+            chain.Add(issuer);
+            last = issuer;
+        }
+
+        return chain;
+    }
+
+    /// <summary>A CA that was rotated keeps its name, so the key identifiers must agree too.</summary>
+    private static bool HasIssued(X509Certificate2 ca, X509Certificate2 certificate)
+    {
+        ReadOnlyMemory<byte>? wanted = certificate.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().FirstOrDefault()?.KeyIdentifier;
+        X509SubjectKeyIdentifierExtension? own = ca.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault();
+        return ca.Subject == certificate.Issuer
+            && (wanted is not { } id || own is null || id.Span.SequenceEqual(own.SubjectKeyIdentifierBytes.Span));
+    }
+}

@@ -1,0 +1,79 @@
+using System.Text.Json;
+using K8sConsul.TemplateRunner.Data;
+using K8sConsul.TemplateRunner.Dependencies;
+using K8sConsul.TemplateRunner.Engine;
+using K8sConsul.TemplateRunner.Language;
+using K8sConsul.TemplateRunner.Tests.Language;
+
+namespace K8sConsul.TemplateRunner.Tests.Secrets;
+
+public sealed class VaultFunctionsTests
+{
+    private const string Password = "hunter2";
+
+    private static readonly KnownData Known = new()
+    {
+        ["vault.read(db)"] = Secret("1", $$"""{"password":"{{Password}}","pin":73519}"""),
+    };
+
+    [Theory]
+    [InlineData("{{ parseInt .password }}")]
+    [InlineData("{{ .password | toUpper | parseBool }}")]
+    [InlineData("{{ sprig_fail .password }}")]
+    [InlineData("{{ range .password }}{{ end }}")]
+    [InlineData("{{ range $i, $v := .pin }}{{ end }}")]
+    [InlineData("""{{ executeTemplate .password }}""")]
+    [InlineData("""{{ secret "other" .password }}""")]
+    [InlineData("""{{ service (printf "a|%s" .password) }}""")]
+    public void No_error_quotes_a_secret(string action)
+    {
+        string error = Render("""{{ with (secret "db").Data }}""" + action + "{{ end }}").Error;
+
+        Assert.StartsWith("template: :1:", error, StringComparison.Ordinal);
+        Assert.DoesNotContain(Password, error, StringComparison.OrdinalIgnoreCase);
+        Assert.DoesNotContain("73519", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Equal_writes_are_one_dependency_that_is_not_shared_and_prints_no_value()
+    {
+        Dependency first = Render("""{{ secret "/a/" "x=hunter2" "y=2" }}""").Used.Single();
+
+        Assert.Equal(first, Render("""{{ secret "a" "y = 2" "" "x=hunter2" }}""").Used.Single());
+        Assert.NotEqual(first, Render("""{{ secret "a" "x=hunter3" "y=2" }}""").Used.Single());
+        Assert.Matches(@"^vault\.write\(a -> [0-9a-f]{16}\)$", first.ToString());
+        Assert.False(first.IsShareable);
+    }
+
+    [Theory]
+    [InlineData("""{{ secret "a" (printf "x=%s" (key "absent")) }}""", "kv.block(absent)")]
+    [InlineData("""{{ pkiCert "a" (printf "common_name=%s" (key "absent")) }}""", "kv.block(absent)")]
+    [InlineData("""{{ (secret "later").Data.x | toUpper }}""", "vault.read(later)")]
+    public void Missing_data_causes_neither_a_write_nor_an_error(string template, string awaited)
+    {
+        RenderOutcome outcome = Render(template);
+        Assert.Empty(outcome.Error);
+        Assert.Equal((awaited, awaited), (outcome.Used.Single().ToString(), outcome.Missing.Single().ToString()));
+    }
+
+    [Fact]
+    public void An_empty_path_asks_for_nothing()
+    {
+        RenderOutcome outcome = Render("""{{ if or secret (secret "") (secrets "/") (pkiCert "" "a=b") }}some{{ else }}none{{ end }}""");
+        Assert.Equal(("none", 0), (outcome.Text, outcome.Used.Count));
+    }
+
+    [Fact]
+    public void Another_request_ID_is_no_change()
+    {
+        Assert.Equal(DataCodec.DigestOf(Secret("1", """{"a":1}""")), DataCodec.DigestOf(Secret("2", """{"a":1}""")));
+        Assert.NotEqual(DataCodec.DigestOf(Secret("1", """{"a":1}""")), DataCodec.DigestOf(Secret("1", """{"a":2}""")));
+    }
+
+    private static VaultSecretData Secret(string requestId, string data) =>
+        new(JsonElement.Parse($$"""{"request_id":"{{requestId}}","data":{{data}}}"""));
+
+    private static RenderOutcome Render(string template) => new GoTemplateEngine(TestHost.Sample)
+        .Parse(new TemplateSource { Text = template, HasVault = true })
+        .Render(Known, TestContext.Current.CancellationToken);
+}
