@@ -75,7 +75,8 @@ public sealed class PeerGatewayTests(ITestOutputHelper output) : IAsyncLifetime
         const string Http = "{'Kind':'service-defaults','Name':'api','Protocol':'http'}";
         await Task.WhenAll(West.WriteConfigAsync(Http), East.WriteConfigAsync(Http));
         await West.WriteConfigAsync("{'Kind':'service-resolver','Name':'api','Failover':{'*':{'Targets':[{'Peer':'east'}]}}}");
-        string[] upstreams = [West.Upstream("api", Api), InEast("db", RemoteMode), InEast("hidden", NotExported), InEast("old", OldSidecar)];
+        string[] upstreams =
+            [West.Upstream("api", Api), InEast("db", RemoteMode), InEast("hidden", NotExported), InEast("old", OldSidecar)];
         _callers.Add(await West.StartServiceAsync("web", "web", string.Join(',', upstreams)));
         _callers.Add(await West.StartServiceAsync("api", "near", InEast("db", LocalMode, "local")));
         _callees.Add(await East.StartServiceAsync("api", "far"));
