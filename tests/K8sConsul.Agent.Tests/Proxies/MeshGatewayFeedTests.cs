@@ -28,7 +28,8 @@ public sealed class MeshGatewayFeedTests(MeshAgents agents) : IClassFixture<Mesh
         feed = await FeedAsync(feed.Text("Hash"));
         Assert.Null(Assert.Single(OwnServices(feed))["Subsets"]);
 
-        await agent.JsonAsync("PUT config", new { Kind = "service-resolver", Name = _db, Subsets = new { v1 = new { OnlyPassing = true } } });
+        var subsets = new { v1 = new { OnlyPassing = true } };
+        await agent.JsonAsync("PUT config", new { Kind = "service-resolver", Name = _db, Subsets = subsets });
         feed = await FeedAsync(feed.Text("Hash"));
         Assert.True((bool)Assert.Single(OwnServices(feed))["Subsets"]!["v1"]!["OnlyPassing"]!);
 

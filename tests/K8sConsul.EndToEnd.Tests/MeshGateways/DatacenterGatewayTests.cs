@@ -156,8 +156,11 @@ public sealed class DatacenterGatewayTests(ITestOutputHelper output) : IAsyncLif
         await ExpectAsync(Api, "200 far-new");
         Assert.StartsWith("403", await Here.CallAsync(Api, "/admin"));
 
-        async Task<string> SidecarAddressAsync(string id) =>
-            $"{There.Address(1)}:{JsonNode.Parse(await There.Server.Http.GetStringAsync($"/v1/agent/service/{id}-sidecar-proxy"))!["Port"]}";
+        async Task<string> SidecarAddressAsync(string id)
+        {
+            string sidecar = await There.Server.Http.GetStringAsync($"/v1/agent/service/{id}-sidecar-proxy");
+            return $"{There.Address(1)}:{JsonNode.Parse(sidecar)!["Port"]}";
+        }
     }
 
     private Task WithoutFailureAsync(string what, Func<Task> change) =>

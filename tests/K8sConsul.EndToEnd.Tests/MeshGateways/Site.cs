@@ -131,7 +131,8 @@ internal sealed class Site(string datacenter, string space, string subnet, strin
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var settings = new JsonObject { ["PrivateKey"] = key.ExportECPrivateKeyPem() };
-        return Server.PutAsync("connect/ca/configuration", new JsonObject { ["Provider"] = "consul", ["Config"] = settings }.ToJsonString());
+        var configuration = new JsonObject { ["Provider"] = "consul", ["Config"] = settings };
+        return Server.PutAsync("connect/ca/configuration", configuration.ToJsonString());
     }
 
     public async ValueTask DisposeAsync()
