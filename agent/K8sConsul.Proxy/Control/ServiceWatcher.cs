@@ -6,6 +6,7 @@ using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Gateways.Mesh;
 using K8sConsul.Proxy.Gateways.Terminating;
 using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Upstreams;
@@ -19,6 +20,7 @@ internal sealed class ServiceWatcher : IProxyWatcher
     private readonly LockoutDetector _lockout;
     private readonly AgentSession _session;
     private readonly LinkWatcher _links;
+    private readonly GatewayHostWatcher _gatewayHosts;
     private readonly AgentWatch _configWatch;
     private readonly AgentWatch _rootsWatch;
     private readonly AgentWatch _leafWatch;
@@ -41,7 +43,8 @@ internal sealed class ServiceWatcher : IProxyWatcher
         _feed = new FeedFollower(source, session);
         _lockout = new LockoutDetector(session);
         _session = session;
-        _links = new LinkWatcher(session, publish);
+        _gatewayHosts = new GatewayHostWatcher(session.Runtime, publish);
+        _links = new LinkWatcher(session, _gatewayHosts.Update);
         _configWatch = new AgentWatch("configuration", session)
         {
             Attempted = ReportAgent,
@@ -60,6 +63,8 @@ internal sealed class ServiceWatcher : IProxyWatcher
     {
         await using var certificates = new KeyedTasks<string>(WatchCertificatesAsync);
         await using var links = new KeyedTasks<string>((_, cancellationToken) => _links.RunAsync(cancellationToken));
+        using var resolving = new CancellationTokenSource();
+        Task gatewayHosts = _gatewayHosts.RunAsync(resolving.Token);
         Task instances = WatchInstancesAsync();
         string? hash = null;
         try
@@ -69,7 +74,8 @@ internal sealed class ServiceWatcher : IProxyWatcher
         finally
         {
             _queriesChanged.Writer.Complete();
-            await instances;
+            await resolving.CancelAsync();
+            await Task.WhenAll(instances, gatewayHosts);
         }
 
         async Task ReadConfigAsync(ConsulClient client, bool isFresh, CancellationToken cancellationToken)

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Gateways;
 using K8sConsul.Proxy.Gateways.Terminating;
 using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Tests.Support;

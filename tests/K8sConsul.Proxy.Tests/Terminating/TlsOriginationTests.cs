@@ -1,4 +1,5 @@
 using System.Net;
+using K8sConsul.Proxy.Gateways;
 using K8sConsul.Proxy.Gateways.Terminating;
 using K8sConsul.Proxy.Transport;
 

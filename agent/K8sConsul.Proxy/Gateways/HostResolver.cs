@@ -5,7 +5,7 @@ using System.Threading.RateLimiting;
 using K8sConsul.Proxy.Control;
 using K8sConsul.Timing;
 
-namespace K8sConsul.Proxy.Gateways.Terminating;
+namespace K8sConsul.Proxy.Gateways;
 
 /// <summary>Resolves the host names of instances again and again. A failure leaves the last addresses in use.</summary>
 /// <param name="changed">Called after <see cref="Current"/> has changed.</param>

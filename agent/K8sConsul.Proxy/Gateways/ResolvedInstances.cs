@@ -2,7 +2,7 @@ using System.Net;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Upstreams;
 
-namespace K8sConsul.Proxy.Gateways.Terminating;
+namespace K8sConsul.Proxy.Gateways;
 
 /// <summary>Replaces each instance that has a host name by one instance for each of its addresses. Pure.</summary>
 internal static class ResolvedInstances
