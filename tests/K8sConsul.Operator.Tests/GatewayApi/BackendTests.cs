@@ -1,6 +1,7 @@
 using k8s.Models;
 using K8sConsul.Entities;
 using K8sConsul.Entities.GatewayApi;
+using K8sConsul.Entities.Injection;
 using K8sConsul.Mesh;
 
 namespace K8sConsul.Operator.Tests.GatewayApi;
@@ -129,6 +130,25 @@ public sealed class BackendTests
         KubeRoute route =
             scene.Route("rules: [{backendRefs: [{group: consul.hashicorp.com, kind: MeshService, name: vm}]}]", inNamespace + "/a");
         Assert.Equal(expected, scene.FaultsOf(route) + scene.Plan.Model.Backends.SingleOrDefault()?.Kind);
+    }
+
+    [Theory]
+    [InlineData(GatewayKinds.Api, true)]
+    [InlineData(GatewayKinds.Ingress, true)]
+    [InlineData(GatewayKinds.Terminating, false)]
+    [InlineData("", false)]
+    [InlineData(" ", false)]
+    public void Of_the_pods_of_a_mesh_only_gateways_for_outside_callers_get_plain_text(string kind, bool getsPlainText)
+    {
+        var scene = new Scene();
+        scene.Route(Web);
+        scene.Slice(InMesh);
+        scene.Add<V1Pod>(
+            "Pod",
+            "shop/meshed",
+            "spec: {containers: [{name: consul-dataplane}]}",
+            $"annotations: {{consul.hashicorp.com/gateway-kind: '{kind}'}}");
+        Assert.Equal(getsPlainText, scene.Plan.Model.Backends.Any(backend => backend.Kind == GatewayBackend.Fixed));
     }
 
     private static Scene WithMeshPod(string inNamespace = "shop", string service = "web--shop", string cluster = "consul/main")

@@ -38,7 +38,7 @@ internal static class BackendPods
     /// <summary>Either sign is enough, so that a pod that has lost its annotation is not called in plain text.</summary>
     /// <remarks>Ingress and API gateways have the same signs, but their listeners are meant for callers outside of the mesh.</remarks>
     public static bool HasSidecar(V1Pod pod) =>
-        pod.Metadata.Annotation(GatewayAnnotation) is null
+        pod.Metadata.Annotation(GatewayAnnotation)?.Trim() is not (GatewayKinds.Api or GatewayKinds.Ingress)
         && (pod.Metadata.Annotation(MeshAnnotations.Status) is not null
             || MeshPod.ContainersOf(pod).Any(container => container.Name == MeshPod.ProxyContainer));
 
