@@ -99,16 +99,65 @@ public sealed class BackendTests
     }
 
     [Theory]
-    [InlineData("shop", "ledger--bank", "consul/main")]
-    [InlineData("shop", "web--shop", "consul/other")]
-    [InlineData("bank", "web--bank", "consul/main")]
-    public void A_pod_or_a_slice_cannot_lead_to_a_service_of_another_namespace(string inNamespace, string service, string cluster)
+    [InlineData("shop", "ledger--bank", "consul/main", "UnsupportedProtocol")]
+    [InlineData("shop", "web--shop", "consul/other", "UnsupportedProtocol")]
+    [InlineData("bank", "web--bank", "consul/main", "RefNotPermitted")]
+    public void A_pod_or_a_slice_cannot_lead_to_a_service_of_another_namespace(
+        string inNamespace, string service, string cluster, string reason)
     {
         Scene scene = WithMeshPod(inNamespace, service, cluster);
         scene.Mesh();
         scene.Slice("{addresses: [10.0.0.4]}");
-        Assert.Equal("ResolvedRefs:UnsupportedProtocol", scene.FaultsOf(scene.Route(Web)));
+        Assert.Equal("ResolvedRefs:" + reason, scene.FaultsOf(scene.Route(Web)));
         Assert.Empty(scene.Plan.Model.Backends);
+    }
+
+    [Theory]
+    [InlineData("addresses: [10.0.0.7]")]
+    [InlineData("addresses: ['::ffff:10.0.0.7']")]
+    [InlineData("addresses: [10.0.0.7], targetRef: {kind: Pod, name: own}")]
+    [InlineData("addresses: [10.0.0.7], targetRef: {kind: Pod, name: ledger, namespace: bank}")]
+    [InlineData("addresses: [10.96.0.7]")]
+    [InlineData("addresses: ['127.1']")]
+    [InlineData("addresses: ['::1']")]
+    [InlineData("addresses: [0.0.0.0]")]
+    [InlineData("addresses: [169.254.0.1]")]
+    [InlineData("addresses: ['fe80::1']")]
+    public void A_slice_cannot_lead_to_another_namespace_to_a_Service_or_to_a_local_address(string endpoint)
+    {
+        var scene = new Scene();
+        KubeRoute route = scene.Route(Web);
+        scene.Add<V1Pod>("Pod", "shop/own", "status: {podIPs: [{ip: 10.0.0.1}]}");
+        scene.Add<V1Pod>("Pod", "bank/ledger", "status: {podIPs: [{ip: 10.0.0.7}]}");
+        scene.Service("bank/ledger", "clusterIP: 10.96.0.7");
+        scene.Slice($"{{{endpoint}}}");
+        Assert.Equal("ResolvedRefs:RefNotPermitted", scene.FaultsOf(route));
+
+        scene.Slice($"{{{endpoint}}}, {Ready}");
+        Assert.Equal(["10.0.0.1:8080"], Assert.Single(scene.Plan.Model.Backends).Endpoints);
+    }
+
+    [Theory]
+    [InlineData("spec: {hostNetwork: true, containers: []}", "Running", "")]
+    [InlineData("spec: {containers: []}", "Succeeded", "")]
+    [InlineData("spec: {hostNetwork: true, containers: [{name: consul-dataplane}]}", "Running", "targetRef: {kind: Pod, name: own}")]
+    public void A_pod_of_another_namespace_does_not_take_away_an_address_that_it_shares(string spec, string phase, string target)
+    {
+        var scene = new Scene();
+        scene.Route(Web);
+        scene.Add<V1Pod>("Pod", "shop/own", "spec: {hostNetwork: true, containers: []}, status: {podIPs: [{ip: 10.0.0.1}]}");
+        scene.Add<V1Pod>("Pod", "bank/other", $"{spec}, status: {{phase: {phase}, podIPs: [{{ip: 10.0.0.1}}]}}");
+        scene.Slice($"{{addresses: [10.0.0.1], {target}}}");
+        Assert.Equal(["10.0.0.1:8080"], Assert.Single(scene.Plan.Model.Backends).Endpoints);
+    }
+
+    [Fact]
+    public void A_slice_of_names_has_no_endpoints()
+    {
+        var scene = new Scene();
+        scene.Route(Web);
+        scene.Slice(Ready).AddressType = "FQDN";
+        Assert.Empty(Assert.Single(scene.Plan.Model.Backends).Endpoints);
     }
 
     [Theory]

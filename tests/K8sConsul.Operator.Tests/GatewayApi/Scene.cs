@@ -98,8 +98,9 @@ internal sealed class Scene
     public V1Service Service(string key, string spec = "clusterIP: 10.96.0.5, selector: {app: web}, ports: [{name: main, port: 80}]") =>
         Add<V1Service>("Service", key, $"spec: {{{spec}}}");
 
-    public void Slice(string endpoints, string name = "web-1", string ports = "{name: main, port: 8080}") => Add<V1EndpointSlice>(
-        "EndpointSlice", "shop/" + name, $"ports: [{ports}], endpoints: [{endpoints}]", "labels: {kubernetes.io/service-name: web}");
+    public V1EndpointSlice Slice(string endpoints, string name = "web-1", string ports = "{name: main, port: 8080}") =>
+        Add<V1EndpointSlice>(
+            "EndpointSlice", "shop/" + name, $"ports: [{ports}], endpoints: [{endpoints}]", "labels: {kubernetes.io/service-name: web}");
 
     public ConsulCluster Mesh(string mesh = "", string ready = "True") => Add<ConsulCluster>(
         "ConsulCluster",

@@ -4,7 +4,7 @@ using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.GatewayApi.Core;
 
-/// <summary>What a gateway needs to know of the pods behind a Service: whether they are in the mesh, and as what.</summary>
+/// <summary>What a gateway needs to know of the pods behind a Service: their addresses, and what they are in the mesh.</summary>
 internal static class BackendPods
 {
     private const string ServiceAnnotation = MeshAnnotations.Prefix + MeshPod.ServiceAnnotation;
@@ -29,9 +29,10 @@ internal static class BackendPods
             Spec = new V1PodSpec
             {
                 ServiceAccountName = hasSidecar ? pod.Spec!.ServiceAccountName : null,
+                HostNetwork = pod.Spec?.HostNetwork,
                 Containers = hasSidecar ? [new V1Container { Name = MeshPod.ProxyContainer }] : [],
             },
-            Status = hasSidecar ? new V1PodStatus { Phase = pod.Status?.Phase, PodIPs = pod.Status?.PodIPs } : null,
+            Status = new V1PodStatus { Phase = pod.Status?.Phase, PodIPs = pod.Status?.PodIPs },
         };
     }
 

@@ -88,7 +88,12 @@ internal sealed class BackendResolver(GatewayApiInput input, ServiceEndpoints en
         }
 
         string name = NameOf($"{key}:{number}", isGrpc);
-        List<ServiceEndpoint> all = endpoints.Of(service, port);
+        List<ServiceEndpoint> all = endpoints.Of(service, port, out string? refusal);
+        if (all is [] && refusal is not null)
+        {
+            return Fail(NotPermitted, $"the Service {key} has no endpoint that a gateway may call: {refusal}");
+        }
+
         ServiceEndpoint[] usable = [.. all.Where(endpoint => endpoint.IsUsable)];
 
         // A Service that moves into the mesh keeps its old pods until the first new one is ready. From then on, only the mesh is called.

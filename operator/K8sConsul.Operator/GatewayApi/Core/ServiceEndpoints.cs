@@ -13,28 +13,49 @@ internal sealed record ServiceEndpoint(IPEndPoint Address, bool IsUsable, V1Pod?
 /// <summary>Finds the endpoints of a Service's port in the EndpointSlices, whoever has written them.</summary>
 internal sealed class ServiceEndpoints(GatewayApiInput input)
 {
+    private static readonly IPNetwork LinkLocal = IPNetwork.Parse("169.254.0.0/16");
+
     private readonly ILookup<ObjectKey, V1EndpointSlice> _slices = input.Slices.ToLookup(ServiceOf);
 
-    private readonly ILookup<string, V1Pod> _meshPods = input.Pods.Values.Where(BackendPods.HasSidecar)
+    /// <summary>By address. A pod in the host's network shares the address of its node, so it is listed only if it has a sidecar.</summary>
+    private readonly Lazy<ILookup<string, V1Pod>> _pods = new(() => input.Pods.Values
+        .Where(pod => pod.Spec.HostNetwork != true || BackendPods.HasSidecar(pod))
         .SelectMany(BackendPods.AddressesOf, (pod, address) => (Pod: pod, Address: address))
-        .ToLookup(one => one.Address, one => one.Pod, StringComparer.Ordinal);
+        .ToLookup(one => one.Address, one => one.Pod, StringComparer.Ordinal));
+
+    private readonly Lazy<HashSet<string>> _clusterIps = new(() => input.Services.Values
+        .SelectMany(service => service.Spec.ClusterIPs ?? [service.Spec.ClusterIP])
+        .ToHashSet(StringComparer.Ordinal));
 
     public static ObjectKey ServiceOf(V1EndpointSlice slice) =>
         new(slice.Namespace(), slice.Metadata.Label("kubernetes.io/service-name") ?? "");
 
-    public List<ServiceEndpoint> Of(V1Service service, V1ServicePort port)
+    /// <param name="refusal">Why an endpoint was left out although its slice lists it, or null.</param>
+    public List<ServiceEndpoint> Of(V1Service service, V1ServicePort port, out string? refusal)
     {
+        refusal = null;
         List<(IPEndPoint Address, V1Endpoint Endpoint)> listed = [];
-        foreach (V1EndpointSlice slice in _slices[ObjectKey.Of(service)])
+
+        // The API server does not check what the names in a slice of the type FQDN stand for, and "127.1" is a valid name.
+        foreach (V1EndpointSlice slice in _slices[ObjectKey.Of(service)].Where(slice => slice.AddressType != "FQDN"))
         {
             int? target = slice.Ports?.FirstOrDefault(it => (it.Name ?? "") == (port.Name ?? "") && it.Protocol is null or "TCP")?.Port;
             foreach (V1Endpoint endpoint in slice.Endpoints ?? [])
             {
-                if (target is > 0 and <= ushort.MaxValue
-                    && IPAddress.TryParse(endpoint.Addresses?.FirstOrDefault(), out IPAddress? address))
+                if (target is not (> 0 and <= ushort.MaxValue)
+                    || !IPAddress.TryParse(endpoint.Addresses?.FirstOrDefault(), out IPAddress? parsed))
                 {
-                    listed.Add((new IPEndPoint(address, target.Value), endpoint));
+                    continue;
                 }
+
+                IPAddress address = parsed.IsIPv4MappedToIPv6 ? parsed.MapToIPv4() : parsed;
+                if (WhyRefused(service, address, endpoint) is { } reason)
+                {
+                    refusal ??= reason;
+                    continue;
+                }
+
+                listed.Add((new IPEndPoint(address, target.Value), endpoint));
             }
         }
 
@@ -55,7 +76,7 @@ internal sealed class ServiceEndpoints(GatewayApiInput input)
             .. listed.Select(one => new ServiceEndpoint(
                 one.Address,
                 hasReady ? IsReady(one.Endpoint) : one.Endpoint.Conditions is { Serving: true, Terminating: true },
-                MeshPodOf(service, one.Address, one.Endpoint))),
+                MeshPodOf(service, one.Address.Address, one.Endpoint))),
         ];
     }
 
@@ -68,7 +89,47 @@ internal sealed class ServiceEndpoints(GatewayApiInput input)
             ? pod
             : null;
 
+    /// <summary>The API server refuses these addresses too, but not in every spelling.</summary>
+    private static bool IsLocal(IPAddress address) =>
+        IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)
+        || address.IsIPv6LinkLocal || LinkLocal.Contains(address);
+
+    /// <summary>A slice that was written by hand can list any address, which would bypass ReferenceGrants (CVE-2021-25740).</summary>
+    private string? WhyRefused(V1Service service, IPAddress address, V1Endpoint endpoint)
+    {
+        if (IsLocal(address))
+        {
+            return $"{address} is local to the gateway or its node";
+        }
+
+        if (IsOwnPod(service, address, endpoint))
+        {
+            return null;
+        }
+
+        if (_clusterIps.Value.Contains(address.ToString()))
+        {
+            return $"{address} is the address of a Service";
+        }
+
+        return _pods.Value[address.ToString()].Any(pod => pod.Namespace() != service.Namespace())
+            ? $"{address} is the address of a pod in another namespace"
+            : null;
+    }
+
+    /// <summary>Whether the endpoint names a pod of the Service's namespace that has this address, as in Kubernetes's own slices.</summary>
+    private bool IsOwnPod(V1Service service, IPAddress address, V1Endpoint endpoint) =>
+        PodOf(service, endpoint) is { } pod && pod.Namespace() == service.Namespace()
+        && BackendPods.AddressesOf(pod).Contains(address.ToString(), StringComparer.Ordinal);
+
     /// <summary>A slice that was written by hand need not name its pods, so the address counts too.</summary>
-    private V1Pod? MeshPodOf(V1Service service, IPEndPoint address, V1Endpoint endpoint) =>
-        PodOf(service, endpoint) is { } pod && BackendPods.HasSidecar(pod) ? pod : _meshPods[address.Address.ToString()].FirstOrDefault();
+    private V1Pod? MeshPodOf(V1Service service, IPAddress address, V1Endpoint endpoint)
+    {
+        if (PodOf(service, endpoint) is { } pod && BackendPods.HasSidecar(pod))
+        {
+            return pod;
+        }
+
+        return IsOwnPod(service, address, endpoint) ? null : _pods.Value[address.ToString()].FirstOrDefault(BackendPods.HasSidecar);
+    }
 }
