@@ -200,6 +200,20 @@ public sealed class BackendTests
         Assert.Equal(getsPlainText, scene.Plan.Model.Backends.Any(backend => backend.Kind == GatewayBackend.Fixed));
     }
 
+    [Theory]
+    [InlineData("shop", "web--shop", "ResolvedRefs:UnsupportedProtocol")]
+    [InlineData("shop", "WEB--shop", "ResolvedRefs:UnsupportedProtocol")]
+    [InlineData("shop", "billing--shop", "")]
+    [InlineData("bank", "web--shop", "")]
+    public void A_MeshService_sends_no_plain_text_to_a_service_whose_pods_have_sidecars(string podNamespace, string name, string expected)
+    {
+        Scene scene = WithMeshPod(podNamespace);
+        scene.Mesh();
+        scene.Add<MeshResource>("MeshService", "shop/vm", $"spec: {{name: {name}, plainText: true}}");
+        KubeRoute route = scene.Route("rules: [{backendRefs: [{group: consul.hashicorp.com, kind: MeshService, name: vm}]}]");
+        Assert.Equal(expected, scene.FaultsOf(route));
+    }
+
     private static Scene WithMeshPod(string inNamespace = "shop", string service = "web--shop", string cluster = "consul/main")
     {
         var scene = new Scene();

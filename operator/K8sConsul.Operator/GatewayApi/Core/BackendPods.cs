@@ -52,13 +52,18 @@ internal static class BackendPods
     /// <returns>Null if the pod is in another mesh, or claims a name that its service account cannot have.</returns>
     public static string? ServiceOf(V1Pod pod, int port, MeshIdentities identities, out bool isOwnPort)
     {
-        string[] names = (pod.Metadata.Annotation(ServiceAnnotation) ?? "").Split(',', StringSplitOptions.TrimEntries);
+        string[] names = ServicesOf(pod);
         string[] ports = (pod.Metadata.Annotation(PortAnnotation) ?? "").Split(',', StringSplitOptions.TrimEntries);
         int index = Array.IndexOf(ports, $"{port}");
         isOwnPort = index >= 0 && index < names.Length;
         string name = names[isOwnPort ? index : 0];
-        return MeshPod.ClusterOf(pod) == identities.Cluster && identities.WhyDenied(pod.Namespace(), MeshPod.AccountOf(pod), name) is null
-            ? name
-            : null;
+        return MayBe(pod, name, identities) ? name : null;
     }
+
+    /// <summary>The names that the pod claims. Its owner can write any, so check them with <see cref="MayBe"/>.</summary>
+    public static string[] ServicesOf(V1Pod pod) =>
+        (pod.Metadata.Annotation(ServiceAnnotation) ?? "").Split(',', StringSplitOptions.TrimEntries);
+
+    public static bool MayBe(V1Pod pod, string service, MeshIdentities identities) =>
+        MeshPod.ClusterOf(pod) == identities.Cluster && identities.WhyDenied(pod.Namespace(), MeshPod.AccountOf(pod), service) is null;
 }

@@ -186,6 +186,11 @@ internal sealed class BackendResolver(GatewayApiInput input, ServiceEndpoints en
                 + $"namespace of the service or of the ConsulCluster {mesh.Identities.Cluster}, and add a ReferenceGrant there");
         }
 
+        if (backend.Kind == GatewayBackend.Catalog && endpoints.HasMeshPod(service, mesh.Identities))
+        {
+            return Fail(UnsupportedProtocol, $"pods of the service \"{service}\" have sidecars: remove plainText from {key}");
+        }
+
         return new ResolvedBackend(backend with { Name = NameOf($"{key}:catalog", isGrpc), UsesHttp2 = isGrpc });
     }
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
+using K8sConsul.Entities.Injection;
 using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.GatewayApi.Core;
@@ -22,6 +23,12 @@ internal sealed class ServiceEndpoints(GatewayApiInput input)
         .Where(pod => pod.Spec.HostNetwork != true || BackendPods.HasSidecar(pod))
         .SelectMany(BackendPods.AddressesOf, (pod, address) => (Pod: pod, Address: address))
         .ToLookup(one => one.Address, one => one.Pod, StringComparer.Ordinal));
+
+    /// <summary>By the services that they claim to run.</summary>
+    private readonly Lazy<ILookup<string, (V1Pod Pod, string Service)>> _meshPods = new(() => input.Pods.Values
+        .Where(BackendPods.HasSidecar)
+        .SelectMany(BackendPods.ServicesOf, (pod, service) => (Pod: pod, Service: service))
+        .ToLookup(one => one.Service, StringComparer.OrdinalIgnoreCase));
 
     private readonly Lazy<HashSet<string>> _clusterIps = new(() => input.Services.Values
         .SelectMany(service => service.Spec.ClusterIPs ?? [service.Spec.ClusterIP])
@@ -79,6 +86,10 @@ internal sealed class ServiceEndpoints(GatewayApiInput input)
                 MeshPodOf(service, one.Address.Address, one.Endpoint))),
         ];
     }
+
+    /// <summary>Whether a pod with a sidecar runs this service of the mesh. Like the catalog, it ignores case.</summary>
+    public bool HasMeshPod(string service, MeshIdentities identities) =>
+        _meshPods.Value[service].Any(one => BackendPods.MayBe(one.Pod, one.Service, identities));
 
     private static bool IsReady(V1Endpoint endpoint) => endpoint.Conditions?.Ready != false;
 
