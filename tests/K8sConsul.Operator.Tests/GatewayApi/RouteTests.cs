@@ -173,6 +173,29 @@ public sealed class RouteTests
     }
 
     [Fact]
+    public void A_route_whose_copies_would_be_too_large_is_refused_and_leaves_room_for_others()
+    {
+        var scene = new Scene();
+        string hostnames = string.Join(", ", Enumerable.Range(0, 16).Select(index => $"h{index}.org"));
+        string matches = string.Join(", ", Enumerable.Range(0, 64).Select(index => $"{{path: {{value: /{index}}}}}"));
+        string headers = string.Join(", ", Enumerable.Range(0, 16).Select(index => $"{{name: h{index}, value: {new string('x', 4096)}}}"));
+        string filter = $"{{type: RequestHeaderModifier, requestHeaderModifier: {{set: [{headers}]}}}}";
+        KubeRoute large = scene.Route($"hostnames: [{hostnames}], rules: [{{matches: [{matches}], filters: [{filter}]}}]");
+        KubeRoute small = scene.Route(key: "shop/small");
+        Assert.Equal(("Accepted:UnsupportedValue", ""), (scene.FaultsOf(large), scene.FaultsOf(small)));
+        Assert.Single(scene.Rules);
+    }
+
+    [Fact]
+    public void A_Gateway_has_room_for_its_full_number_of_ordinary_rules()
+    {
+        var scene = new Scene();
+        string hostnames = string.Join(", ", Enumerable.Range(0, GatewayPlan.RulesMax / 100).Select(index => $"h{index}.org"));
+        string rules = string.Join(", ", Enumerable.Repeat($"{{{Web}}}", 100));
+        Assert.Equal("", scene.FaultsOf(scene.Route($"hostnames: [{hostnames}], rules: [{rules}]")));
+    }
+
+    [Fact]
     public void A_status_changes_only_in_the_entries_of_this_controller_and_only_once()
     {
         const string Foreign = """{"parentRef":{"name":"edge"},"controllerName":"a.example/b","later":1}""";

@@ -14,11 +14,15 @@ internal sealed class GatewayPlan
     /// <summary>Each costs milliseconds to compile in every pod.</summary>
     public const int RegexCountMax = 1024;
 
+    /// <summary>The model repeats a rule's filters for each match, so one route could otherwise grow to gigabytes.</summary>
+    public const int RuleBytesMax = 24 * 1024 * 1024;
+
     private readonly BackendResolver _resolver;
     private readonly SortedDictionary<string, GatewayBackend> _backends = new(StringComparer.Ordinal);
     private readonly List<RouteAttachment> _attachments = [];
     private int _rules;
     private int _regexCount;
+    private long _ruleBytes;
 
     /// <param name="routes">Those that name this Gateway, from the oldest to the newest.</param>
     public GatewayPlan(KubeGateway gateway, IEnumerable<TranslatedRoute> routes, GatewayApiInput input, ServiceEndpoints endpoints)
@@ -124,6 +128,7 @@ internal sealed class GatewayPlan
         Objection? unresolved = route.UnresolvedFilter;
         List<GatewayRule> rules = [];
         List<GatewayBackend> backends = [];
+        long bytes = 0;
         foreach (TranslatedRule rule in route.Rules)
         {
             ResolvedBackend[] resolved = [.. rule.Backends.Select(reference => _resolver.Resolve(route, reference))];
@@ -135,12 +140,13 @@ internal sealed class GatewayPlan
                     resolved, (target, one) => target with { Backend = one.Backend?.Name ?? "", Error = one.Fault?.Message ?? "" }),
             ];
             rules.AddRange(rule.Matches.Select(match => rule.Action with { Match = match, Targets = targets }));
+            bytes += rule.Bytes + (rule.Matches.Count * targets.Sum(target => (long)target.Backend.Length + target.Error.Length));
         }
 
         KubeRoute source = route.Source;
         foreach (TargetReference parent in (source.Spec.ParentRefs ?? []).Where(it => source.GatewayOf(it) == ObjectKey.Of(Gateway)))
         {
-            _attachments.Add(new RouteAttachment(route, parent, Attach(route, parent, rules), unresolved));
+            _attachments.Add(new RouteAttachment(route, parent, Attach(route, parent, rules, bytes), unresolved));
         }
 
         if (Listeners.Any(one => one.Listener.IsServed && one.Contains(route)))
@@ -150,7 +156,7 @@ internal sealed class GatewayPlan
     }
 
     /// <returns>Why this parent does not accept the route.</returns>
-    private Objection? Attach(TranslatedRoute route, TargetReference parent, List<GatewayRule> rules)
+    private Objection? Attach(TranslatedRoute route, TargetReference parent, List<GatewayRule> rules, long bytes)
     {
         List<ListenerRoutes> candidates = [.. Listeners];
         if (!Keep(one => one.Listener.IsNamedBy(parent)))
@@ -175,9 +181,11 @@ internal sealed class GatewayPlan
 
         // Two references of one route may lead to the same listener.
         candidates.RemoveAll(one => one.Contains(route));
-        if (!TryReserve(rules, copies: candidates.Sum(one => one.Listener.HostnamesOf(route.Source).Length)))
+        if (!TryReserve(rules, bytes, copies: candidates.Sum(one => one.Listener.HostnamesOf(route.Source).Length)))
         {
-            return new Objection("UnsupportedValue", $"a Gateway has at most {RulesMax} rules and {RegexCountMax} regular expressions");
+            return new Objection(
+                "UnsupportedValue",
+                $"a Gateway has at most {RulesMax} rules of together {RuleBytesMax} bytes, and {RegexCountMax} regular expressions");
         }
 
         bool isAccepted = route.Faults is null || route.Rules.Any(rule => rule.IsServed);
@@ -191,17 +199,19 @@ internal sealed class GatewayPlan
         }
     }
 
-    private bool TryReserve(List<GatewayRule> rules, int copies)
+    private bool TryReserve(List<GatewayRule> rules, long bytes, int copies)
     {
         int ruleCount = _rules + (copies * rules.Count);
         int regexCount = _regexCount + (copies * rules.Sum(rule => MatchTranslator.RegexCount(rule.Match)));
-        if (ruleCount > RulesMax || regexCount > RegexCountMax)
+        long ruleBytes = _ruleBytes + (copies * bytes);
+        if (ruleCount > RulesMax || regexCount > RegexCountMax || ruleBytes > RuleBytesMax)
         {
             return false;
         }
 
         _rules = ruleCount;
         _regexCount = regexCount;
+        _ruleBytes = ruleBytes;
         return true;
     }
 }

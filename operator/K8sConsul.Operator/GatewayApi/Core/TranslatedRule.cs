@@ -9,5 +9,12 @@ namespace K8sConsul.Operator.GatewayApi.Core;
 internal sealed record TranslatedRule(
     IReadOnlyList<HttpMatch> Matches, GatewayRule Action, IReadOnlyList<BackendReference> Backends, string? Fault)
 {
+    /// <summary>About its size in the model, which has a copy of the action for each match.</summary>
+    public long Bytes { get; } = (Matches.Count * SizeOf(Action)) + Matches.Sum(SizeOf);
+
     public bool IsServed => Matches.Count > 0 && Action.Error.Length == 0;
+
+    private static long SizeOf(GatewayRule rule) => MeshJson.Serialize(rule).Length;
+
+    private static long SizeOf(HttpMatch match) => MeshJson.Serialize(match).Length;
 }
