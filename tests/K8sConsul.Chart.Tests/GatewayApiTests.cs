@@ -158,6 +158,7 @@ public sealed class GatewayApiTests
         V1Service service = (await GetAsync(KubeResources.Services, Parts))!;
         Assert.Equal([new("IPAddress", service.Spec.ClusterIP)], (await GetAsync(Gateways, "edge"))!.Status!.Addresses!);
         Assert.Equal("sales", service.GetLabel("team"));
+        Assert.Equal(service.Spec.Selector, (await GetAsync(KubeResources.PodDisruptionBudgets, Parts))!.Spec.Selector.MatchLabels);
 
         // The pods can read their own objects, and not the Secret from which the certificate comes.
         using KubeApi pod = KubeApi.Connect("pod", await _server.KubeconfigOfAsync(_namespace, Parts));
@@ -207,6 +208,7 @@ public sealed class GatewayApiTests
         await UntilAsync("the pods are gone", async () => await GetAsync(KubeResources.Deployments, Parts) is null);
         await UntilAsync("the route has no parent", async () => (await GetAsync(Routes, "web"))!.Status!.Parents is []);
         Assert.Null(await GetAsync(KubeResources.Secrets, Parts));
+        Assert.Null(await GetAsync(KubeResources.PodDisruptionBudgets, Parts));
         Assert.NotNull(await GetAsync(KubeResources.ServiceAccounts, "clash-gateway"));
         Assert.Null((await _api.GetAsync(Classes, null, "theirs", default))!.Status);
     }

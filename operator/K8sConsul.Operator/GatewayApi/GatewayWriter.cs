@@ -36,6 +36,7 @@ internal sealed class GatewayWriter(KubeApi api, string image, TimeProvider time
         await ApplyAsync(KubeResources.RoleBindings, objects.RoleBinding());
         await ApplyAsync(KubeResources.Services, objects.Service(), isMissing: plan.Service is null);
         await ApplyAsync(KubeResources.Deployments, objects.Deployment(image), isMissing: plan.Deployment is null);
+        await ApplyAsync(KubeResources.PodDisruptionBudgets, objects.DisruptionBudget());
 
         async Task ApplyAsync<T>(KubeResource<T> resource, T wanted, bool isMissing = false)
             where T : class, IKubernetesObject<V1ObjectMeta>
@@ -65,6 +66,7 @@ internal sealed class GatewayWriter(KubeApi api, string image, TimeProvider time
     public async Task DeleteAsync(KubeGateway gateway, CancellationToken cancellationToken)
     {
         await DeleteAsync(KubeResources.Services);
+        await DeleteAsync(KubeResources.PodDisruptionBudgets);
         await DeleteAsync(KubeResources.RoleBindings);
         await DeleteAsync(KubeResources.Roles);
         await DeleteAsync(KubeResources.ServiceAccounts);

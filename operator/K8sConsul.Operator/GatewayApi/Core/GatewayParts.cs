@@ -180,6 +180,18 @@ internal sealed class GatewayParts(GatewayPlan plan)
         return deployment;
     }
 
+    /// <summary>It fits any number of pods, so it need not follow an autoscaler. Pods that are not ready block no drain.</summary>
+    public V1PodDisruptionBudget DisruptionBudget() => new()
+    {
+        Metadata = Metadata(),
+        Spec = new V1PodDisruptionBudgetSpec
+        {
+            MaxUnavailable = 1,
+            UnhealthyPodEvictionPolicy = "AlwaysAllow",
+            Selector = new V1LabelSelector { MatchLabels = Selector },
+        },
+    };
+
     /// <summary>Other controllers copy a Secret or a Role elsewhere because of an annotation, so those do not get the Gateway's.</summary>
     private V1ObjectMeta AnnotatedMetadata() => Metadata() with { Annotations = Gateway.Spec.Infrastructure?.Annotations };
 
