@@ -116,6 +116,7 @@ public sealed class GatewayApiTests
             await StartGatewayAsync();
             await AssertChangesRestartNoPodAsync();
             await AssertNothingIsWrittenAtRestAsync();
+            await AssertScalingIsKeptAsync();
             await MoveToAnotherClassAsync();
         }
         finally
@@ -198,6 +199,15 @@ public sealed class GatewayApiTests
             (await GetAsync(KubeResources.ConfigMaps, Parts)).ResourceVersion(),
             (await GetAsync(KubeResources.Secrets, Parts)).ResourceVersion(),
         ];
+    }
+
+    private async Task AssertScalingIsKeptAsync()
+    {
+        await _server.KubectlAsync("-n", _namespace, "scale", "deployment", Parts, "--replicas=5");
+        await _server.ApplyAsync(_namespace, Objects.Replace("team: sales", "team: support", StringComparison.Ordinal));
+        await UntilAsync("the Deployment is written again", async () =>
+            (await GetAsync(KubeResources.Deployments, Parts)).GetLabel("team") == "support");
+        Assert.Equal(5, (await GetAsync(KubeResources.Deployments, Parts))!.Spec.Replicas);
     }
 
     private async Task MoveToAnotherClassAsync()

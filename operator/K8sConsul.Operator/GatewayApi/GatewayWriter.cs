@@ -57,6 +57,11 @@ internal sealed class GatewayWriter(KubeApi api, string image, TimeProvider time
                     "NameConflict", $"the {resource.Kind} {plan.Parts} exists and does not belong to this Gateway: rename one of them");
             }
 
+            if (wanted is V1Deployment deployment && IsScaledByOthers(live))
+            {
+                deployment.Spec.Replicas = null;
+            }
+
             await api.ApplyAsync(resource, wanted, cancellationToken);
             _written.Set(key, content);
         }
@@ -87,6 +92,10 @@ internal sealed class GatewayWriter(KubeApi api, string image, TimeProvider time
             }
         }
     }
+
+    /// <summary>Autoscalers and "kubectl scale" write through this subresource, and then own the number of pods.</summary>
+    private static bool IsScaledByOthers(IKubernetesObject<V1ObjectMeta>? live) =>
+        live?.Metadata.ManagedFields?.Any(entry => entry.Subresource == "scale") == true;
 
     private static string KeyOf(KubeGateway gateway, string kind) => $"{gateway.Uid()}/{kind}";
 }
