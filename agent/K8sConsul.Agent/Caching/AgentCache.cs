@@ -3,7 +3,6 @@ using K8sConsul.Acl;
 using K8sConsul.Agent.Lifecycle.Parts;
 using K8sConsul.Api;
 using K8sConsul.Api.Tokens;
-using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;

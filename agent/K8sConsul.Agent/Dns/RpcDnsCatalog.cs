@@ -8,7 +8,6 @@ using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
 using K8sConsul.Server.Catalog;
-using K8sConsul.Server.MeshCatalog;
 
 namespace K8sConsul.Agent.Dns;
 

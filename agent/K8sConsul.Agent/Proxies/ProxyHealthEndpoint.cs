@@ -5,7 +5,6 @@ using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
-using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Proxies;

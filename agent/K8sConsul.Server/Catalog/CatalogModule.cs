@@ -2,7 +2,6 @@ using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Server.Datacenters;
 using K8sConsul.Server.ExternalChecks;
-using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Server.Modules;
 
 namespace K8sConsul.Server.Catalog;

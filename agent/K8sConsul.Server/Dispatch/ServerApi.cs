@@ -395,7 +395,7 @@ public sealed class ServerApi(
         && request.Method == "GET"
         && (request.Path.StartsWith("/v1/catalog/", StringComparison.Ordinal)
             || request.Path.StartsWith("/v1/health/", StringComparison.Ordinal)
-            || request.Path == MeshCatalog.MeshCatalogPaths.MeshGateways);
+            || request.Path == MeshCatalogPaths.MeshGateways);
 
     /// <returns>The other datacenter that must handle the request, or null for this one.</returns>
     private string? DatacenterOf(ApiRequest request, ApiRoute route)

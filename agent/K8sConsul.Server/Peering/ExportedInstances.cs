@@ -4,7 +4,6 @@ using K8sConsul.Api;
 using K8sConsul.Api.Filtering;
 using K8sConsul.Api.Json;
 using K8sConsul.Mesh;
-using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Server.Reading;
 using K8sConsul.State;
 using K8sConsul.State.Records;

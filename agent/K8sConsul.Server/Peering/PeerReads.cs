@@ -6,7 +6,6 @@ using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
-using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Server.Reading;
 using K8sConsul.State.Records;
 using ApiRequest = K8sConsul.Api.ApiRequest;
