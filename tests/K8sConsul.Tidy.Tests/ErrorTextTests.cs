@@ -22,6 +22,9 @@ public sealed class ErrorTextTests
         ("ApiForwarder.cs", "exceeds the maximum configured message size"), // gRPC
         ("ConnectException.cs", "connection_timeout"), // an error type of RFC 9209
         ("Application.cs", "connection_refused"),
+        ("Instance.cs", "connection_refused"),
+        ("Instance.cs", "connection_timeout"),
+        ("Router.Requests.cs", "http_request_denied"),
         ("ErrorHints.cs", "Unexpected response code: "), // the texts of Go's client and of Go's flag parser, which scripts match
         ("FlagHint.cs", "flag provided but not defined: -"),
         ("KvApi.cs", "true"), // the body of a successful write
