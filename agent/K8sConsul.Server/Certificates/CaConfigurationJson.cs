@@ -3,6 +3,7 @@ using System.Text;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Server.Certificates.Vault;
 using K8sConsul.Server.Settings;
 using K8sConsul.State.Records;
 using Member = System.Collections.Generic.KeyValuePair<string, K8sConsul.Contracts.GoJson.GoJsonValue>;
@@ -12,9 +13,6 @@ namespace K8sConsul.Server.Certificates;
 /// <summary>The CA configuration in requests, responses and the agent's files.</summary>
 internal static class CaConfigurationJson
 {
-    /// <summary>Replaces secrets in responses. A request that sends it as the private key keeps the stored key.</summary>
-    private const string Hidden = "hidden";
-
     private const string Defaults = """{"IntermediateCertTTL":"8760h","LeafCertTTL":"72h","RootCertTTL":"87600h"}""";
 
     /// <exception cref="ApiRefusedException">The settings are invalid.</exception>
@@ -22,10 +20,14 @@ internal static class CaConfigurationJson
     {
         string provider = options.CaProvider.Length > 0 ? options.CaProvider : CaSettings.BuiltInProvider;
         IReadOnlyList<Member> given = CaSettings.MembersOf(options.CaConfig);
-        string config = Normalize(CaSettings.MembersOf(Defaults)
+        string config = Serialize(Normalize(CaSettings.MembersOf(Defaults)
             .Concat(given.Where(static member => !IsClusterId(member)))
-            .Where(member => !isSecondary || CaSettings.CanonicalName(member.Key) is not ("PrivateKey" or "RootCert")));
-        _ = CaSettings.Parse(provider, config);
+            .Where(member => !isSecondary || CaSettings.CanonicalName(member.Key) is not ("PrivateKey" or "RootCert"))));
+        if (CaSettings.Parse(provider, config).Vault.Root.Path.Length == 0 && provider == CaSettings.VaultProvider && !isSecondary)
+        {
+            throw CaSettings.Invalid(CaSettings.RootPathMissing);
+        }
+
         return new CaConfigurationRecord { Provider = provider, Config = config, ClusterId = ClusterIdOf(given) };
     }
 
@@ -42,7 +44,9 @@ internal static class CaConfigurationJson
                     "provider" => config with { Provider = JsonDecode.Text(value, ".Provider") },
                     "config" => config with
                     {
-                        Config = Normalize(JsonDecode.Members(value, ".Config", "map[string]interface {}").Select(Reveal)),
+                        Config = Serialize(CaSecrets.Reveal(
+                            Normalize(JsonDecode.Members(value, ".Config", "map[string]interface {}")),
+                            CaSettings.ReadStored(stored?.Config ?? string.Empty))),
                     },
                     "state" => config with { State = JsonDecode.Map(value, ".State") },
                     "forcewithoutcrosssigning" or "force_without_cross_signing" =>
@@ -61,12 +65,6 @@ internal static class CaConfigurationJson
             ? throw ApiRefusedException.BadRequest(
                 "Bad request: Provider State is read-only. It must be omitted or identical to the current value")
             : config with { State = null };
-
-        Member Reveal(Member member) =>
-            (CaSettings.CanonicalName(member.Key), member.Value.Text) is ("PrivateKey", Hidden)
-            && CaSettings.ReadStored(stored?.Config ?? string.Empty).PrivateKey is { Length: > 0 } key
-                ? new(member.Key, GoJsonValue.Of(key))
-                : member;
     }
 
     public static void Write(GoJsonWriter json, CaConfigurationRecord config)
@@ -78,10 +76,8 @@ internal static class CaConfigurationJson
         json.BeginObject();
         foreach ((string name, GoJsonValue value) in CaSettings.MembersOf(config.Config))
         {
-            // The settings of an imported external provider include its credentials.
-            bool isSecret = CaSettings.CanonicalName(name) is null || value.Text.Contains("PRIVATE KEY", StringComparison.Ordinal);
             json.Name(name);
-            json.Value(isSecret ? GoJsonValue.Of(Hidden) : value);
+            json.Value(CaSecrets.Hide(name, value));
         }
 
         json.EndObject();
@@ -110,21 +106,33 @@ internal static class CaConfigurationJson
         _ => throw CaSettings.Invalid("cluster_id must be a UUID"),
     };
 
-    /// <summary>Writes each setting once, under the name by which Consul would read it from a snapshot. The last value wins.</summary>
-    private static string Normalize(IEnumerable<Member> members)
+    /// <summary>Gives each setting once, under the name by which Consul would read it from a snapshot. The last value wins.</summary>
+    private static List<Member> Normalize(IEnumerable<Member> members)
     {
         var settings = new SortedDictionary<string, GoJsonValue>(StringComparer.Ordinal);
-        foreach ((string name, GoJsonValue value) in members)
+        foreach ((string given, GoJsonValue value) in members)
         {
-            // No setting takes an object, a list or an infinite number. Such values cannot always be serialized, so they are replaced with
-            // an empty list, which validation then refuses.
+            string name = CaSettings.CanonicalName(given) ?? given;
+            if (name == "AuthMethod" && VaultAuthMethod.TryRead(value) is { } method)
+            {
+                settings[name] = method.ToJson(static (_, text) => text);
+                continue;
+            }
+
+            // No other setting takes an object, a list or an infinite number. Such values cannot always be serialized, so they are replaced
+            // with an empty list, which validation then refuses.
             bool isScalar = value.Kind is GoJsonKind.Null or GoJsonKind.Bool or GoJsonKind.String
                 || (value.Kind == GoJsonKind.Number && double.IsFinite(double.Parse(value.Text, CultureInfo.InvariantCulture)));
-            settings[CaSettings.CanonicalName(name) ?? name] = isScalar ? value : GoJsonValue.Of(Array.Empty<GoJsonValue>());
+            settings[name] = isScalar ? value : GoJsonValue.Of(Array.Empty<GoJsonValue>());
         }
 
+        return [.. settings];
+    }
+
+    private static string Serialize(List<Member> settings)
+    {
         using var text = new PooledBuffer();
-        new GoJsonWriter(text, pretty: false).Value(GoJsonValue.Of(settings.ToList()));
+        new GoJsonWriter(text, pretty: false).Value(GoJsonValue.Of(settings));
         return Encoding.UTF8.GetString(text.Memory.Span);
     }
 }

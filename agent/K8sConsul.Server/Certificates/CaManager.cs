@@ -1,5 +1,5 @@
 using K8sConsul.Api;
-using K8sConsul.Mesh;
+using K8sConsul.Server.Certificates.Vault;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Settings;
@@ -15,14 +15,15 @@ namespace K8sConsul.Server.Certificates;
 /// The mesh CA is created at its first use. Servers of earlier releases cannot read its records, so a cluster that never uses the
 /// mesh can still go back to them.
 /// </remarks>
-internal sealed partial class CaManager(ServerContext server, CaStateCache states) : IDisposable
+/// <param name="primaryCa">Null in the primary datacenter.</param>
+internal sealed partial class CaManager(
+    ServerContext server, CaStateCache states, CaPlanner planner, VaultProvider vault, PrimaryCaClient? primaryCa) : IDisposable
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan RetryIntervalMin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryIntervalMax = TimeSpan.FromSeconds(16);
 
     private readonly ILogger _logger = server.Loggers.CreateLogger<CaManager>();
-    private readonly PrimaryCaClient? _primary = server.Options.Acl.HasPrimaryElsewhere ? new(server) : null;
     private readonly SemaphoreSlim _changing = new(1, 1);
 
     /// <summary>The last version of the CA that this leader has seen, for <see cref="CarryOverAsync"/>.</summary>
@@ -30,6 +31,11 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
 
     /// <summary>Prevents carrying over a version from an earlier term, which could bring back a root that has been removed since.</summary>
     private volatile bool _isLeading;
+
+    private volatile string? _vaultFailure;
+
+    /// <summary>Why the leader's last reconcile failed, if the CA uses Vault or is to start with it.</summary>
+    public string? VaultFailure => _vaultFailure;
 
     private DateTimeOffset Now => server.Time.GetUtcNow();
 
@@ -41,12 +47,13 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
     /// <exception cref="ApiRefusedException">A server is not upgraded, the configuration is invalid, or the primary refuses.</exception>
     public Task InitializeAsync(CancellationToken cancellationToken) => states.Current.IsInitialized
         ? Task.CompletedTask
-        : ChangeAsync(ca => ca.IsInitialized ? default : ApplyAsync(ca, InitialConfiguration(), cancellationToken), cancellationToken);
+        : ChangeAsync(
+            ca => ca.IsInitialized ? default : planner.ConfigureAsync(ca, InitialConfiguration(), cancellationToken), cancellationToken);
 
     /// <param name="configure">Builds the next configuration from the stored one, which is null if there is none.</param>
     /// <exception cref="ApiRefusedException">The configuration was refused and has not been applied.</exception>
     public Task ConfigureAsync(Func<CaConfigurationRecord?, CaConfigurationRecord> configure, CancellationToken cancellationToken) =>
-        ChangeAsync(ca => ApplyAsync(ca, configure(ca.Records.Configuration), cancellationToken), cancellationToken);
+        ChangeAsync(ca => planner.ConfigureAsync(ca, configure(ca.Records.Configuration), cancellationToken), cancellationToken);
 
     /// <summary>The leader duty: reconciles the CA whenever it changes, and at regular intervals.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -64,7 +71,8 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
                 {
                     CaStatus? primary = await ReconcileAsync(cancellationToken).ConfigureAwait(false);
                     retry = RetryIntervalMin;
-                    await WaitAsync(watches, primary, CheckInterval, cancellationToken).ConfigureAwait(false);
+                    _vaultFailure = null;
+                    await WaitAsync(watches, primary, UntilNextCheck(), cancellationToken).ConfigureAwait(false);
                 }
                 catch (Exception failure) when (failure is ApiRefusedException or ConsensusException)
                 {
@@ -79,6 +87,7 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
         finally
         {
             _isLeading = false;
+            _vaultFailure = null;
         }
     }
 
@@ -89,9 +98,9 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
         _isLeading = true;
         try
         {
-            if (_primary is null && Mesh is { IsEnabled: true, CaConfig.Length: > 0 })
+            if (primaryCa is null && Mesh is { IsEnabled: true, CaConfig.Length: > 0 })
             {
-                await InitializeAsync(cancellationToken).ConfigureAwait(false);
+                await RecordFailureAsync(InitializeAsync(cancellationToken)).ConfigureAwait(false);
             }
         }
         finally
@@ -101,63 +110,83 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
         }
 
         CaStatus? primary = null;
-        if (_primary is null)
+        if (primaryCa is null)
         {
-            await ChangeAsync(ca => new(CaTransitions.RenewRoot(ca, Now)), cancellationToken).ConfigureAwait(false);
+            Task renewing = ChangeAsync(ca => planner.RenewIfDueAsync(ca, cancellationToken), cancellationToken);
+            await RecordFailureAsync(renewing).ConfigureAwait(false);
         }
         else if (Mesh.IsEnabled)
         {
-            primary = await _primary.GetStatusAsync(states.Current.IsInitialized, cancellationToken).ConfigureAwait(false);
-            await ChangeAsync(
+            bool isNeeded = states.Current.IsInitialized || StartsWithVault();
+            primary = await primaryCa.GetStatusAsync(isNeeded, cancellationToken).ConfigureAwait(false);
+            Task following = ChangeAsync(
                 ca => primary.ActiveRoot is not null && CaTransitions.NeedsIntermediate(ca, primary, Now)
-                    ? FollowAsync(ca, ca.Records.Configuration ?? InitialConfiguration(), _primary, cancellationToken)
+                    ? planner.FollowAsync(ca, ca.Records.Configuration ?? InitialConfiguration(), cancellationToken)
                     : default,
-                cancellationToken).ConfigureAwait(false);
+                cancellationToken);
+            await RecordFailureAsync(following).ConfigureAwait(false);
         }
 
         await ChangeAsync(ca => new(CaTransitions.Prune(ca, primary?.Roots ?? [], Now)), cancellationToken).ConfigureAwait(false);
+        await RecordFailureAsync(ReconcileVaultAsync(cancellationToken)).ConfigureAwait(false);
         return primary;
     }
 
     /// <summary>Logs a warning at startup if the CA settings are invalid or have no effect.</summary>
     public void CheckInitialConfiguration()
     {
-        if (InitialCaSettings.FindWarning(Mesh, isSecondary: _primary is not null, Now) is { } warning)
+        if (InitialCaSettings.FindWarning(Mesh, isSecondary: primaryCa is not null, Now) is { } warning)
         {
             LogInitialSettings(warning);
         }
     }
 
-    private CaConfigurationRecord InitialConfiguration() => CaConfigurationJson.FromOptions(Mesh, isSecondary: _primary is not null);
+    private CaConfigurationRecord InitialConfiguration() => CaConfigurationJson.FromOptions(Mesh, isSecondary: primaryCa is not null);
 
-    private async ValueTask<CaRecords?> ApplyAsync(CaState ca, CaConfigurationRecord config, CancellationToken cancellationToken)
+    private bool StartsWithVault() =>
+        Mesh is { IsEnabled: true, CaProvider: CaSettings.VaultProvider }
+        && InitialCaSettings.FindWarning(Mesh, isSecondary: primaryCa is not null, Now) is null;
+
+    /// <summary>Awaits a step that may use Vault, and keeps its failure for <see cref="VaultFailure"/>.</summary>
+    private async Task RecordFailureAsync(Task step)
     {
-        if (_primary is null)
+        try
         {
-            await server.Log.RequireReadersAsync(FormatVersion.ServiceMesh, cancellationToken).ConfigureAwait(false);
-            return CaTransitions.Configure(ca, config, Now);
+            await step.ConfigureAwait(false);
         }
-
-        var settings = CaSettings.Parse(config.Provider, config.Config);
-        if (settings.PrivateKey.Length > 0)
+        catch (ApiRefusedException refused)
         {
-            throw CaSettings.Invalid("PrivateKey and RootCert can only be set in the primary datacenter");
+            bool usesVault = states.Current.IsInitialized ? states.Current.UsesVault : Mesh.CaProvider == CaSettings.VaultProvider;
+            _vaultFailure = usesVault ? refused.Message : null;
+            throw;
         }
-
-        return ca is { Signer: not null, Key: { } key, ActiveRoot: { } root } && settings.HasSameRoot(ca.Settings)
-            ? CaTransitions.Activate(ca, config with { ClusterId = ca.ClusterId }, root, key, Now)
-            : await FollowAsync(ca, config, _primary, cancellationToken).ConfigureAwait(false);
     }
 
-    private async ValueTask<CaRecords?> FollowAsync(
-        CaState ca, CaConfigurationRecord config, PrimaryCaClient primary, CancellationToken cancellationToken)
+    /// <summary>Tries the issuer, and replaces it if Vault has lost it, or a restored snapshot names one that has been deleted.</summary>
+    private async Task ReconcileVaultAsync(CancellationToken cancellationToken)
     {
-        CaSettings.RequireBuiltIn(config.Provider);
-        await server.Log.RequireReadersAsync(FormatVersion.ServiceMesh, cancellationToken).ConfigureAwait(false);
-        CaStatus status = await primary.GetStatusAsync(initialize: true, cancellationToken).ConfigureAwait(false);
-        var key = CaKey.Generate(CaSettings.ReadStored(config.Config));
-        string intermediate = await primary.SignIntermediateAsync(key, cancellationToken).ConfigureAwait(false);
-        return CaTransitions.Follow(ca, config, status, key, intermediate, Now);
+        if (states.Current is not { UsesVault: true, Key: { VaultIssuerId: { } issuerId } key } seen)
+        {
+            return;
+        }
+
+        if (await vault.TryIssuerAsync(seen.Settings, seen.ClusterId, key, cancellationToken).ConfigureAwait(false))
+        {
+            await vault.CleanUpAsync(seen.Settings, issuerId, cancellationToken).ConfigureAwait(false);
+        }
+        else
+        {
+            await ChangeAsync(
+                ca => ca.Index == seen.Index ? planner.ReplaceIntermediateAsync(ca, cancellationToken) : default,
+                cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private TimeSpan UntilNextCheck()
+    {
+        // The extra second covers a timer that fires slightly early.
+        TimeSpan untilDue = (states.Current.Signing?.Middle - Now + RetryIntervalMin) ?? CheckInterval;
+        return untilDue > TimeSpan.Zero && untilDue < CheckInterval ? untilDue : CheckInterval;
     }
 
     /// <summary>Ensures that an agent-only key exists while client agents need one, and removes it once the mesh CA can sign.</summary>
@@ -170,7 +199,9 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
                 : null;
         }
 
-        if (server.Options.SignsForClients && ca.AgentOnlySigner?.IsPastHalfLife(Now) != false)
+        // With Vault, client agents wait for it too: the purpose of that provider is that no key is stored.
+        bool waitsForVault = ca.IsInitialized ? ca.UsesVault && ca.Settings.Vault.FindError() is null : StartsWithVault();
+        if (server.Options.SignsForClients && !waitsForVault && ca.AgentOnlySigner?.IsPastHalfLife(Now) != false)
         {
             await server.Log.ApplyAsync(new AgentCaCommand(CaTransitions.CreateAgentOnlyKey(Uuid.Create(), Now))).ConfigureAwait(false);
         }
@@ -245,7 +276,7 @@ internal sealed partial class CaManager(ServerContext server, CaStateCache state
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task timer = Task.Delay(longest, server.Time, stop.Token);
-        Task remote = primary is null || _primary is null ? timer : _primary.WaitForChangeAsync(primary, stop.Token);
+        Task remote = primary is null || primaryCa is null ? timer : primaryCa.WaitForChangeAsync(primary, stop.Token);
         Task first = await Task.WhenAny(watches.Signalled, timer, remote).ConfigureAwait(false);
         await stop.CancelAsync().ConfigureAwait(false);
         await remote.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Server.Certificates.Vault;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Settings;
 using Microsoft.Extensions.Logging;
@@ -14,6 +15,8 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
 
     private readonly ConsulServerOptions _options;
     private readonly SigningEndpoints _signing;
+    private readonly VaultClients _vaultClients;
+    private readonly VaultMonitor _vaultMonitor;
 
     /// <param name="sendToLeader">Sends this server's own requests to the leader of its datacenter.</param>
     /// <param name="findAuthorizer">Resolves a token; returns null for an unknown one.</param>
@@ -22,17 +25,24 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
         _options = server.Options;
         var ingressNames = new IngressDnsNames(server.Options.Mesh.Domains, server.Options.Datacenter);
         States = new CaStateCache(server.Store);
-        Manager = new CaManager(server, States);
+        _vaultClients = new VaultClients(States, server.Options.Mesh.VaultCredentialDirs, server.Time);
+        _vaultMonitor = new VaultMonitor(server, States, _vaultClients);
+        Signers = new CaSigners(_vaultClients, server.Time);
+        var vault = new VaultProvider(_vaultClients, server.Time, server.Loggers.CreateLogger<VaultProvider>());
+        PrimaryCaClient? primary = server.Options.Acl.HasPrimaryElsewhere ? new(server) : null;
+        Manager = new CaManager(server, States, new CaPlanner(server, Signers, vault, primary), vault, primary);
         Endpoints = new CaEndpoints(server, States, Manager, ingressNames, sendToLeader);
-        _signing = new SigningEndpoints(server, States, Manager, ingressNames);
+        _signing = new SigningEndpoints(server, States, Manager, Signers, ingressNames);
         Manager.CheckInitialConfiguration();
         server.Metrics.Registry.Gauge("mesh.active-root-ca.expiry", () => SecondsUntil(States.Current.ActiveRoot?.NotAfter));
-        server.Metrics.Registry.Gauge("mesh.active-signing-ca.expiry", () => SecondsUntil(States.Current.Signer?.NotAfter));
+        server.Metrics.Registry.Gauge("mesh.active-signing-ca.expiry", () => SecondsUntil(States.Current.Signing?.NotAfter));
+        server.Metrics.Registry.Gauge("mesh.ca.vault.healthy", () => VaultProblem is not null ? 0 : _vaultMonitor.IsWatching ? 1 : null);
         if (_options is { SignsForClients: true, RpcTls: { } tls })
         {
             AgentSigner = new CertificateSigner(
                 tls,
                 States,
+                Signers,
                 findAuthorizer,
                 _options.Datacenter,
                 _options.Mesh.Domains,
@@ -47,7 +57,12 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
 
     public CaManager Manager { get; }
 
+    public CaSigners Signers { get; }
+
     public CaEndpoints Endpoints { get; }
+
+    /// <summary>Why the CA cannot use Vault, or soon will not. Only a leader knows.</summary>
+    public string? VaultProblem => _vaultMonitor.Problem ?? Manager.VaultFailure;
 
     /// <summary>Null unless this server signs certificates for client agents (<c>auto_encrypt.allow_tls</c>).</summary>
     public CertificateSigner? AgentSigner { get; }
@@ -81,11 +96,12 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
     }
 
     public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() =>
-        _options.Mesh.IsEnabled || _options.SignsForClients ? [Manager.RunAsync] : [];
+        _options.Mesh.IsEnabled || _options.SignsForClients ? [Manager.RunAsync, _vaultMonitor.RunAsync] : [];
 
     public void Dispose()
     {
         AgentSigner?.Dispose();
         Manager.Dispose();
+        _vaultClients.Dispose();
     }
 }

@@ -3,14 +3,17 @@ using System.Text;
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
+using K8sConsul.Server.Certificates.Vault;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Certificates;
 
-/// <summary>The settings of the built-in provider: <c>connect.ca_config</c>, or <c>Config</c> in the API.</summary>
+/// <summary>The settings of the CA's provider: <c>connect.ca_config</c>, or <c>Config</c> in the API.</summary>
 internal sealed record CaSettings
 {
     public const string BuiltInProvider = "consul";
+    public const string VaultProvider = "vault";
+    public const string RootPathMissing = "RootPKIPath is required in the primary datacenter";
 
     private static readonly TimeSpan Year = TimeSpan.FromHours(8760);
 
@@ -36,6 +39,8 @@ internal sealed record CaSettings
 
     public bool DisableCrossSigning { get; init; }
 
+    public VaultSettings Vault { get; init; } = new();
+
     /// <summary>The API's name of a setting, given in any case or in snake case; null when there is no such setting.</summary>
     public static string? CanonicalName(string key) => CaConfigKeys.All.FindKey(key.Replace("_", string.Empty, StringComparison.Ordinal));
 
@@ -45,30 +50,39 @@ internal sealed record CaSettings
     /// <summary>
     /// Reads a stored configuration. It may come from Consul, so unknown settings are ignored and unreadable ones keep their default.
     /// </summary>
-    public static CaSettings ReadStored(string json) =>
-        MembersOf(json).Aggregate(new CaSettings(), static (settings, member) => settings.With(member.Key, member.Value) ?? settings);
+    public static CaSettings ReadStored(string json) => ReadStored(MembersOf(json));
+
+    /// <inheritdoc cref="ReadStored(string)"/>
+    public static CaSettings ReadStored(IEnumerable<KeyValuePair<string, GoJsonValue>> members) =>
+        members.Aggregate(new CaSettings(), static (settings, member) => settings.With(member.Key, member.Value) ?? settings);
 
     /// <exception cref="ApiRefusedException">The provider or a setting is unknown or invalid.</exception>
     public static CaSettings Parse(string provider, string json)
     {
-        RequireBuiltIn(provider);
+        RequireSupported(provider);
         var settings = new CaSettings();
         foreach ((string key, GoJsonValue value) in MembersOf(json))
         {
+            if (provider != VaultProvider && CanonicalName(key) is { } name && CaConfigKeys.OfVault.Contains(name, StringComparer.Ordinal))
+            {
+                throw Invalid($"unknown setting {GoText.Quote(key)}: only the provider \"vault\" has it");
+            }
+
             // The value stays out of the message: it may be a key.
             settings = settings.With(key, value)
                 ?? throw Invalid($"{(CanonicalName(key) is null ? "unknown setting" : "invalid value for")} {GoText.Quote(key)}");
         }
 
-        return settings.FindError() is { } error ? throw Invalid(error) : settings;
+        string? error = settings.FindError() ?? (provider == VaultProvider ? settings.FindVaultError() : null);
+        return error is null ? settings : throw Invalid(error);
     }
 
-    public static void RequireBuiltIn(string provider)
+    public static void RequireSupported(string provider)
     {
         if (!CaProviders.All.Contains(provider))
         {
-            throw ApiRefusedException.Failed("could not initialize provider: " + (provider is "vault" or "aws-pca"
-                ? $"the CA provider {GoText.Quote(provider)} is not supported; use \"consul\""
+            throw ApiRefusedException.Failed("could not initialize provider: " + (provider is "aws-pca"
+                ? $"the CA provider {GoText.Quote(provider)} is not supported; use \"consul\" or \"vault\""
                 : $"unknown CA provider {GoText.Quote(provider)}"));
         }
     }
@@ -99,7 +113,7 @@ internal sealed record CaSettings
         "CSRMaxPerSecond" when Number(value) is { } rate => this with { CsrPerSecondMax = rate },
         "CSRMaxConcurrent" when Number(value) is { } count && double.IsInteger(count) => this with { CsrConcurrentMax = (int)count },
         "DisableCrossSigning" when value.Kind == GoJsonKind.Bool => this with { DisableCrossSigning = value.Bool },
-        _ => null,
+        var name => Vault.With(name, value) is { } vault ? this with { Vault = vault } : null,
     };
 
     /// <summary>Reads a number. As in Consul, it may also be given as a string.</summary>
@@ -113,6 +127,9 @@ internal sealed record CaSettings
         GoJsonKind.Number when Number(value) is { } nanoseconds => new GoDuration((long)nanoseconds).ToTimeSpan(),
         _ => null,
     };
+
+    private string? FindVaultError() =>
+        PrivateKey.Length > 0 ? "the provider \"vault\" takes no PrivateKey; import the key into RootPKIPath instead" : Vault.FindError();
 
     private string? FindError() => this switch
     {

@@ -4,31 +4,16 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Api;
-using K8sConsul.Go;
 using K8sConsul.Mesh;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Certificates;
 
-/// <summary>The contents of a leaf certificate.</summary>
-internal sealed record LeafProfile(SpiffeId Identity, PublicKey Key, TimeSpan Ttl)
-{
-    public IReadOnlyList<string> DnsNames { get; init; } = [];
-
-    public IReadOnlyList<IPAddress> Addresses { get; init; } = [];
-
-    /// <summary>Null means a random serial number.</summary>
-    public ulong? Serial { get; init; }
-}
-
 /// <summary>A CA certificate with its key. No certificate that it signs expires later than its own. All results are PEM.</summary>
 internal sealed class CaSigner(X509Certificate2 certificate, CaKey key, string clusterId)
 {
-    /// <summary>The limit from RFC 5280.</summary>
-    private const int CommonNameLengthMax = 64;
-
     /// <summary>Certificates are backdated, so that machines with a slow clock accept them.</summary>
-    private static readonly TimeSpan ClockSkew = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan ClockSkew = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan CrossSignedTtl = TimeSpan.FromDays(7);
 
@@ -60,19 +45,26 @@ internal sealed class CaSigner(X509Certificate2 certificate, CaKey key, string c
         return root.ExportCertificatePem() + "\n";
     }
 
+    /// <summary>
+    /// The copy of the next root that Vault is to cross-sign. Vault keeps the lifetime of its input, which for a root is years.
+    /// </summary>
+    public static string CrossSigningTemplate(X509Certificate2 next, DateTimeOffset now)
+    {
+        X509SignatureGenerator anyKey = CaKey.Generate(new CaSettings()).Generator;
+        DateTimeOffset start = now - ClockSkew;
+        using X509Certificate2 copy =
+            CopyOf(next).Create(next.SubjectName, anyKey, start, start + CrossSignedTtl, SerialBytes(serial: null));
+        return copy.ExportCertificatePem();
+    }
+
     public bool IsPastHalfLife(DateTimeOffset now) => now - NotBefore >= NotAfter - now;
 
     /// <exception cref="ApiRefusedException">The identity has no URI that verifiers would read back unchanged.</exception>
     public string SignLeaf(LeafProfile leaf, DateTimeOffset now)
     {
+        leaf.Validate();
         SpiffeId id = leaf.Identity;
-        if (!SpiffeId.TryParse(id.ToString(), out SpiffeId? parsed) || parsed != id)
-        {
-            throw ApiRefusedException.Failed($"SPIFFE ID is not in the expected format: {GoText.Quote(id.ToString())}");
-        }
-
-        string label = string.Concat(id.Name.Where(char.IsAsciiLetterOrDigit)).ToLowerInvariant();
-        X500DistinguishedName subject = Name(label, id.Kind == SpiffeKind.Agent ? "agnt" : "svc.default", clusterId);
+        X500DistinguishedName subject = Name(CaNames.OfLeaf(id, clusterId));
         var request = new CertificateRequest(subject, leaf.Key, HashAlgorithmName.SHA256)
         {
             CertificateExtensions =
@@ -94,16 +86,7 @@ internal sealed class CaSigner(X509Certificate2 certificate, CaKey key, string c
         Sign(CaRequest(CaName("sec", clusterId), subject, CaCertificates.KeyId(subject), clusterId, pathLength: 0), ttl, serial: null, now);
 
     /// <summary>Signs a copy of the next root, through which the leaves of the next root chain to this root.</summary>
-    public string CrossSign(X509Certificate2 next, DateTimeOffset now)
-    {
-        var request = new CertificateRequest(next.SubjectName, next.PublicKey, HashAlgorithmName.SHA256);
-        foreach (X509Extension extension in next.Extensions.Where(static one => one is not X509AuthorityKeyIdentifierExtension))
-        {
-            request.CertificateExtensions.Add(extension);
-        }
-
-        return Sign(request, CrossSignedTtl, serial: null, now);
-    }
+    public string CrossSign(X509Certificate2 next, DateTimeOffset now) => Sign(CopyOf(next), CrossSignedTtl, serial: null, now);
 
     /// <summary>Whether a leaf of this signer is valid now for a peer that trusts only <paramref name="root"/>.</summary>
     public bool ChainsTo(string root, IEnumerable<string> intermediates, DateTimeOffset now)
@@ -113,9 +96,7 @@ internal sealed class CaSigner(X509Certificate2 certificate, CaKey key, string c
             return false;
         }
 
-        using var probeKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var profile = new LeafProfile(SpiffeId.ForService(TrustDomain, "probe", "probe"), new PublicKey(probeKey), 2 * ClockSkew);
-        using var probe = X509Certificate2.CreateFromPem(SignLeaf(profile, now));
+        using var probe = X509Certificate2.CreateFromPem(SignLeaf(LeafProfile.Probe(TrustDomain), now));
         return CaCertificates.Verify(probe, CaCertificates.Parse(intermediates), CaCertificates.Parse(root), now);
     }
 
@@ -148,14 +129,24 @@ internal sealed class CaSigner(X509Certificate2 certificate, CaKey key, string c
             },
         };
 
-    private static X500DistinguishedName CaName(string role, string clusterId) =>
-        Name($"{role}-{RandomNumberGenerator.GetHexString(8, lowercase: true)}", "consul.ca", clusterId);
-
-    private static X500DistinguishedName Name(string label, string kind, string clusterId)
+    private static CertificateRequest CopyOf(X509Certificate2 root)
     {
-        string suffix = $".{kind}.{string.Concat(clusterId.Take(8))}.consul";
+        var request = new CertificateRequest(root.SubjectName, root.PublicKey, HashAlgorithmName.SHA256);
+        foreach (X509Extension extension in root.Extensions.Where(static one => one is not X509AuthorityKeyIdentifierExtension))
+        {
+            request.CertificateExtensions.Add(extension);
+        }
+
+        return request;
+    }
+
+    private static X500DistinguishedName CaName(string role, string clusterId) =>
+        Name(CaNames.OfCa(role, CaSettings.BuiltInProvider, clusterId));
+
+    private static X500DistinguishedName Name(string commonName)
+    {
         var name = new X500DistinguishedNameBuilder();
-        name.AddCommonName(string.Concat(label.Take(CommonNameLengthMax - suffix.Length)) + suffix);
+        name.AddCommonName(commonName);
         return name.Build();
     }
 

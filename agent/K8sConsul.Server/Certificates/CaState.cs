@@ -1,6 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Api;
-using K8sConsul.Go;
 using K8sConsul.Mesh;
 using K8sConsul.State.Records;
 
@@ -19,9 +18,6 @@ internal sealed class CaState
     private readonly X509Certificate2Collection _roots;
     private readonly X509Certificate2Collection _intermediates;
 
-    /// <summary>The chain that is appended to a leaf of <see cref="Signer"/>: the intermediate, then the cross-signed root.</summary>
-    private readonly string _chain = string.Empty;
-
     public CaState(CaRecords records, ulong index = 0, int restores = 0)
     {
         (Records, Index, Restores) = (records, index, restores);
@@ -36,10 +32,15 @@ internal sealed class CaState
 
             // Consul's releases derive the key's ID in different ways, so the key is found by its root.
             Key = records.Keys.LastOrDefault(key => !key.IsAgentOnly && key.Certificate.Trim() == active.RootCert.Trim());
-            if (Key is not null && config.Provider == CaSettings.BuiltInProvider)
+            UsesVault = config.Provider == CaSettings.VaultProvider;
+            if (Key is not null)
             {
-                Signer = CaSigner.TryOpen(Key, ClusterId);
-                _chain = CaCertificates.Concat(
+                Signer = config.Provider == CaSettings.BuiltInProvider ? CaSigner.TryOpen(Key, ClusterId) : null;
+                X509Certificate2? signing = UsesVault && Key.VaultIssuerId is not null
+                    ? CaCertificates.Parse(Key.IntermediateCertificate).FirstOrDefault()
+                    : Signer?.Certificate;
+                Signing = signing is null ? null : Lifetime.Of(signing);
+                Chain = CaCertificates.Concat(
                     CrossSignedOf(active).Prepend(Key.IntermediateCertificate).Where(static pem => pem.Length > 0));
             }
         }
@@ -77,8 +78,18 @@ internal sealed class CaState
 
     public AgentCaRecord? Key { get; }
 
-    /// <summary>Null until the mesh is first used, and after a restore of a CA whose key is in an external provider.</summary>
+    public string TrustDomain => CaSigner.TrustDomainOf(ClusterId);
+
+    public bool UsesVault { get; }
+
+    /// <summary>Null unless the key is in the state, as it is with the built-in provider.</summary>
     public CaSigner? Signer { get; }
+
+    /// <summary>The lifetime of the certificate that signs leaves. Null if there is none, as after some restores.</summary>
+    public Lifetime? Signing { get; }
+
+    /// <summary>What is appended to a leaf: the intermediate, then the cross-signed root.</summary>
+    public string Chain { get; } = string.Empty;
 
     public bool HasIntermediate => Key is { IntermediateCertificate.Length: > 0 };
 
@@ -86,41 +97,30 @@ internal sealed class CaState
 
     public CaSigner? AgentOnlySigner { get; }
 
-    /// <exception cref="ApiRefusedException">There is no <see cref="Signer"/>.</exception>
-    public CaSigner RequireSigner() => Signer ?? throw ApiRefusedException.Failed(
-        $"the servers do not have the key of the CA provider {GoText.Quote(Records.Configuration?.Provider ?? string.Empty)}; "
-        + "change to the provider \"consul\" with ForceWithoutCrossSigning");
-
-    /// <returns>The leaf and its chain, as PEM.</returns>
-    public string SignService(
-        string datacenter, string service, PublicKey key, IReadOnlyList<string> names, ulong serial, DateTimeOffset now)
+    public LeafProfile AgentLeaf(CertificateSigningRequest request, string trustDomain)
     {
-        CaSigner signer = RequireSigner();
-        var id = SpiffeId.ForService(signer.TrustDomain, datacenter, service);
-        return signer.SignLeaf(new LeafProfile(id, key, Settings.LeafTtl) { DnsNames = names, Serial = serial }, now) + _chain;
+        var id = SpiffeId.ForAgent(trustDomain, request.Datacenter, request.Node);
+        TimeSpan ttl = Settings.LeafTtl < AgentTtlMax ? Settings.LeafTtl : AgentTtlMax;
+        return new LeafProfile(id, request.Key, request.Encoded, ttl) { DnsNames = request.Names, Addresses = request.Addresses };
     }
 
-    /// <returns>The leaf and its chain, as PEM.</returns>
-    public string SignAgent(CertificateSigningRequest request, DateTimeOffset now)
+    /// <returns>The leaf, as PEM.</returns>
+    public string SignWithAgentOnlyKey(CertificateSigningRequest request, DateTimeOffset now)
     {
-        CaSigner signer = (CanSign(now) ? Signer : AgentOnlySigner)
+        CaSigner signer = AgentOnlySigner
             ?? throw ApiRefusedException.Failed("no leader has made an authority for agents' certificates yet");
-        var id = SpiffeId.ForAgent(signer.TrustDomain, request.Datacenter, request.Node);
-        TimeSpan ttl = Settings.LeafTtl < AgentTtlMax ? Settings.LeafTtl : AgentTtlMax;
-        string leaf = signer.SignLeaf(
-            new LeafProfile(id, request.Key, ttl) { DnsNames = request.Names, Addresses = request.Addresses }, now);
-        return signer == Signer ? leaf + _chain : leaf;
+        return signer.SignLeaf(AgentLeaf(request, signer.TrustDomain), now);
     }
 
     /// <summary>
-    /// The root that <see cref="SignAgent"/> signs under, as PEM. The intermediate is included, because older agents get it only from here.
+    /// The root of a new agent certificate, as PEM. The intermediate is included, because older agents get it only from here.
     /// </summary>
     public string AgentIssuers(DateTimeOffset now) =>
         (CanSign(now) ? Key : AgentOnlyKey) is { } key
             ? CaCertificates.Concat([key.Certificate, key.IntermediateCertificate])
             : string.Empty;
 
-    public bool CanSign(DateTimeOffset now) => now < Signer?.NotAfter;
+    public bool CanSign(DateTimeOffset now) => now < Signing?.NotAfter;
 
     /// <summary>Whether the CA issued the certificate to a client agent of this datacenter, and it is valid now.</summary>
     public bool TrustsAgent(X509Certificate2 certificate, string datacenter, DateTimeOffset now) =>
@@ -128,11 +128,12 @@ internal sealed class CaState
         && id.Datacenter == datacenter
         && CaCertificates.Verify(certificate, _intermediates, _roots, now);
 
-    private static string ClusterIdOf(AgentCaRecord agentOnly) => agentOnly.Id[AgentCaRecord.OwnPrefix.Length..];
-
-    private static IEnumerable<string> CrossSignedOf(CaRootRecord root)
+    /// <summary>The copies of the root that its predecessors have signed.</summary>
+    public static IEnumerable<string> CrossSignedOf(CaRootRecord root)
     {
         string? subject = CaCertificates.Parse(root.RootCert).FirstOrDefault()?.Subject;
         return root.IntermediateCerts.Where(pem => CaCertificates.Parse(pem).Any(copy => copy.Subject == subject));
     }
+
+    private static string ClusterIdOf(AgentCaRecord agentOnly) => agentOnly.Id[AgentCaRecord.OwnPrefix.Length..];
 }

@@ -11,6 +11,12 @@ internal static class CaTransitions
     /// <summary>The number of roots is limited because every proxy holds all of them, and one log entry carries them all.</summary>
     private const int RootsMax = 64;
 
+    /// <summary>The limit for one root, for the same reasons. Only repeated changes of the settings can reach it.</summary>
+    private const int IntermediatesMax = 64;
+
+    /// <summary>An intermediate that ends this close to its root is not renewed, because the next one would end no later.</summary>
+    private static readonly TimeSpan RenewalGainMin = TimeSpan.FromMinutes(5);
+
     public static AgentCaRecord CreateAgentOnlyKey(string clusterId, DateTimeOffset now)
     {
         var settings = new CaSettings();
@@ -19,73 +25,68 @@ internal static class CaTransitions
         return new AgentCaRecord { Id = AgentCaRecord.OwnPrefix + clusterId, Certificate = root, Key = key.Pem };
     }
 
-    /// <summary>Applies a configuration in the primary datacenter. An agent-only key becomes the first root.</summary>
-    /// <exception cref="ApiRefusedException">The configuration cannot be used.</exception>
-    public static CaRecords Configure(CaState ca, CaConfigurationRecord config, DateTimeOffset now)
+    /// <summary>Settles the trust domain of a configuration in the primary datacenter. An agent-only key becomes the first root.</summary>
+    public static (CaState Ca, CaConfigurationRecord Config) Inherit(CaState ca, CaConfigurationRecord config)
     {
-        var settings = CaSettings.Parse(config.Provider, config.Config);
         string proposedId = config.ClusterId.Length > 0 ? config.ClusterId : Uuid.Create();
         config = config with { ClusterId = ca.ClusterId.Length > 0 ? ca.ClusterId : proposedId };
         if (ca is { IsInitialized: false, AgentOnlyKey: { } inherited })
         {
-            ca = new CaState(new CaRecords(config with { Config = string.Empty }, ca.Roots, [inherited with { Id = string.Empty }]));
+            CaConfigurationRecord builtIn = config with { Provider = CaSettings.BuiltInProvider, Config = string.Empty };
+            ca = new CaState(new CaRecords(builtIn, ca.Roots, [inherited with { Id = string.Empty }]));
         }
 
-        return ca is { Signer: not null, Key: { } key, ActiveRoot: { } root } && settings.HasSameRoot(ca.Settings)
-            ? Activate(ca, config, root, key, now)
-            : Rotate(ca, config, mustCrossSign: !config.ForceWithoutCrossSigning, now);
+        return (ca, config);
     }
 
-    /// <summary>Replaces a generated root before it expires. A root that the operator supplied must be replaced by the operator.</summary>
-    /// <returns>Null if no renewal is due.</returns>
-    public static CaRecords? RenewRoot(CaState ca, DateTimeOffset now)
+    /// <summary>Whether a generated root must be replaced. A root that the operator supplied must be replaced by the operator.</summary>
+    public static bool IsRootDue(CaState ca, DateTimeOffset now)
     {
-        if (ca is not { Signer: { } signer, Settings.RootCert: "", Records.Configuration: { } config } || !signer.IsPastHalfLife(now))
+        if (ca is not { Signer: { } signer, Settings.RootCert: "" } || !signer.IsPastHalfLife(now))
         {
-            return null;
+            return false;
         }
 
         TimeSpan left = signer.NotAfter - now;
-        bool isDue = left < (signer.NotAfter - signer.NotBefore) / 10 || left < 2 * ca.Settings.LeafTtl;
-        return isDue ? Rotate(ca, config, mustCrossSign: false, now) : null;
+        return left < (signer.NotAfter - signer.NotBefore) / 10 || left < 2 * ca.Settings.LeafTtl;
     }
+
+    /// <summary>Whether the intermediate is missing, or has lived half of its life and could be replaced by one that ends later.</summary>
+    public static bool IsIntermediateDue(CaState ca, DateTimeOffset now) =>
+        ca is not { Signing: { } signing, ActiveRoot: { } root, HasIntermediate: true }
+        || (now >= signing.Middle && root.NotAfter - signing.NotAfter > RenewalGainMin);
 
     /// <summary>Whether a secondary datacenter must ask the primary for a new intermediate.</summary>
     public static bool NeedsIntermediate(CaState ca, CaStatus primary, DateTimeOffset now) =>
-        ca is not { Signer: { } signer, ActiveRoot: { } root, HasIntermediate: true }
-        || (root.Id, ca.ClusterId) != (primary.ActiveRoot?.Id, primary.ClusterId)
-        || (signer.IsPastHalfLife(now) && signer.NotAfter < root.NotAfter);
+        IsIntermediateDue(ca, now) || (ca.ActiveRoot?.Id, ca.ClusterId) != (primary.ActiveRoot?.Id, primary.ClusterId);
 
-    /// <summary>Adopts the primary's trust domain and roots, with an intermediate that the primary's active root has signed.</summary>
-    /// <exception cref="ApiRefusedException">The intermediate does not match the key or the root.</exception>
+    /// <summary>Adopts the primary's trust domain and roots, with a key whose intermediate the primary's active root has signed.</summary>
     public static CaRecords Follow(
-        CaState ca, CaConfigurationRecord config, CaStatus primary, CaKey key, string intermediate, DateTimeOffset now)
+        CaState ca, CaConfigurationRecord config, CaStatus primary, CaRootRecord root, AgentCaRecord key, DateTimeOffset now)
     {
-        CaRootRecord root = primary.ActiveRoot ?? throw ApiRefusedException.Failed("the primary datacenter has no active root");
-        var record = new AgentCaRecord { Certificate = root.RootCert, IntermediateCertificate = intermediate, Key = key.Pem };
-        if (CaSigner.TryOpen(record, primary.ClusterId) is not { } signer || !signer.ChainsTo(root.RootCert, [intermediate], now))
-        {
-            throw ApiRefusedException.Failed("the intermediate from the primary datacenter is not valid for its active root");
-        }
-
-        // Earlier intermediates stay until they expire: servers verify agents' certificates with them.
         CaRootRecord known = ca.Roots.FirstOrDefault(own => own.Id == root.Id) ?? root with { CreateIndex = 0 };
-        root = known with
-        {
-            IntermediateCerts = [.. root.IntermediateCerts.Union(known.IntermediateCerts, StringComparer.Ordinal), intermediate],
-            SigningKeyId = CaCertificates.Hex(CaCertificates.KeyId(signer.Certificate)),
-        };
-        CaRecords next = Activate(ca, config with { ClusterId = primary.ClusterId }, root, record, now);
+        root = known with { IntermediateCerts = [.. root.IntermediateCerts.Union(known.IntermediateCerts, StringComparer.Ordinal)] };
+        CaRecords next = Activate(ca, config with { ClusterId = primary.ClusterId }, WithIntermediate(root, key), key, now);
         return next with { Roots = Union(next.Roots, primary.Roots.Select(static other => other with { CreateIndex = 0 })) };
     }
+
+    /// <summary>Adds the key's intermediate. Earlier ones stay until they expire: servers verify agents' certificates with them.</summary>
+    public static CaRootRecord WithIntermediate(CaRootRecord root, AgentCaRecord key) => root with
+    {
+        IntermediateCerts = [.. root.IntermediateCerts.TakeLast(IntermediatesMax - 1), key.IntermediateCertificate],
+        SigningKeyId = CaCertificates.Hex(CaCertificates.KeyId(CaCertificates.Parse(key.IntermediateCertificate)[0])),
+    };
 
     /// <summary>Makes the given root the active root, and the given key the only key. All other roots stay trusted.</summary>
     public static CaRecords Activate(CaState ca, CaConfigurationRecord config, CaRootRecord root, AgentCaRecord key, DateTimeOffset now)
     {
-        // Consul 1.8 finds the key by this ID, and later releases migrate from it.
-        var settings = CaSettings.ReadStored(config.Config);
-        string id = $"{settings.PrivateKey},{settings.RootCert},{(key.IntermediateCertificate.Length == 0 ? "true" : "false")}";
-        key = key with { Id = CaCertificates.Hex(SHA256.HashData(Encoding.UTF8.GetBytes(id))) };
+        if (key.VaultIssuerId is null)
+        {
+            // Consul 1.8 finds the key by this ID, and later releases migrate from it.
+            var settings = CaSettings.ReadStored(config.Config);
+            string id = $"{settings.PrivateKey},{settings.RootCert},{(key.IntermediateCertificate.Length == 0 ? "true" : "false")}";
+            key = key with { Id = CaCertificates.Hex(SHA256.HashData(Encoding.UTF8.GetBytes(id))) };
+        }
 
         IReadOnlyList<CaRootRecord> retired = Retire(ca, now);
         root = root with
@@ -154,38 +155,51 @@ internal static class CaTransitions
             : restored.Records with { Roots = roots };
     }
 
-    private static CaRecords Rotate(CaState ca, CaConfigurationRecord config, bool mustCrossSign, DateTimeOffset now)
+    /// <summary>Makes a new root the active one.</summary>
+    /// <param name="crossSigned">The copy of the new root that the active root has signed, or null.</param>
+    /// <exception cref="ApiRefusedException">There are too many roots, or a required cross-signature is not valid.</exception>
+    public static CaRecords Rotate(
+        CaState ca,
+        CaConfigurationRecord config,
+        CaRootRecord root,
+        NewIssuer issuer,
+        string? crossSigned,
+        bool mustCrossSign,
+        DateTimeOffset now)
     {
         if (ca.Roots.Count >= RootsMax)
         {
             throw CaSettings.Invalid($"there are {RootsMax} roots already; wait until old ones are removed");
         }
 
-        (AgentCaRecord key, CaSigner signer) = CreateRoot(CaSettings.ReadStored(config.Config), config.ClusterId, now);
-        CaRootRecord root = CaCertificates.Describe(key.Certificate, config.ClusterId);
-        if (ca.ActiveRoot is not { } previous || previous.Id == root.Id)
+        // The root may be one that was rotated out, and whose intermediates have signed certificates that are still valid.
+        CaRootRecord known = ca.Roots.FirstOrDefault(own => own.Id == root.Id) ?? root;
+        IEnumerable<string> intermediates = known.IntermediateCerts.Union(root.IntermediateCerts, StringComparer.Ordinal);
+        if (ca.ActiveRoot is { } previous && previous.Id != root.Id)
         {
-            return Activate(ca, config, root with { IntermediateCerts = ca.ActiveRoot?.IntermediateCerts ?? [] }, key, now);
+            intermediates = intermediates.Except(CaState.CrossSignedOf(known), StringComparer.Ordinal);
+            if (crossSigned is not null && issuer.ChainsTo(previous.RootCert, [crossSigned], now))
+            {
+                intermediates = intermediates.Append(crossSigned);
+            }
+            else if (mustCrossSign)
+            {
+                throw CannotCrossSign();
+            }
         }
 
-        if (ca.CanSign(now)
-            && !ca.Settings.DisableCrossSigning
-            && ca.RequireSigner().CrossSign(signer.Certificate, now) is var crossSigned
-            && signer.ChainsTo(previous.RootCert, [crossSigned], now))
-        {
-            root = root with { IntermediateCerts = [crossSigned] };
-        }
-        else if (mustCrossSign)
-        {
-            throw ApiRefusedException.Failed(
-                "The current CA Provider does not support cross-signing. You can try again with ForceWithoutCrossSigning set, "
-                + "but connections may fail until all proxies have the new root.");
-        }
-
-        return Activate(ca, config, root, key, now);
+        root = root with { IntermediateCerts = [.. intermediates] };
+        AgentCaRecord key = issuer.Key;
+        return Activate(ca, config, key.IntermediateCertificate.Length > 0 ? WithIntermediate(root, key) : root, key, now);
     }
 
-    private static (AgentCaRecord Key, CaSigner Signer) CreateRoot(CaSettings settings, string clusterId, DateTimeOffset now)
+    public static ApiRefusedException CannotCrossSign(string? cause = null) => ApiRefusedException.Failed(
+        (cause is null ? "The current CA Provider does not support cross-signing." : $"The current CA Provider cannot cross-sign: {cause}.")
+        + " You can try again with ForceWithoutCrossSigning set, but connections may fail until all proxies have the new root.");
+
+    /// <summary>Creates a root of the built-in provider.</summary>
+    /// <exception cref="ApiRefusedException">The key or the certificate of the settings cannot be used.</exception>
+    public static NewIssuer CreateRoot(CaSettings settings, string clusterId, DateTimeOffset now)
     {
         CaKey? key = settings.PrivateKey.Length == 0 ? CaKey.Generate(settings) : CaKey.TryImport(settings.PrivateKey);
         if (key is null || !CaKey.IsSupported(key.PublicKey))
@@ -202,8 +216,9 @@ internal static class CaTransitions
         }
 
         var signer = new CaSigner(certificate, key, clusterId);
+        var record = new AgentCaRecord { Certificate = certificate.ExportCertificatePem() + "\n", Key = key.Pem };
         return signer.ChainsTo(root, [], now)
-            ? (new AgentCaRecord { Certificate = certificate.ExportCertificatePem() + "\n", Key = key.Pem }, signer)
+            ? new NewIssuer(record, signer.SignLeaf(LeafProfile.Probe(signer.TrustDomain), now))
             : throw CaSettings.Invalid("RootCert is not valid now, or may not sign certificates for " + signer.TrustDomain);
     }
 

@@ -26,6 +26,7 @@ namespace K8sConsul.Server.Certificates;
 internal sealed partial class CertificateSigner(
     IRpcTls tls,
     CaStateCache states,
+    CaSigners signers,
     Func<string, CancellationToken, ValueTask<Authorizer?>> findAuthorizer,
     string datacenter,
     IReadOnlyList<string> domains,
@@ -121,7 +122,7 @@ internal sealed partial class CertificateSigner(
                 ?? throw AclDenial.UnknownToken;
             authorizer.Demand(AclAccess.Write, AclResource.Node, csr.Node);
             CaState ca = states.Current;
-            string certificate = ca.SignAgent(csr, time.GetUtcNow());
+            string certificate = await signers.SignAgentAsync(ca, csr, cancellationToken).ConfigureAwait(false);
             LogSigned(csr.Node);
 
             // Send only the chain of this certificate: all roots together could exceed the maximum size of a message.

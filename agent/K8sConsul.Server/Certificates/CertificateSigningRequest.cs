@@ -9,7 +9,9 @@ namespace K8sConsul.Server.Certificates;
 /// <summary>A client agent's request for a certificate, after validation.</summary>
 /// <param name="Node">The agent's node name. The request's token must grant <c>node:write</c> for it.</param>
 /// <param name="Key">The public key. The sender has proved that it has the private key.</param>
-internal sealed record CertificateSigningRequest(string Node, string Datacenter, PublicKey Key, IReadOnlyList<string> Names, IReadOnlyList<IPAddress> Addresses)
+/// <param name="Encoded">The PKCS #10 request that the key is from.</param>
+internal sealed record CertificateSigningRequest(
+    string Node, string Datacenter, PublicKey Key, byte[] Encoded, IReadOnlyList<string> Names, IReadOnlyList<IPAddress> Addresses)
 {
     private const int NodeLengthMax = 255;
 
@@ -42,8 +44,9 @@ internal sealed record CertificateSigningRequest(string Node, string Datacenter,
             addresses.Add(address);
         }
 
-        return ReadKey(request.Request.ToByteArray(), out error) is { } key
-            ? new CertificateSigningRequest(request.Node, request.Datacenter, key, [.. request.Names], addresses)
+        byte[] encoded = request.Request.ToByteArray();
+        return ReadKey(encoded, out error) is { } key
+            ? new CertificateSigningRequest(request.Node, request.Datacenter, key, encoded, [.. request.Names], addresses)
             : null;
     }
 

@@ -25,7 +25,8 @@ public static class InitialCaSettings
             }
 
             // Only creating a CA shows whether the key and the certificate can be used together.
-            _ = CaTransitions.Configure(new CaState(new CaRecords(null, [], [])), config, now);
+            string clusterId = config.ClusterId.Length > 0 ? config.ClusterId : Uuid.Create();
+            _ = CaTransitions.CreateRoot(CaSettings.ReadStored(config.Config), clusterId, now);
             return null;
         }
         catch (ApiRefusedException refused)

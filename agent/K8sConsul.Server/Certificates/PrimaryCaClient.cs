@@ -15,13 +15,13 @@ internal sealed class PrimaryCaClient(ServerContext server)
     public Task WaitForChangeAsync(CaStatus known, CancellationToken cancellationToken) =>
         CaStatus.FetchAsync(server.SendToPrimary, server.Source, known.Index, initialize: false, cancellationToken);
 
-    public async Task<string> SignIntermediateAsync(CaKey key, CancellationToken cancellationToken)
+    public async Task<string> SignIntermediateAsync(byte[] signingRequest, CancellationToken cancellationToken)
     {
         var request = new ApiRequest
         {
             Method = "PUT",
             Path = CaRpc.IntermediatePath,
-            Body = key.CreateSigningRequest(),
+            Body = signingRequest,
             Token = server.Options.Acl.ReplicationToken(),
             Source = server.Source,
         };

@@ -13,7 +13,8 @@ namespace K8sConsul.Server.Certificates;
 /// Signs on the leader. Only the key is taken from a signing request: the name is the one that the route has authorized, and the trust
 /// domain and datacenter are this server's.
 /// </summary>
-internal sealed class SigningEndpoints(ServerContext server, CaStateCache states, CaManager manager, IngressDnsNames ingressNames)
+internal sealed class SigningEndpoints(
+    ServerContext server, CaStateCache states, CaManager manager, CaSigners signers, IngressDnsNames ingressNames)
 {
     private readonly RateLimiter _rate = new(server.Time);
     private readonly Lock _serialLock = new();
@@ -31,7 +32,7 @@ internal sealed class SigningEndpoints(ServerContext server, CaStateCache states
         }
 
         await manager.InitializeAsync(cancellationToken).ConfigureAwait(false);
-        _ = states.Current.RequireSigner();
+        _ = signers.Of(states.Current);
         try
         {
             CheckLimits(states.Current.Settings, Interlocked.Increment(ref _running));
@@ -43,7 +44,9 @@ internal sealed class SigningEndpoints(ServerContext server, CaStateCache states
             CaState ca = states.In(state);
             var gateway = state.ConfigEntry(ConfigEntryKinds.IngressGateway, service).Entry as IngressGatewayEntry;
             IReadOnlyList<string> names = ingressNames.Of(gateway);
-            string pem = ca.SignService(server.Options.Datacenter, service, key, names, serial, server.Time.GetUtcNow());
+            var id = SpiffeId.ForService(ca.TrustDomain, server.Options.Datacenter, service);
+            var leaf = new LeafProfile(id, key, request.Body.ToArray(), ca.Settings.LeafTtl) { DnsNames = names, Serial = serial };
+            string pem = await signers.SignLeafAsync(ca, leaf, cancellationToken).ConfigureAwait(false);
             var version = new LeafVersion(CaStatus.IssuerOf(ca.ClusterId, ca.ActiveRoot), CaStatus.Digest(names));
             return CaRpc.Respond(request, new SignedLeaf(pem, version, state.AppliedIndex));
         }
@@ -58,10 +61,13 @@ internal sealed class SigningEndpoints(ServerContext server, CaStateCache states
         CaEndpoints.RequireEnabled(server);
         await manager.InitializeAsync(cancellationToken).ConfigureAwait(false);
         CaState ca = states.Current;
-        return ca.HasIntermediate
-            ? throw ApiRefusedException.Failed("this datacenter does not have the root's key, and cannot sign an intermediate")
-            : ApiResponse.Text(
-                200, ca.RequireSigner().SignIntermediate(ReadKey(request), ca.Settings.IntermediateTtl, server.Time.GetUtcNow()));
+        if (ca.UsesVault ? server.Options.Acl.HasPrimaryElsewhere : ca.HasIntermediate)
+        {
+            throw ApiRefusedException.Failed("this datacenter does not have the root's key, and cannot sign an intermediate");
+        }
+
+        ValueTask<string> signing = signers.Of(ca).SignIntermediateAsync(ReadKey(request), request.Body.ToArray(), cancellationToken);
+        return ApiResponse.Text(200, await signing.ConfigureAwait(false));
     }
 
     private static PublicKey ReadKey(ApiRequest request)

@@ -17,4 +17,7 @@ public sealed record MeshOptions
 
     /// <summary><c>connect.ca_config</c> as a JSON object, or empty. It may contain a private key.</summary>
     public string CaConfig { get; init; } = string.Empty;
+
+    /// <summary><c>connect.vault_credential_dirs</c>: the only folders from which the CA reads credential and TLS files.</summary>
+    public IReadOnlyList<string> VaultCredentialDirs { get; init; } = [];
 }

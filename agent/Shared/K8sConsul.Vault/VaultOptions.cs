@@ -23,4 +23,8 @@ public sealed record VaultOptions
     public TimeSpan TokenCheckInterval { get; init; } = TimeSpan.FromMinutes(1);
 
     public IVaultFiles Files { get; init; } = LocalFiles.Instance;
+
+    public static bool IsValidAddress(string address) =>
+        Uri.TryCreate(address, UriKind.Absolute, out Uri? url)
+        && url is { Scheme: "http" or "https", UserInfo: "", Query: "", Fragment: "" };
 }

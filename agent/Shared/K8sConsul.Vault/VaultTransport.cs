@@ -23,7 +23,9 @@ internal sealed class VaultTransport : IDisposable
     {
         _options = options;
         _time = time;
-        _address = ParseAddress(options.Address);
+        _address = VaultOptions.IsValidAddress(options.Address)
+            ? new Uri(options.Address)
+            : throw new VaultException("the address of Vault must be a URL such as https://vault.example.com:8200");
         var handler = new SocketsHttpHandler
         {
             AllowAutoRedirect = false,
@@ -66,12 +68,6 @@ internal sealed class VaultTransport : IDisposable
             throw new VaultException($"{what}: no response within {(long)_options.Timeout.TotalSeconds} s");
         }
     }
-
-    private static Uri ParseAddress(string address) =>
-        Uri.TryCreate(address, UriKind.Absolute, out Uri? url)
-        && url is { Scheme: "http" or "https", UserInfo: "", Query: "", Fragment: "" }
-            ? url
-            : throw new VaultException("the address of Vault must be a URL such as https://vault.example.com:8200");
 
     private static string Explain(VaultResponse response, string token)
     {

@@ -409,7 +409,9 @@ public sealed class AgentCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData("connect { ca_provider = \"vault\" }", 0, "\"vault\" is not supported")]
+    [InlineData("connect { ca_provider = \"aws-pca\" }", 0, "\"aws-pca\" is not supported")]
+    [InlineData("connect { ca_provider = \"vault\" }", 0, "Address must be")]
+    [InlineData("connect { vault_credential_dirs = [\"secrets\"] }", 1, "is not an absolute path")]
     [InlineData("connect { ca_config { leaf_cert_ttl = \"1s\" } }", 0, "leaf cert TTL")]
     [InlineData("connect { ca_config { cluster_id = \"a/b\" } }", 0, "cluster_id must be a UUID")]
     [InlineData("connect { ca_config { private_key = \"junk\" } }", 0, "PrivateKey must be")]

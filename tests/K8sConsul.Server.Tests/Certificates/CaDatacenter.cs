@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Mesh;
 using K8sConsul.Metrics;
 using K8sConsul.Raft;
 using K8sConsul.Server.Authorization;
@@ -24,13 +25,13 @@ internal sealed class CaDatacenter : IDisposable
     private static readonly Authorizer _web =
         Authorizer.Compile([AclRule.One(AclResource.Service, "web", AclAccess.Write)], allowsByDefault: false, accessorId: "web");
 
-    private readonly ManualTime _time;
+    private readonly TimeProvider _time;
     private readonly MetricsRegistry _metrics = MetricsRegistry.Unread();
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
     private readonly ApiRouter _router;
     private readonly ApiSource _source;
 
-    public CaDatacenter(ManualTime time, CaDatacenter? primary = null, MeshOptions? mesh = null)
+    public CaDatacenter(TimeProvider time, CaDatacenter? primary = null, MeshOptions? mesh = null)
     {
         _time = time;
         var address = new IPEndPoint(IPAddress.Loopback, 0);
@@ -46,7 +47,7 @@ internal sealed class CaDatacenter : IDisposable
             Mesh = mesh ?? new MeshOptions { IsEnabled = true },
             Acl = new AclOptions { PrimaryDatacenter = primary is null ? string.Empty : "dc1", ReplicationToken = () => ReplicationToken },
         };
-        var readable = new ReadableLog(Log, Log.Store, (_, _) => new(HasOldServer ? "upgrade all servers first" : null));
+        var readable = new ReadableLog(Log, Log.Store, (version, _) => new(ObstacleTo(version)));
         var context = new ServerContext(
             options, Log.Store, Log.NewReader(), readable, (primary ?? this).InvokeAsync, time, NullLoggerFactory.Instance, new(_metrics));
         _source = context.Source;
@@ -61,6 +62,9 @@ internal sealed class CaDatacenter : IDisposable
     public CaState State => Module.States.Current;
 
     public bool HasOldServer { get; set; }
+
+    /// <summary>The highest format version that all servers read, unless <see cref="HasOldServer"/>.</summary>
+    public FormatVersion ServersRead { get; set; } = FormatVersions.All.Max();
 
     public string ReplicationToken { get; set; } = string.Empty;
 
@@ -83,8 +87,15 @@ internal sealed class CaDatacenter : IDisposable
         return request.CreateSigningRequest();
     }
 
-    public string AgentCertificate() =>
-        State.SignAgent(new CertificateSigningRequest("n2", _source.Datacenter, new PublicKey(_key), ["localhost"], []), _time.GetUtcNow());
+    /// <summary>For keys in the state, which sign without waiting.</summary>
+    public string AgentCertificate() => AgentCertificateAsync().GetAwaiter().GetResult();
+
+    public Task<string> AgentCertificateAsync()
+    {
+        var request = new CertificateSigningRequest(
+            "n2", _source.Datacenter, new PublicKey(_key), SigningRequest(), ["localhost"], [IPAddress.Loopback, IPAddress.IPv6Loopback]);
+        return Module.Signers.SignAgentAsync(State, request, CancellationToken.None).AsTask();
+    }
 
     /// <summary>Whether the RPC port admits the certificate, shown without its chain.</summary>
     public bool Admits(string pem) => State.TrustsAgent(CaCertificates.Parse(pem)[0], _source.Datacenter, _time.GetUtcNow());
@@ -97,10 +108,10 @@ internal sealed class CaDatacenter : IDisposable
         return CaCertificates.Verify(chain[0], chain, roots, _time.GetUtcNow());
     }
 
-    public Task ConfigureAsync(string config, bool force = false) => SendAsync(
+    public Task ConfigureAsync(string config, bool force = false, string provider = "consul") => SendAsync(
         "PUT",
         "configuration",
-        $$"""{"Provider":"consul","Config":{{config}},"ForceWithoutCrossSigning":{{(force ? "true" : "false")}} }""");
+        $$"""{"Provider":"{{provider}}","Config":{{config}},"ForceWithoutCrossSigning":{{(force ? "true" : "false")}} }""");
 
     public async Task<string> SendAsync(string method, string path, string body = "", string query = "")
     {
@@ -126,6 +137,8 @@ internal sealed class CaDatacenter : IDisposable
 
         return reader.Finish();
     }
+
+    private string? ObstacleTo(FormatVersion version) => HasOldServer || version > ServersRead ? "upgrade all servers first" : null;
 
     private ValueTask<ApiResponse> InvokeAsync(ApiRequest request, CancellationToken cancellationToken)
     {

@@ -209,8 +209,8 @@ public sealed class CaLifecycleTests : IDisposable
     {
         string old = await _dc1.LeafAsync();
         CaRecords records = _dc1.State.Records;
-        CaConfigurationRecord vault = records.Configuration! with { Provider = "vault", Config = """{"Token":"s.secret"}""" };
-        _dc1.Log.Apply(new CaSetCommand(records with { Configuration = vault, Keys = [] }, _dc1.State.Index));
+        CaConfigurationRecord aws = records.Configuration! with { Provider = "aws-pca", Config = """{"Key":"s.secret"}""" };
+        _dc1.Log.Apply(new CaSetCommand(records with { Configuration = aws, Keys = [] }, _dc1.State.Index));
         await _dc1.ReconcileAsync();
         string agent = _dc1.AgentCertificate();
         Assert.DoesNotContain("s.secret", await _dc1.SendAsync("GET", "configuration"), StringComparison.Ordinal);
@@ -219,7 +219,7 @@ public sealed class CaLifecycleTests : IDisposable
 
         await _dc1.ConfigureAsync("{}", force: true);
 
-        Assert.Equal(vault.ClusterId, _dc1.State.ClusterId);
+        Assert.Equal(aws.ClusterId, _dc1.State.ClusterId);
         Assert.True(_dc1.Verifies(old) && _dc1.Verifies(await _dc1.LeafAsync()) && _dc1.Admits(agent));
     }
 

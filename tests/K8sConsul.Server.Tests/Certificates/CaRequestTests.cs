@@ -138,7 +138,8 @@ public sealed class CaRequestTests : IDisposable
     }
 
     [Theory]
-    [InlineData(true, "vault", "", "is not supported")]
+    [InlineData(true, "aws-pca", "", "is not supported")]
+    [InlineData(true, "vault", "", "Address must be")]
     [InlineData(true, "consul", """{"leaf_cert_ttl":"1s"}""", "leaf cert TTL")]
     [InlineData(false, "consul", "", "Connect must be enabled")]
     public async Task Unusable_agent_settings_stop_the_mesh_but_not_auto_encrypt(bool enabled, string provider, string config, string error)

@@ -16,7 +16,7 @@ public sealed class CertificateSignerTests
     public async Task Requests_beyond_the_pace_are_told_to_come_back()
     {
         using var desk = new CertificateSigner(
-            null!, new CaStateCache(new StateStore()), (_, _) => new(Authorizer.Unlimited), "dc1", ["consul."],
+            null!, new CaStateCache(new StateStore()), signers: null!, (_, _) => new(Authorizer.Unlimited), "dc1", ["consul."],
             TimeProvider.System, NullLogger<CertificateSigner>.Instance)
         {
             Limiter = new TokenBucketRateLimiter(new TokenBucketRateLimiterOptions

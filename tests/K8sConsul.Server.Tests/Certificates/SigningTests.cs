@@ -143,6 +143,6 @@ public sealed class SigningTests : IDisposable
     {
         CertificateSigningRequest? wish = CertificateSigningRequest.TryRead(request, "dc1", ["consul.", "corp.example", ""], out string error);
         Assert.True(wish is not null, error);
-        return X509Certificate2.CreateFromPem(authority.SignAgent(wish, _time.GetUtcNow()));
+        return X509Certificate2.CreateFromPem(authority.SignWithAgentOnlyKey(wish, _time.GetUtcNow()));
     }
 }

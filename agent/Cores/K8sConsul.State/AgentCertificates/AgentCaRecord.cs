@@ -12,6 +12,9 @@ public sealed partial record AgentCaRecord
     /// </summary>
     public const string OwnPrefix = "auto-encrypt-";
 
+    /// <summary>The ID prefix of a key that is in Vault. The ID of its issuer follows, and <see cref="Key"/> is empty.</summary>
+    public const string VaultPrefix = "vault-issuer-";
+
     public string Id { get; init; } = string.Empty;
 
     /// <summary>The root, as PEM.</summary>
@@ -20,7 +23,7 @@ public sealed partial record AgentCaRecord
     /// <summary>PEM. Secret: it leaves a server in the log to other servers and in snapshots only.</summary>
     public string Key { get; init; } = string.Empty;
 
-    /// <summary>PEM. In a secondary datacenter, the certificate of <see cref="Key"/>.</summary>
+    /// <summary>PEM. In a secondary datacenter and with Vault, the certificate of the key.</summary>
     public string IntermediateCertificate { get; init; } = string.Empty;
 
     public ulong CreateIndex { get; init; }
@@ -28,6 +31,8 @@ public sealed partial record AgentCaRecord
     public ulong ModifyIndex { get; init; }
 
     public bool IsAgentOnly => Id.StartsWith(OwnPrefix, StringComparison.Ordinal);
+
+    public string? VaultIssuerId => Id.StartsWith(VaultPrefix, StringComparison.Ordinal) ? Id[VaultPrefix.Length..] : null;
 
     /// <summary>Without the key, which a log line must not show.</summary>
     public override string ToString() => Id;

@@ -31,7 +31,7 @@ public sealed partial record CaRootRecord
 
     public string RootCert { get; init; } = string.Empty;
 
-    /// <summary>The copy of the root that its predecessor signed, and a secondary datacenter's own intermediates.</summary>
+    /// <summary>The copy of the root that its predecessor signed, and the intermediates of Vault or of a secondary datacenter.</summary>
     public IReadOnlyList<string> IntermediateCerts { get; init; } = [];
 
     public bool Active { get; init; }
@@ -62,7 +62,7 @@ public sealed partial record CaConfigurationRecord
     [Values(typeof(CaProviders))]
     public string Provider { get; init; } = string.Empty;
 
-    /// <summary>A JSON object, or empty. It may contain a private key.</summary>
+    /// <summary>A JSON object, or empty. It may contain a private key, or credentials for Vault.</summary>
     [Values(typeof(CaConfigKeys), AreJsonKeys = true)]
     public string Config { get; init; } = string.Empty;
 

@@ -5,7 +5,7 @@ namespace K8sConsul.State.Records;
 
 public static class CaProviders
 {
-    public static ValueSet All { get; } = new("consul");
+    public static ValueSet All { get; } = new ValueSet("consul").With(FormatVersion.Release21, "vault");
 }
 
 public static class CaKeyTypes
@@ -16,7 +16,14 @@ public static class CaKeyTypes
 /// <summary><c>RotationPeriod</c> never had an effect in Consul, but is part of its default configuration up to 1.10.</summary>
 public static class CaConfigKeys
 {
-    public static ValueSet All { get; } = new(
+    /// <summary>The settings that only the provider <c>vault</c> has.</summary>
+    public static IReadOnlyList<string> OfVault { get; } =
+    [
+        "Address", "Token", "AuthMethod", "Namespace", "RootPKIPath", "RootPKINamespace", "IntermediatePKIPath", "IntermediatePKINamespace",
+        "CAFile", "CAPath", "CertFile", "KeyFile", "TLSServerName", "TLSSkipVerify",
+    ];
+
+    public static ValueSet All { get; } = new ValueSet(
         "LeafCertTTL", "IntermediateCertTTL", "RootCertTTL", "PrivateKey", "RootCert", "PrivateKeyType", "PrivateKeyBits",
-        "CSRMaxPerSecond", "CSRMaxConcurrent", "DisableCrossSigning", "RotationPeriod");
+        "CSRMaxPerSecond", "CSRMaxConcurrent", "DisableCrossSigning", "RotationPeriod").With(FormatVersion.Release21, [.. OfVault]);
 }

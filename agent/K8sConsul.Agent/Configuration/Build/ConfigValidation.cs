@@ -365,6 +365,11 @@ internal sealed class ConfigValidation(RuntimeConfig config, Settings settings, 
             Refuse($"{provider} is not a valid CA provider");
         }
 
+        foreach (string folder in connect.Texts("vault_credential_dirs").Where(static folder => !Path.IsPathRooted(folder)))
+        {
+            Refuse($"connect.vault_credential_dirs: {GoText.Quote(folder)} is not an absolute path");
+        }
+
         if (config.Server.Enabled && (settings.Section("auto_encrypt").Flag("tls") ?? false))
         {
             Refuse("auto_encrypt.tls can only be used on a client.");

@@ -22,6 +22,7 @@ internal sealed partial class RuntimeConfigBuilder
             MergesCentralConfig = _settings.Flag("enable_central_service_config") ?? true,
             CaProvider = _settings.Section("connect").Text("ca_provider") ?? string.Empty,
             CaConfig = OpaqueJson.Of(_settings.Section("connect").Tree("ca_config")),
+            VaultCredentialDirs = _settings.Section("connect").Texts("vault_credential_dirs"),
             RotationSpread = RotationSpread(),
         };
     }

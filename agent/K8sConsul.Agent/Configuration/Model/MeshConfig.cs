@@ -21,6 +21,9 @@ public sealed record MeshConfig
     /// <summary><c>connect.ca_config</c> as JSON, or empty. It may contain a private key.</summary>
     public string CaConfig { get; init; } = string.Empty;
 
+    /// <summary><c>connect.vault_credential_dirs</c>: the only folders from which the CA reads credential and TLS files.</summary>
+    public IReadOnlyList<string> VaultCredentialDirs { get; init; } = [];
+
     /// <summary><c>connect.test_ca_leaf_root_change_spread</c>: the period after a rotation in which leaves are renewed.</summary>
     public TimeSpan RotationSpread { get; init; }
 }

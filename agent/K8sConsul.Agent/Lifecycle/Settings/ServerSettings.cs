@@ -80,6 +80,7 @@ internal static class ServerSettings
         Domains = [config.Dns.Domain, config.Dns.AltDomain],
         CaProvider = config.Mesh.CaProvider,
         CaConfig = config.Mesh.CaConfig,
+        VaultCredentialDirs = config.Mesh.VaultCredentialDirs,
     };
 
     /// <summary>Client agents need these too, for the routes that they forward.</summary>

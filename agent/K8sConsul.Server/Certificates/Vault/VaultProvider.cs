@@ -1,0 +1,233 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Api;
+using K8sConsul.State.Records;
+using K8sConsul.Vault;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Server.Certificates.Vault;
+
+/// <summary>Creates and removes the CA's roots and issuers in Vault. Each failure is an <see cref="ApiRefusedException"/>.</summary>
+/// <remarks>It never unmounts a path, and deletes only keys that it has named itself, and their issuers.</remarks>
+internal sealed partial class VaultProvider(VaultClients clients, TimeProvider time, ILogger<VaultProvider> logger)
+{
+    /// <summary>Bounds the chain above a root, which every proxy is sent.</summary>
+    private const int ParentsMax = 8;
+
+    /// <summary>Bounds the requests of one cleanup.</summary>
+    private const int IssuersMax = 256;
+
+    /// <summary>A younger key without an issuer may belong to a renewal that is still running.</summary>
+    private static readonly TimeSpan AbandonedKeyAge = TimeSpan.FromHours(1);
+
+    private DateTimeOffset Now => time.GetUtcNow();
+
+    public static VaultPki RootPki(VaultClient client, CaSettings settings) => settings.Vault.Root.Path.Length > 0
+        ? new VaultPki(client, settings.Vault.Root)
+        : throw CaSettings.Invalid(CaSettings.RootPathMissing);
+
+    /// <summary>Returns the CA at the root's path, which is mounted and generated if necessary.</summary>
+    /// <remarks>
+    /// That CA may itself be an intermediate. Its parents are then published, for programs that need a complete chain, but proxies do not
+    /// trust them: whatever else they sign would become an identity of the mesh.
+    /// </remarks>
+    public async Task<CaRootRecord> EnsureRootAsync(CaSettings settings, string clusterId, CancellationToken cancellationToken)
+    {
+        VaultPki pki = RootPki(clients.For(settings.Vault), settings);
+        X509Certificate2? root = await pki.MountAsync(settings.RootTtl, cancellationToken).ConfigureAwait(false);
+        if (root is null)
+        {
+            // It is read again, because the first root stays the default if a deposed leader generates one too.
+            await pki.GenerateRootAsync(settings, clusterId, cancellationToken).ConfigureAwait(false);
+            root = await pki.ReadCaAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        if (root is null || !CaKey.IsSupported(root.PublicKey))
+        {
+            throw CaSettings.Invalid("RootPKIPath needs a default issuer with an ECDSA key, or an RSA key of 2048 to 8192 bits");
+        }
+
+        X509Certificate2Collection chain = await pki.ReadChainAsync(cancellationToken).ConfigureAwait(false);
+        IEnumerable<X509Certificate2> parents = chain.Where(one => one.Subject != root.Subject).Take(ParentsMax);
+        return CaCertificates.Describe(root.ExportCertificatePem() + "\n", clusterId) with
+        {
+            Name = "Vault CA Root Cert",
+            IntermediateCerts = [.. parents.Select(static one => one.ExportCertificatePem() + "\n")],
+        };
+    }
+
+    /// <summary>Only an operator may change the root. A Vault that lost its data must not get a new one unasked.</summary>
+    public async Task RequireRootAsync(CaSettings settings, CaRootRecord active, CancellationToken cancellationToken)
+    {
+        X509Certificate2? root = await RootPki(clients.For(settings.Vault), settings).ReadCaAsync(cancellationToken).ConfigureAwait(false);
+        if (root is null || CaCertificates.Hex(root.GetCertHash()) != active.Id)
+        {
+            throw ApiRefusedException.Failed(
+                $"the default issuer of {settings.Vault.Root.Path} in Vault is not the active root; "
+                + "restore it, or set the configuration again with ForceWithoutCrossSigning");
+        }
+    }
+
+    public IntermediateOrder OrderFromRoot(CaSettings settings, string clusterId, string root)
+    {
+        var signer = new VaultSigner(clients.For(settings.Vault), settings, clusterId, root, issuer: null, time);
+        return new IntermediateOrder(
+            settings,
+            clusterId,
+            root,
+            (request, cancellationToken) => signer.SignIntermediateAsync(KeyOf(request), request, cancellationToken).AsTask());
+    }
+
+    /// <summary>Creates an issuer, and signs a leaf with it. If a step fails, it deletes what it has created.</summary>
+    /// <param name="activate">Computes the next version of the CA. It may refuse the issuer.</param>
+    public async Task<CaRecords> CreateIssuerAsync(
+        IntermediateOrder order, Func<NewIssuer, CaRecords> activate, CancellationToken cancellationToken)
+    {
+        CaSettings settings = order.Settings;
+        var pki = new VaultPki(clients.For(settings.Vault), settings.Vault.Intermediate);
+        await pki.MountAsync(settings.RootTtl, cancellationToken).ConfigureAwait(false);
+        await pki.WriteRoleAsync(cancellationToken).ConfigureAwait(false);
+        (string keyId, byte[] request) =
+            await pki.GenerateKeyAsync(settings, VaultKeyName.Create(Now), cancellationToken).ConfigureAwait(false);
+        string? issuerId = null;
+        try
+        {
+            string intermediate = await order.SignAsync(request, cancellationToken).ConfigureAwait(false);
+            RequireUsefulLifetime(intermediate);
+            issuerId = await pki.ImportAsync(intermediate, keyId, cancellationToken).ConfigureAwait(false);
+            await pki.AllowShortLeavesAsync(issuerId, cancellationToken).ConfigureAwait(false);
+            var key = new AgentCaRecord
+            {
+                Id = AgentCaRecord.VaultPrefix + issuerId,
+                Certificate = order.Root,
+                IntermediateCertificate = intermediate,
+            };
+            var issuer = new NewIssuer(key, await ProbeAsync(settings, order.ClusterId, key, cancellationToken).ConfigureAwait(false));
+            return issuer.ChainsTo(order.Root, [], Now)
+                ? activate(issuer)
+                : throw ApiRefusedException.Failed("the leaves of the new intermediate are not valid for the root; check its constraints");
+        }
+        catch (ApiRefusedException)
+        {
+            await DiscardAsync(pki, issuerId, keyId, cancellationToken).ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    /// <summary>Signs a leaf with a stored issuer, to show that the settings, the token's policies and the role allow it.</summary>
+    /// <returns>False if the mount does not have the issuer.</returns>
+    public async Task<bool> TryIssuerAsync(CaSettings settings, string clusterId, AgentCaRecord key, CancellationToken cancellationToken)
+    {
+        var pki = new VaultPki(clients.For(settings.Vault), settings.Vault.Intermediate);
+        IReadOnlyList<string> issuers = await pki.ListIssuersAsync(cancellationToken).ConfigureAwait(false);
+        if (key.VaultIssuerId is not { } issuerId || !issuers.Contains(issuerId, StringComparer.Ordinal))
+        {
+            return false;
+        }
+
+        try
+        {
+            await ProbeAsync(settings, clusterId, key, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ApiRefusedException)
+        {
+            // The role may have been changed or deleted. Any other cause fails again.
+            await pki.WriteRoleAsync(cancellationToken).ConfigureAwait(false);
+            await ProbeAsync(settings, clusterId, key, cancellationToken).ConfigureAwait(false);
+        }
+
+        return true;
+    }
+
+    /// <summary>Deletes our expired and abandoned keys. If an earlier issuer of ours is the default, the stored one replaces it.</summary>
+    /// <remarks>A replaced issuer stays until it expires, because a restored snapshot may name it. A failure is only logged.</remarks>
+    public async Task CleanUpAsync(CaSettings settings, string currentIssuerId, CancellationToken cancellationToken)
+    {
+        var pki = new VaultPki(clients.For(settings.Vault), settings.Vault.Intermediate);
+        try
+        {
+            Dictionary<string, string> keys = await pki.ListKeysAsync(cancellationToken).ConfigureAwait(false);
+            IReadOnlyList<string> issuers = await pki.ListIssuersAsync(cancellationToken).ConfigureAwait(false);
+            string defaultId = await pki.ReadDefaultIssuerAsync(cancellationToken).ConfigureAwait(false);
+            var unused = keys
+                .Where(key => Now - VaultKeyName.CreationTimeOf(key.Value) > AbandonedKeyAge)
+                .Select(static key => key.Key)
+                .ToHashSet(StringComparer.Ordinal);
+            foreach (string issuerId in issuers.Take(IssuersMax))
+            {
+                (string keyId, Lifetime lifetime) = await pki.ReadIssuerAsync(issuerId, cancellationToken).ConfigureAwait(false);
+                unused.Remove(keyId);
+                if (issuerId == currentIssuerId || VaultKeyName.CreationTimeOf(keys.GetValueOrDefault(keyId, string.Empty)) is null)
+                {
+                    continue;
+                }
+
+                if (issuerId == defaultId)
+                {
+                    await pki.SetDefaultIssuerAsync(currentIssuerId, cancellationToken).ConfigureAwait(false);
+                }
+
+                if (Now > lifetime.NotAfter)
+                {
+                    await DiscardAsync(pki, issuerId, keyId, cancellationToken).ConfigureAwait(false);
+                }
+            }
+
+            foreach (string keyId in unused.Take(IssuersMax))
+            {
+                await DiscardAsync(pki, issuerId: null, keyId, cancellationToken).ConfigureAwait(false);
+            }
+        }
+        catch (ApiRefusedException refused)
+        {
+            LogNotCleanedUp(refused.Message);
+        }
+    }
+
+    private static PublicKey KeyOf(byte[] signingRequest)
+    {
+        try
+        {
+            return CertificateRequest.LoadSigningRequest(signingRequest, HashAlgorithmName.SHA256).PublicKey;
+        }
+        catch (Exception failure) when (failure is CryptographicException or NotSupportedException)
+        {
+            throw ApiRefusedException.Failed("Vault returned a damaged signing request");
+        }
+    }
+
+    /// <summary>An intermediate that is due from the start would be renewed in a loop.</summary>
+    private void RequireUsefulLifetime(string intermediate)
+    {
+        if (CaCertificates.Parse(intermediate) is not [var certificate] || Now >= Lifetime.Of(certificate).Middle)
+        {
+            throw ApiRefusedException.Failed(
+                "the new intermediate is already due for renewal; check the clocks, and max_lease_ttl of RootPKIPath");
+        }
+    }
+
+    private ValueTask<string> ProbeAsync(CaSettings settings, string clusterId, AgentCaRecord key, CancellationToken cancellationToken) =>
+        new VaultSigner(clients.For(settings.Vault), settings, clusterId, key.Certificate, key, time)
+            .SignLeafAsync(LeafProfile.Probe(CaSigner.TrustDomainOf(clusterId)), cancellationToken);
+
+    /// <summary>What cannot be deleted now is left to a later <see cref="CleanUpAsync"/>.</summary>
+    private async Task DiscardAsync(VaultPki pki, string? issuerId, string keyId, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (issuerId is not null)
+            {
+                await pki.DeleteIssuerAsync(issuerId, cancellationToken).ConfigureAwait(false);
+            }
+
+            await pki.DeleteKeyAsync(keyId, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ApiRefusedException refused)
+        {
+            LogNotCleanedUp(refused.Message);
+        }
+    }
+
+    [LoggerMessage(1174, LogLevel.Warning, "cannot remove unused keys of the CA from Vault: error={Error}")]
+    private partial void LogNotCleanedUp(string error);
+}
