@@ -138,6 +138,12 @@ public static class OverviewJson
         RecordJson.WriteList(json, server.Vitals?.Certificates ?? [], CertificateValidity.Write);
         json.Name("ReplicationErrors"u8);
         RecordJson.WriteTexts(json, server.Vitals?.ReplicationErrors ?? []);
+        if (server.Vitals?.VaultProblem is { Length: > 0 } problem)
+        {
+            json.Name("VaultProblem"u8);
+            json.String(problem);
+        }
+
         json.EndObject();
     }
 

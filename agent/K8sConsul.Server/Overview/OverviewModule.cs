@@ -1,6 +1,7 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Server.Acl;
+using K8sConsul.Server.Certificates;
 using K8sConsul.Server.ConfigEntries;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Modules;
@@ -13,12 +14,13 @@ internal sealed class OverviewModule : IServerModule<OverviewModule>
     private readonly OverviewEndpoints _overview;
     private readonly OperatorNotes _notes;
 
-    public OverviewModule(ServerContext server, ClusterParts cluster, AclModule acl, ConfigEntryModule entries)
+    public OverviewModule(ServerContext server, ClusterParts cluster, AclModule acl, ConfigEntryModule entries, CaModule ca)
     {
         RaftHostOptions raft = server.Options.Raft;
         var roles = new RoleHistory(id => cluster.Directory.FindById(id.Value!)?.Name ?? id.ToString(), raft.Tick, server.Time);
         cluster.Raft.OnStateChange = roles.Add;
-        var vitals = new VitalsReader(server.Options, cluster.Raft, () => acl.ReplicationErrors().Concat(entries.ReplicationErrors()));
+        var vitals = new VitalsReader(
+            server.Options, cluster.Raft, () => acl.ReplicationErrors().Concat(entries.ReplicationErrors()), () => ca.VaultProblem);
         Reporter = new ServerReporter(cluster.Raft, roles, vitals.Read);
         var reports = new ReportFetcher(Reporter, raft.Self, cluster.Pool, server.Time);
         _notes = new OperatorNotes(server.Time);

@@ -9,6 +9,9 @@ namespace K8sConsul.Server.Overview;
 public sealed record ServerVitals(
     DiskUsage? Disk, MemoryUsage Memory, IReadOnlyList<CertificateValidity> Certificates, IReadOnlyList<string> ReplicationErrors)
 {
+    /// <summary>Why the mesh CA cannot use Vault, or soon will not. Empty on all servers but the leader.</summary>
+    public string VaultProblem { get; init; } = string.Empty;
+
     /// <summary>Without the figures that change all the time.</summary>
     public ServerVitals Settled() => this with
     {
@@ -23,6 +26,7 @@ public sealed record ServerVitals(
             Disk = Disk is null
                 ? null
                 : new ReportedDisk { TotalBytes = Disk.TotalBytes, FreeBytes = Disk.FreeBytes, Full = Disk.IsFull, Stalled = Disk.IsStalled },
+            VaultProblem = VaultProblem,
             Memory = new ReportedMemory
             {
                 LimitBytes = Memory.LimitBytes,
@@ -56,7 +60,10 @@ public sealed record ServerVitals(
             wire.Disk is { } disk ? new DiskUsage(disk.TotalBytes, disk.FreeBytes, disk.Full, disk.Stalled) : null,
             new MemoryUsage(memory.LimitBytes, memory.DataBytes, memory.DataBytesMax, memory.RefusedWrites, lastRefusal),
             [.. wire.Certificates.Select(Certificate)],
-            [.. wire.ReplicationErrors]);
+            [.. wire.ReplicationErrors])
+        {
+            VaultProblem = wire.VaultProblem,
+        };
     }
 
     private static CertificateValidity Certificate(ReportedCertificate wire) =>

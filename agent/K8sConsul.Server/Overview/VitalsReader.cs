@@ -8,9 +8,13 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Server.Overview;
 
 /// <summary>Measures this server's <see cref="ServerVitals"/>.</summary>
-internal sealed class VitalsReader(ConsulServerOptions options, RaftHost raft, Func<IEnumerable<string>> replicationErrors)
+internal sealed class VitalsReader(
+    ConsulServerOptions options, RaftHost raft, Func<IEnumerable<string>> replicationErrors, Func<string?> vaultProblem)
 {
-    public ServerVitals Read() => new(ReadDisk(), options.Memory.Data.Report(), options.Certificates(), [.. replicationErrors()]);
+    public ServerVitals Read() => new(ReadDisk(), options.Memory.Data.Report(), options.Certificates(), [.. replicationErrors()])
+    {
+        VaultProblem = vaultProblem() ?? string.Empty,
+    };
 
     /// <summary>The active root and its newest intermediate. Unlike the endpoint of the roots, this never creates the CA.</summary>
     public static IReadOnlyList<CertificateValidity> MeshCertificates(StateSnapshot state)

@@ -62,7 +62,10 @@ public sealed class ClusterOverviewTests
     public void Vitals_survive_the_wire_and_only_their_turning_points_are_news()
     {
         var certificate = new CertificateValidity(CertificateValidity.AgentCa, "ca.pem", _start, _start.AddDays(9));
-        var vitals = new ServerVitals(new DiskUsage(9, 1, IsFull: true, IsStalled: false), new(8, 5, 6, 2, _start), [certificate], ["no path"]);
+        var vitals = new ServerVitals(new DiskUsage(9, 1, IsFull: true, IsStalled: false), new(8, 5, 6, 2, _start), [certificate], ["no path"])
+        {
+            VaultProblem = "sealed",
+        };
         ServerReport report = Report(ServerRole.Leader, 9, contact: 0);
 
         Assert.Equivalent(vitals, ServerReport.FromWire((report with { Vitals = vitals }).ToWire()).Vitals, strict: true);

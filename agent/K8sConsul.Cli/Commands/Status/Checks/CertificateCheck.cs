@@ -13,14 +13,16 @@ internal static class CertificateCheck
         (string Owner, CertificateValidity Certificate)[] all = [.. All(seen).Distinct().OrderBy(static one => one.Certificate.NotAfter)];
         Gap? servers = seen.Cluster.Gap ?? seen.Cluster.Value!.VitalsGap();
         Gap? gap = servers is null or { Kind: GapKind.Unsupported } ? seen.Agent.Gap ?? servers : servers;
+        Problem[] ofVault = [.. VaultProblems(seen)];
         if (all.Length == 0)
         {
-            return new PartStatus(gap is null ? "none in use" : string.Empty, [], gap);
+            return new PartStatus(gap is null ? "none in use" : string.Empty, ofVault, gap);
         }
 
         // Certificates of one kind are often issued together, and then make one problem.
         Problem[] problems =
         [
+            .. ofVault,
             .. all.GroupBy(one => (one.Certificate.Kind, Severity: SeverityOf(one.Certificate, seen.Now)))
                 .Where(static group => group.Key.Severity != Severity.Well)
                 .Select(group =>
@@ -37,6 +39,13 @@ internal static class CertificateCheck
             static server => server.Certificates.Select(certificate => (server.Name, certificate))),
         .. (seen.Cluster.Value?.MeshCertificates ?? []).Select(static certificate => ("the mesh", certificate)),
     ];
+
+    private static IEnumerable<Problem> VaultProblems(Observations seen) =>
+        (seen.Cluster.Value?.Servers ?? []).Where(static server => server.VaultProblem.Length > 0).Select(static server => new Problem(
+            Severity.Degraded,
+            "The mesh CA has a problem with Vault. Without Vault, no certificate is issued or renewed.",
+            server.VaultProblem,
+            "Unseal Vault and check the token's policy, or set a new token with \"consul connect ca set-config\"."));
 
     private static Severity SeverityOf(CertificateValidity certificate, DateTimeOffset now)
     {

@@ -63,5 +63,8 @@ internal sealed class ServerStatus(GoJsonValue json)
 
     public List<string> ReplicationErrors => json["ReplicationErrors"].AsList(static error => error.Text);
 
+    /// <summary>Empty unless this is the leader, and the mesh CA has a problem with Vault.</summary>
+    public string VaultProblem => json["VaultProblem"].Text;
+
     public static ServerStatus Of(GoJsonValue json) => new(json);
 }
