@@ -17,7 +17,7 @@ public sealed class ImportTests
     [InlineData("0 {'Node':'n','Service':{'ID':'p','Service':'p','Kind':'connect-proxy'}}", "Note: service \"p\"")]
     [InlineData("22 {'Kind':'proxy-defaults','Name':'global','Config':{'envoy_tracing_json':'secret'}}", "\"envoy_tracing_json\" needs")]
     [InlineData("22 {'Kind':'inline-certificate','Name':'c','PrivateKey':'secret'}", "Loss: config entry \"inline-certificate/c\"")]
-    [InlineData("15 {'Provider':'vault','Config':{'Token':'secret'}}", "the provider \"vault\"")]
+    [InlineData("15 {'Provider':'aws-pca','Config':{'Token':'secret'}}", "the provider \"aws-pca\"")]
     [InlineData("27 {'Name':'m','Type':'aws-iam'}", "logins of type \"aws-iam\"")]
     [InlineData("27 {'Name':'m','Type':'oidc','Config':{'OIDCClientAssertion':{'PrivateKey':'secret'}}}", "with OIDCClientAssertion")]
     [InlineData("17 {'AccessorID':'a','SecretID':'secret','TemplatedPolicies':[{'TemplateName':'later'}]}", "\"later\" grants nothing")]

@@ -65,7 +65,7 @@ internal static class ImportRules
         ItemId.Service => item.Map("Proxy").Maps("Upstreams").Prepend(item.Map("Proxy")).SelectMany(EnvoySettings),
         ItemId.ConfigEntry => EnvoySettings(item),
         ItemId.Intention => item.Maps("Permissions").SelectMany(EnvoySettings),
-        ItemId.CaConfig when item.Text("Provider") is not ("" or "consul") =>
+        ItemId.CaConfig when item.Text("Provider") is not ("" or "consul" or "vault") =>
             [$"the provider {GoText.Quote(item.Text("Provider"))} is not supported; rotate to the built-in provider first"],
         ItemId.AuthMethod when item.Map("Config").Has("OIDCClientAssertion") =>
             ["logins with OIDCClientAssertion are not supported; set OIDCClientSecret instead"],
