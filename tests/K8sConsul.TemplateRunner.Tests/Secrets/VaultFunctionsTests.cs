@@ -34,6 +34,49 @@ public sealed class VaultFunctionsTests
         Assert.DoesNotContain("73519", error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("{{ key .password }}")]
+    [InlineData("{{ .password | toUpper | keyExists }}")]
+    [InlineData("""{{ keyOrDefault (print "a@" .password) "b" }}""")]
+    [InlineData("{{ tree .password }}")]
+    [InlineData("""{{ service .password "any" }}""")]
+    [InlineData("""{{ connect (print .password ".web") }}""")]
+    [InlineData("""{{ services (print "@" .password) }}""")]
+    [InlineData("""{{ nodes "~" .password }}""")]
+    [InlineData("{{ node .password }}")]
+    [InlineData("{{ caLeaf .password }}")]
+    [InlineData("{{ file .password }}")]
+    [InlineData("{{ secret .password }}")]
+    [InlineData("""{{ secret .password "a=b" }}""")]
+    [InlineData("{{ secrets .password }}")]
+    [InlineData("{{ pkiCert .password }}")]
+    public void A_name_from_a_secret_is_neither_printed_nor_shared(string action)
+    {
+        Dependency named = Assert.Single(Render("""{{ with (secret "db").Data }}""" + action + "{{ end }}").Missing);
+
+        Assert.Matches(@"^[a-z.]+\(hidden [0-9a-f]{16}\)$", named.ToString());
+        Assert.False(named.IsShareable);
+    }
+
+    [Theory]
+    [InlineData("""{{ secret "db" }}{{ key "a" }}""")]
+    [InlineData("""{{ secret "db" }}{{ key `a` }}""")]
+    [InlineData("""{{ secret "db" }}{{ service "web" "any" }}""")]
+    [InlineData("""{{ secret "db" }}{{ services }}""")]
+    [InlineData("""{{ key (toLower "A") }}{{ secret "db" }}""")]
+    public void A_literal_name_and_a_name_before_the_first_secret_are_shared(string template) =>
+        Assert.True(Assert.Single(Render(template).Missing).IsShareable);
+
+    [Fact]
+    public void A_hidden_call_shares_its_response_with_an_equal_call_only_if_it_goes_to_Vault()
+    {
+        const string Calls = """{{ secret (toLower "A") }}{{ key (toLower "A") }}""";
+        Dependency[] open = [.. Render("""{{ key "a" }}{{ secret "a" }}""").Missing];
+        IReadOnlyCollection<Dependency> hidden = Render("""{{ secret "db" }}""" + Calls).Missing;
+
+        Assert.Equal(["vault.read(a)"], open.Intersect(hidden).Select(static dependency => dependency.ToString()));
+    }
+
     [Fact]
     public void Equal_writes_are_one_dependency_that_is_not_shared_and_prints_no_value()
     {

@@ -52,6 +52,22 @@ public sealed class WatcherSetTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_failures_of_a_hidden_dependency_do_not_quote_its_name()
+    {
+        Use(new WatchSettings { Retry = new RetryConfig { Attempts = 1 } });
+        _watchers.Start(DependencyParser.TryService("hunter2", out _)!.Hide());
+        (await _consul.NextAsync("/v1/health/service/hunter2")).Reply("no access to hunter2", index: 0, status: 403);
+        await AdvanceAsync(new RetryConfig().Backoff);
+        (await _consul.NextAsync("/v1/health/service/hunter2")).Reply("no access to hunter2", index: 0, status: 403);
+
+        Assert.All([await FailureAsync(), _log.Text], static text =>
+        {
+            Assert.Contains("response code 403", text, StringComparison.Ordinal);
+            Assert.DoesNotContain("hunter2", text, StringComparison.Ordinal);
+        });
+    }
+
+    [Fact]
     public async Task The_same_index_and_equal_data_are_no_news()
     {
         _watchers.Start(_key);

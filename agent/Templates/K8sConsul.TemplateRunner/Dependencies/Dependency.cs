@@ -4,12 +4,13 @@ using K8sConsul.TemplateRunner.Data;
 namespace K8sConsul.TemplateRunner.Dependencies;
 
 /// <summary>
-/// Something that a template needs to know: one question, asked once however many templates need it. Equal dependencies print
-/// alike, and dependencies that print alike are equal.
+/// Something that a template needs to know: one question, asked once however many templates need it. Dependencies that print
+/// alike are equal, and equal ones print alike unless one of them is hidden.
 /// </summary>
 /// <remarks>Made by <see cref="DependencyParser"/>.</remarks>
 public sealed class Dependency : IEquatable<Dependency>, IComparable<Dependency>
 {
+    /// <summary>The printed form with all names, also if the dependency is hidden.</summary>
     private readonly string _text;
 
     internal Dependency(DependencyKind kind)
@@ -42,6 +43,9 @@ public sealed class Dependency : IEquatable<Dependency>, IComparable<Dependency>
 
     public DependencyKind Kind { get; }
 
+    /// <summary>Its names may come from a secret. It prints as a digest, is not shared, and its errors have no details.</summary>
+    public bool IsHidden { get; private set; }
+
     public bool IsVault =>
         Kind is DependencyKind.VaultRead or DependencyKind.VaultWrite or DependencyKind.VaultList or DependencyKind.VaultCertificate;
 
@@ -73,7 +77,18 @@ public sealed class Dependency : IEquatable<Dependency>, IComparable<Dependency>
     /// stay on their host, and the node and files are each host's own.
     /// </summary>
     public bool IsShareable => Kind is not (DependencyKind.CatalogNode or DependencyKind.File or DependencyKind.CaLeaf)
-        && !IsVault && Near is not "_agent";
+        && !IsVault && !IsHidden && Near is not "_agent";
+
+    /// <summary>
+    /// The same question, hidden. It equals this dependency if that cannot be shared either, so equal calls to Vault get one response.
+    /// Otherwise it needs a watcher of its own, because no other instance publishes its data.
+    /// </summary>
+    internal Dependency Hide()
+    {
+        var hidden = (Dependency)MemberwiseClone();
+        hidden.IsHidden = true;
+        return hidden;
+    }
 
     public bool Accepts(string status)
     {
@@ -90,7 +105,7 @@ public sealed class Dependency : IEquatable<Dependency>, IComparable<Dependency>
 
     public bool Equals(Dependency? other)
     {
-        return other is not null && string.Equals(_text, other._text, StringComparison.Ordinal);
+        return other is not null && string.Equals(_text, other._text, StringComparison.Ordinal) && IsShareable == other.IsShareable;
     }
 
     public override bool Equals(object? obj)
@@ -105,13 +120,14 @@ public sealed class Dependency : IEquatable<Dependency>, IComparable<Dependency>
 
     public int CompareTo(Dependency? other)
     {
-        return string.CompareOrdinal(_text, other?._text);
+        int order = string.CompareOrdinal(_text, other?._text);
+        return order != 0 ? order : IsShareable.CompareTo(other!.IsShareable);
     }
 
     /// <summary>As logs show it: <c>health.service(tag.name@dc~near|passing)</c>, <c>kv.get(key)</c>.</summary>
     public override string ToString()
     {
-        return _text;
+        return IsHidden ? $"{DependencyText.FunctionOf(Kind)}(hidden {VaultDependencies.DigestOf(_text)})" : _text;
     }
 
     public static bool operator ==(Dependency? left, Dependency? right)

@@ -34,9 +34,12 @@ internal static class VaultDependencies
     /// <summary>Stands for the parameters of a write, which may be secrets.</summary>
     public static string DigestOf(IReadOnlyDictionary<string, string> parameters)
     {
-        string text = string.Join('&', parameters.Select(static pair => $"{HexOf(pair.Key)}={HexOf(pair.Value)}"));
-        return Convert.ToHexStringLower(HMACSHA256.HashData(DigestKey, Encoding.ASCII.GetBytes(text)), 0, DigestBytes);
+        return DigestOf(string.Join('&', parameters.Select(static pair => $"{HexOf(pair.Key)}={HexOf(pair.Value)}")));
 
         static string HexOf(string part) => Convert.ToHexString(Encoding.UTF8.GetBytes(part));
     }
+
+    /// <summary>Stands for a text that may contain a secret.</summary>
+    public static string DigestOf(string text) =>
+        Convert.ToHexStringLower(HMACSHA256.HashData(DigestKey, Encoding.UTF8.GetBytes(text)), 0, DigestBytes);
 }

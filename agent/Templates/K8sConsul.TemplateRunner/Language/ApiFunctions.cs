@@ -34,13 +34,17 @@ internal static class ApiFunctions
             .AddVariadicWithCall<string, object?>("connect", static (call, arguments) => Services(call, arguments, DependencyParser.TryConnect))
             .AddVariadicWithCall<string, object?>("services", static (call, arguments) => CatalogServices(call, One(arguments)))
             .AddVariadicWithCall<string, object?>("node", static (call, arguments) =>
-                Pass(call).Ask<NodeData>(Parse(DependencyParser.TryNode, One(arguments)))?.Node is { } node ? DataShapes.CatalogNode.View(node) : null)
+                Pass(call).Ask<NodeData>(Parse(call, DependencyParser.TryNode, One(arguments)))?.Node is { } node
+                    ? DataShapes.CatalogNode.View(node)
+                    : null)
             .AddVariadicWithCall<string, object?>("nodes", static (call, arguments) => Nodes(call, One(arguments)))
             .AddVariadicWithCall<bool, object?>("datacenters", static (call, arguments) => Datacenters(call, arguments))
             .AddWithCall<object?>("caRoots", static call =>
                 Pass(call).Ask<CaRootsData>(DependencyParser.CaRoots()) is { } roots ? DataShapes.CaRoot.Views(roots.Roots) : null)
             .AddVariadicWithCall<string, object?>("caLeaf", static (call, arguments) => IsNameless(arguments) ? null
-                : Pass(call).Ask<CaLeafData>(Parse(DependencyParser.TryCaLeaf, arguments[0])) is { } leaf ? DataShapes.CaLeaf.View(leaf.Leaf) : null)
+                : Pass(call).Ask<CaLeafData>(Parse(call, DependencyParser.TryCaLeaf, arguments[0])) is { } leaf
+                    ? DataShapes.CaLeaf.View(leaf.Leaf)
+                    : null)
             .AddWithCall<string, string>("file", (call, path) => File(call, path, sandbox));
         Refuse(functions, s_nomad, "K8sConsul does not ask Nomad: register the service in Consul and use the function service");
         Refuse(functions, s_newer, "this Consul has no partitions and no peers");
@@ -52,9 +56,10 @@ internal static class ApiFunctions
         return (RenderPass)call.State!;
     }
 
-    private static Dependency Parse(Parser parser, string argument)
+    private static Dependency Parse(TemplateCall call, Parser parser, params IReadOnlyList<string> arguments)
     {
-        return parser(argument, out string error) ?? throw new TemplateFunctionException(error);
+        Dependency dependency = parser(string.Join('|', arguments), out string error) ?? throw new TemplateFunctionException(error);
+        return Pass(call).Protect(dependency, arguments);
     }
 
     private static string Key(TemplateCall call, string path)
@@ -64,7 +69,7 @@ internal static class ApiFunctions
             return string.Empty;
         }
 
-        Dependency dependency = Parse(DependencyParser.TryBlockingKey, path);
+        Dependency dependency = Parse(call, DependencyParser.TryBlockingKey, path);
         if (Pass(call).Ask<KeyData>(dependency) is not { } data)
         {
             return string.Empty;
@@ -81,7 +86,7 @@ internal static class ApiFunctions
     /// <returns>Null when the key is absent or nothing is known of it; an absent one is an answer like any other.</returns>
     private static string? Value(TemplateCall call, string path)
     {
-        return path.Length == 0 ? null : Pass(call).Ask<KeyData>(Parse(DependencyParser.TryKey, path))?.Value;
+        return path.Length == 0 ? null : Pass(call).Ask<KeyData>(Parse(call, DependencyParser.TryKey, path))?.Value;
     }
 
     private static TemplateList Pairs(TemplateCall call, string prefix, Func<IReadOnlyList<KeyPair>, IReadOnlyList<KeyPair>> pick, bool isSafe)
@@ -91,7 +96,7 @@ internal static class ApiFunctions
             return DataShapes.KeyPair.Views([]);
         }
 
-        Dependency dependency = Parse(DependencyParser.TryKeys, prefix);
+        Dependency dependency = Parse(call, DependencyParser.TryKeys, prefix);
         IReadOnlyList<KeyPair> pairs = Pass(call).Ask<KeyListData>(dependency) is { } data ? pick(data.Pairs) : [];
         if (isSafe && pairs.Count == 0)
         {
@@ -103,13 +108,13 @@ internal static class ApiFunctions
 
     private static TemplateList CatalogServices(TemplateCall call, string argument)
     {
-        Dependency dependency = Parse(DependencyParser.TryServices, argument);
+        Dependency dependency = Parse(call, DependencyParser.TryServices, argument);
         return DataShapes.CatalogSnippet.Views(Pass(call).Listed(dependency, Pass(call).Ask<ServicesData>(dependency)?.Services ?? []));
     }
 
     private static TemplateList Nodes(TemplateCall call, string argument)
     {
-        Dependency dependency = Parse(DependencyParser.TryNodes, argument);
+        Dependency dependency = Parse(call, DependencyParser.TryNodes, argument);
         return DataShapes.Node.Views(Pass(call).Listed(dependency, Pass(call).Ask<NodesData>(dependency)?.Nodes ?? []));
     }
 
@@ -127,7 +132,7 @@ internal static class ApiFunctions
         }
 
         RenderPass pass = Pass(call);
-        Dependency dependency = Parse(parser, string.Join('|', arguments));
+        Dependency dependency = Parse(call, parser, arguments);
         return DataShapes.HealthService.Views(pass.Listed(dependency, pass.Ask<HealthData>(dependency)?.Services ?? [], pass.MinInstances));
     }
 
@@ -154,7 +159,7 @@ internal static class ApiFunctions
             throw new TemplateFunctionException($"'{path}' is outside of sandbox");
         }
 
-        return Pass(call).Ask<FileData>(DependencyParser.File(path))?.Content ?? string.Empty;
+        return Pass(call).Ask<FileData>(Pass(call).Protect(DependencyParser.File(path), path))?.Content ?? string.Empty;
     }
 
     private static bool IsNameless(IReadOnlyList<string> arguments)

@@ -108,7 +108,12 @@ public sealed class GoTemplateEngine : ITemplateEngine
     {
         public RenderOutcome Render(IDependencyView view, CancellationToken cancellationToken)
         {
-            var pass = new RenderPass(view) { MinInstances = source.MinInstances, KeepLastOnEmpty = source.KeepLastOnEmpty };
+            var pass = new RenderPass(view)
+            {
+                Text = source.Text,
+                MinInstances = source.MinInstances,
+                KeepLastOnEmpty = source.KeepLastOnEmpty,
+            };
             MissingKey missingKey = source.ErrorOnMissingKey ? MissingKey.Error : MissingKey.Zero;
             try
             {

@@ -18,6 +18,9 @@ internal sealed class RenderPass(IDependencyView view) : IScratchHolder
 
     public Scratch Scratch { get; } = new();
 
+    /// <summary>The template's source text.</summary>
+    public string Text { get; init; } = string.Empty;
+
     public int MinInstances { get; init; }
 
     public bool KeepLastOnEmpty { get; init; }
@@ -27,6 +30,19 @@ internal sealed class RenderPass(IDependencyView view) : IScratchHolder
 
     /// <summary>A function has returned nothing, because its data from Vault has not arrived.</summary>
     public bool AwaitsSecret { get; private set; }
+
+    /// <summary>
+    /// Whether an argument may come from a secret. Values are not traced, so after a call to Vault that is true of each argument that is
+    /// no string literal of the template. A call that still waits counts too, so that the answer does not change when its data arrives.
+    /// </summary>
+    public bool MayBeSecret(string argument) => (HasSecrets || AwaitsSecret)
+        && argument.Length > 0
+        && !Text.Contains($"\"{argument}\"", StringComparison.Ordinal)
+        && !Text.Contains($"`{argument}`", StringComparison.Ordinal);
+
+    /// <summary>Hides a dependency if one of the arguments that name it may come from a secret.</summary>
+    public Dependency Protect(Dependency dependency, params IReadOnlyList<string> arguments) =>
+        arguments.Any(MayBeSecret) ? dependency.Hide() : dependency;
 
     /// <summary>The data of a dependency; null, and the dependency is missing, when there is none yet.</summary>
     public T? Ask<T>(Dependency dependency)

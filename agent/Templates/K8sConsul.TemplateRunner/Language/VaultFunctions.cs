@@ -47,6 +47,7 @@ internal sealed class VaultFunctions(bool hasVault)
         Dependency dependency = VaultDependencies.TryCreate(kind, path, arguments.Skip(1))
             ?? throw new TemplateFunctionException("each argument after the path must be key=value");
         var pass = (RenderPass)call.State!;
+        dependency = pass.Protect(dependency, arguments[0]);
         return kind is DependencyKind.VaultWrite or DependencyKind.VaultCertificate
             ? pass.AskForWrite<T>(dependency)
             : pass.Ask<T>(dependency);

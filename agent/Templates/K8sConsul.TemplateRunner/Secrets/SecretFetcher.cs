@@ -40,7 +40,7 @@ internal sealed class SecretFetcher(VaultSource source, Dependency dependency) :
         KvMount? mount = await FindKvMountAsync(path, cancellationToken).ConfigureAwait(false);
         var read = new VaultRequest(HttpMethod.Get, mount?.PathOfSecret(path) ?? path) { Query = parts.Length > 1 ? parts[1] : "" };
         return await Source.Session.Client.FindAsync(read, cancellationToken).ConfigureAwait(false)
-            ?? throw new DependencyFailedException($"no secret exists at {read.Path}");
+            ?? throw new DependencyFailedException($"no secret exists at {read.Path}") { StatusCode = 404 };
     }
 
     private async Task<VaultResponse> WriteAsync(CancellationToken cancellationToken)

@@ -62,7 +62,7 @@ internal abstract partial class VaultFetcher(VaultSource source, Dependency depe
         }
         catch (VaultException failure)
         {
-            throw new DependencyFailedException(HideParameters(failure.Message));
+            throw new DependencyFailedException(HideParameters(failure.Message)) { StatusCode = failure.StatusCode };
         }
     }
 
@@ -80,7 +80,7 @@ internal abstract partial class VaultFetcher(VaultSource source, Dependency depe
     {
         foreach (string warning in response.Warnings)
         {
-            LogWarning(source.Logger, dependency, HideParameters(warning));
+            LogWarning(source.Logger, dependency, dependency.IsHidden ? "Vault sent a warning" : HideParameters(warning));
         }
     }
 
@@ -149,7 +149,7 @@ internal abstract partial class VaultFetcher(VaultSource source, Dependency depe
         }
         catch (VaultException refused) when (refused.StatusCode is 400 or 403 or 404)
         {
-            LogNotRenewed(source.Logger, dependency, HideParameters(refused.Message));
+            LogNotRenewed(source.Logger, dependency, dependency.IsHidden ? "Vault refused" : HideParameters(refused.Message));
             return false;
         }
     }

@@ -9,7 +9,7 @@ internal sealed class RunStatus(TimeProvider time)
 {
     private readonly Lock _gate = new();
     private readonly SortedDictionary<string, Counts> _byDestination = new(StringComparer.Ordinal);
-    private readonly SortedDictionary<string, long> _learned = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<Dependency, long> _learned = [];
 
     private volatile bool _isReady;
 
@@ -44,7 +44,7 @@ internal sealed class RunStatus(TimeProvider time)
     {
         lock (_gate)
         {
-            _learned[dependency.ToString()] = time.GetTimestamp();
+            _learned[dependency] = time.GetTimestamp();
         }
     }
 
@@ -52,7 +52,7 @@ internal sealed class RunStatus(TimeProvider time)
     {
         lock (_gate)
         {
-            _learned.Remove(dependency.ToString());
+            _learned.Remove(dependency);
         }
     }
 
@@ -68,9 +68,9 @@ internal sealed class RunStatus(TimeProvider time)
             Counters(text, "consul_template_changes_total", "Renderings that changed the file.", static counts => counts.Changes);
             Counters(text, "consul_template_failures_total", "Executions that failed, and texts that a check has refused.", static counts => counts.Failures);
             Head(text, "consul_template_dependency_age_seconds", "gauge", "Time since the data of a dependency changed.");
-            foreach ((string dependency, long at) in _learned)
+            foreach ((Dependency dependency, long at) in _learned)
             {
-                text.Append("consul_template_dependency_age_seconds{dependency=\"").Append(Escaped(dependency)).Append("\"} ")
+                text.Append("consul_template_dependency_age_seconds{dependency=\"").Append(Escaped(dependency.ToString())).Append("\"} ")
                     .Append(time.GetElapsedTime(at).TotalSeconds.ToString("0.###", CultureInfo.InvariantCulture)).Append('\n');
             }
         }

@@ -25,7 +25,7 @@ internal sealed class ConsulFetcher(PatientClient client, Dependency dependency,
         }
         catch (ConsulException failure)
         {
-            throw new DependencyFailedException(failure.Message, failure);
+            throw new DependencyFailedException(failure.Message, failure) { StatusCode = failure.StatusCode };
         }
     }
 

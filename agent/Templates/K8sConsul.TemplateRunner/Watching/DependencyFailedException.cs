@@ -12,4 +12,7 @@ internal sealed class DependencyFailedException : Exception
         : base(message, inner)
     {
     }
+
+    /// <summary>The HTTP status with which Consul or Vault refused the request; 0 for other failures.</summary>
+    public int StatusCode { get; init; }
 }

@@ -147,8 +147,8 @@ internal sealed partial class WatcherSet : IAsyncDisposable
         }
         catch (Exception failure)
         {
-            LogBroken(_logger, dependency, failure);
-            Fail(dependency, failure.Message);
+            LogBroken(_logger, dependency, dependency.IsHidden ? null : failure);
+            Fail(dependency, Describe(dependency, failure));
         }
     }
 
@@ -172,12 +172,12 @@ internal sealed partial class WatcherSet : IAsyncDisposable
             {
                 if (RetryRule.Next(dependency.IsVault ? _settings.VaultRetry : _settings.Retry, failures) is not { } pause)
                 {
-                    Fail(dependency, $"{failure.Message} (exceeded maximum retries)");
+                    Fail(dependency, $"{Describe(dependency, failure)} (exceeded maximum retries)");
                     return;
                 }
 
                 failures++;
-                LogRetry(_logger, dependency, failure.Message, failures, GoDuration.Format(pause));
+                LogRetry(_logger, dependency, Describe(dependency, failure), failures, GoDuration.Format(pause));
                 await Task.Delay(pause, _time, watch.Stop).ConfigureAwait(false);
                 continue;
             }
@@ -255,6 +255,23 @@ internal sealed partial class WatcherSet : IAsyncDisposable
         }
     }
 
+    /// <summary>An error may quote the request in any encoding, so none of its text is shown for a hidden dependency.</summary>
+    private static string Describe(Dependency dependency, Exception failure)
+    {
+        if (!dependency.IsHidden)
+        {
+            return failure.Message;
+        }
+
+        string summary = failure switch
+        {
+            DependencyFailedException { StatusCode: > 0 and var status } => FormattableString.Invariant($"response code {status}"),
+            DependencyFailedException => "the data is not available",
+            _ => failure.GetType().Name,
+        };
+        return summary + " (the details are hidden, because the name may come from a secret)";
+    }
+
     private void Fail(Dependency dependency, string reason)
     {
         _onFailure($"{dependency}: {reason}");
@@ -270,7 +287,7 @@ internal sealed partial class WatcherSet : IAsyncDisposable
     private static partial void LogAbsent(ILogger logger, Dependency dependency);
 
     [LoggerMessage(8803, LogLevel.Error, "(view) {Dependency}: the watcher is broken")]
-    private static partial void LogBroken(ILogger logger, Dependency dependency, Exception error);
+    private static partial void LogBroken(ILogger logger, Dependency dependency, Exception? error);
 
     private sealed class Watch
     {
