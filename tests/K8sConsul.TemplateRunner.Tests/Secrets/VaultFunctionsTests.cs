@@ -78,6 +78,20 @@ public sealed class VaultFunctionsTests
     }
 
     [Fact]
+    public void A_failed_write_to_a_file_does_not_quote_a_path_from_a_secret()
+    {
+        // A folder is in the way of the file.
+        using var folder = new TempFolder();
+        Directory.CreateDirectory(folder.Path("key-" + Password));
+        string prefix = folder.Path("key-");
+
+        string error = Render($$$"""{{ writeToFile (print "{{{prefix}}}" (secret "db").Data.password) "" "" "0600" "a" }}""").Error;
+
+        Assert.StartsWith("writeToFile: cannot write the file", error, StringComparison.Ordinal);
+        Assert.DoesNotContain(Password, error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Equal_writes_are_one_dependency_that_is_not_shared_and_prints_no_value()
     {
         Dependency first = Render("""{{ secret "/a/" "x=hunter2" "y=2" }}""").Used.Single();

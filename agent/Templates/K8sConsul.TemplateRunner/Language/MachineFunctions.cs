@@ -91,13 +91,15 @@ internal sealed class MachineFunctions(EngineHost host, TemplateSource source)
         RefuseLinks(target.Destination);
         if (!source.IsDry)
         {
-            ((RenderPass)call.State!).WhenComplete(() => Write(target, content, append));
+            var pass = (RenderPass)call.State!;
+            bool hidesTarget = texts.Take(3).Any(pass.MayBeSecret);
+            pass.WhenComplete(() => Write(target, content, append, hidesTarget));
         }
 
         return string.Empty;
     }
 
-    private static void Write(TemplateConfig target, string content, bool append)
+    private static void Write(TemplateConfig target, string content, bool append, bool hidesTarget)
     {
         try
         {
@@ -112,6 +114,11 @@ internal sealed class MachineFunctions(EngineHost host, TemplateSource source)
             {
                 writer.Write(target, content);
             }
+        }
+        catch (Exception failure) when (hidesTarget && failure is RenderFailedException or TemplateFunctionException)
+        {
+            throw new TemplateFunctionException(
+                $"{WriteToFile}: cannot write the file (the details are hidden, because its path or owner may come from a secret)");
         }
         catch (RenderFailedException failure)
         {
