@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using K8sConsul.Agent.Tests.Acl;
 using K8sConsul.Agent.Tests.Telemetry;
+using K8sConsul.Mesh;
 
 namespace K8sConsul.Agent.Tests.Proxies;
 
@@ -68,6 +69,27 @@ public sealed class TerminatingFeedTests(MeshAgents agents) : IClassFixture<Mesh
         Task<JsonNode> UpstreamAsync(string name) => Eventually.GetAsync($"{name} is an upstream", async () =>
             (await agent.JsonAsync($"GET agent/connect/proxy-config/{web}-sidecar-proxy"))["Upstreams"]!.AsArray()
                 .FirstOrDefault(upstream => upstream!["Upstream"].Text("DestinationName") == name));
+    }
+
+    [Fact]
+    public async Task An_instance_of_the_service_itself_is_no_gateway_for_its_destination()
+    {
+        OurAgent agent = agents["server"];
+        await RegisterGatewayAsync(agent, new { Name = _db });
+        var own = new { Service = _db, Kind = "terminating-gateway", Port = 1, Connect = new { Native = true } };
+        await agent.JsonAsync("PUT catalog/register", new { Node = _db, Address = "127.0.0.1", Service = own });
+        await Eventually.TrueAsync("both are listed", async () => (await ListAsync(filter: "")).IsSupersetOf([_gateway, _db]));
+
+        HashSet<string> gateways = await Eventually.GetAsync("the gateway is listed", async () =>
+            await ListAsync(InstanceFilters.LinkingGateways) is var found && found.Contains(_gateway) ? found : null);
+        Assert.DoesNotContain(_db, gateways);
+
+        async Task<HashSet<string>> ListAsync(string filter)
+        {
+            string target = Uri.EscapeDataString($"service={_db}&filter={Uri.EscapeDataString(filter)}");
+            JsonNode health = await agent.JsonAsync("GET agent/connect/proxy-health?target=" + target);
+            return [.. health[0]!["Instances"]!.AsArray().Select(instance => instance!["Service"].Text("Service"))];
+        }
     }
 
     private async Task RegisterGatewayAsync(OurAgent agent, params object[] links)

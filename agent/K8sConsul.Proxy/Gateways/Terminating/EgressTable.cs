@@ -57,9 +57,10 @@ internal sealed class EgressTable
     {
         string name = upstream.Upstream.DestinationName;
         ClusterConfig direct = routes.CompileDirect(upstream);
+        InstanceQuery gateways = direct.Query with { Filter = InstanceFilters.LinkingGateways };
         foreach ((string address, string serverName) in DestinationNames.Of(name, destination, feed.Datacenter, feed.TrustDomain))
         {
-            ClusterConfig cluster = direct with { Query = direct.Query with { Filter = InstanceFilters.Terminating }, Sni = serverName };
+            ClusterConfig cluster = direct with { Query = gateways, Sni = serverName };
             var table = new RouteTable(name, cluster.Protocol, [new Route(new HttpMatcher(null), [new Split(100, [cluster])])]);
             (string, int) key = (KeyOf(address), destination.Port);
             if (_upstreams.TryAdd(key, table))
