@@ -124,6 +124,19 @@ public sealed class DestinationTests : GatewayTest
         Assert.Equal("200 outside GET /", await CallAsync(_outbound));
     }
 
+    [Theory]
+    [InlineData("127.0.0.1", "127.0.0.1")]
+    [InlineData("db.example", "db.example")]
+    [InlineData("db.example", "127.0.0.1")]
+    public async Task A_destination_that_no_gateway_links_takes_no_calls_from_a_linked_one(string linked, string unlinked)
+    {
+        Web.ImplicitUpstreams = 1;
+        Dialed = new IPEndPoint(IPAddress.Loopback, await StartServerAsync(TestServer.Echo("outside")));
+        Configure(Destination("http", Dialed.Port, linked), Destination("http", Dialed.Port, unlinked, name: "other-0"));
+        Assert.Equal("200 outside GET /", await CallAsync(_outbound, host: "db.example"));
+        Assert.Contains(Served, await MetricsAsync());
+    }
+
     [Fact]
     public void Each_address_has_a_valid_server_name_of_its_own()
     {
@@ -136,6 +149,6 @@ public sealed class DestinationTests : GatewayTest
         Assert.All(names, name => Assert.Equal(UriHostNameType.Dns, Uri.CheckHostName(name)));
     }
 
-    private static string Destination(string protocol, int port, string address) =>
-        $"{{'Kind':'service-defaults','Name':'db','Protocol':'{protocol}','Destination':{{'Addresses':['{address}'],'Port':{port}}}}}";
+    private static string Destination(string protocol, int port, string address, string name = "db") =>
+        $"{{'Kind':'service-defaults','Name':'{name}','Protocol':'{protocol}','Destination':{{'Addresses':['{address}'],'Port':{port}}}}}";
 }

@@ -52,19 +52,24 @@ public abstract class GatewayTest : MeshTest
         return port;
     }
 
-    /// <summary>Replaces all config entries, at the gateway and then at the caller.</summary>
+    /// <summary>Replaces all config entries, at the gateway and then at the caller, whose unlinked upstreams come first.</summary>
     internal void Configure(params string[] entries)
     {
         ConfigureGateway(entries);
         ProxyFeed feed = Web.Feed(Entries(entries));
-        DestinationConfig? destination = new ConfigEntrySet(feed.Entries).ServiceDefaults("db")?.Destination;
-        ProxyConfig config = ConfigCompiler.Compile(
-            feed with { TrustDomain = TestCa.TrustDomain, Upstreams = [feed.Upstreams[0] with { Destination = destination }] });
+        IEnumerable<FeedUpstream> upstreams =
+            from upstream in feed.Upstreams
+            let name = upstream.Upstream.DestinationName
+            orderby IsLinked(name)
+            select upstream with { Destination = new ConfigEntrySet(feed.Entries).ServiceDefaults(name)?.Destination };
+        ProxyConfig config = ConfigCompiler.Compile(feed with { TrustDomain = TestCa.TrustDomain, Upstreams = [.. upstreams] });
         var gateway = new IPEndPoint(IPAddress.Loopback, Gateway.Port);
         Web.Plane.Apply(new ProxySnapshot(
             config,
             Web.Credentials,
-            Answer(config, query => [new(new InstanceAddress(gateway, query.Name, "dc1"), IsGatewayHealthy ? 1 : 0)])));
+            Answer(config, query => IsLinked(query.Name) ? [new(new(gateway, query.Name, "dc1"), IsGatewayHealthy ? 1 : 0)] : [])));
+
+        bool IsLinked(string service) => Links.Exists(link => link.Name == service);
     }
 
     internal void ConfigureGateway(params string[] entries)

@@ -27,33 +27,18 @@ internal sealed class EgressSelector(EgressTable table, ServiceContext service)
     /// <returns>Null if it has none, or the destination has no healthy gateway.</returns>
     public async Task<RouteTable?> SelectAsync(Connection connection, IPEndPoint dialed)
     {
-        RouteTable? upstream = table.Find(dialed);
-        if (upstream is null && table.NamedAt(dialed.Port).Any(HasGateway))
-        {
-            upstream = await FindByNameAsync(connection, dialed.Port);
-        }
-
-        if (upstream is null || HasGateway(upstream))
-        {
-            return upstream;
-        }
-
-        if (service.Runtime.Failures.Count(service.Runtime.Metrics.Outbound(service.Config.Service, upstream.Name), "no_gateway"))
-        {
-            service.Runtime.Logger.GatewayBypassed(service.Config.Service, upstream.Name);
-        }
-
-        return null;
+        RouteTable? upstream = Choose(table.Find(dialed));
+        return upstream is null && table.NamedAt(dialed.Port).Any(HasGateway) ? await FindByNameAsync(connection, dialed.Port) : upstream;
     }
 
     /// <summary>Finds the destination of each request anew, because one connection can carry requests for several hosts.</summary>
     public RouteTable? Select(MessageHead request, IPEndPoint dialed) =>
-        (table.Find(dialed) ?? table.Find(HostOf(request), dialed.Port)) is { Protocol: not Protocol.Tcp } upstream ? upstream : null;
+        Choose(table.Find(dialed)) ?? Choose(table.Find(HostOf(request), dialed.Port).Where(IsHttp));
 
     /// <summary>Whether requests to this address can have a destination.</summary>
-    public bool TakesRequests(IPEndPoint dialed) => table.Find(dialed) is { } upstream
-        ? upstream.Protocol != Protocol.Tcp
-        : table.NamedAt(dialed.Port).Any(static named => named.Protocol != Protocol.Tcp);
+    public bool TakesRequests(IPEndPoint dialed) => table.Find(dialed).Concat(table.NamedAt(dialed.Port)).Any(IsHttp);
+
+    private static bool IsHttp(RouteTable upstream) => upstream.Protocol != Protocol.Tcp;
 
     private static string HostOf(MessageHead request) => new HostString(request.Headers.Text("host") ?? string.Empty).Host;
 
@@ -80,6 +65,29 @@ internal sealed class EgressSelector(EgressTable table, ServiceContext service)
 
     private bool HasGateway(RouteTable upstream) => service.WhyNoInstance(EgressTable.SplitOf(upstream)) is null;
 
+    /// <summary>The first destination of an address that has a healthy gateway. Warns if the address has only others.</summary>
+    private RouteTable? Choose(IEnumerable<RouteTable> claims)
+    {
+        string? bypassed = null;
+        foreach (RouteTable upstream in claims)
+        {
+            if (HasGateway(upstream))
+            {
+                return upstream;
+            }
+
+            bypassed ??= upstream.Name;
+        }
+
+        ProxyRuntime runtime = service.Runtime;
+        if (bypassed is not null && runtime.Failures.Count(runtime.Metrics.Outbound(service.Config.Service, bypassed), "no_gateway"))
+        {
+            runtime.Logger.GatewayBypassed(service.Config.Service, bypassed);
+        }
+
+        return null;
+    }
+
     /// <summary>A TCP destination is named by the application's own TLS server name, and an HTTP destination by <c>Host</c>.</summary>
     private async Task<RouteTable?> FindByNameAsync(Connection connection, int port)
     {
@@ -91,7 +99,7 @@ internal sealed class EgressSelector(EgressTable table, ServiceContext service)
             if (ClientHello.IsHandshake(first.Span))
             {
                 string? name = ClientHello.ServerName((await ClientHello.PeekAsync(stream, deadline.Token)).Span);
-                return name is not null && table.Find(name, port) is { Protocol: Protocol.Tcp } upstream ? upstream : null;
+                return name is null ? null : Choose(table.Find(name, port).Where(static named => !IsHttp(named)));
             }
 
             // A client of HTTP/2 names the host only after the server's preface, so the proxy must be that server.
@@ -102,7 +110,7 @@ internal sealed class EgressSelector(EgressTable table, ServiceContext service)
             }
 
             MessageHead? request = await PeekRequestAsync(stream, deadline.Token);
-            return request is not null && table.Find(HostOf(request), port) is { Protocol: not Protocol.Tcp } http ? http : null;
+            return request is null ? null : Choose(table.Find(HostOf(request), port).Where(IsHttp));
         }
         catch (Exception failure) when (failure is HttpSyntaxException or AuthenticationException or OperationCanceledException
             && !connection.Aborted.IsCancellationRequested)

@@ -12,7 +12,8 @@ namespace K8sConsul.Proxy.Gateways.Terminating;
 internal sealed class EgressTable
 {
     /// <summary>By the IP address as text, or the host name in upper case; and by the port.</summary>
-    private readonly Dictionary<(string Host, int Port), RouteTable> _upstreams = [];
+    /// <remarks>Every claim is kept, so that a destination which no gateway links cannot take an address from one that is linked.</remarks>
+    private readonly Dictionary<(string Host, int Port), List<RouteTable>> _upstreams = [];
     private readonly ILookup<int, RouteTable> _namedByPort;
 
     public EgressTable(ProxyFeed feed, RouteCompiler routes, ICollection<string> warnings)
@@ -27,30 +28,32 @@ internal sealed class EgressTable
 
         _namedByPort = _upstreams
             .Where(static pair => !IPAddress.IsValid(pair.Key.Host))
-            .ToLookup(static pair => pair.Key.Port, static pair => pair.Value);
+            .SelectMany(static pair => pair.Value, static (pair, upstream) => (pair.Key.Port, Upstream: upstream))
+            .ToLookup(static claim => claim.Port, static claim => claim.Upstream);
     }
 
-    public IEnumerable<RouteTable> Upstreams => _upstreams.Values;
+    public IEnumerable<RouteTable> Upstreams => _upstreams.Values.SelectMany(static claims => claims);
 
     /// <summary>Their instances decide where a connection goes, so they cannot wait for their first use.</summary>
     public IEnumerable<InstanceQuery> Queries => Upstreams.Select(static upstream => SplitOf(upstream).Clusters[0].Query);
 
-    public IEnumerable<string> Descriptions =>
-        _upstreams.Select(static pair => $"{pair.Key.Host.ToLowerInvariant()} port {pair.Key.Port} => {pair.Value.Name}");
+    public IEnumerable<string> Descriptions => _upstreams.Select(static pair =>
+        $"{pair.Key.Host.ToLowerInvariant()} port {pair.Key.Port} => {string.Join(" or ", pair.Value.Select(static it => it.Name))}");
 
     public static Split SplitOf(RouteTable upstream) => upstream.Routes[0].Splits[0];
 
-    public RouteTable? Find(IPEndPoint dialed) =>
-        _upstreams.Count == 0 ? null : _upstreams.GetValueOrDefault((KeyOf(dialed.Address.ToString()), dialed.Port));
+    public IReadOnlyList<RouteTable> Find(IPEndPoint dialed) => _upstreams.Count == 0 ? [] : Claims(dialed.Address.ToString(), dialed.Port);
 
     /// <param name="host">As the application sent it, without a port. An IP address in its place is not believed.</param>
-    public RouteTable? Find(string host, int port) => IPAddress.IsValid(host) ? null : _upstreams.GetValueOrDefault((KeyOf(host), port));
+    public IReadOnlyList<RouteTable> Find(string host, int port) => IPAddress.IsValid(host) ? [] : Claims(host, port);
 
     /// <summary>The destinations on a port that have a host name.</summary>
     public IEnumerable<RouteTable> NamedAt(int port) => _namedByPort[port];
 
     private static string KeyOf(string address) =>
         (IPAddress.TryParse(address, out IPAddress? ip) ? ip.ToString() : address.TrimEnd('.')).ToUpperInvariant();
+
+    private List<RouteTable> Claims(string address, int port) => _upstreams.GetValueOrDefault((KeyOf(address), port)) ?? [];
 
     private void Add(
         FeedUpstream upstream, DestinationConfig destination, ProxyFeed feed, RouteCompiler routes, ICollection<string> warnings)
@@ -62,15 +65,20 @@ internal sealed class EgressTable
         {
             ClusterConfig cluster = direct with { Query = gateways, Sni = serverName };
             var table = new RouteTable(name, cluster.Protocol, [new Route(new HttpMatcher(null), [new Split(100, [cluster])])]);
-            (string, int) key = (KeyOf(address), destination.Port);
-            if (_upstreams.TryAdd(key, table))
+            List<RouteTable> claims = Claims(address, destination.Port);
+            if (claims is [.., var last] && last.Name == name)
             {
-                routes.Clusters.Add(cluster);
+                continue;
             }
-            else if (_upstreams[key].Name != name)
+
+            if (claims is [var first, ..])
             {
-                warnings.Add($"destination {name}: port {destination.Port} of {address} belongs to {_upstreams[key].Name}");
+                warnings.Add($"destination {name}: port {destination.Port} of {address} belongs to {first.Name} while that has a gateway");
             }
+
+            claims.Add(table);
+            _upstreams[(KeyOf(address), destination.Port)] = claims;
+            routes.Clusters.Add(cluster);
         }
     }
 }
