@@ -8,7 +8,7 @@ using K8sConsul.Proxy.Upstreams;
 
 namespace K8sConsul.Proxy.Listeners;
 
-/// <summary>A port of the local application.</summary>
+/// <summary>A port that is called outside of the mesh. It is usually one of the local application.</summary>
 internal sealed class Application
 {
     /// <summary>Below the keep-alive timeout of common servers, whose closing would race with the next request.</summary>

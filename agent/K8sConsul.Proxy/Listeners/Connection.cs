@@ -38,6 +38,9 @@ internal sealed class Connection(Listener listener, Link link)
     /// <summary>Passed through to an address that is no upstream.</summary>
     public bool LeavesMesh { get; set; }
 
+    /// <summary>Set if the connection is served for a destination. Requests without one go here, to the dialed address.</summary>
+    public Application? Outside { get; set; }
+
     /// <summary>
     /// Orders admission and review: either the review sees a connection or request, or its admission sees the new configuration.
     /// </summary>

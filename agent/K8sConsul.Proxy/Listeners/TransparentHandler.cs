@@ -30,21 +30,26 @@ internal sealed class TransparentHandler(TransparentListenerConfig config, Route
         else if (!await router.TryRelayDirectlyAsync(connection, dialed))
         {
             RouteTable? external = await _egress.SelectAsync(connection, dialed);
-            await (external is null ? PassThroughAsync(connection, dialed) : router.ServeAsync(connection, external));
+            await (external is null ? PassThroughAsync(connection, dialed) : ServeDestinationAsync(connection, dialed, external));
         }
     }
 
     public override ValueTask<LocalReply?> HandleAsync(Exchange exchange)
     {
         IPEndPoint dialed = exchange.Connection.OriginalDestination!;
-        if ((UpstreamOf(exchange.Connection) ?? _egress.Select(exchange.Request, dialed)) is { } upstream)
+        if (UpstreamOf(exchange.Connection) is { } upstream)
         {
             return router.ForwardAsync(exchange, upstream);
         }
 
-        return new(_egress.TakesRequests(dialed)
-            ? LocalReply.NoRoute.Because("the connection leads to a terminating gateway, and no destination has the request's host")
-            : LocalReply.NoInstance.Because($"{dialed} is no longer an upstream"));
+        if (exchange.Connection.Outside is not { } outside)
+        {
+            return new(LocalReply.NoInstance.Because($"{dialed} is no longer an upstream"));
+        }
+
+        return _egress.Select(exchange.Request, dialed) is { } external
+            ? router.ForwardAsync(exchange, external)
+            : PassThroughAsync(exchange, outside);
     }
 
     public override TrafficMetrics TrafficOf(Connection connection) => router.TrafficTo(UpstreamOf(connection)?.Name ?? string.Empty);
@@ -64,7 +69,40 @@ internal sealed class TransparentHandler(TransparentListenerConfig config, Route
 
     private bool TakesRequests(Connection connection) => UpstreamOf(connection) is { } upstream
         ? upstream.Protocol != Protocol.Tcp
-        : _egress.TakesRequests(connection.OriginalDestination!);
+        : connection.Outside is not null && _egress.TakesRequests(connection.OriginalDestination!);
+
+    private async Task ServeDestinationAsync(Connection connection, IPEndPoint dialed, RouteTable destination)
+    {
+        connection.Outside = new Application(new ApplicationConfig(dialed, RouteCompiler.DefaultConnectTimeout), service.Runtime);
+        try
+        {
+            await router.ServeAsync(connection, destination);
+        }
+        finally
+        {
+            connection.Outside.Retire();
+        }
+    }
+
+    /// <summary>A request without a destination goes where it would have gone if the proxy had not read its connection as HTTP.</summary>
+    private async ValueTask<LocalReply?> PassThroughAsync(Exchange exchange, Application outside)
+    {
+        if (config.MeshOnly)
+        {
+            return LocalReply.NoRoute.Because("the request has no destination with a healthy gateway, and MeshDestinationsOnly is set");
+        }
+
+        Connection connection = exchange.Connection;
+        connection.LeavesMesh = true;
+        connection.Listener.Handler.Review(connection);
+        exchange.Observe(service, router.TrafficTo(string.Empty));
+        if (connection.Aborted.IsCancellationRequested)
+        {
+            return LocalReply.Denied;
+        }
+
+        return (await outside.SendAsync(exchange, exchange.Request.Version == MessageVersion.Http2 ? Protocol.Http2 : Protocol.Http)).Reply;
+    }
 
     /// <remarks>
     /// A proxy is not told of the services that it may not call, so a denied call looks like one to the outside. What shows the

@@ -11,6 +11,8 @@ public sealed class DestinationTests : GatewayTest
 {
     private const string Served = "direction='inbound',source='web',destination='db'";
 
+    private const string MeshOnly = "{'Kind':'mesh','TransparentProxy':{'MeshDestinationsOnly':true}}";
+
     private readonly int _outbound = Ports.Take();
 
     public DestinationTests()
@@ -41,7 +43,7 @@ public sealed class DestinationTests : GatewayTest
     public async Task The_gateway_dials_the_configured_address_and_each_request_needs_its_host()
     {
         Dialed = new IPEndPoint(IPAddress.Parse("127.0.0.99"), await StartServerAsync(TestServer.Echo("outside")));
-        Configure(Destination("http", Dialed.Port, "db.example"));
+        Configure(Destination("http", Dialed.Port, "db.example"), MeshOnly);
         await using Stream open = await ConnectAsync(_outbound);
         Assert.Equal("200 outside GET /", await SendRawAsync(open, host: "db.example"));
         Assert.Equal("404 no route", await SendRawAsync(open, host: "other.example"));
@@ -65,18 +67,34 @@ public sealed class DestinationTests : GatewayTest
     }
 
     [Fact]
-    public async Task A_client_of_HTTP2_is_recognized_by_its_authority()
+    public async Task A_request_for_another_host_passes_through_until_that_is_forbidden()
     {
-        Dialed = new IPEndPoint(IPAddress.Parse("127.0.0.99"), await StartServerAsync(TestServer.Echo("outside"), http2: true));
+        Dialed = new IPEndPoint(IPAddress.Loopback, await StartServerAsync(TestServer.Echo("outside")));
+        Configure(Destination("http", Dialed.Port, "db.example"), DenyWeb);
+        await using Stream open = await ConnectAsync(_outbound);
+        Assert.Equal("403 RBAC: access denied", await SendRawAsync(open, host: "db.example"));
+        Assert.Equal("200 outside GET /", await SendRawAsync(open, host: "other.example"));
+
+        Configure(Destination("http", Dialed.Port, "db.example"), MeshOnly);
+        Assert.Equal("closed", await SendRawAsync(open, host: "other.example"));
+    }
+
+    [Theory]
+    [InlineData("db.example", true)]
+    [InlineData("other.example", false)]
+    public async Task A_client_of_HTTP2_is_recognized_by_its_authority(string host, bool isRecognized)
+    {
+        Dialed = new IPEndPoint(IPAddress.Loopback, await StartServerAsync(TestServer.Echo("outside"), http2: true));
         Configure(Destination("grpc", Dialed.Port, "db.example"));
         using var request = new HttpRequestMessage(HttpMethod.Get, $"http://127.0.0.1:{_outbound}/")
         {
             Version = HttpVersion.Version20,
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            Headers = { Host = "db.example" },
+            Headers = { Host = host },
         };
         using HttpResponseMessage response = await Client.SendAsync(request);
         Assert.Equal("outside GET /", await response.Content.ReadAsStringAsync());
+        Assert.Equal(isRecognized, (await MetricsAsync()).Contains(Served));
     }
 
     [Fact]
@@ -105,7 +123,6 @@ public sealed class DestinationTests : GatewayTest
         Assert.Equal("200 outside GET /", await CallAsync(_outbound));
         Assert.Single(Log.Lines, line => line.Contains("No terminating gateway is healthy"));
 
-        const string MeshOnly = "{'Kind':'mesh','TransparentProxy':{'MeshDestinationsOnly':true}}";
         Configure(Destination("tcp", Dialed.Port, "127.0.0.1"), MeshOnly);
         Assert.Equal("closed", await CallAsync(_outbound));
 
