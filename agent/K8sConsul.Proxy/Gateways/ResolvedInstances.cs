@@ -8,8 +8,13 @@ namespace K8sConsul.Proxy.Gateways;
 internal static class ResolvedInstances
 {
     /// <summary>The host names of a snapshot's instances, each once and in a fixed order.</summary>
-    public static IEnumerable<string> HostsOf(ProxySnapshot snapshot) =>
-        snapshot.Instances.Values.SelectMany(HostsOf).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
+    /// <remarks>The services take turns, so that one with too many names does not keep those of the others from being resolved.</remarks>
+    public static IEnumerable<string> HostsOf(ProxySnapshot snapshot) => snapshot.Instances
+        .GroupBy(static pair => pair.Key.Name, static pair => pair.Value, StringComparer.Ordinal)
+        .OrderBy(static service => service.Key, StringComparer.Ordinal)
+        .Select(static service => service.SelectMany(HostsOf).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
+        .Interleave()
+        .Distinct(StringComparer.Ordinal);
 
     /// <param name="hosts">Lacks the names that are still being resolved.</param>
     public static ProxySnapshot Apply(ProxySnapshot snapshot, IReadOnlyDictionary<string, Loaded<IPAddress[]>> hosts)

@@ -5,6 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Admin;
 using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Gateways;
 using K8sConsul.Proxy.Gateways.Terminating;
 using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Tests.Support;
@@ -276,6 +277,24 @@ public sealed class TerminatingGatewayTests() : GatewayTest(outsiderBound: 4)
         Assert.Equal("v1.db", LinkTable.Of(config)!.Routes[NameOf("db", "v1")].Link.Service);
         Assert.Equal(LinkCompiler.ServicesMax, LinkTable.Of(config)!.Services.Count);
         Assert.Equal(2, config.Warnings.Count);
+    }
+
+    [Fact]
+    public void A_service_with_too_many_addresses_displaces_none_of_another()
+    {
+        Links.Add(new() { Name = "small" });
+        string[] many = [.. Enumerable.Range(0, LinkCompiler.RoutesMax).Select(i => $"a{i}.example")];
+        ProxyConfig config = ConfigCompiler.Compile(GatewayFeed(
+        [
+            new ServiceDefaultsEntry { Name = "db", Destination = new() { Addresses = many, Port = 1 } },
+            new ServiceDefaultsEntry { Name = "small", Destination = new() { Addresses = ["z.example"], Port = 1 } },
+        ]));
+        LinkTable links = LinkTable.Of(config)!;
+
+        Assert.Equal(LinkCompiler.RoutesMax, links.Routes.Count);
+        Assert.True(links.Routes.ContainsKey("destination.z-example." + NameOf("small")));
+        var snapshot = new ProxySnapshot(config, Credentials: null, [.. links.Destinations]);
+        Assert.Contains("z.example", ResolvedInstances.HostsOf(snapshot).Take(HostResolver.HostsMax));
     }
 
     /// <summary>Connects like a client that is not our proxy.</summary>

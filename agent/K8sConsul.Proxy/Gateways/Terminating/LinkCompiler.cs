@@ -43,12 +43,17 @@ internal sealed class LinkCompiler(ProxyFeed feed, PublicListenerConfig template
 
         if (_routes.Count > RoutesMax)
         {
-            warnings.Add($"only the first {RoutesMax} of {_routes.Count} TLS server names of the linked services are served");
+            warnings.Add($"only {RoutesMax} of {_routes.Count} TLS server names of the linked services are served");
         }
 
         // The subset v1 of db has the name of a service v1.db. The service keeps it, so that a resolver cannot take it away.
+        // The services take turns, so that one with too many names loses only its own.
         var routes = new Dictionary<string, LinkRoute>(StringComparer.OrdinalIgnoreCase);
-        foreach ((_, string serverName, LinkRoute route) in _routes.OrderBy(static candidate => candidate.Rank).Take(RoutesMax))
+        IEnumerable<(string ServerName, LinkRoute Route)> ordered = _routes
+            .OrderBy(static it => it.Rank)
+            .GroupBy(static it => it.Route.Link.Service, static it => (it.ServerName, it.Route), StringComparer.Ordinal)
+            .Interleave();
+        foreach ((string serverName, LinkRoute route) in ordered.Take(RoutesMax))
         {
             if (!routes.TryAdd(serverName, route))
             {
