@@ -15,15 +15,25 @@ public sealed partial class KubernetesClient
 
     /// <summary>
     /// Reports a ConfigMap as it is, and then each change, until the server ends the watch after some minutes. A Role may limit the
-    /// verb <c>watch</c> to this one name.
+    /// verbs <c>list</c> and <c>watch</c> to this one name.
     /// </summary>
-    /// <param name="report">Gets null for a deletion. It is not called for a ConfigMap that does not exist yet.</param>
+    /// <remarks>
+    /// The watch starts at the version of a list. Without a version it would need the server's cache to prove that it is current, which
+    /// fails with older releases of etcd for as long as no ConfigMap changes.
+    /// </remarks>
+    /// <param name="report">Gets null if the ConfigMap does not exist.</param>
     /// <exception cref="KubernetesException">No answer, a refusal, or a watch that broke off.</exception>
-    public Task WatchConfigMapAsync(string space, string name, Action<ConfigMap?> report, CancellationToken cancellationToken)
+    public async Task WatchConfigMapAsync(string space, string name, Action<ConfigMap?> report, CancellationToken cancellationToken)
     {
-        string path = $"api/v1/namespaces/{Uri.EscapeDataString(space)}/configmaps?watch=true&timeoutSeconds={WatchSeconds}"
-            + $"&fieldSelector={Uri.EscapeDataString($"metadata.name={name}")}";
-        return CallAsync(path, WatchAsync, cancellationToken);
+        string path = $"api/v1/namespaces/{Uri.EscapeDataString(space)}/configmaps"
+            + $"?fieldSelector={Uri.EscapeDataString($"metadata.name={name}")}";
+        ResourceList<ConfigMap> list = await GetAsync(path, ResourceJson.Default.ResourceListConfigMap, cancellationToken)
+            .ConfigureAwait(false);
+        report(list.Items.FirstOrDefault());
+
+        string version = Uri.EscapeDataString(list.Metadata.ResourceVersion);
+        await CallAsync($"{path}&watch=true&timeoutSeconds={WatchSeconds}&resourceVersion={version}", WatchAsync, cancellationToken)
+            .ConfigureAwait(false);
 
         async Task<bool> WatchAsync(HttpRequestMessage request)
         {

@@ -17,5 +17,5 @@
   - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list, watch]}
   - {apiGroups: [apps], resources: [deployments], verbs: [get, list, watch, create, patch, delete]}
   # Each gateway watches its own ConfigMap. Kubernetes lets the operator grant only what it holds itself.
-  - {apiGroups: [""], resources: [services, configmaps], verbs: [watch]}
+  - {apiGroups: [""], resources: [services, configmaps], verbs: [list, watch]}
 {{- end }}

@@ -220,17 +220,25 @@ public sealed class PodTests : GatewayTest
             return;
         }
 
+        if (!context.Request.Query.ContainsKey("watch"))
+        {
+            await context.Response.WriteAsync(JsonSerializer.Serialize(new { items = ConfigMaps() }));
+            return;
+        }
+
         for (Task changed = _changed.Next; !_isKubernetesDown; changed = _changed.Next)
         {
-            if (_content is { } content)
+            foreach (object map in ConfigMaps())
             {
-                var map = new { binaryData = new Dictionary<string, byte[]> { [ModelReader.ModelKey] = content } };
                 await context.Response.WriteAsync(JsonSerializer.Serialize(new { type = "MODIFIED", @object = map }) + "\n");
             }
 
             await changed.WaitAsync(context.RequestAborted);
         }
     }
+
+    private object[] ConfigMaps() =>
+        _content is { } content ? [new { binaryData = new Dictionary<string, byte[]> { [ModelReader.ModelKey] = content } }] : [];
 
     private async Task AgentAsync(HttpContext context)
     {

@@ -4,7 +4,7 @@ namespace K8sConsul.Kubernetes.Resources;
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(ResourceList<Pod>))]
-[JsonSerializable(typeof(ConfigMap))]
+[JsonSerializable(typeof(ResourceList<ConfigMap>))]
 [JsonSerializable(typeof(Secret))]
 [JsonSerializable(typeof(Status))]
 [JsonSerializable(typeof(WatchEvent))]

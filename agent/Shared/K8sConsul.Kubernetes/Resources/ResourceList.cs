@@ -14,6 +14,8 @@ internal sealed record ListMeta
 {
     /// <summary>Asks for the next page. Empty at the last one.</summary>
     public string? Continue { get; set; }
+
+    public string ResourceVersion { get; set; } = string.Empty;
 }
 
 /// <summary>What the server says instead of an answer.</summary>

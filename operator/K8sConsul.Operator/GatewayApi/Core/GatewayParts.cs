@@ -111,7 +111,7 @@ internal sealed class GatewayParts(GatewayPlan plan)
         Metadata = Metadata(),
         Rules =
         [
-            new V1PolicyRule { ApiGroups = [""], Resources = ["configmaps"], ResourceNames = [Name], Verbs = ["get", "watch"] },
+            new V1PolicyRule { ApiGroups = [""], Resources = ["configmaps"], ResourceNames = [Name], Verbs = ["list", "watch"] },
             new V1PolicyRule { ApiGroups = [""], Resources = ["secrets"], ResourceNames = [Name], Verbs = ["get"] },
         ],
     };

@@ -1,12 +1,11 @@
 using System.IO.Compression;
 using System.Net;
-using System.Text;
 using System.Text.Json;
 using K8sConsul.Mesh;
 
 namespace K8sConsul.Benchmarks.Scenarios.Gateways;
 
-/// <summary>Answers the two requests with which a gateway's pod reads its model and its certificate from the Kubernetes API.</summary>
+/// <summary>Answers the requests with which a gateway's pod reads its model and its certificate from the Kubernetes API.</summary>
 internal sealed class ConfigMapServer : IDisposable
 {
     private readonly HttpListener _listener = new();
@@ -38,15 +37,11 @@ internal sealed class ConfigMapServer : IDisposable
     {
         while (await NextAsync() is { } context)
         {
-            bool isWatch = context.Request.QueryString["watch"] is not null;
-            context.Response.SendChunked = true;
-            string json = JsonSerializer.Serialize(isWatch ? AddedConfigMap() : Secret());
-            await context.Response.OutputStream.WriteAsync(Encoding.UTF8.GetBytes(json + "\n"), CancellationToken.None);
-
-            // A watch stays open.
-            if (!isWatch)
+            // A watch stays open, and reports no change.
+            if (context.Request.QueryString["watch"] is null)
             {
-                context.Response.Close();
+                object body = context.Request.QueryString["fieldSelector"] is null ? Secret() : ConfigMapList();
+                context.Response.Close(JsonSerializer.SerializeToUtf8Bytes(body), willBlock: true);
             }
         }
     }
@@ -64,7 +59,7 @@ internal sealed class ConfigMapServer : IDisposable
         }
     }
 
-    private object AddedConfigMap()
+    private object ConfigMapList()
     {
         using var packed = new MemoryStream();
         using (var gzip = new GZipStream(packed, CompressionLevel.Fastest))
@@ -73,7 +68,7 @@ internal sealed class ConfigMapServer : IDisposable
         }
 
         var binaryData = new Dictionary<string, byte[]>(StringComparer.Ordinal) { ["model.json.gz"] = packed.ToArray() };
-        return new { type = "ADDED", @object = new { binaryData } };
+        return new { items = new[] { new { binaryData } } };
     }
 
     private object Secret() => new
