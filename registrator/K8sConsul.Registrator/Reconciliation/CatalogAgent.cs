@@ -54,11 +54,13 @@ internal sealed class CatalogAgent(HttpAgent local, string node) : IAgent
             throw new ConsulException($"the node {node} is not in the catalog");
         }
 
+        NodeService member = AsOfCatalog(service);
+        member.Locality = service.Locality;
         var registration = new CatalogRegistration
         {
             Node = node,
             SkipNodeUpdate = true,
-            Service = AsOfCatalog(service),
+            Service = member,
             Checks = [.. NewChecks(service)],
         };
         await local.SendAsync(CatalogApi.Register(registration), stop).ConfigureAwait(false);

@@ -167,7 +167,7 @@ internal sealed partial class ServiceReconciler(IServiceSource source, IAgent ag
         span?.SetTag("consul.service.id", write.ServiceId);
         try
         {
-            await agent.WriteAsync(write, stop).ConfigureAwait(false);
+            await SendAsync(write, stop).ConfigureAwait(false);
             _retries.Succeeded(write);
             ReconcilerMetrics.Writes.WithLabels(kind).Inc();
             LogWritten(kind, write.ServiceId, write.Reason);
@@ -195,6 +195,21 @@ internal sealed partial class ServiceReconciler(IServiceSource source, IAgent ag
         }
 
         return pause;
+    }
+
+    /// <summary>An agent or a server before 2.0 may refuse a locality. A service is still useful without one.</summary>
+    private async Task SendAsync(AgentWrite write, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await agent.WriteAsync(write, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ConsulException refusal) when (refusal.Code is RefusalCode.UnknownField or RefusalCode.UpgradeRequired
+            && write is Register { Registration: { Locality: not null } registration })
+        {
+            registration.Locality = null;
+            await agent.WriteAsync(write, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     [LoggerMessage(1, LogLevel.Information, "{Kind} {ServiceId}: {Reason}")]

@@ -58,7 +58,29 @@ public sealed class ServiceReconcilerTests
         Assert.NotNull(keeper.Trouble);
     }
 
-    private static async Task PassUntilSyncedAsync(FakeSource source, FakeAgent agent)
+    [Fact]
+    [Tier(Tier.Full)]
+    public async Task An_agent_that_knows_no_locality_gets_the_service_without_it()
+    {
+        string folder = Directory.CreateTempSubdirectory("k8sconsul-registrator-").FullName;
+        await using (var consul = new AgentProcess("old", folder, "-server", "-bootstrap") { Executable = RealConsulProgram.Locate() })
+        {
+            await consul.StartWithLeaderAsync();
+            using ConsulClient client = ConsulClient.TryCreate(new() { Address = $"127.0.0.1:{consul.HttpPort}" }, out _)!;
+            var agent = new HttpAgent(client, TimeProvider.System);
+            var source = new FakeSource();
+            source.Want("a");
+            source.Read(default)!.Services[0].Registration.Locality = new Locality { Zone = "z" };
+
+            await PassUntilSyncedAsync(source, agent);
+
+            Assert.Equal(["a"], (await agent.ReadAsync(TestContext.Current.CancellationToken)).Services.Keys);
+        }
+
+        Directory.Delete(folder, recursive: true);
+    }
+
+    private static async Task PassUntilSyncedAsync(FakeSource source, IAgent agent)
     {
         var time = new FakeTimeProvider();
         bool isSynced = false;
