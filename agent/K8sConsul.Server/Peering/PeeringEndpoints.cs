@@ -94,12 +94,18 @@ internal sealed partial class PeeringEndpoints(
         };
         await log.RequireReadersAsync(FormatVersion.Peerings, cancellationToken).ConfigureAwait(false);
         PeeringInvitation own = invite() ?? new PeeringInvitation();
+        if (wanted.ServerExternalAddresses is { Count: > 0 } external)
+        {
+            own = WithAddresses(own, external);
+        }
+
         own.PeerID = peering.Id;
         own.EstablishmentSecret = peering.SecretOfPeer;
         try
         {
+            // This call uses up the token, so its result is stored even if the client has gone.
             ConsulReply<PeeringInvitation> reply = await links.AskAsync(
-                peering, PeeringApi.Introduce(peer.EstablishmentSecret, own), TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
+                peering, PeeringApi.Introduce(peer.EstablishmentSecret, own), TimeSpan.Zero, CancellationToken.None).ConfigureAwait(false);
             peering = peering with { SecretForPeer = reply.Value.EstablishmentSecret };
         }
         catch (ConsulException failure)

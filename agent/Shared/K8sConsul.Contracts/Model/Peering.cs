@@ -68,6 +68,10 @@ public sealed class PeeringEstablishRequest
 
     public string PeeringToken { get; set; } = string.Empty;
 
+    /// <summary>Where the other cluster reaches this one, in place of the servers' own addresses. Servers before 2.1 ignore it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public List<string>? ServerExternalAddresses { get; set; }
+
     public Dictionary<string, string>? Meta { get; set; }
 }
 
