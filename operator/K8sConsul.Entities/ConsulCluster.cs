@@ -148,6 +148,14 @@ public sealed class ConsulClusterSpec
     [JsonPropertyName("mesh")]
     public MeshSpec? Mesh { get; set; }
 
+    /// <summary>The mesh, terminating and ingress gateways that the operator runs. They need mesh.enabled. Default: none.</summary>
+    [JsonPropertyName("gateways")]
+    public GatewaysSpec? Gateways { get; set; }
+
+    /// <summary>Peering with other clusters through PeeringAcceptor and PeeringDialer resources. Default: off.</summary>
+    [JsonPropertyName("peering")]
+    public PeeringSpec? Peering { get; set; }
+
     /// <summary>
     /// Lets the servers run the health checks of external services, such as those of Registration resources. It has no effect with an image
     /// before version 2.1. Default: off.

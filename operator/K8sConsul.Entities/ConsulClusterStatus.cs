@@ -97,7 +97,10 @@ public sealed class ConsulClusterStatus
     [JsonPropertyName("dnsInstructions")]
     public string? DnsInstructions { get; set; }
 
-    /// <summary>Ready, QuorumHealthy, AgentsReady, SpecApplied, Progressing, Degraded, ReconcilePaused, DnsForwarding, Federated, MeshReady.</summary>
+    /// <summary>
+    /// Ready, QuorumHealthy, AgentsReady, SpecApplied, Progressing, Degraded, ReconcilePaused, DnsForwarding, Federated, MeshReady,
+    /// GatewaysReady.
+    /// </summary>
     [JsonPropertyName("conditions")]
     [MapKey("type")]
     public IList<V1Condition>? Conditions { get; set; }

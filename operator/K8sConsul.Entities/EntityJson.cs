@@ -18,6 +18,7 @@ namespace K8sConsul.Entities;
 [JsonSerializable(typeof(ResourceStatus))]
 [JsonSerializable(typeof(MeshResource))]
 [JsonSerializable(typeof(List<SnapshotStatus>))]
+[JsonSerializable(typeof(List<GatewayPortSpec>))]
 public sealed partial class EntityJson : JsonSerializerContext
 {
     /// <summary>For what is no Kubernetes object.</summary>

@@ -31,7 +31,7 @@ public sealed class MeshResource : IKubernetesObject<V1ObjectMeta>
 
 public sealed class MeshResourceStatus
 {
-    /// <summary>Synced: whether Consul has what the spec says, and why not.</summary>
+    /// <summary>Synced: whether Consul has what the spec says, and why not. Active, for peerings: their state.</summary>
     [JsonPropertyName("conditions")]
     public IList<V1Condition>? Conditions { get; set; }
 

@@ -32,12 +32,19 @@ public sealed record MeshIdentities(
         IEnumerable<IdentityGrant> grants = (mesh.Identities ?? []).SelectMany(
             identity => identity.Services,
             (identity, name) => new IdentityGrant(name, identity.Namespace, identity.ServiceAccount ?? name));
-        return new MeshIdentities(
+        var identities = new MeshIdentities(
             $"{cluster.Metadata.NamespaceProperty}/{cluster.Metadata.Name}",
             mesh.DefaultNamespace,
             [.. grants.Where(grant => IsPlainName(grant.Service)).Distinct()],
             cluster.Spec.Acl.Enabled || cluster.Status?.AccessControl == true,
             mesh.Namespaces?.Where(IsDnsLabel).ToArray());
+
+        // Of two claims to a name, the first one counts.
+        IEnumerable<IdentityGrant> ofGateways = (cluster.Spec.Gateways?.All() ?? [])
+            .Where(gateway => IsPlainName(gateway.Name) && !identities.GrantsOf(gateway.Name).Any())
+            .DistinctBy(gateway => gateway.Name, StringComparer.Ordinal)
+            .Select(gateway => identities.GatewayGrant(gateway.Kind(), gateway.Name));
+        return identities with { Grants = [.. identities.Grants, .. ofGateways] };
     }
 
     /// <exception cref="JsonException">The text is not a result of <see cref="ToJson"/>.</exception>
@@ -73,6 +80,8 @@ public sealed record MeshIdentities(
     /// <returns>Null unless this is the grant of one of the cluster's own gateways.</returns>
     public string? GatewayKindOf(IdentityGrant claim) =>
         GatewayKinds.All.FirstOrDefault(kind => claim == GatewayGrant(kind, claim.Service) && Grants.Contains(claim));
+
+    public bool HasGateway(string kind, string service) => Grants.Contains(GatewayGrant(kind, service));
 
     public string WhyReserved(string kind) => $"a pod cannot make itself a {kind}: declare it in spec.gateways of the ConsulCluster {Cluster}";
 

@@ -49,6 +49,8 @@ public sealed class SpecChangeTests
         "mesh.enabled", "mesh.identities", "mesh.namespaces", "mesh.defaultNamespace", "mesh.transparentProxy", "mesh.resources",
         "access", "externalChecks.enabled", "externalChecks.allowedTargets", "externalChecks.maxChecks",
         "mesh.injectByDefault", "mesh.namespaceSelector.matchLabels", "mesh.namespaceSelector.matchExpressions", "registrator.readinessGate",
+        "peering.enabled", "peering.expose", "peering.addresses", "peering.annotations", "gateways.terminating", "gateways.ingress",
+        .. FieldsOf(typeof(MeshGatewaySpec)).Select(field => "gateways.mesh." + field),
     ];
 
     [Fact]

@@ -1187,6 +1187,1550 @@ spec:
                         requests:
                           cpu: 20m
                           memory: 48Mi
+                gateways:
+                  description: 'The mesh, terminating and ingress gateways that the operator runs. They need mesh.enabled. Default: none.'
+                  type: object
+                  properties:
+                    mesh:
+                      description: 'The mesh gateway, which carries calls between datacenters and to peers. Default: none.'
+                      type: object
+                      properties:
+                        containerPort:
+                          description: The port at which each pod listens.
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 65535
+                          default: 8443
+                        service:
+                          description: The Service in front of the pods.
+                          type: object
+                          properties:
+                            type:
+                              description: The type of the Service.
+                              type: string
+                              enum:
+                                - ClusterIP
+                                - NodePort
+                                - LoadBalancer
+                              default: LoadBalancer
+                            port:
+                              description: The port of the Service.
+                              type: integer
+                              format: int32
+                              minimum: 1
+                              maximum: 65535
+                              default: 443
+                            nodePort:
+                              description: 'The port on the nodes. Default: Kubernetes chooses one.'
+                              type: integer
+                              format: int32
+                              minimum: 1
+                              maximum: 65535
+                            annotations:
+                              description: Annotations of the Service, for example to make a load balancer internal.
+                              type: object
+                              additionalProperties:
+                                type: string
+                          default: {}
+                        wanAddress:
+                          description: The address that other datacenters and peers dial.
+                          type: object
+                          properties:
+                            source:
+                              description: "Service: the address of the load balancer, the node port or the cluster IP, depending on the Service's type. NodeIP and NodeName: that of each pod's node. Static: the field static."
+                              type: string
+                              enum:
+                                - Service
+                                - NodeIP
+                                - NodeName
+                                - Static
+                              default: Service
+                            port:
+                              description: The port for every source except Service.
+                              type: integer
+                              format: int32
+                              minimum: 1
+                              maximum: 65535
+                              default: 443
+                            static:
+                              description: 'With the source Static: an IP address or a host name, without a port.'
+                              type: string
+                              minLength: 0
+                              maxLength: 253
+                          default: {}
+                        name:
+                          description: The gateway's service name in Consul. Its Kubernetes objects are named CLUSTER-NAME.
+                          type: string
+                          minLength: 1
+                          maxLength: 61
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          default: mesh-gateway
+                        replicas:
+                          description: The number of pods.
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          maximum: 1000
+                          default: 1
+                        resources:
+                          description: 'CPU and memory of each pod. Default: those of a sidecar.'
+                          type: object
+                          properties:
+                            limits:
+                              description: The most that the container may use.
+                              type: object
+                              additionalProperties:
+                                anyOf:
+                                  - type: integer
+                                  - type: string
+                                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                x-kubernetes-int-or-string: true
+                            requests:
+                              description: What is reserved for the container.
+                              type: object
+                              additionalProperties:
+                                anyOf:
+                                  - type: integer
+                                  - type: string
+                                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                x-kubernetes-int-or-string: true
+                        logLevel:
+                          description: "The log level. Default: the cluster's."
+                          type: string
+                          enum:
+                            - trace
+                            - debug
+                            - info
+                            - warn
+                            - error
+                        annotations:
+                          description: Annotations of the pods.
+                          type: object
+                          additionalProperties:
+                            type: string
+                        nodeSelector:
+                          description: Labels that a node must have to run the pods.
+                          type: object
+                          additionalProperties:
+                            type: string
+                        tolerations:
+                          description: Taints that the pods tolerate.
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              effect:
+                                type: string
+                              key:
+                                type: string
+                              operator:
+                                type: string
+                              tolerationSeconds:
+                                type: integer
+                                format: int64
+                              value:
+                                type: string
+                        affinity:
+                          description: The affinity of the pods.
+                          type: object
+                          properties:
+                            nodeAffinity:
+                              type: object
+                              properties:
+                                preferredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  items:
+                                    type: object
+                                    properties:
+                                      preference:
+                                        type: object
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                operator:
+                                                  type: string
+                                                values:
+                                                  type: array
+                                                  items:
+                                                    type: string
+                                          matchFields:
+                                            type: array
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                operator:
+                                                  type: string
+                                                values:
+                                                  type: array
+                                                  items:
+                                                    type: string
+                                      weight:
+                                        type: integer
+                                        format: int32
+                                requiredDuringSchedulingIgnoredDuringExecution:
+                                  type: object
+                                  properties:
+                                    nodeSelectorTerms:
+                                      type: array
+                                      items:
+                                        type: object
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                operator:
+                                                  type: string
+                                                values:
+                                                  type: array
+                                                  items:
+                                                    type: string
+                                          matchFields:
+                                            type: array
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                operator:
+                                                  type: string
+                                                values:
+                                                  type: array
+                                                  items:
+                                                    type: string
+                            podAffinity:
+                              type: object
+                              properties:
+                                preferredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  items:
+                                    type: object
+                                    properties:
+                                      podAffinityTerm:
+                                        type: object
+                                        properties:
+                                          labelSelector:
+                                            type: object
+                                            properties:
+                                              matchExpressions:
+                                                type: array
+                                                items:
+                                                  type: object
+                                                  properties:
+                                                    key:
+                                                      type: string
+                                                    operator:
+                                                      type: string
+                                                    values:
+                                                      type: array
+                                                      items:
+                                                        type: string
+                                              matchLabels:
+                                                type: object
+                                                additionalProperties:
+                                                  type: string
+                                          matchLabelKeys:
+                                            type: array
+                                            items:
+                                              type: string
+                                          mismatchLabelKeys:
+                                            type: array
+                                            items:
+                                              type: string
+                                          namespaceSelector:
+                                            type: object
+                                            properties:
+                                              matchExpressions:
+                                                type: array
+                                                items:
+                                                  type: object
+                                                  properties:
+                                                    key:
+                                                      type: string
+                                                    operator:
+                                                      type: string
+                                                    values:
+                                                      type: array
+                                                      items:
+                                                        type: string
+                                              matchLabels:
+                                                type: object
+                                                additionalProperties:
+                                                  type: string
+                                          namespaces:
+                                            type: array
+                                            items:
+                                              type: string
+                                          topologyKey:
+                                            type: string
+                                      weight:
+                                        type: integer
+                                        format: int32
+                                requiredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  items:
+                                    type: object
+                                    properties:
+                                      labelSelector:
+                                        type: object
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                operator:
+                                                  type: string
+                                                values:
+                                                  type: array
+                                                  items:
+                                                    type: string
+                                          matchLabels:
+                                            type: object
+                                            additionalProperties:
+                                              type: string
+                                      matchLabelKeys:
+                                        type: array
+                                        items:
+                                          type: string
+                                      mismatchLabelKeys:
+                                        type: array
+                                        items:
+                                          type: string
+                                      namespaceSelector:
+                                        type: object
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                operator:
+                                                  type: string
+                                                values:
+                                                  type: array
+                                                  items:
+                                                    type: string
+                                          matchLabels:
+                                            type: object
+                                            additionalProperties:
+                                              type: string
+                                      namespaces:
+                                        type: array
+                                        items:
+                                          type: string
+                                      topologyKey:
+                                        type: string
+                            podAntiAffinity:
+                              type: object
+                              properties:
+                                preferredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  items:
+                                    type: object
+                                    properties:
+                                      podAffinityTerm:
+                                        type: object
+                                        properties:
+                                          labelSelector:
+                                            type: object
+                                            properties:
+                                              matchExpressions:
+                                                type: array
+                                                items:
+                                                  type: object
+                                                  properties:
+                                                    key:
+                                                      type: string
+                                                    operator:
+                                                      type: string
+                                                    values:
+                                                      type: array
+                                                      items:
+                                                        type: string
+                                              matchLabels:
+                                                type: object
+                                                additionalProperties:
+                                                  type: string
+                                          matchLabelKeys:
+                                            type: array
+                                            items:
+                                              type: string
+                                          mismatchLabelKeys:
+                                            type: array
+                                            items:
+                                              type: string
+                                          namespaceSelector:
+                                            type: object
+                                            properties:
+                                              matchExpressions:
+                                                type: array
+                                                items:
+                                                  type: object
+                                                  properties:
+                                                    key:
+                                                      type: string
+                                                    operator:
+                                                      type: string
+                                                    values:
+                                                      type: array
+                                                      items:
+                                                        type: string
+                                              matchLabels:
+                                                type: object
+                                                additionalProperties:
+                                                  type: string
+                                          namespaces:
+                                            type: array
+                                            items:
+                                              type: string
+                                          topologyKey:
+                                            type: string
+                                      weight:
+                                        type: integer
+                                        format: int32
+                                requiredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  items:
+                                    type: object
+                                    properties:
+                                      labelSelector:
+                                        type: object
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                operator:
+                                                  type: string
+                                                values:
+                                                  type: array
+                                                  items:
+                                                    type: string
+                                          matchLabels:
+                                            type: object
+                                            additionalProperties:
+                                              type: string
+                                      matchLabelKeys:
+                                        type: array
+                                        items:
+                                          type: string
+                                      mismatchLabelKeys:
+                                        type: array
+                                        items:
+                                          type: string
+                                      namespaceSelector:
+                                        type: object
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                operator:
+                                                  type: string
+                                                values:
+                                                  type: array
+                                                  items:
+                                                    type: string
+                                          matchLabels:
+                                            type: object
+                                            additionalProperties:
+                                              type: string
+                                      namespaces:
+                                        type: array
+                                        items:
+                                          type: string
+                                      topologyKey:
+                                        type: string
+                        topologySpreadConstraints:
+                          description: How the pods are spread over zones and nodes.
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              labelSelector:
+                                type: object
+                                properties:
+                                  matchExpressions:
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        key:
+                                          type: string
+                                        operator:
+                                          type: string
+                                        values:
+                                          type: array
+                                          items:
+                                            type: string
+                                  matchLabels:
+                                    type: object
+                                    additionalProperties:
+                                      type: string
+                              matchLabelKeys:
+                                type: array
+                                items:
+                                  type: string
+                              maxSkew:
+                                type: integer
+                                format: int32
+                              minDomains:
+                                type: integer
+                                format: int32
+                              nodeAffinityPolicy:
+                                type: string
+                              nodeTaintsPolicy:
+                                type: string
+                              topologyKey:
+                                type: string
+                              whenUnsatisfiable:
+                                type: string
+                        priorityClassName:
+                          description: The PriorityClass of the pods.
+                          type: string
+                    terminating:
+                      description: Gateways from the mesh to services without a sidecar. A TerminatingGateway of the same name links those.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          volumes:
+                            description: Secrets and ConfigMaps with the TLS files of linked services. Each is mounted at /consul/userconfig/NAME.
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                type:
+                                  description: The kind of the object.
+                                  type: string
+                                  enum:
+                                    - secret
+                                    - configMap
+                                  default: secret
+                                name:
+                                  description: The name of the object, in the cluster's namespace.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                                  pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                items:
+                                  description: 'The entries to mount, each with its key and path. Default: all, each under its key.'
+                                  type: array
+                                  items:
+                                    type: object
+                                    properties:
+                                      key:
+                                        type: string
+                                      mode:
+                                        type: integer
+                                        format: int32
+                                      path:
+                                        type: string
+                                      user:
+                                        type: integer
+                                        format: int64
+                              required:
+                                - name
+                          name:
+                            description: The gateway's service name in Consul. Its Kubernetes objects are named CLUSTER-NAME.
+                            type: string
+                            minLength: 1
+                            maxLength: 61
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                            default: terminating-gateway
+                          replicas:
+                            description: The number of pods.
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 1000
+                            default: 1
+                          resources:
+                            description: 'CPU and memory of each pod. Default: those of a sidecar.'
+                            type: object
+                            properties:
+                              limits:
+                                description: The most that the container may use.
+                                type: object
+                                additionalProperties:
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                  pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                  x-kubernetes-int-or-string: true
+                              requests:
+                                description: What is reserved for the container.
+                                type: object
+                                additionalProperties:
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                  pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                  x-kubernetes-int-or-string: true
+                          logLevel:
+                            description: "The log level. Default: the cluster's."
+                            type: string
+                            enum:
+                              - trace
+                              - debug
+                              - info
+                              - warn
+                              - error
+                          annotations:
+                            description: Annotations of the pods.
+                            type: object
+                            additionalProperties:
+                              type: string
+                          nodeSelector:
+                            description: Labels that a node must have to run the pods.
+                            type: object
+                            additionalProperties:
+                              type: string
+                          tolerations:
+                            description: Taints that the pods tolerate.
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                effect:
+                                  type: string
+                                key:
+                                  type: string
+                                operator:
+                                  type: string
+                                tolerationSeconds:
+                                  type: integer
+                                  format: int64
+                                value:
+                                  type: string
+                          affinity:
+                            description: The affinity of the pods.
+                            type: object
+                            properties:
+                              nodeAffinity:
+                                type: object
+                                properties:
+                                  preferredDuringSchedulingIgnoredDuringExecution:
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        preference:
+                                          type: object
+                                          properties:
+                                            matchExpressions:
+                                              type: array
+                                              items:
+                                                type: object
+                                                properties:
+                                                  key:
+                                                    type: string
+                                                  operator:
+                                                    type: string
+                                                  values:
+                                                    type: array
+                                                    items:
+                                                      type: string
+                                            matchFields:
+                                              type: array
+                                              items:
+                                                type: object
+                                                properties:
+                                                  key:
+                                                    type: string
+                                                  operator:
+                                                    type: string
+                                                  values:
+                                                    type: array
+                                                    items:
+                                                      type: string
+                                        weight:
+                                          type: integer
+                                          format: int32
+                                  requiredDuringSchedulingIgnoredDuringExecution:
+                                    type: object
+                                    properties:
+                                      nodeSelectorTerms:
+                                        type: array
+                                        items:
+                                          type: object
+                                          properties:
+                                            matchExpressions:
+                                              type: array
+                                              items:
+                                                type: object
+                                                properties:
+                                                  key:
+                                                    type: string
+                                                  operator:
+                                                    type: string
+                                                  values:
+                                                    type: array
+                                                    items:
+                                                      type: string
+                                            matchFields:
+                                              type: array
+                                              items:
+                                                type: object
+                                                properties:
+                                                  key:
+                                                    type: string
+                                                  operator:
+                                                    type: string
+                                                  values:
+                                                    type: array
+                                                    items:
+                                                      type: string
+                              podAffinity:
+                                type: object
+                                properties:
+                                  preferredDuringSchedulingIgnoredDuringExecution:
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        podAffinityTerm:
+                                          type: object
+                                          properties:
+                                            labelSelector:
+                                              type: object
+                                              properties:
+                                                matchExpressions:
+                                                  type: array
+                                                  items:
+                                                    type: object
+                                                    properties:
+                                                      key:
+                                                        type: string
+                                                      operator:
+                                                        type: string
+                                                      values:
+                                                        type: array
+                                                        items:
+                                                          type: string
+                                                matchLabels:
+                                                  type: object
+                                                  additionalProperties:
+                                                    type: string
+                                            matchLabelKeys:
+                                              type: array
+                                              items:
+                                                type: string
+                                            mismatchLabelKeys:
+                                              type: array
+                                              items:
+                                                type: string
+                                            namespaceSelector:
+                                              type: object
+                                              properties:
+                                                matchExpressions:
+                                                  type: array
+                                                  items:
+                                                    type: object
+                                                    properties:
+                                                      key:
+                                                        type: string
+                                                      operator:
+                                                        type: string
+                                                      values:
+                                                        type: array
+                                                        items:
+                                                          type: string
+                                                matchLabels:
+                                                  type: object
+                                                  additionalProperties:
+                                                    type: string
+                                            namespaces:
+                                              type: array
+                                              items:
+                                                type: string
+                                            topologyKey:
+                                              type: string
+                                        weight:
+                                          type: integer
+                                          format: int32
+                                  requiredDuringSchedulingIgnoredDuringExecution:
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        labelSelector:
+                                          type: object
+                                          properties:
+                                            matchExpressions:
+                                              type: array
+                                              items:
+                                                type: object
+                                                properties:
+                                                  key:
+                                                    type: string
+                                                  operator:
+                                                    type: string
+                                                  values:
+                                                    type: array
+                                                    items:
+                                                      type: string
+                                            matchLabels:
+                                              type: object
+                                              additionalProperties:
+                                                type: string
+                                        matchLabelKeys:
+                                          type: array
+                                          items:
+                                            type: string
+                                        mismatchLabelKeys:
+                                          type: array
+                                          items:
+                                            type: string
+                                        namespaceSelector:
+                                          type: object
+                                          properties:
+                                            matchExpressions:
+                                              type: array
+                                              items:
+                                                type: object
+                                                properties:
+                                                  key:
+                                                    type: string
+                                                  operator:
+                                                    type: string
+                                                  values:
+                                                    type: array
+                                                    items:
+                                                      type: string
+                                            matchLabels:
+                                              type: object
+                                              additionalProperties:
+                                                type: string
+                                        namespaces:
+                                          type: array
+                                          items:
+                                            type: string
+                                        topologyKey:
+                                          type: string
+                              podAntiAffinity:
+                                type: object
+                                properties:
+                                  preferredDuringSchedulingIgnoredDuringExecution:
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        podAffinityTerm:
+                                          type: object
+                                          properties:
+                                            labelSelector:
+                                              type: object
+                                              properties:
+                                                matchExpressions:
+                                                  type: array
+                                                  items:
+                                                    type: object
+                                                    properties:
+                                                      key:
+                                                        type: string
+                                                      operator:
+                                                        type: string
+                                                      values:
+                                                        type: array
+                                                        items:
+                                                          type: string
+                                                matchLabels:
+                                                  type: object
+                                                  additionalProperties:
+                                                    type: string
+                                            matchLabelKeys:
+                                              type: array
+                                              items:
+                                                type: string
+                                            mismatchLabelKeys:
+                                              type: array
+                                              items:
+                                                type: string
+                                            namespaceSelector:
+                                              type: object
+                                              properties:
+                                                matchExpressions:
+                                                  type: array
+                                                  items:
+                                                    type: object
+                                                    properties:
+                                                      key:
+                                                        type: string
+                                                      operator:
+                                                        type: string
+                                                      values:
+                                                        type: array
+                                                        items:
+                                                          type: string
+                                                matchLabels:
+                                                  type: object
+                                                  additionalProperties:
+                                                    type: string
+                                            namespaces:
+                                              type: array
+                                              items:
+                                                type: string
+                                            topologyKey:
+                                              type: string
+                                        weight:
+                                          type: integer
+                                          format: int32
+                                  requiredDuringSchedulingIgnoredDuringExecution:
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        labelSelector:
+                                          type: object
+                                          properties:
+                                            matchExpressions:
+                                              type: array
+                                              items:
+                                                type: object
+                                                properties:
+                                                  key:
+                                                    type: string
+                                                  operator:
+                                                    type: string
+                                                  values:
+                                                    type: array
+                                                    items:
+                                                      type: string
+                                            matchLabels:
+                                              type: object
+                                              additionalProperties:
+                                                type: string
+                                        matchLabelKeys:
+                                          type: array
+                                          items:
+                                            type: string
+                                        mismatchLabelKeys:
+                                          type: array
+                                          items:
+                                            type: string
+                                        namespaceSelector:
+                                          type: object
+                                          properties:
+                                            matchExpressions:
+                                              type: array
+                                              items:
+                                                type: object
+                                                properties:
+                                                  key:
+                                                    type: string
+                                                  operator:
+                                                    type: string
+                                                  values:
+                                                    type: array
+                                                    items:
+                                                      type: string
+                                            matchLabels:
+                                              type: object
+                                              additionalProperties:
+                                                type: string
+                                        namespaces:
+                                          type: array
+                                          items:
+                                            type: string
+                                        topologyKey:
+                                          type: string
+                          topologySpreadConstraints:
+                            description: How the pods are spread over zones and nodes.
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                labelSelector:
+                                  type: object
+                                  properties:
+                                    matchExpressions:
+                                      type: array
+                                      items:
+                                        type: object
+                                        properties:
+                                          key:
+                                            type: string
+                                          operator:
+                                            type: string
+                                          values:
+                                            type: array
+                                            items:
+                                              type: string
+                                    matchLabels:
+                                      type: object
+                                      additionalProperties:
+                                        type: string
+                                matchLabelKeys:
+                                  type: array
+                                  items:
+                                    type: string
+                                maxSkew:
+                                  type: integer
+                                  format: int32
+                                minDomains:
+                                  type: integer
+                                  format: int32
+                                nodeAffinityPolicy:
+                                  type: string
+                                nodeTaintsPolicy:
+                                  type: string
+                                topologyKey:
+                                  type: string
+                                whenUnsatisfiable:
+                                  type: string
+                          priorityClassName:
+                            description: The PriorityClass of the pods.
+                            type: string
+                    ingress:
+                      description: Gateways through which others call the mesh. An IngressGateway of the same name defines the listeners.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          service:
+                            description: The Service in front of the pods.
+                            type: object
+                            properties:
+                              type:
+                                description: The type of the Service.
+                                type: string
+                                enum:
+                                  - ClusterIP
+                                  - NodePort
+                                  - LoadBalancer
+                                default: ClusterIP
+                              ports:
+                                description: The ports of the gateway's listeners, which the Service has too.
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    port:
+                                      description: The port of a listener and of the Service.
+                                      type: integer
+                                      format: int32
+                                      minimum: 1
+                                      maximum: 65535
+                                    nodePort:
+                                      description: 'The port on the nodes. Default: Kubernetes chooses one.'
+                                      type: integer
+                                      format: int32
+                                      minimum: 1
+                                      maximum: 65535
+                                  required:
+                                    - port
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - port
+                                default:
+                                  - port: 8080
+                                  - port: 8443
+                              annotations:
+                                description: Annotations of the Service.
+                                type: object
+                                additionalProperties:
+                                  type: string
+                            default: {}
+                          name:
+                            description: The gateway's service name in Consul. Its Kubernetes objects are named CLUSTER-NAME.
+                            type: string
+                            minLength: 1
+                            maxLength: 61
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                            default: ingress-gateway
+                          replicas:
+                            description: The number of pods.
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 1000
+                            default: 1
+                          resources:
+                            description: 'CPU and memory of each pod. Default: those of a sidecar.'
+                            type: object
+                            properties:
+                              limits:
+                                description: The most that the container may use.
+                                type: object
+                                additionalProperties:
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                  pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                  x-kubernetes-int-or-string: true
+                              requests:
+                                description: What is reserved for the container.
+                                type: object
+                                additionalProperties:
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                  pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                  x-kubernetes-int-or-string: true
+                          logLevel:
+                            description: "The log level. Default: the cluster's."
+                            type: string
+                            enum:
+                              - trace
+                              - debug
+                              - info
+                              - warn
+                              - error
+                          annotations:
+                            description: Annotations of the pods.
+                            type: object
+                            additionalProperties:
+                              type: string
+                          nodeSelector:
+                            description: Labels that a node must have to run the pods.
+                            type: object
+                            additionalProperties:
+                              type: string
+                          tolerations:
+                            description: Taints that the pods tolerate.
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                effect:
+                                  type: string
+                                key:
+                                  type: string
+                                operator:
+                                  type: string
+                                tolerationSeconds:
+                                  type: integer
+                                  format: int64
+                                value:
+                                  type: string
+                          affinity:
+                            description: The affinity of the pods.
+                            type: object
+                            properties:
+                              nodeAffinity:
+                                type: object
+                                properties:
+                                  preferredDuringSchedulingIgnoredDuringExecution:
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        preference:
+                                          type: object
+                                          properties:
+                                            matchExpressions:
+                                              type: array
+                                              items:
+                                                type: object
+                                                properties:
+                                                  key:
+                                                    type: string
+                                                  operator:
+                                                    type: string
+                                                  values:
+                                                    type: array
+                                                    items:
+                                                      type: string
+                                            matchFields:
+                                              type: array
+                                              items:
+                                                type: object
+                                                properties:
+                                                  key:
+                                                    type: string
+                                                  operator:
+                                                    type: string
+                                                  values:
+                                                    type: array
+                                                    items:
+                                                      type: string
+                                        weight:
+                                          type: integer
+                                          format: int32
+                                  requiredDuringSchedulingIgnoredDuringExecution:
+                                    type: object
+                                    properties:
+                                      nodeSelectorTerms:
+                                        type: array
+                                        items:
+                                          type: object
+                                          properties:
+                                            matchExpressions:
+                                              type: array
+                                              items:
+                                                type: object
+                                                properties:
+                                                  key:
+                                                    type: string
+                                                  operator:
+                                                    type: string
+                                                  values:
+                                                    type: array
+                                                    items:
+                                                      type: string
+                                            matchFields:
+                                              type: array
+                                              items:
+                                                type: object
+                                                properties:
+                                                  key:
+                                                    type: string
+                                                  operator:
+                                                    type: string
+                                                  values:
+                                                    type: array
+                                                    items:
+                                                      type: string
+                              podAffinity:
+                                type: object
+                                properties:
+                                  preferredDuringSchedulingIgnoredDuringExecution:
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        podAffinityTerm:
+                                          type: object
+                                          properties:
+                                            labelSelector:
+                                              type: object
+                                              properties:
+                                                matchExpressions:
+                                                  type: array
+                                                  items:
+                                                    type: object
+                                                    properties:
+                                                      key:
+                                                        type: string
+                                                      operator:
+                                                        type: string
+                                                      values:
+                                                        type: array
+                                                        items:
+                                                          type: string
+                                                matchLabels:
+                                                  type: object
+                                                  additionalProperties:
+                                                    type: string
+                                            matchLabelKeys:
+                                              type: array
+                                              items:
+                                                type: string
+                                            mismatchLabelKeys:
+                                              type: array
+                                              items:
+                                                type: string
+                                            namespaceSelector:
+                                              type: object
+                                              properties:
+                                                matchExpressions:
+                                                  type: array
+                                                  items:
+                                                    type: object
+                                                    properties:
+                                                      key:
+                                                        type: string
+                                                      operator:
+                                                        type: string
+                                                      values:
+                                                        type: array
+                                                        items:
+                                                          type: string
+                                                matchLabels:
+                                                  type: object
+                                                  additionalProperties:
+                                                    type: string
+                                            namespaces:
+                                              type: array
+                                              items:
+                                                type: string
+                                            topologyKey:
+                                              type: string
+                                        weight:
+                                          type: integer
+                                          format: int32
+                                  requiredDuringSchedulingIgnoredDuringExecution:
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        labelSelector:
+                                          type: object
+                                          properties:
+                                            matchExpressions:
+                                              type: array
+                                              items:
+                                                type: object
+                                                properties:
+                                                  key:
+                                                    type: string
+                                                  operator:
+                                                    type: string
+                                                  values:
+                                                    type: array
+                                                    items:
+                                                      type: string
+                                            matchLabels:
+                                              type: object
+                                              additionalProperties:
+                                                type: string
+                                        matchLabelKeys:
+                                          type: array
+                                          items:
+                                            type: string
+                                        mismatchLabelKeys:
+                                          type: array
+                                          items:
+                                            type: string
+                                        namespaceSelector:
+                                          type: object
+                                          properties:
+                                            matchExpressions:
+                                              type: array
+                                              items:
+                                                type: object
+                                                properties:
+                                                  key:
+                                                    type: string
+                                                  operator:
+                                                    type: string
+                                                  values:
+                                                    type: array
+                                                    items:
+                                                      type: string
+                                            matchLabels:
+                                              type: object
+                                              additionalProperties:
+                                                type: string
+                                        namespaces:
+                                          type: array
+                                          items:
+                                            type: string
+                                        topologyKey:
+                                          type: string
+                              podAntiAffinity:
+                                type: object
+                                properties:
+                                  preferredDuringSchedulingIgnoredDuringExecution:
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        podAffinityTerm:
+                                          type: object
+                                          properties:
+                                            labelSelector:
+                                              type: object
+                                              properties:
+                                                matchExpressions:
+                                                  type: array
+                                                  items:
+                                                    type: object
+                                                    properties:
+                                                      key:
+                                                        type: string
+                                                      operator:
+                                                        type: string
+                                                      values:
+                                                        type: array
+                                                        items:
+                                                          type: string
+                                                matchLabels:
+                                                  type: object
+                                                  additionalProperties:
+                                                    type: string
+                                            matchLabelKeys:
+                                              type: array
+                                              items:
+                                                type: string
+                                            mismatchLabelKeys:
+                                              type: array
+                                              items:
+                                                type: string
+                                            namespaceSelector:
+                                              type: object
+                                              properties:
+                                                matchExpressions:
+                                                  type: array
+                                                  items:
+                                                    type: object
+                                                    properties:
+                                                      key:
+                                                        type: string
+                                                      operator:
+                                                        type: string
+                                                      values:
+                                                        type: array
+                                                        items:
+                                                          type: string
+                                                matchLabels:
+                                                  type: object
+                                                  additionalProperties:
+                                                    type: string
+                                            namespaces:
+                                              type: array
+                                              items:
+                                                type: string
+                                            topologyKey:
+                                              type: string
+                                        weight:
+                                          type: integer
+                                          format: int32
+                                  requiredDuringSchedulingIgnoredDuringExecution:
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        labelSelector:
+                                          type: object
+                                          properties:
+                                            matchExpressions:
+                                              type: array
+                                              items:
+                                                type: object
+                                                properties:
+                                                  key:
+                                                    type: string
+                                                  operator:
+                                                    type: string
+                                                  values:
+                                                    type: array
+                                                    items:
+                                                      type: string
+                                            matchLabels:
+                                              type: object
+                                              additionalProperties:
+                                                type: string
+                                        matchLabelKeys:
+                                          type: array
+                                          items:
+                                            type: string
+                                        mismatchLabelKeys:
+                                          type: array
+                                          items:
+                                            type: string
+                                        namespaceSelector:
+                                          type: object
+                                          properties:
+                                            matchExpressions:
+                                              type: array
+                                              items:
+                                                type: object
+                                                properties:
+                                                  key:
+                                                    type: string
+                                                  operator:
+                                                    type: string
+                                                  values:
+                                                    type: array
+                                                    items:
+                                                      type: string
+                                            matchLabels:
+                                              type: object
+                                              additionalProperties:
+                                                type: string
+                                        namespaces:
+                                          type: array
+                                          items:
+                                            type: string
+                                        topologyKey:
+                                          type: string
+                          topologySpreadConstraints:
+                            description: How the pods are spread over zones and nodes.
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                labelSelector:
+                                  type: object
+                                  properties:
+                                    matchExpressions:
+                                      type: array
+                                      items:
+                                        type: object
+                                        properties:
+                                          key:
+                                            type: string
+                                          operator:
+                                            type: string
+                                          values:
+                                            type: array
+                                            items:
+                                              type: string
+                                    matchLabels:
+                                      type: object
+                                      additionalProperties:
+                                        type: string
+                                matchLabelKeys:
+                                  type: array
+                                  items:
+                                    type: string
+                                maxSkew:
+                                  type: integer
+                                  format: int32
+                                minDomains:
+                                  type: integer
+                                  format: int32
+                                nodeAffinityPolicy:
+                                  type: string
+                                nodeTaintsPolicy:
+                                  type: string
+                                topologyKey:
+                                  type: string
+                                whenUnsatisfiable:
+                                  type: string
+                          priorityClassName:
+                            description: The PriorityClass of the pods.
+                            type: string
+                peering:
+                  description: 'Peering with other clusters through PeeringAcceptor and PeeringDialer resources. Default: off.'
+                  type: object
+                  properties:
+                    enabled:
+                      description: Whether PeeringAcceptor and PeeringDialer resources in the cluster's namespace take effect.
+                      type: boolean
+                      default: false
+                    expose:
+                      description: 'How peers reach the HTTP API of the servers. NodePort: at a port of their nodes. LoadBalancer: through one load balancer. Both expose the whole API, so use ACLs and TLS. PodIP: at the addresses of their pods, which must be routable from there.'
+                      type: string
+                      enum:
+                        - NodePort
+                        - LoadBalancer
+                        - PodIP
+                      default: PodIP
+                    addresses:
+                      description: 'The addresses that peers are given, such as ["consul.example.org:8501"]. Default: those that expose results in.'
+                      type: array
+                      items:
+                        type: string
+                    annotations:
+                      description: Annotations of the Service, for example to make a load balancer internal.
+                      type: object
+                      additionalProperties:
+                        type: string
                 externalChecks:
                   description: 'Lets the servers run the health checks of external services, such as those of Registration resources. It has no effect with an image before version 2.1. Default: off.'
                   type: object
@@ -1371,7 +2915,7 @@ spec:
                   description: 'With dns.forwarding: instructions, what to add to the DNS of Kubernetes.'
                   type: string
                 conditions:
-                  description: Ready, QuorumHealthy, AgentsReady, SpecApplied, Progressing, Degraded, ReconcilePaused, DnsForwarding, Federated, MeshReady.
+                  description: Ready, QuorumHealthy, AgentsReady, SpecApplied, Progressing, Degraded, ReconcilePaused, DnsForwarding, Federated, MeshReady, GatewaysReady.
                   type: array
                   items:
                     type: object
