@@ -5,6 +5,7 @@ using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Forwarding;
+using K8sConsul.Operator.Gateways;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Reconcilers;
 
@@ -72,6 +73,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
             new ObjectsReconciler("Services", objects, ClusterObjects.Services),
             new DisruptionBudgetReconciler(objects),
             _mesh,
+            new GatewayReconciler(api, consul, objects),
             new OutdatedSidecarReconciler(api, time),
             new ReadinessGateReconciler(api, time),
             new DnsReconciler(forwarder),

@@ -41,6 +41,8 @@ internal sealed record GatewayPod(string Kind, string Service, string Account, s
     /// <summary>The flags that name the source of the configuration. Null: the pod's registration.</summary>
     public IReadOnlyList<string>? Arguments { get; init; }
 
+    public IReadOnlyList<string> ExtraArguments { get; init; } = [];
+
     /// <summary>A mesh or terminating gateway is registered with the first one.</summary>
     public IReadOnlyList<V1ContainerPort> Ports { get; init; } = [];
 
@@ -168,6 +170,7 @@ internal sealed record GatewayPod(string Kind, string Service, string Account, s
         List<string> flags =
         [
             .. Arguments?.Select(ProxyContainers.Literal) ?? [AgentConnection.ProxyIdFlag(Service)],
+            .. ExtraArguments.Select(ProxyContainers.Literal),
             "-wait-for-registration",
             .. Agent?.LoginFlags ?? [],
             $"-admin-addr=:{MeshPod.AdminPort}",

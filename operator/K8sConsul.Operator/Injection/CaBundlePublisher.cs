@@ -21,7 +21,8 @@ internal sealed class CaBundlePublisher(KubeApi api, TimeProvider time)
         foreach (V1ObjectMeta target in namespaces.Where(target => target.DeletionTimestamp is null))
         {
             string key = $"{layout.Cluster.Uid()}/{target.Name}/{target.Uid}";
-            string content = layout.Mesh?.Covers(target.Name) == true ? bundle ?? "" : "";
+            bool hasGateways = target.Name == layout.Namespace && layout.Cluster.Spec.Gateways is not null;
+            string content = layout.Mesh is { } mesh && (mesh.Covers(target.Name) || hasGateways) ? bundle ?? "" : "";
             if (_written.Has(key, content))
             {
                 continue;

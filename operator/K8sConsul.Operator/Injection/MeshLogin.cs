@@ -24,6 +24,8 @@ internal static class MeshLogin
     /// </summary>
     public const string MaxAgeKey = "MaxJWTAge";
 
+    private const string BoundToPod = "value.pod != \"\" and ";
+
     public static string AudienceOf(MeshIdentities identities) => "k8sconsul.io/" + identities.Cluster;
 
     public static AclAuthMethod Method(MeshIdentities identities, JsonNode keySet) =>
@@ -68,11 +70,20 @@ internal static class MeshLogin
             "${value.account}" + MeshIdentities.Separator + "${value.namespace}",
             $"{eligible} and value.namespace != \"{identities.DefaultNamespace}\""
             + $" and value.namespace not matches \"(^|-){MeshIdentities.ProxySuffix[1..]}$\"");
-        foreach (IdentityGrant grant in identities.Grants.Where(grant => identities.Covers(grant.Namespace)))
+
+        // A gateway gets a policy of its own instead of a service identity.
+        IEnumerable<IdentityGrant> ofServices = identities.Grants.Where(grant => identities.GatewayKindOf(grant) is null);
+        foreach (IdentityGrant grant in ofServices.Where(grant => identities.Covers(grant.Namespace)))
         {
-            yield return Rule(grant.Service, $"value.namespace == \"{grant.Namespace}\" and value.account == \"{grant.Account}\"");
+            yield return Rule(grant.Service, AccountIs(grant.Namespace, grant.Account));
         }
     }
+
+    /// <summary>Selects the pods of one service account.</summary>
+    public static string SelectorOf(string inNamespace, string account) => BoundToPod + AccountIs(inNamespace, account);
+
+    private static string AccountIs(string inNamespace, string account) =>
+        $"value.namespace == \"{inNamespace}\" and value.account == \"{account}\"";
 
     private static string AnyOf(IEnumerable<string> names) => $"\"^({string.Join('|', names)})$\"";
 
@@ -82,7 +93,7 @@ internal static class MeshLogin
         Description = Description,
         BindType = "service",
         BindName = service,
-        Selector = "value.pod != \"\" and " + selector,
+        Selector = BoundToPod + selector,
     };
 
     /// <summary>RFC 7518, section 6.</summary>

@@ -15,17 +15,22 @@ internal sealed class MeshLoginWriter(KubeApi api, IConsulGateway consul)
     {
         AclAuthMethod method = MeshLogin.Method(identities, await KeySetAsync(api, cancellation));
         await EnsureMethodAsync(consul, server, method, cancellation);
+        await SyncRulesAsync(consul, server, [.. MeshLogin.Rules(identities)], MeshLogin.Description, cancellation);
+    }
 
+    /// <summary>Creates the missing rules, and deletes the other ones that have this description.</summary>
+    public static async Task SyncRulesAsync(
+        IConsulGateway consul, string server, AclBindingRule[] wanted, string description, CancellationToken cancellation)
+    {
         // New rules first, so that no valid login fails in between.
-        AclBindingRule[] wanted = [.. MeshLogin.Rules(identities)];
-        List<AclBindingRule> present = await consul.SendAsync(server, AclApi.BindingRules(method.Name), cancellation);
+        List<AclBindingRule> present = await consul.SendAsync(server, AclApi.BindingRules(MeshLogin.MethodName), cancellation);
         foreach (AclBindingRule rule in wanted.ExceptBy(present.Select(KeyOf), KeyOf))
         {
             await consul.SendAsync(server, AclApi.CreateBindingRule(rule), cancellation);
         }
 
         var kept = wanted.Select(KeyOf).ToHashSet();
-        foreach (AclBindingRule rule in present.Where(rule => rule.Description == MeshLogin.Description && !kept.Contains(KeyOf(rule))))
+        foreach (AclBindingRule rule in present.Where(rule => rule.Description == description && !kept.Contains(KeyOf(rule))))
         {
             await consul.SendAsync(server, AclApi.DeleteBindingRule(rule.ID), cancellation);
         }

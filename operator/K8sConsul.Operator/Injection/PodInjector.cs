@@ -120,6 +120,11 @@ internal sealed class PodInjector
     private void FillGateway()
     {
         const string Path = "/spec/containers/0";
+        if (_mesh.GatewayKind == GatewayKinds.Api)
+        {
+            throw MeshAnnotations.Invalid(GatewayAnnotations.Kind, "for an API gateway, create a Gateway resource");
+        }
+
         if (_pod.Spec.Containers[0] is not { Name: MeshPod.ProxyContainer, Image: "auto", Command: null } placeholder)
         {
             throw new InjectionException(

@@ -2,6 +2,7 @@ using k8s.Models;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Forwarding;
+using K8sConsul.Operator.Gateways;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
 
@@ -82,6 +83,8 @@ internal sealed class ReconcileContext(ClusterState state, string image)
     public ForwardingState? Forwarding { get; set; }
 
     public MeshReport? Mesh { get; set; }
+
+    public GatewayReport? Gateways { get; set; }
 
     public int? OutdatedSidecars { get; set; } = state.Cluster.Status?.OutdatedSidecars;
 

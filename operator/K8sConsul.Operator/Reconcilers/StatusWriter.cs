@@ -2,6 +2,7 @@ using k8s;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Gateways;
 using K8sConsul.Operator.Planning;
 
 namespace K8sConsul.Operator.Reconcilers;
@@ -164,6 +165,11 @@ internal static class StatusWriter
         if (context.Mesh is { } mesh)
         {
             conditions.Set(MeshReport.Condition, mesh.IsReady, mesh.Reason, mesh.Message);
+        }
+
+        if (context.Gateways is { } gateways)
+        {
+            conditions.Set(GatewayReport.Condition, gateways.IsReady, gateways.Reason, gateways.Message);
         }
 
         if (context.Federation?.Report is { } federation)

@@ -1,11 +1,16 @@
+using System.Net;
 using System.Net.Http.Json;
+using System.Text;
 using System.Text.Json.Nodes;
 using k8s.Models;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Controllers.Api;
+using K8sConsul.Entities;
 using K8sConsul.Entities.Injection;
+using K8sConsul.Operator.Gateways;
 using K8sConsul.Operator.Injection;
+using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Tests.Reconciliation;
 
 namespace K8sConsul.Operator.Tests.Injection;
@@ -57,6 +62,52 @@ public sealed class MeshLoginTests : NamespaceTest
         Assert.Empty(await LoginAsync(agent, await JwtAsync(Namespace, "web")));
 
         async Task<ulong> IndexAsync() => (await client.SendAsync(AclApi.AuthMethod(MeshLogin.MethodName), default)).Value!.ModifyIndex;
+    }
+
+    [Fact]
+    public async Task A_terminating_gateway_gets_the_certificates_of_its_linked_services_and_no_others()
+    {
+        await using var agent = new AgentProcess("server", _folder, "-server", "-bootstrap", Acl, "-hcl=connect { enabled = true }");
+        await agent.StartWithLeaderAsync();
+        using ConsulClient client = ConsulClient.TryCreate(new() { Address = $"127.0.0.1:{agent.HttpPort}", Token = "root" }, out _)!;
+        var consul = new ScriptedConsul { Server = client };
+        ConsulCluster cluster = Yaml.To<ConsulCluster>(
+            $"metadata: {{name: consul, namespace: {Namespace}}}\nspec: {{gateways: {{mesh: {{}}, terminating: [{{name: egress}}]}}}}");
+        var layout = new ClusterLayout(cluster, "consul");
+        GatewayObjects[] gateways = [.. cluster.Spec.Gateways!.All().Select(spec => new GatewayObjects(layout, spec))];
+        var writer = new GatewayAclWriter(consul, "", layout);
+        await new MeshLoginWriter(Api, consul).EnsureAsync("", MeshIdentities.Of(cluster), default);
+        await writer.SyncAsync(gateways, default);
+        string mesh = await TokenOfAsync(gateways[0]);
+        string terminating = await TokenOfAsync(gateways[1]);
+        string[] names = ["billing", "egress", "egress-sidecar-proxy", "mesh-gateway", "web"];
+        Assert.Equal(["mesh-gateway"], await CertifiedAsync(mesh));
+
+        foreach ((string linked, string[] expected) in new[] { ("billing", names[..2]), ("*", names), ("web", ["egress", "web"]) })
+        {
+            string entry = $$"""{"Kind": "terminating-gateway", "Name": "egress", "Services": [{"Name": "{{linked}}"}]}""";
+            await client.SendAsync(ConfigEntryApi.Set(Encoding.UTF8.GetBytes(entry)), default);
+            await writer.SyncAsync(gateways, default);
+            Assert.Equal(expected, await CertifiedAsync(terminating));
+        }
+
+        await writer.SyncAsync(gateways[..1], default);
+        Assert.Empty(await CertifiedAsync(terminating));
+        Assert.Equal(["mesh-gateway"], await CertifiedAsync(mesh));
+
+        async Task<string> TokenOfAsync(GatewayObjects gateway)
+        {
+            string jwt = await JwtAsync(Namespace, gateway.AccountName, $"k8sconsul.io/{Namespace}/consul");
+            var login = AclApi.Login(new() { AuthMethod = MeshLogin.MethodName, BearerToken = jwt });
+            return (await client.SendAsync(login, default)).Value.SecretID!;
+        }
+
+        async Task<string[]> CertifiedAsync(string token)
+        {
+            HttpResponseMessage[] responses =
+                await Task.WhenAll(names.Select(name => agent.Http.GetAsync($"/v1/agent/connect/ca/leaf/{name}?token={token}")));
+            return [.. names.Where((_, index) => responses[index].StatusCode != HttpStatusCode.Forbidden)];
+        }
     }
 
     public override ValueTask DisposeAsync()

@@ -46,6 +46,7 @@ public sealed class PodInjectorTests
     [InlineData("default/web", "connect-service-upstreams=a:65536", "not a number")]
     [InlineData("default/web", "connect-service-upstreams=a.svc.b.ns:1", "is not NAME:PORT")]
     [InlineData("default/web", "connect-service-upstreams=a.svc..peer:1", "is not NAME:PORT")]
+    [InlineData("default/web", "gateway-kind=api-gateway", "create a Gateway resource")]
     [InlineData("default/web", "transparent-proxy=maybe", "neither true nor false")]
     [InlineData("default/web", "transparent-proxy=true;transparent-proxy-exclude-outbound-cidrs=10.0.0.0/8 -j X", "CIDR")]
     [InlineData("default/web", "sidecar-proxy-cpu-limit=1e999999999", "quantity")]
