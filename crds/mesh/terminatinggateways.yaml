@@ -72,7 +72,7 @@ spec:
               type: object
               properties:
                 conditions:
-                  description: 'Synced: whether Consul has what the spec says, and why not.'
+                  description: 'Synced: whether Consul has what the spec says, and why not. Active, for peerings: their state.'
                   type: array
                   items:
                     type: object

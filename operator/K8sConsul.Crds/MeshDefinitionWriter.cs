@@ -29,6 +29,9 @@ public static class MeshDefinitionWriter
         new("Message", "string", """.status.conditions[?(@.type=="Synced")].message""", "") { Priority = 1 },
     ];
 
+    private static readonly PrinterColumnAttribute StateColumn =
+        new("State", "string", """.status.conditions[?(@.type=="Active")].reason""", "");
+
     /// <summary>The file's name below crds/, and its text.</summary>
     public static (string Name, string Yaml) Write(ResourceKind kind)
     {
@@ -36,6 +39,12 @@ public static class MeshDefinitionWriter
         if (kind == ResourceKind.Intentions)
         {
             spec["properties"]!["destination"] = Open(new JsonObject { ["name"] = Typed("string") });
+        }
+
+        if (kind.IsPeering)
+        {
+            var secret = new JsonObject { ["name"] = Typed("string"), ["key"] = Typed("string"), ["backend"] = Typed("string") };
+            spec["properties"] = new JsonObject { ["peer"] = Open(new JsonObject { ["secret"] = Open(secret) }) };
         }
 
         JsonObject root = Open(new JsonObject
@@ -52,7 +61,8 @@ public static class MeshDefinitionWriter
         {
             ShortNames = kind.EntryKind is { } shortName && shortName != singular ? [shortName] : [],
         };
-        string yaml = DefinitionWriter.Definition(MeshResource.Group, kind.Name, names, Columns, root, kind.IsNamespaced);
+        PrinterColumnAttribute[] columns = kind.IsPeering ? [StateColumn, .. Columns] : Columns;
+        string yaml = DefinitionWriter.Definition(MeshResource.Group, kind.Name, names, columns, root, kind.IsNamespaced);
         return ($"mesh/{kind.Plural}.yaml", "# Generated: dotnet run --project operator/K8sConsul.Crds\n" + yaml);
     }
 

@@ -18,6 +18,7 @@ public abstract class ControllerInstallation : IAsyncLifetime
     private CancellationTokenSource _stop = new();
     private Task _running = Task.CompletedTask;
     private KubeApi _operator = null!;
+    private AgentProcess? _peer;
 
     protected ControllerInstallation()
     {
@@ -59,11 +60,24 @@ public abstract class ControllerInstallation : IAsyncLifetime
     {
         await _stop.EndAsync(_running);
         await _agent.DisposeAsync();
+        await (_peer?.DisposeAsync() ?? ValueTask.CompletedTask);
         _stop.Dispose();
         _operator?.Dispose();
         Api?.Dispose();
         Directory.Delete(_folder, recursive: true);
         GC.SuppressFinalize(this);
+    }
+
+    /// <summary>The server of another cluster. It starts when it is first needed.</summary>
+    public async Task<AgentProcess> PeerAsync()
+    {
+        if (_peer is null)
+        {
+            _peer = new AgentProcess("peer", Directory.CreateDirectory(Path.Combine(_folder, "peer")).FullName, "-server", "-bootstrap");
+            await _peer.StartWithLeaderAsync();
+        }
+
+        return _peer;
     }
 
     public async Task WhileStoppedAsync(Func<Task> action)

@@ -9,10 +9,14 @@ namespace K8sConsul.Chart.Tests;
 /// <summary>The controller of mesh resources with the chart's RBAC and CRDs, between a real API server and a Consul with ACLs.</summary>
 public sealed class MeshInstallation : ControllerInstallation
 {
+    /// <summary>Where the peer is told to call this cluster. It differs from the server's own address, and leads there too.</summary>
+    public string PeeringAddress => Cluster.Spec.Peering!.Addresses![0];
+
     protected override async Task InstallAsync()
     {
         await Server.ApplyAsync(Namespace, Charts.Deploy(Server, Namespace, "--values", MeshValuesTests.ValuesFile).ClusterYaml());
         await ConnectClusterAsync("consul-consul");
+        Cluster.Spec.Peering = new PeeringSpec { Enabled = true, Addresses = [$"http://{Consul.BaseAddress!.Host}:08500"] };
 
         // The CRDs appear while the controller runs.
         Start();
@@ -42,7 +46,7 @@ public sealed class MeshInstallation : ControllerInstallation
             async () =>
             {
                 MeshResource resource = (await GetAsync(kind, name))!;
-                synced = resource.Status?.Conditions?.Single();
+                synced = resource.Status?.Conditions?.Single(condition => condition.Type == SyncResult.Synced);
                 return synced?.Reason == reason && synced.ObservedGeneration == resource.Metadata.Generation;
             },
             () => synced?.Message);

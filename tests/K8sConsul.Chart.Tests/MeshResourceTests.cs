@@ -3,7 +3,7 @@ using K8sConsul.Controllers.Api;
 
 namespace K8sConsul.Chart.Tests;
 
-public sealed class MeshResourceTests(MeshInstallation mesh) : IClassFixture<MeshInstallation>
+public sealed partial class MeshResourceTests(MeshInstallation mesh) : IClassFixture<MeshInstallation>
 {
     private const string Defaults = "ServiceDefaults";
     private const string Intentions = "ServiceIntentions";

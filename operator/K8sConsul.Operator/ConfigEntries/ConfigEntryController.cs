@@ -78,7 +78,8 @@ public sealed partial class ConfigEntryController(
     }
 
     private bool IsManaged(ConsulCluster cluster) =>
-        ResourceRules.TakesRegistrations(cluster) && !cluster.Spec.Paused && EntityClaims.OwnerOf(cluster.Metadata) == api.Namespace;
+        (ResourceRules.TakesRegistrations(cluster) || ResourceRules.TakesPeerings(cluster))
+        && !cluster.Spec.Paused && EntityClaims.OwnerOf(cluster.Metadata) == api.Namespace;
 
     private async Task WorkAsync(WorkQueue<ObjectKey> queue, ResourceReconciler reconciler, CancellationToken stop)
     {

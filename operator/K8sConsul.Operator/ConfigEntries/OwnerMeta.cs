@@ -18,6 +18,10 @@ internal static class OwnerMeta
         [ResourceKey] = declaration.Key.ToString(),
     };
 
+    /// <summary>Whether the object was written for this resource, possibly by the cluster from whose snapshot it was restored.</summary>
+    public static bool Names(IReadOnlyDictionary<string, string>? meta, Declaration declaration) =>
+        meta?.GetValueOrDefault(ResourceKey) == declaration.Key.ToString();
+
     /// <returns>Null unless the object was written for this cluster.</returns>
     public static ObjectKey? OwnerOf(IReadOnlyDictionary<string, string>? meta, ConsulCluster cluster) =>
         meta is null || meta.GetValueOrDefault(ClusterKey) != cluster.Metadata.Uid ? null

@@ -9,13 +9,18 @@ namespace K8sConsul.Operator.ConfigEntries;
 public sealed record ResourceKind(string Name, string Plural, string Description, string? EntryKind = null)
 {
     private const string EnterpriseOnly = "Not supported: this is a feature of Consul Enterprise.";
-    private const string NoPeering = "Not supported: use \"consul peering generate-token\" and \"consul peering establish\".";
 
     public static ResourceKind Intentions { get; } =
         new("ServiceIntentions", "serviceintentions", "Which services may call a service.", ConfigEntryKinds.ServiceIntentions);
 
     public static ResourceKind Registration { get; } =
         new("Registration", "registrations", "An external service in the catalog.") { IsNamespaced = false };
+
+    public static ResourceKind PeeringAcceptor { get; } =
+        new("PeeringAcceptor", "peeringacceptors", "Writes the token with which another cluster peers with this one into a Secret.");
+
+    public static ResourceKind PeeringDialer { get; } =
+        new("PeeringDialer", "peeringdialers", "Peers with another cluster, using the token of its PeeringAcceptor.");
 
     /// <summary>In the order of writing: an entry comes after those that it usually depends on.</summary>
     public static IReadOnlyList<ResourceKind> All { get; } =
@@ -31,12 +36,12 @@ public sealed record ResourceKind(string Name, string Plural, string Description
         MeshWide("TerminatingGateway", "terminatinggateways", "The services behind a gateway.", ConfigEntryKinds.TerminatingGateway),
         MeshWide("ExportedServices", "exportedservices", "What peers may see.", ConfigEntryKinds.ExportedServices),
         Registration,
+        PeeringAcceptor,
+        PeeringDialer,
         new("JWTProvider", "jwtproviders", "Not supported: the proxy does not verify JWTs."),
         new("SamenessGroup", "samenessgroups", EnterpriseOnly),
         new("ControlPlaneRequestLimit", "controlplanerequestlimits", EnterpriseOnly),
         new("RateLimit", "ratelimits", "Not supported: the servers have no rate-limit config entry."),
-        new("PeeringAcceptor", "peeringacceptors", NoPeering),
-        new("PeeringDialer", "peeringdialers", NoPeering),
     ];
 
     public bool IsNamespaced { get; private init; } = true;
@@ -44,7 +49,9 @@ public sealed record ResourceKind(string Name, string Plural, string Description
     /// <summary>It affects other services than the one of its name.</summary>
     public bool IsMeshWide { get; private init; }
 
-    public bool IsSupported => EntryKind is not null || this == Registration;
+    public bool IsPeering => this == PeeringAcceptor || this == PeeringDialer;
+
+    public bool IsSupported => EntryKind is not null || this == Registration || IsPeering;
 
     public KubeResource<MeshResource> Api => new(MeshResource.Group, "v1alpha1", Plural, Name, IsNamespaced);
 

@@ -4,6 +4,7 @@ using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
+using K8sConsul.Operator.Peerings;
 
 namespace K8sConsul.Operator.ConfigEntries;
 
@@ -31,8 +32,9 @@ internal sealed class ResourceReconciler(
         }
         catch (Exception failure) when (!cancellation.IsCancellationRequested)
         {
-            // An outage does not undo what was written.
-            foreach (Declaration pending in accepted.Where(one => !(SyncStatus.WasSynced(one, cluster) && SyncStatus.IsCurrent(one))))
+            // An outage does not undo what was written, but it leaves the state of a peering unknown.
+            bool Stands(Declaration one) => !one.Kind.IsPeering && SyncStatus.WasSynced(one, cluster) && SyncStatus.IsCurrent(one);
+            foreach (Declaration pending in accepted.Where(one => !Stands(one)))
             {
                 results.TryAdd(pending, new SyncResult(SyncResult.ConsulError, failure.Message));
             }
@@ -60,10 +62,14 @@ internal sealed class ResourceReconciler(
         ClusterState state = await _reader.ReadAsync(cluster, Platform.Default, cancellation);
         string server = state.Consul?.Address ?? throw new ConsulException(
             $"the ConsulCluster {ObjectKey.Of(cluster)} {(state.Observed.IsDenied ? "rejects the operator's token" : "has no leader")}");
-        var registrations = new RegistrationStore(consul, server, cluster);
-        IResourceStore[] stores =
-            ResourceRules.HasMesh(cluster) ? [new EntryStore(consul, server, cluster), registrations] : [registrations];
-        foreach (IResourceStore store in stores)
+        var peerings = new PeeringStore(api, consul, server, state);
+        (IResourceStore Store, bool IsUsed)[] stores =
+        [
+            (new EntryStore(consul, server, cluster), ResourceRules.HasMesh(cluster)),
+            (new RegistrationStore(consul, server, cluster), ResourceRules.TakesRegistrations(cluster)),
+            (peerings, ResourceRules.TakesPeerings(cluster)),
+        ];
+        foreach ((IResourceStore store, _) in stores.Where(one => one.IsUsed))
         {
             var sync = new StoreSync(store, cluster, results, undeclared => IsAbandonedAsync(undeclared, results, cancellation));
             await sync.RunAsync(accepted, cancellation);
@@ -72,6 +78,11 @@ internal sealed class ResourceReconciler(
                 string message = $"\"{blocked.Target}\" of the {blocked.Kind.Name} {blocked.Owner} cannot be deleted yet: {reason}";
                 await events.RecordAsync(cluster, "DeletionBlocked", message, isWarning: true, cancellation);
             }
+        }
+
+        foreach (Declaration declaration in accepted.Where(one => one.Kind.IsPeering))
+        {
+            results[declaration] = results[declaration] with { Peering = peerings.ConditionOf(declaration) };
         }
     }
 

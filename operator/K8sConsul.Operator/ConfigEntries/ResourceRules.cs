@@ -20,6 +20,8 @@ public static class ResourceRules
     public static bool TakesRegistrations(ConsulCluster cluster) =>
         HasMesh(cluster) || cluster is { Spec.ExternalChecks.Enabled: true, Metadata.DeletionTimestamp: null };
 
+    public static bool TakesPeerings(ConsulCluster cluster) => cluster is { Spec.Peering.Enabled: true, Metadata.DeletionTimestamp: null };
+
     /// <summary>The only cluster that fits, as for a pod. A guess could leave a deny rule in the wrong mesh.</summary>
     public static ConsulCluster? ClusterOf(Declaration declaration, IEnumerable<ConsulCluster> clusters) =>
         Candidates(declaration, clusters).ToArray() is [var only] ? only : null;
@@ -28,6 +30,14 @@ public static class ResourceRules
     {
         string candidates = string.Join(", ", Candidates(declaration, clusters).Select(cluster => ObjectKey.Of(cluster)));
         string named = declaration.Resource.Metadata.Annotation(ClusterAnnotation) is { } name ? $" named {name}" : "";
+        if (candidates.Length == 0 && declaration.Kind.IsPeering)
+        {
+            return new SyncResult(
+                "NoCluster",
+                "this resource must be in the namespace of a ConsulCluster with spec.peering.enabled "
+                + $"(global.peering.enabled in the chart), and {declaration.Key.Namespace} has none{named}");
+        }
+
         string needed = declaration.Kind == ResourceKind.Registration ? "or spec.externalChecks.enabled" : "for this namespace";
         return candidates.Length == 0
             ? new SyncResult("NoCluster", $"no ConsulCluster{named} has spec.mesh.enabled {needed}")
@@ -36,13 +46,22 @@ public static class ResourceRules
 
     private static IEnumerable<ConsulCluster> Candidates(Declaration declaration, IEnumerable<ConsulCluster> clusters)
     {
-        string own = declaration.Key.Namespace;
         string? named = declaration.Resource.Metadata.Annotation(ClusterAnnotation);
         return clusters
-            .Where(cluster => declaration.Kind == ResourceKind.Registration
-                ? TakesRegistrations(cluster)
-                : HasMesh(cluster) && (IsTrusted(declaration, cluster) || cluster.Spec.Mesh!.Covers(own)))
+            .Where(cluster => Takes(cluster, declaration))
             .Where(cluster => named is null || named == cluster.Metadata.Name || named == ObjectKey.Of(cluster).ToString());
+    }
+
+    private static bool Takes(ConsulCluster cluster, Declaration declaration)
+    {
+        if (declaration.Kind == ResourceKind.Registration)
+        {
+            return TakesRegistrations(cluster);
+        }
+
+        return declaration.Kind.IsPeering
+            ? TakesPeerings(cluster) && IsTrusted(declaration, cluster)
+            : HasMesh(cluster) && (IsTrusted(declaration, cluster) || cluster.Spec.Mesh!.Covers(declaration.Key.Namespace));
     }
 
     /// <summary>The resources of a cluster that must not be written, with the reasons.</summary>
@@ -50,9 +69,11 @@ public static class ResourceRules
     {
         var identities = MeshIdentities.Of(cluster);
         Dictionary<Declaration, SyncResult> refusals = [];
-        Dictionary<(ResourceKind, string), ObjectKey> claims = [];
+        Dictionary<(ResourceKind, string), Declaration> claims = [];
         foreach (Declaration one in declarations.OrderBy(one => (one.Resource.Metadata.CreationTimestamp, one.Key)))
         {
+            // An acceptor and a dialer of one name would be the same peering.
+            (ResourceKind, string) claim = (one.Kind.IsPeering ? ResourceKind.PeeringAcceptor : one.Kind, one.Target);
             if (!one.Kind.IsSupported)
             {
                 refusals[one] = new SyncResult("Unsupported", one.Kind.Description);
@@ -65,10 +86,10 @@ public static class ResourceRules
             {
                 refusals[one] = new SyncResult("Forbidden", reason);
             }
-            else if (!claims.TryAdd((one.Kind, one.Target), one.Key))
+            else if (!claims.TryAdd(claim, one))
             {
-                ObjectKey older = claims[(one.Kind, one.Target)];
-                refusals[one] = new SyncResult("Duplicate", $"the older {one.Kind.Name} {older} already configures \"{one.Target}\"");
+                Declaration older = claims[claim];
+                refusals[one] = new SyncResult("Duplicate", $"the older {older.Kind.Name} {older.Key} already configures \"{one.Target}\"");
             }
         }
 

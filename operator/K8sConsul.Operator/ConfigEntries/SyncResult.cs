@@ -1,3 +1,5 @@
+using K8sConsul.Operator.Peerings;
+
 namespace K8sConsul.Operator.ConfigEntries;
 
 /// <summary>The reason and message of a resource's Synced condition.</summary>
@@ -6,6 +8,9 @@ public sealed record SyncResult(string Reason, string Message, bool WasWritten =
 {
     public const string Synced = "Synced";
     public const string ConsulError = "ConsulAgentError";
+
+    /// <summary>Null for other kinds than peerings, and while the state is unknown.</summary>
+    public PeeringCondition? Peering { get; init; }
 
     public bool IsSynced => Reason == Synced;
 }

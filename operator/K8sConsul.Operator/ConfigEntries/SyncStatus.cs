@@ -4,6 +4,7 @@ using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
+using K8sConsul.Operator.Peerings;
 
 namespace K8sConsul.Operator.ConfigEntries;
 
@@ -35,16 +36,24 @@ internal sealed partial class SyncStatus(KubeApi api, EventRecorder events, Time
         MeshResource resource = declaration.Resource;
         string message = result.Message[..Math.Min(result.Message.Length, MessageCharactersMax)];
         V1Condition? before = ConditionOf(declaration);
+        bool isSame = before?.Message == message && ConditionOf(declaration, PeeringCondition.Type)?.Message == result.Peering?.Message;
 
         // consul-k8s's own CRDs prune observedGeneration.
-        if (!result.WasWritten && before?.Message == message && (before.ObservedGeneration is null || IsCurrent(declaration)))
+        if (!result.WasWritten && isSame && (before!.ObservedGeneration is null || IsCurrent(declaration)))
         {
             return;
         }
 
         DateTime now = time.GetUtcNow().UtcDateTime;
-        var conditions = new Conditions(resource.Status?.Conditions, resource.Metadata.Generation, now);
+        IEnumerable<V1Condition>? kept =
+            resource.Status?.Conditions?.Where(it => it.Type != PeeringCondition.Type || result.Peering is not null);
+        var conditions = new Conditions(kept, resource.Metadata.Generation, now);
         conditions.Set(SyncResult.Synced, result.IsSynced, result.Reason, message);
+        if (result.Peering is { } peering)
+        {
+            conditions.Set(PeeringCondition.Type, peering.IsActive, peering.Reason, peering.Message);
+        }
+
         var status = new MeshResourceStatus { Conditions = conditions.All, LastSyncedTime = result.IsSynced ? now : null };
         var patch = new JsonObject
         {
@@ -71,8 +80,8 @@ internal sealed partial class SyncStatus(KubeApi api, EventRecorder events, Time
         }
     }
 
-    private static V1Condition? ConditionOf(Declaration declaration) =>
-        declaration.Resource.Status?.Conditions?.FirstOrDefault(condition => condition.Type == SyncResult.Synced);
+    private static V1Condition? ConditionOf(Declaration declaration, string type = SyncResult.Synced) =>
+        declaration.Resource.Status?.Conditions?.FirstOrDefault(condition => condition.Type == type);
 
     private async Task<bool> SucceedsAsync(Declaration declaration, Task write)
     {

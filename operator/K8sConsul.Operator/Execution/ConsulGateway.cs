@@ -40,6 +40,10 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
     public Task<T> SendAsync<T>(string address, ConsulRequest<T> request, CancellationToken cancellation) =>
         AskAsync(ClientOf(address), request, cancellation);
 
+    /// <summary>For a request that takes longer than usual.</summary>
+    public Task<T> SendAsync<T>(string address, ConsulRequest<T> request, TimeSpan timeout, CancellationToken cancellationToken) =>
+        AskAsync(ClientOf(address), request, timeout, cancellationToken);
+
     /// <summary>Makes sure that the tokens which the cluster itself uses exist. Policies are found by name.</summary>
     /// <param name="primary">The datacenter that manages them, whose copies may be older. Null: that of the server.</param>
     public async Task EnsureTokenAsync(
@@ -336,17 +340,21 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
     private static long Number(Dictionary<string, string> stats, string name) =>
         long.TryParse(stats.GetValueOrDefault(name), NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : 0;
 
-    private static async Task<T> AskAsync<T>(ConsulClient client, ConsulRequest<T> request, CancellationToken cancellation)
+    private static Task<T> AskAsync<T>(ConsulClient client, ConsulRequest<T> request, CancellationToken cancellation) =>
+        AskAsync(client, request, RequestTimeout, cancellation);
+
+    private static async Task<T> AskAsync<T>(
+        ConsulClient client, ConsulRequest<T> request, TimeSpan timeout, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(RequestTimeout);
+        limit.CancelAfter(timeout);
         try
         {
             return (await client.SendAsync(request, limit.Token).ConfigureAwait(false)).Value;
         }
         catch (OperationCanceledException late) when (!cancellation.IsCancellationRequested)
         {
-            throw new ConsulException($"no answer within {RequestTimeout.TotalSeconds:0} s", late);
+            throw new ConsulException($"no answer within {timeout.TotalSeconds:0} s", late);
         }
     }
 

@@ -1,3 +1,5 @@
+using K8sConsul.Operator.Peerings;
+
 namespace K8sConsul.Operator.Objects;
 
 /// <summary>Groups of objects that need no staging, each with whether the spec asks for it.</summary>
@@ -15,5 +17,6 @@ internal static class ClusterObjects
         (ServerObjects.Service(layout), true),
         (SharedObjects.Http(layout), true),
         (SharedObjects.Dns(layout), layout.Cluster.Spec.Dns.Enabled),
+        (PeeringObjects.Service(layout), PeeringObjects.HasService(layout.Cluster.Spec)),
     ];
 }

@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
+using K8sConsul.Operator.Peerings;
 using K8sConsul.Operator.Planning;
 
 namespace K8sConsul.Operator.Reconcilers;
@@ -57,6 +58,12 @@ internal sealed partial class SpecValidator : ISubReconciler
         {
             context.Refusals.Add(new Problem(
                 "ImageTooOld", $"externalChecks has no effect on {server}: set image to version 2.1 or later, or remove externalChecks"));
+        }
+
+        if (PeeringObjects.HasService(spec) && spec is not { Acl: { Enabled: true, DefaultPolicy: "deny" }, Tls.Mode: not "off" })
+        {
+            context.Warnings.Add(new Problem(
+                "ApiExposed", "peering.expose opens the whole HTTP API of the servers: turn on TLS, and ACLs with defaultPolicy deny"));
         }
 
         return Task.CompletedTask;

@@ -2,6 +2,7 @@ using System.Text.Json;
 using K8sConsul.Entities;
 using K8sConsul.Mesh;
 using K8sConsul.Operator.ConfigEntries;
+using K8sConsul.Operator.Peerings;
 
 namespace K8sConsul.Operator.Tests.ConfigEntries;
 
@@ -113,6 +114,58 @@ public sealed class DeclarationTests
         Assert.Null(RegistrationStore.RegistrationOf(one, cluster).Checks![0].Definition!.DeregisterCriticalServiceAfter);
 
         string Hash() => RegistrationStore.RegistrationOf(one, cluster).Service!.Meta!["k8s-spec-hash"];
+    }
+
+    [Theory]
+    [InlineData("PeeringAcceptor", "consul", true, true)]
+    [InlineData("PeeringDialer", "consul", true, true)]
+    [InlineData("PeeringAcceptor", "shop", true, false)]
+    [InlineData("PeeringDialer", "shop", true, false)]
+    [InlineData("PeeringAcceptor", "consul", false, false)]
+    [InlineData("PeeringDialer", "consul", false, false)]
+    public void A_peering_counts_only_beside_a_cluster_that_has_turned_them_on(string kind, string inNamespace, bool isEnabled, bool counts)
+    {
+        ConsulCluster cluster = Cluster("main");
+        cluster.Spec.Peering = new() { Enabled = isEnabled };
+        Declaration one = Declare(kind, inNamespace + "/west");
+
+        Assert.Equal(counts, ResourceRules.ClusterOf(one, [cluster]) is not null);
+        Assert.True(
+            counts || ResourceRules.WhyUnassigned(one, [cluster]).Message.Contains("spec.peering.enabled", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void An_acceptor_and_a_dialer_cannot_share_a_name()
+    {
+        Declaration[] both = [Declare("PeeringAcceptor", "consul/west", day: 2), Declare("PeeringDialer", "consul/west", day: 1)];
+
+        Assert.Equal("Duplicate", Assert.Single(ResourceRules.Refusals(both, Cluster("main")), it => it.Key == both[0]).Value.Reason);
+    }
+
+    [Theory]
+    [InlineData("{}", "1", "spec.peer is required")]
+    [InlineData("{'peer': {'secret': {'name': 'a'}}}", "1", "key is required")]
+    [InlineData("{'peer': {'secret': {'name': '..', 'key': 'k'}}}", "1", "name is required")]
+    [InlineData("{'peer': {'secret': {'name': 'a', 'key': 'k', 'namespace': 'b'}}}", "1", "spec.peer.secret.namespace")]
+    [InlineData("{'peer': {'secret': {'name': 'a', 'key': 'k', 'backend': 'vault'}}}", "1", "must be kubernetes")]
+    [InlineData("{'peer': {'secret': {'name': 'a', 'key': 'k'}}}", "-1", "whole number")]
+    public void An_invalid_peering_names_its_mistake(string spec, string version, string cause)
+    {
+        Declaration one = Declare("PeeringDialer", "consul/west", spec);
+        one.Resource.Metadata.Annotations = new Dictionary<string, string> { [PeeringRequest.VersionAnnotation] = version };
+
+        Assert.Contains(cause, Assert.Throws<ReconcileException>(() => PeeringRequest.Of(one)).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("ProxyDefaults", "consul/global")]
+    [InlineData("ServiceResolver", "shop/cart")]
+    public void The_preference_for_a_zone_reaches_the_entry(string kind, string key)
+    {
+        ConfigEntry entry = SpecTranslation.ToEntry(Declare(kind, key, "{'prioritizeByLocality': {'mode': 'failover'}}"));
+
+        JsonElement written = JsonElement.Parse(MeshJson.Serialize(entry));
+        Assert.Equal("failover", written.GetProperty("PrioritizeByLocality").GetProperty("Mode").GetString());
     }
 
     private static Declaration Declare(string kind, string key, string spec = "{}", int day = 0) => new(

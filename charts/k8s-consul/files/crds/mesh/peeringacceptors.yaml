@@ -20,6 +20,9 @@ spec:
       subresources:
         status: {}
       additionalPrinterColumns:
+        - name: State
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Active")].reason
         - name: Synced
           type: string
           jsonPath: .status.conditions[?(@.type=="Synced")].status
@@ -47,11 +50,26 @@ spec:
             spec:
               type: object
               x-kubernetes-preserve-unknown-fields: true
+              properties:
+                peer:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    secret:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        name:
+                          type: string
+                        key:
+                          type: string
+                        backend:
+                          type: string
             status:
               type: object
               properties:
                 conditions:
-                  description: 'Synced: whether Consul has what the spec says, and why not.'
+                  description: 'Synced: whether Consul has what the spec says, and why not. Active, for peerings: their state.'
                   type: array
                   items:
                     type: object
@@ -83,4 +101,4 @@ spec:
                   description: When the resource was last written to Consul.
                   type: string
                   format: date-time
-          description: 'Not supported: use "consul peering generate-token" and "consul peering establish".'
+          description: Writes the token with which another cluster peers with this one into a Secret.

@@ -124,11 +124,17 @@ spec:
                         type: string
                       envoyVersion:
                         type: string
+                prioritizeByLocality:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    mode:
+                      type: string
             status:
               type: object
               properties:
                 conditions:
-                  description: 'Synced: whether Consul has what the spec says, and why not.'
+                  description: 'Synced: whether Consul has what the spec says, and why not. Active, for peerings: their state.'
                   type: array
                   items:
                     type: object

@@ -150,11 +150,17 @@ spec:
                             type: boolean
                           terminal:
                             type: boolean
+                prioritizeByLocality:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    mode:
+                      type: string
             status:
               type: object
               properties:
                 conditions:
-                  description: 'Synced: whether Consul has what the spec says, and why not.'
+                  description: 'Synced: whether Consul has what the spec says, and why not. Active, for peerings: their state.'
                   type: array
                   items:
                     type: object
