@@ -1,5 +1,5 @@
 # The chart installs the operator and, if the values configure one, a ConsulCluster: see docs/reference/chart.md. The sections global, server, client,
-# ui, dns, syncCatalog and connectInject have the names of HashiCorp's chart.
+# ui, dns, syncCatalog, connectInject and those of gateways have the names of HashiCorp's chart.
 # A "template" is YAML, or a string of YAML in Helm's template language.
 
 cluster:
@@ -104,6 +104,16 @@ global:
     # Your own CA. The keys default to tls.crt and tls.key. Without caKey, set server.serverCert and client.clientCert.
     caCert: {secretName: null, secretKey: null}
     caKey: {secretName: null, secretKey: null}
+
+  peering:
+    # Whether PeeringAcceptor and PeeringDialer resources in the release's namespace take effect.
+    enabled: false
+    # How peers reach the servers' HTTP API: PodIP, NodePort or LoadBalancer. The last two expose all of it, so use ACLs and TLS.
+    expose: PodIP
+    # What peers are told to dial, such as ["consul.example.org:8501"]. Empty: the addresses that "expose" results in.
+    addresses: []
+    # Of the Service. A template.
+    annotations: null
 
   metrics:
     # Both: /v1/agent/metrics?format=prometheus, and annotations that have Prometheus read it.
@@ -320,6 +330,88 @@ gatewayApi:
     requests: {memory: 64Mi, cpu: 50m}
   nodeSelector: {}
   tolerations: []
+
+# The three gateways need connectInject.enabled: see docs/guides/kubernetes-gateways.md. A value that is not listed here is refused.
+# This one carries calls between datacenters and to peers.
+meshGateway:
+  enabled: false
+  consulServiceName: mesh-gateway
+  replicas: 1
+  # "": global.logLevel.
+  logLevel: ""
+  containerPort: 8443
+  # What other datacenters and peers dial.
+  wanAddress:
+    # Service: its load balancer, node port or cluster IP. NodeIP, NodeName: each pod's node. Static: the value "static".
+    source: Service
+    # For every source except Service.
+    port: 443
+    static: ""
+  service:
+    type: LoadBalancer
+    port: 443
+    # null: Kubernetes chooses one.
+    nodePort: null
+    annotations: null
+  resources:
+    requests: {memory: 100Mi, cpu: 100m}
+    limits: {memory: 100Mi, cpu: 100m}
+  # Templates.
+  affinity: null
+  tolerations: null
+  topologySpreadConstraints: ""
+  nodeSelector: null
+  annotations: null
+  priorityClassName: ""
+
+# Through these, the mesh calls services without a sidecar. A TerminatingGateway resource of the same name links them.
+terminatingGateways:
+  enabled: false
+  logLevel: ""
+  defaults:
+    replicas: 1
+    # Secrets and ConfigMaps with TLS files, mounted at /consul/userconfig/NAME: [{type: secret, name: NAME}].
+    extraVolumes: []
+    resources:
+      requests: {memory: 100Mi, cpu: 100m}
+      limits: {memory: 100Mi, cpu: 100m}
+    # Templates.
+    affinity: null
+    tolerations: null
+    topologySpreadConstraints: ""
+    nodeSelector: null
+    annotations: null
+    priorityClassName: ""
+  # Each can override the defaults.
+  gateways:
+    - name: terminating-gateway
+
+# Through these, others call the mesh. An IngressGateway resource of the same name defines the listeners.
+ingressGateways:
+  enabled: false
+  logLevel: ""
+  defaults:
+    replicas: 1
+    service:
+      type: ClusterIP
+      # The ports of the listeners.
+      ports:
+        - {port: 8080, nodePort: null}
+        - {port: 8443, nodePort: null}
+      annotations: null
+    resources:
+      requests: {memory: 100Mi, cpu: 100m}
+      limits: {memory: 100Mi, cpu: 100m}
+    # Templates.
+    affinity: null
+    tolerations: null
+    topologySpreadConstraints: ""
+    nodeSelector: null
+    annotations: null
+    priorityClassName: ""
+  # Each can override the defaults.
+  gateways:
+    - name: ingress-gateway
 
 # Limits who can connect to servers and agents. Each list holds peers, as in the "from" of a NetworkPolicy.
 networkPolicy:

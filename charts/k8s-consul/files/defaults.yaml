@@ -55,6 +55,11 @@ global:
     serverAdditionalIPSANs: []
     caCert: {secretName: null, secretKey: null}
     caKey: {secretName: null, secretKey: null}
+  peering:
+    enabled: false
+    expose: PodIP
+    addresses: []
+    annotations: null
   metrics:
     enabled: false
     enableAgentMetrics: false
@@ -190,6 +195,69 @@ gatewayApi:
     requests: {memory: 64Mi, cpu: 50m}
   nodeSelector: {}
   tolerations: []
+meshGateway:
+  enabled: false
+  consulServiceName: mesh-gateway
+  replicas: 1
+  logLevel: ""
+  containerPort: 8443
+  wanAddress:
+    source: Service
+    port: 443
+    static: ""
+  service:
+    type: LoadBalancer
+    port: 443
+    nodePort: null
+    annotations: null
+  resources:
+    requests: {memory: 100Mi, cpu: 100m}
+    limits: {memory: 100Mi, cpu: 100m}
+  affinity: null
+  tolerations: null
+  topologySpreadConstraints: ""
+  nodeSelector: null
+  annotations: null
+  priorityClassName: ""
+terminatingGateways:
+  enabled: false
+  logLevel: ""
+  defaults:
+    replicas: 1
+    extraVolumes: []
+    resources:
+      requests: {memory: 100Mi, cpu: 100m}
+      limits: {memory: 100Mi, cpu: 100m}
+    affinity: null
+    tolerations: null
+    topologySpreadConstraints: ""
+    nodeSelector: null
+    annotations: null
+    priorityClassName: ""
+  gateways:
+    - name: terminating-gateway
+ingressGateways:
+  enabled: false
+  logLevel: ""
+  defaults:
+    replicas: 1
+    service:
+      type: ClusterIP
+      ports:
+        - {port: 8080, nodePort: null}
+        - {port: 8443, nodePort: null}
+      annotations: null
+    resources:
+      requests: {memory: 100Mi, cpu: 100m}
+      limits: {memory: 100Mi, cpu: 100m}
+    affinity: null
+    tolerations: null
+    topologySpreadConstraints: ""
+    nodeSelector: null
+    annotations: null
+    priorityClassName: ""
+  gateways:
+    - name: ingress-gateway
 networkPolicy:
   enabled: false
   apiFrom: [{podSelector: {}}]

@@ -1,14 +1,10 @@
 # Values of HashiCorp's chart whose feature is missing. They are refused, or only cause a warning if they are marked harmless.
 # A value passes if it asks for nothing: null, false, "-", empty, or that chart's default, which is given as "unless".
 - {value: global.bootstrapACLs, why: "set global.acls.manageSystemACLs instead"}
-- {value: global.peering.enabled, why: "there are no mesh gateways; use \"consul peering\""}
-- {value: global.federation.enabled, why: "there are no mesh gateways; set federation.expose and federation.join instead"}
+- {value: global.federation.enabled, why: "servers do not federate through mesh gateways; set federation.expose and federation.join instead"}
 - {value: global.adminPartitions.enabled, why: there are no admin partitions}
 - {value: global.secretsBackend.vault.enabled, why: secrets come from Kubernetes}
 - {value: externalServers.enabled, why: set client.join instead}
-- {value: meshGateway.enabled, why: there are no mesh gateways}
-- {value: ingressGateways.enabled, why: "the chart deploys no gateway; see docs/reference/mesh-proxy.md"}
-- {value: terminatingGateways.enabled, why: the proxy cannot run as a terminating gateway}
 - {value: apiGateway.enabled, why: set gatewayApi.enabled instead}
 - {value: server.snapshotAgent.enabled, why: create a ConsulBackup instead}
 - {value: server.exposeGossipAndRPCPorts, why: "servers advertise their pod IPs; for other datacenters see federation.expose"}
@@ -45,3 +41,11 @@
 - {harmless: true, value: prometheus.enabled, why: "the chart installs no Prometheus: see monitoring.podMonitor"}
 - {harmless: true, value: syncCatalog.image, why: service sync uses operator.image}
 - {harmless: true, value: ui.metrics.enabled, why: the web UI shows no metrics}
+
+# These count only for a gateway that is enabled. A row for "defaults" also applies to each entry of "gateways".
+- {value: meshGateway.hostNetwork, why: "the whole node could use the gateway's identity; use a Service of the type NodePort"}
+- {value: meshGateway.hostPort, why: use a Service of the type NodePort}
+- {value: ingressGateways.defaults.consulNamespace, why: there are no Consul namespaces, unless: default}
+- {value: ingressGateways.defaults.terminationGracePeriodSeconds, why: the operator sets what the drain needs, unless: 10}
+- {value: terminatingGateways.defaults.consulNamespace, why: there are no Consul namespaces, unless: default}
+- {harmless: true, value: meshGateway.initServiceInitContainer, why: the gateway has no init container}

@@ -15,7 +15,9 @@
   {{- $root := first . -}}
   {{- $unsupported := dict -}}
   {{- range $root.Files.Get "files/unsupported.yaml" | fromYamlArray }}{{ $_ := set $unsupported .value . }}{{ end -}}
-  {{- include "consul.checkSection" (dict "root" $root "unsupported" $unsupported "prefix" "" "values" $root.Values "defaults" (last .)) -}}
+  {{- /* _gateways.tpl checks these. */ -}}
+  {{- $values := omit $root.Values "meshGateway" "terminatingGateways" "ingressGateways" -}}
+  {{- include "consul.checkSection" (dict "root" $root "unsupported" $unsupported "prefix" "" "values" $values "defaults" (last .)) -}}
 {{- end -}}
 
 {{- define "consul.checkSection" -}}
@@ -38,7 +40,10 @@
       {{- /* Of a missing feature, only its switch is worth a message. */ -}}
       {{- $hasSwitch := and (hasKey $.unsupported (print $path ".enabled")) (hasKey $value "enabled") -}}
       {{- $section := dict "root" $.root "unsupported" $.unsupported "prefix" (print $path ".") "defaults" ($default | default dict) -}}
+      {{- $_ := set $section "isStrict" $.isStrict -}}
       {{- include "consul.checkSection" (set $section "values" ($hasSwitch | ternary (pick $value "enabled") $value)) -}}
+    {{- else if and (not $isKnown) $.isStrict -}}
+      {{- if $value }}{{ include "consul.refuse" (list $.root $path "this chart has no such value") }}{{ end -}}
     {{- else if not $isKnown -}}
       {{- include "consul.warn" (list $.root $path "ignored; this chart has no such value") -}}
     {{- else if ne (toJson $value) (toJson $default) -}}
@@ -107,6 +112,7 @@
     (list `ui\.ingress` (.Consul.ui).ingress "ui.ingress.enabled")
     (list `connectInject\.(default|k8s|identities|transparent|sidecar)` $hasMesh "connectInject.enabled and a cluster of the release")
     (list `connectInject\.namespaceSelector` (and $hasMesh $v.connectInject.default) "connectInject.default")
+    (list `global\.peering` (.Consul.spec).peering "global.peering.enabled")
     (list `syncCatalog` .Consul.sync "syncCatalog.enabled")
     (list `gatewayApi` $v.gatewayApi.enabled "gatewayApi.enabled")
     (list `networkPolicy` $v.networkPolicy.enabled "networkPolicy.enabled")

@@ -3,7 +3,9 @@
   {{- $global := .Values.global -}}
   {{- if .Consul.create -}}
     {{- $_ := set .Consul "spec" dict -}}
-    {{- range list "common" "gossip" "acl" "mesh" "tls" "servers" "agents" "dns" }}{{ include (print "consul.spec." .) $ }}{{ end -}}
+    {{- range list "common" "gossip" "acl" "mesh" "gateways" "peering" "tls" "servers" "agents" "dns" -}}
+      {{- include (print "consul.spec." .) $ -}}
+    {{- end -}}
     {{- $spec := mergeOverwrite .Consul.spec (deepCopy .Values.cluster.spec) -}}
     {{- $tls := has ($spec.tls).mode (list "auto" "secret") -}}
     {{- $_ := set .Consul "cluster" (dict

@@ -59,7 +59,7 @@ cluster-scoped objects, which a release with watchNamespaces gets only on reques
   {{- $service := printf "%s-webhook" (.Release.Name | replace "." "-") -}}
   {{- $service = regexMatch "^[a-z]" $service | ternary $service (print "c-" $service) -}}
   {{- $hasGates := or .Values.registrator.readinessGate ((.Consul.spec).registrator).readinessGate -}}
-  {{- $possible := or $wanted $hasGates (not .Values.operator.watchNamespaces) -}}
+  {{- $possible := or $wanted $hasGates ((.Consul.spec).peering).enabled (not .Values.operator.watchNamespaces) -}}
   {{- $_ := set .Consul "mesh" (dict "wanted" $wanted "possible" $possible "service" $service) -}}
   {{- if eq (toString .Values.connectInject.enabled) "-" -}}
     {{- include "consul.warn" (list . "connectInject.enabled" "the mesh stays off unless this is true") -}}

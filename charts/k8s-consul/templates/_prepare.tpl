@@ -23,6 +23,7 @@ Every template begins with this. It reads the values once, fails with all errors
     {{- /* With --reuse-values, Helm also leaves out the defaults of sections that chart 0.2.0 did not have. */ -}}
     {{- include "consul.fillDefaults" (list .Values (pick $defaults "cluster" "syncCatalog" "networkPolicy" "connectInject")) -}}
     {{- include "consul.fillDefaults" (list .Values (pick $defaults "gatewayApi")) -}}
+    {{- include "consul.fillDefaults" (list .Values.global (pick $defaults.global "peering")) -}}
     {{- include "consul.fillDefaults" (list .Values.ui (pick $defaults.ui "service" "ingress")) -}}
     {{- include "consul.fillDefaults" (list .Values.monitoring (pick $defaults.monitoring "podMonitor")) -}}
     {{- $_ := set .Values.server "replicas" (.Values.server.replicas | default .Values.server.bootstrapExpect | default 1) -}}
@@ -30,7 +31,7 @@ Every template begins with this. It reads the values once, fails with all errors
     {{- $_ := set .Values.global "imagePullPolicy" (.Values.global.imagePullPolicy | default "IfNotPresent") -}}
 
     {{- $steps := list "decideCluster" "prepareCluster" "prepareMesh" "prepareCrds" "prepareMeshCrds" "prepareUi" "prepareSync" -}}
-    {{- range concat $steps (list "prepareGatewayApi" "checkImages" "checkAddOns" "checkUnused") -}}
+    {{- range concat $steps (list "prepareGatewayApi" "checkImages" "checkAddOns" "checkGateways" "checkUnused") -}}
       {{- include (print "consul." .) $ -}}
     {{- end -}}
     {{- with .Consul.errors -}}
@@ -89,7 +90,7 @@ Every template begins with this. It reads the values once, fails with all errors
 {{- define "consul.configuresCluster" -}}
   {{- include "consul.injects" . -}}
   {{- $sections := `server|client|ui|dns|federation|syncCatalog\.enabled|cluster\.spec` -}}
-  {{- $globals := `name|datacenter|domain|recursors|gossipEncryption|acls|tls` -}}
+  {{- $globals := `name|datacenter|domain|recursors|gossipEncryption|acls|tls|peering\.enabled` -}}
   {{- range $path, $value := .Consul.changed -}}
     {{- if and $value (regexMatch (printf `^(%s|global\.(%s))(\.|$)` $sections $globals) $path) }}true{{ end -}}
   {{- end -}}

@@ -3,9 +3,15 @@ Copies values into an object, leaving out empty ones. As in HashiCorp's chart, e
 Takes the root, the path of a section, the target, and the kind of each key: "map", "slice", or "strings" for a map of strings.
 */ -}}
 {{- define "consul.copy" -}}
-  {{- $root := first . -}}
-  {{- $section := $root.Values -}}
+  {{- $section := (first .).Values -}}
   {{- range splitList "." (index . 1) }}{{ $section = get $section . | default dict }}{{ end -}}
+  {{- include "consul.copyFrom" (list (first .) (index . 1) $section (index . 2) (last .)) -}}
+{{- end -}}
+
+{{- /* The same for values that no path leads to, such as an entry of a list. They come after the path, which only messages use. */ -}}
+{{- define "consul.copyFrom" -}}
+  {{- $root := first . -}}
+  {{- $section := index . 2 -}}
   {{- range $key, $kind := last . -}}
     {{- $path := print (index $ 1) "." $key -}}
     {{- $value := get $section $key -}}
@@ -18,9 +24,9 @@ Takes the root, the path of a section, the target, and the kind of each key: "ma
       {{- $expected := eq $kind "slice" | ternary "list" "object" -}}
       {{- include "consul.refuse" (list $root $path (printf "must be a YAML %s: %v" $expected $value)) -}}
     {{- else if eq $kind "strings" -}}
-      {{- $_ := set (index $ 2) $key (include "consul.strings" (list $root $path $value) | fromJson) -}}
+      {{- $_ := set (index $ 3) $key (include "consul.strings" (list $root $path $value) | fromJson) -}}
     {{- else -}}
-      {{- $_ := set (index $ 2) $key (deepCopy $value) -}}
+      {{- $_ := set (index $ 3) $key (deepCopy $value) -}}
     {{- end -}}
   {{- end -}}
 {{- end -}}

@@ -48,6 +48,10 @@ spec:
           namespaceSelector: {}
           {{- end }}
         {{- end }}
+        {{- if (.Consul.spec).gateways }}
+        - podSelector:
+            matchExpressions: [{key: k8sconsul.io/gateway, operator: Exists}]
+        {{- end }}
         {{- with $values.apiFrom }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
