@@ -143,7 +143,11 @@ internal sealed class ServiceConfigEndpoints(
     /// <summary>A proxy that is configured by its flags, or that has lost its registration.</summary>
     private static ServiceRecord Unregistered(ApiQuery query)
     {
-        string[] upstreams = [.. query.All("upstream")];
+        UpstreamRecord[] upstreams =
+        [
+            .. query.All("upstream").Select(static name => new UpstreamRecord { DestinationType = "service", DestinationName = name }),
+            .. query.All("peer-upstream").Select(PeerUpstream),
+        ];
         if (query["service"] is not { Length: > 0 } service || upstreams.Length > UpstreamsMax)
         {
             throw ApiRefusedException.BadRequest($"Expected a proxy ID, or ?service with at most {UpstreamsMax} upstreams");
@@ -161,10 +165,14 @@ internal sealed class ServiceConfigEndpoints(
             {
                 DestinationServiceName = service,
                 Mode = "direct",
-                Upstreams = [.. upstreams.Select(name => new UpstreamRecord { DestinationType = "service", DestinationName = name })],
+                Upstreams = [.. upstreams],
             },
         };
     }
+
+    private static UpstreamRecord PeerUpstream(string text) => text.Split('/', 2) is [{ Length: > 0 } peer, { Length: > 0 } name]
+        ? new UpstreamRecord { DestinationType = "service", DestinationName = name, DestinationPeer = peer }
+        : throw ApiRefusedException.BadRequest($"Expected ?peer-upstream=PEER/SERVICE, not {GoText.Quote(text)}");
 
     private sealed record Result(string Hash, Action<GoJsonWriter> Write, Func<CancellationToken, Task> WaitForCentralChange)
     {

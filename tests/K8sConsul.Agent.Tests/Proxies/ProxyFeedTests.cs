@@ -295,6 +295,21 @@ public sealed class ProxyFeedTests(MeshAgents agents) : IClassFixture<MeshAgents
         Assert.Equal(200, await client.StatusAsync(unused, $"GET agent/service/{_db}-sidecar-proxy"));
     }
 
+    [Fact]
+    public async Task A_proxy_without_a_registration_can_name_the_service_of_a_peer()
+    {
+        OurAgent agent = agents["client"];
+        string token = await IdentityAsync(agent, _web);
+        string byName = $"GET agent/connect/proxy-config/?service={_web}&upstream={_db}&peer-upstream=";
+
+        JsonNode config = await agent.JsonAsync($"{byName}east/{_db}", null, token);
+
+        IEnumerable<string?> peers =
+            config["Upstreams"]!.AsArray().Select(upstream => (string?)upstream!["Chain"]!["Targets"]!.AsObject().Single().Value!["Peer"]);
+        Assert.Equal(["", "east"], peers.Select(peer => peer ?? ""));
+        Assert.Equal(400, await agent.StatusAsync(token, byName + "east"));
+    }
+
     private static object Intention(string source, string destination, string action) =>
         new { Kind = "service-intentions", Name = destination, Sources = new[] { new { Name = source, Action = action } } };
 

@@ -1,6 +1,8 @@
+using System.Net;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Gateways.Api;
+using K8sConsul.Proxy.Upstreams;
 using static K8sConsul.Proxy.Tests.ApiGateway.Models;
 
 namespace K8sConsul.Proxy.Tests.ApiGateway;
@@ -160,6 +162,37 @@ public sealed class MatchingTests
 
         Assert.EndsWith(":3", Assert.Single(config.Listeners).Address.ToString());
         Assert.Equal(["port 1", "port 2"], config.Warnings.Select(warning => warning[..6]));
+    }
+
+    [Fact]
+    public void A_headless_Service_in_the_mesh_selects_its_pods_by_their_port()
+    {
+        string[] frontends =
+        [
+            "10.0.0.1:81,cluster=a,headless", "10.0.0.2:82,cluster=a,headless", "10.0.0.3:81,cluster=b,headless", "10.96.0.1:81,cluster=a",
+        ];
+        CatalogInstance[] pods = [.. frontends.Select(text => Frontend.Parse(text)!).Select(PodBehind)];
+
+        IReadOnlyList<CatalogInstance> selected = new Selection(Frontend.Parse("0.0.0.0:81,cluster=a,headless")!, Node: null).Apply(pods);
+
+        Assert.Equal(["10.0.0.1:20000 81"], selected.Select(pod => $"{pod.Address.EndPoint} {pod.Address.TargetPort}"));
+
+        static CatalogInstance PodBehind(Frontend frontend) =>
+            new(new InstanceAddress(new IPEndPoint(frontend.Address.Address, 20000), "db", "dc1"))
+            {
+                Mappings = [new PortMapping(frontend, frontend.Address.Port)],
+            };
+    }
+
+    [Fact]
+    public void A_local_service_does_not_stand_in_for_that_of_a_peer()
+    {
+        var model = new GatewayModel { Backends = [InMesh("db") with { Peer = "east" }] };
+        static ProxyFeed FeedWith(string peer) =>
+            new() { Upstreams = [new() { Upstream = new() { DestinationName = "db", DestinationPeer = peer } }] };
+
+        Assert.False(BackendSource.Covers(FeedWith(peer: ""), model));
+        Assert.True(BackendSource.Covers(FeedWith(peer: "east"), model));
     }
 
     private static ProxyConfig Compile(params GatewayListener[] listeners) => ConfigCompiler.Compile(

@@ -31,7 +31,7 @@ internal sealed class BackendSource(string service) : ProxySource
     /// <summary>Whether a feed has all that the model needs from it.</summary>
     public static bool Covers(ProxyFeed? feed, GatewayModel model) => feed is null
         ? BackendsOf(model).Length == 0
-        : feed.Upstreams.Select(static it => it.Upstream.DestinationName).ToHashSet(StringComparer.Ordinal)
+        : feed.Upstreams.Select(static it => (it.Upstream.DestinationPeer, it.Upstream.DestinationName)).ToHashSet()
             .IsSupersetOf(UpstreamsOf(model.Backends));
 
     /// <summary>Ends a blocking read if the model needs other backends. For one caller at a time.</summary>
@@ -53,8 +53,7 @@ internal sealed class BackendSource(string service) : ProxySource
             Request request = _wanted;
             string? known = hash is not null && _answered?.Request.Version == request.Version ? _answered.Value.Hash : null;
             using var superseded = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            ConsulRequest<byte[]> query = ProxyApi.Config(service, UpstreamsOf(request.Backends), known, wait);
-            Task<ProxyFeed> read = FetchAsync(client, query, superseded.Token);
+            Task<ProxyFeed> read = FetchAsync(client, QueryFor(request.Backends, known, wait), superseded.Token);
             if (await Task.WhenAny(read, changed) == read)
             {
                 ProxyFeed feed = await read;
@@ -77,10 +76,17 @@ internal sealed class BackendSource(string service) : ProxySource
         return config;
     }
 
-    private static IEnumerable<string> UpstreamsOf(IEnumerable<GatewayBackend> backends) => backends
-        .Where(static backend => backend is { Kind: GatewayBackend.Mesh, Peer: "" })
-        .SelectMany(static backend => backend.Services)
-        .Distinct(StringComparer.Ordinal);
+    private static IEnumerable<(string Peer, string Service)> UpstreamsOf(IEnumerable<GatewayBackend> backends) => backends
+        .Where(static backend => backend.Kind == GatewayBackend.Mesh)
+        .SelectMany(static backend => backend.Services, static (backend, name) => (backend.Peer, name))
+        .Distinct();
+
+    private ConsulRequest<byte[]> QueryFor(GatewayBackend[] backends, string? hash, TimeSpan wait)
+    {
+        (string Peer, string Service)[] upstreams = [.. UpstreamsOf(backends)];
+        IEnumerable<string> local = upstreams.Where(static it => it.Peer.Length == 0).Select(static it => it.Service);
+        return ProxyApi.WithPeerUpstreams(ProxyApi.Config(service, local, hash, wait), upstreams.Where(static it => it.Peer.Length > 0));
+    }
 
     private sealed record Request(GatewayBackend[] Backends, int Version);
 }

@@ -20,6 +20,10 @@ public static class ProxyApi
     /// <summary>Makes a <c>Config</c> request without a registration ask for a gateway of this kind in place of a sidecar.</summary>
     public static ConsulRequest<byte[]> WithKind(ConsulRequest<byte[]> config, string kind) => config.With("kind", kind);
 
+    /// <summary>Adds upstreams that peers export to the <c>Config</c> request of a proxy without a registration.</summary>
+    public static ConsulRequest<byte[]> WithPeerUpstreams(ConsulRequest<byte[]> config, IEnumerable<(string Peer, string Service)> all) =>
+        all.Aggregate(config, static (request, upstream) => request.With("peer-upstream", $"{upstream.Peer}/{upstream.Service}"));
+
     /// <summary>Adds the highest format version of config entries that the proxy reads to a <c>Config</c> request.</summary>
     public static ConsulRequest<byte[]> WithFormatVersion(ConsulRequest<byte[]> config, int version) =>
         config.With("format-version", version.ToString(CultureInfo.InvariantCulture));
