@@ -78,7 +78,7 @@ public sealed class PeerCalleeTests : MeshTest
 
     /// <summary>Each of the four sources is absent, allows or denies, for the service or for all services, under either default.</summary>
     [Fact]
-    public async Task Only_intentions_that_name_the_peer_apply_to_its_services()
+    public async Task A_local_wildcard_can_deny_the_services_of_a_peer_but_never_admit_them()
     {
         Sidecar db = await ExportAsync(East.Importing("db"), West.Importing("db"));
         Caller[] callers = [.. new[] { null, East, West }.Select(peer => new Caller("web", [], default, Runtime.Metrics.Inbound("", ""))
@@ -100,7 +100,8 @@ public sealed class PeerCalleeTests : MeshTest
             db.AllowsByDefault = byDefault == "allow";
             PublicListenerConfig listener = ListenerOf(db.Feed(Entries(Intentions(destination, [.. written]))));
 
-            string?[] expected = [web ?? all ?? byDefault, eastWeb ?? eastAll ?? byDefault, byDefault];
+            string? forPeers = all == "deny" ? "deny" : byDefault;
+            string?[] expected = [web ?? all ?? byDefault, eastWeb ?? eastAll ?? forPeers, forPeers];
             Assert.Equal(expected, callers.Select(caller => caller.RulesAt(listener).Connection.Allowed ? "allow" : "deny"));
         }
     }
@@ -160,13 +161,21 @@ public sealed class PeerCalleeTests : MeshTest
         Assert.Equal(Served, await SendRawAsync(staying));
     }
 
-    [Fact]
-    public async Task A_proxy_warns_if_a_wildcard_deny_leaves_a_peer_to_the_default_of_allow()
+    [Theory]
+    [InlineData("'Action':'allow'", true, "403", "403")]
+    [InlineData("'Permissions':[{'Action':'allow','HTTP':{'PathExact':'/'}}]", true, "403", "403")]
+    [InlineData("'Permissions':[{'Action':'deny','HTTP':{'PathExact':'/admin'}}]", false, "200", "403")]
+    public async Task Under_a_default_of_allow_a_peer_meets_the_restrictions_of_local_wildcards(
+        string forDb, bool deniesAll, string root, string admin)
     {
-        Sidecar db = await ExportAsync(East.Importing("db"), West.Importing("db"));
-        string intentions = Intentions("*", "{'Name':'*','Action':'deny'}", "{'Name':'*','Peer':'west','Action':'deny'}");
+        Sidecar db = await ExportAsync(East.Importing("db"));
+        string forAll = Intentions("*", $"{{'Name':'*','Action':'{(deniesAll ? "deny" : "allow")}'}}");
+        Apply(Http, Intentions("db", $"{{'Name':'*',{forDb}}}"), forAll);
+        await using SslStream caller = await ConnectTlsAsync(db.Port, East.Credentials("web"));
 
-        Assert.Contains("peer east may call db", Assert.Single(ConfigCompiler.Compile(db.Feed(Entries(intentions))).Warnings));
+        Assert.StartsWith(root, await CallAsync(db, East.Credentials("web")));
+        Assert.StartsWith(admin, await SendRawAsync(caller, "GET /admin"));
+        Assert.Equal(Served, await CallAsync(db, Web.Credentials));
     }
 
     [Fact]

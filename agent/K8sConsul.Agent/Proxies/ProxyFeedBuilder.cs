@@ -35,7 +35,7 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
             intentions = [denial];
             proxy = proxy with { Proxy = proxy.Proxy! with { MutualTlsMode = "strict" } };
 
-            // The denial is a local wildcard, which no peer's service matches.
+            // The denial is a local wildcard, which an intention for a peer would override.
             peers = [.. peers.Select(static peer => peer with { Exports = [] })];
         }
 

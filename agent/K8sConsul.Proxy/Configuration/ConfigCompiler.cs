@@ -146,8 +146,6 @@ internal sealed partial class ConfigCompiler
             : null;
         Intention[] all = [.. _feed.Entries.OfType<ServiceIntentionsEntry>().SelectMany(static entry => entry.ToIntentions())];
         var intentions = new IntentionSet(_proxy.DestinationServiceName, all, _feed.DefaultAllow);
-        var importers = PeerSet.ImportersOf(_proxy.DestinationServiceName, _feed);
-        _warnings.AddRange(importers.WarningsAbout(intentions, _proxy.DestinationServiceName));
         int? headerKilobytes = _settings.MaxRequestHeadersKb;
         if (headerKilobytes > HttpServer.HeaderKilobytesMax)
         {
@@ -163,7 +161,7 @@ internal sealed partial class ConfigCompiler
         ApplicationConfig application = targets.GetValueOrDefault(_proxy.LocalServicePort) ?? new ApplicationConfig(local, connectTimeout);
         return new PublicListenerConfig(EndPoints.Bind(_bindHost, port), _protocol, application, intentions)
         {
-            Importers = importers,
+            Importers = PeerSet.ImportersOf(_proxy.DestinationServiceName, _feed),
             TargetPorts = targets,
             Tls = TlsPolicy.Of(_mesh.Tls?.Incoming, _warnings),
             HandshakeTimeout = ConfigValues.Timeout(_settings.HandshakeTimeout) ?? MeshTls.HandshakeTimeout,

@@ -32,14 +32,6 @@ internal sealed class PeerSet
 
     public TrustedPeer? OfTrustDomain(string trustDomain) => _byTrustDomain.GetValueOrDefault(trustDomain);
 
-    /// <summary>Finds the peers that a user may believe to be denied, because the wildcard of local services is.</summary>
-    public IEnumerable<string> WarningsAbout(IntentionSet intentions, string service) =>
-        from peer in _byName.Keys
-        where intentions.AllowsByDefault
-            && !intentions.For(MeshNames.Wildcard).Connection.Allowed
-            && intentions.For(MeshNames.Wildcard, peer).Connection.Intention is null
-        select $"services of the peer {peer} may call {service} by default: the source * without a Peer applies only to this cluster";
-
     /// <summary>Servers refuse a peer with a trust domain that is in use, but our own can change later, in a restore.</summary>
     private static IEnumerable<FeedPeer> Unambiguous(ProxyFeed feed) => feed.Peers
         .GroupBy(static peer => peer.TrustDomain, StringComparer.OrdinalIgnoreCase)

@@ -78,7 +78,7 @@ internal sealed class PeerInputs
         NameAtPeer = peering.NameAtPeer,
     };
 
-    /// <summary>A setting that the proxy cannot enforce denies all callers by a local wildcard, which no peer would match.</summary>
+    /// <summary>A setting that the proxy cannot enforce denies all callers by a local wildcard, which may not reach peers.</summary>
     private ProxyInput ExportOf(string service, PeeringRecord[] trusted, StateSnapshot state) => new(ProxyInput.PeerExport, service, [])
     {
         Peers = state.DeniesAllCallers(service) ? [] :

@@ -6,11 +6,17 @@ public sealed class IntentionSet
     private readonly Dictionary<(string Source, string Peer), SourceRules> _bySource = [];
     private readonly SourceRules _default;
 
+    /// <summary>
+    /// For a peer's service that no intention names. A local wildcard never admits it, but does restrict a default of allow: whoever
+    /// denies <c>*</c> does not expect a service to be open to other clusters.
+    /// </summary>
+    private readonly SourceRules _peerDefault;
+
     /// <param name="intentions">In any order. Those of other destinations are ignored.</param>
     /// <param name="defaultAllow">The verdict when no intention or no permission matches.</param>
     public IntentionSet(string destination, IEnumerable<Intention> intentions, bool defaultAllow)
     {
-        _default = new SourceRules(intention: null, defaultAllow);
+        _default = _peerDefault = new SourceRules(intention: null, defaultAllow);
         foreach (Intention intention in intentions
             .Where(intention => intention.HasLocalTenancy && intention.MatchesDestination(destination))
             .OrderByDescending(static intention => Intention.PrecedenceOf(intention.SourceName, intention.DestinationName))
@@ -18,6 +24,13 @@ public sealed class IntentionSet
         {
             // Peerings have names in lower case, and exports find them in any spelling. A deny must do so too.
             string peer = intention.SourcePeer.ToLowerInvariant();
+
+            // The last one is the broadest. It counts even if another local wildcard hides it, since that one must not admit a peer.
+            if (defaultAllow && intention is { SourceName: MeshNames.Wildcard, SourcePeer: "" })
+            {
+                var wildcard = new SourceRules(intention, defaultAllow);
+                _peerDefault = wildcard.Connection.Allowed ? _peerDefault : wildcard;
+            }
 
             // A wildcard source hides everything of lower precedence.
             if (!_bySource.ContainsKey((MeshNames.Wildcard, peer)))
@@ -37,8 +50,11 @@ public sealed class IntentionSet
     public SourceRules For(string source, string peer = "")
     {
         peer = peer.ToLowerInvariant();
-        return _bySource.TryGetValue((source, peer), out SourceRules? rules) || _bySource.TryGetValue((MeshNames.Wildcard, peer), out rules)
-            ? rules
-            : _default;
+        if (_bySource.TryGetValue((source, peer), out SourceRules? rules) || _bySource.TryGetValue((MeshNames.Wildcard, peer), out rules))
+        {
+            return rules;
+        }
+
+        return peer.Length == 0 ? _default : _peerDefault;
     }
 }

@@ -157,17 +157,11 @@ internal sealed class LinkCompiler(ProxyFeed feed, PublicListenerConfig template
 
         IEnumerable<Intention> all = link.Entries.OfType<ServiceIntentionsEntry>().SelectMany(static entry => entry.ToIntentions());
         var intentions = new IntentionSet(service, all, feed.DefaultAllow);
-        var importers = PeerSet.ImportersOf(service, feed);
-        foreach (string warning in importers.WarningsAbout(intentions, service))
-        {
-            warnings.Add(warning);
-        }
-
         return template with
         {
             Protocol = ConfigValues.ProtocolOf(link.Protocol),
             Intentions = intentions,
-            Importers = importers,
+            Importers = PeerSet.ImportersOf(service, feed),
             Timeouts = new RequestTimeouts(ConfigValues.Timeout(TimeSpan.FromMilliseconds(defaults.LocalRequestTimeoutMs)), Idle: null),
             HeaderKilobytesMax = defaults.MaxRequestHeadersKb > 0 ? defaults.MaxRequestHeadersKb : null,
         };
