@@ -84,6 +84,7 @@ internal sealed class PeerInputs
         Peers = state.DeniesAllCallers(service) ? [] :
         [
             .. from peering in trusted
+               where peering.MayCallServices
                where _grants.Of(peering.Name, state, watches: null).Authorizer.May(AclAccess.Read, AclResource.Service, service)
                select new FeedPeer { Name = peering.Name },
         ],

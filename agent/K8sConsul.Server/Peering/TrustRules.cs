@@ -16,8 +16,9 @@ internal static class TrustRules
     private const int TrustDomainCharactersMax = 128;
 
     /// <remarks>
-    /// Nothing is stored until both clusters have a mesh and one has a mesh gateway. So an upgrade alone neither lets a peer call the
-    /// services that were exported for discovery, nor stores what an earlier release cannot read.
+    /// Nothing is stored until both clusters have a mesh and one has a mesh gateway, so an upgrade alone stores nothing that an earlier
+    /// release cannot read. Only our own gateway lets the peer call: it must not open the services that were exported for discovery by
+    /// what it says about itself.
     /// </remarks>
     /// <param name="own">What this cluster tells that peer.</param>
     /// <param name="all">The stored peerings.</param>
@@ -49,7 +50,13 @@ internal static class TrustRules
         }
 
         PeeringBody.RequireName(sent.PeerName);
-        return peering with { PeerTrustDomain = id.TrustDomain, PeerRoots = OnlyCertificates(sent.Roots), NameAtPeer = sent.PeerName };
+        return peering with
+        {
+            PeerTrustDomain = id.TrustDomain,
+            PeerRoots = OnlyCertificates(sent.Roots),
+            NameAtPeer = sent.PeerName,
+            MayCallServices = peering.MayCallServices || own.HasMeshGateway,
+        };
     }
 
     /// <summary>Encodes the certificates again, so that no other text of the peer's reaches the state and the proxies.</summary>

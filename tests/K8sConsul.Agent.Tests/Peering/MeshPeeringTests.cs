@@ -47,12 +47,15 @@ public sealed class MeshPeeringTests : IAsyncLifetime
         JsonNode westRoots = await _west.JsonAsync("GET connect/ca/roots");
         Assert.Null((await client.JsonAsync(DbFeed))["Peers"]);
 
+        await WriteAsync(_west, "config", "'Kind':'exported-services','Services':[{'Name':'web','Consumers':[{'Peer':'east'}]}]");
         await RegisterGatewayAsync("one", "passing");
         JsonNode importer = await PeerInAsync(client, DbFeed, roots: 1);
         Assert.Equal(("west", "db"), (importer.Text("Name"), (string?)Assert.Single(importer["Exports"]!.AsArray())));
         Assert.Equal(westRoots.Text("TrustDomain"), importer.Text("TrustDomain"));
         Assert.Equal(westRoots["Roots"]![0].Text("RootCert").Trim(), importer.Text("Roots").Trim());
         Assert.Equal(westRoots.Text("TrustDomain"), (await East.JsonAsync("GET peering/west")).Text("PeerTrustDomain"));
+
+        // West has no gateway, so its own export stays one for discovery.
         JsonNode exporter = await PeerInAsync(_west, WebFeed, roots: 1);
         Assert.Equal(("east", "west", null), (exporter.Text("Name"), exporter.Text("NameAtPeer"), exporter["Exports"]));
         JsonNode chain = (await _west.JsonAsync(WebFeed))["Upstreams"]![0]!["Chain"]!;

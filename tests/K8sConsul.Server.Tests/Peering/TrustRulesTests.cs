@@ -74,6 +74,19 @@ public sealed class TrustRulesTests
     }
 
     [Fact]
+    public void A_peer_may_call_from_our_first_gateway_on_and_not_because_of_its_own()
+    {
+        TrustBundle sent = Sent with { HasMeshGateway = true };
+        TrustBundle withoutGateway = Own with { HasMeshGateway = false };
+
+        PeeringRecord before = TrustRules.Adopt(East, sent, withoutGateway, []);
+        PeeringRecord during = TrustRules.Adopt(before, sent, Own, []);
+        PeeringRecord after = TrustRules.Adopt(during, sent, withoutGateway, []);
+
+        Assert.Equal((false, true, true), (before.MayCallServices, during.MayCallServices, after.MayCallServices));
+    }
+
+    [Fact]
     public void Stored_roots_follow_a_rotation_while_no_gateway_is_registered()
     {
         PeeringRecord stored = East with { PeerTrustDomain = "east.consul", PeerRoots = "earlier" };

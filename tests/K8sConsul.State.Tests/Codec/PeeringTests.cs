@@ -23,6 +23,7 @@ public sealed class PeeringTests
         PeerTrustDomain = "t",
         PeerRoots = "r",
         NameAtPeer = "east",
+        MayCallServices = true,
     };
 
     private readonly StateStore _store = new();

@@ -9,8 +9,8 @@ internal static class PeeringCodec
 {
     public static void Write(MsgPackWriter writer, PeeringRecord peering)
     {
-        bool hasTrust = peering is not { PeerTrustDomain: "", PeerRoots: "", NameAtPeer: "" };
-        writer.WriteMapHeader(hasTrust ? 17 : 14);
+        bool hasTrust = peering is not { PeerTrustDomain: "", PeerRoots: "", NameAtPeer: "", MayCallServices: false };
+        writer.WriteMapHeader(hasTrust ? 18 : 14);
         writer.Field("CreateIndex"u8, peering.CreateIndex);
         writer.Field("ID"u8, peering.Id);
         writer.Field("Meta"u8, peering.Meta);
@@ -27,6 +27,7 @@ internal static class PeeringCodec
         writer.Field("State"u8, peering.State);
         if (hasTrust)
         {
+            writer.Field("MayCallServices"u8, peering.MayCallServices);
             writer.Field("NameAtPeer"u8, peering.NameAtPeer);
             writer.Field("PeerRoots"u8, peering.PeerRoots);
             writer.Field("PeerTrustDomain"u8, peering.PeerTrustDomain);
@@ -55,6 +56,7 @@ internal static class PeeringCodec
                 _ when name.SequenceEqual("SecretOfPeer"u8) => peering with { SecretOfPeer = reader.ReadText() },
                 _ when name.SequenceEqual("SecretOfToken"u8) => peering with { SecretOfToken = reader.ReadText() },
                 _ when name.SequenceEqual("State"u8) => peering with { State = reader.ReadText() },
+                _ when name.SequenceEqual("MayCallServices"u8) => peering with { MayCallServices = reader.ReadBool() },
                 _ when name.SequenceEqual("NameAtPeer"u8) => peering with { NameAtPeer = reader.ReadText() },
                 _ when name.SequenceEqual("PeerRoots"u8) => peering with { PeerRoots = reader.ReadText() },
                 _ when name.SequenceEqual("PeerTrustDomain"u8) => peering with { PeerTrustDomain = reader.ReadText() },

@@ -67,13 +67,17 @@ public sealed partial record PeeringRecord
     [Since(FormatVersion.Release21)]
     public string NameAtPeer { get; init; } = string.Empty;
 
+    /// <summary>Its services may call ours. Set when this cluster first has a mesh gateway, and kept while gateways restart.</summary>
+    [Since(FormatVersion.Release21)]
+    public bool MayCallServices { get; init; }
+
     public ulong CreateIndex { get; init; }
 
     public ulong ModifyIndex { get; init; }
 
     /// <summary>The same peering without what is known of the other cluster's mesh.</summary>
     public PeeringRecord WithoutTrust() =>
-        this with { PeerTrustDomain = string.Empty, PeerRoots = string.Empty, NameAtPeer = string.Empty };
+        this with { PeerTrustDomain = string.Empty, PeerRoots = string.Empty, NameAtPeer = string.Empty, MayCallServices = false };
 
     /// <summary>Without the secrets, which a log line must not show.</summary>
     public override string ToString() => Name;
