@@ -14,8 +14,6 @@ namespace K8sConsul.Proxy.Tests;
 /// <summary>The gateway of dc2, as any client of its port sees it.</summary>
 public sealed class MeshGatewayTests : MeshGatewayTest
 {
-    private const string Relayed = "relayed";
-    private const string Closed = "closed";
     private const string Subsets = "{'Kind':'service-resolver','Name':'db','Subsets':{'v1':{'Filter':'v1 in Service.Tags'}}}";
 
     private readonly Sidecar _gateway;
@@ -261,18 +259,6 @@ public sealed class MeshGatewayTests : MeshGatewayTest
 
         Assert.Equal(isOn, socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive));
         Assert.Equal(idleSeconds, socket.GetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime));
-    }
-
-    private static async Task<string> AnswerAsync(NetworkStream stream)
-    {
-        try
-        {
-            return await stream.ReadAsync(new byte[1]).InTimeAsync() > 0 ? Relayed : Closed;
-        }
-        catch (IOException)
-        {
-            return Closed;
-        }
     }
 
     private async Task<string> SendHelloAsync(string name, int? port = null)

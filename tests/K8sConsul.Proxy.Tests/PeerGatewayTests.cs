@@ -1,4 +1,6 @@
+using System.Net;
 using System.Net.Security;
+using System.Net.Sockets;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Gateways.Mesh;
 using K8sConsul.Proxy.Tests.Support;
@@ -60,6 +62,30 @@ public sealed class PeerGatewayTests : MeshGatewayTest
         await using SslStream caller = await ConnectAsync(NameOf("cache", "dc1"));
 
         Assert.Equal("closed", await SendRawAsync(caller));
+    }
+
+    [Theory]
+    [InlineData("the peer's service", 2)]
+    [InlineData("our own service", 0)]
+    [InlineData("the gateway itself", 0)]
+    public async Task It_relays_only_to_an_address_that_leads_to_the_peer_that_lists_it(string listed, int relayed)
+    {
+        Sidecar callee = await AddInstanceAsync("dc1", "db");
+        callee.Credentials = listed == "the peer's service" ? TestPeer.East.Credentials("db") : callee.Credentials;
+        WanAddresses[AddGateway(datacenter: "", "east")] =
+            new IPEndPoint(IPAddress.Loopback, listed == "the gateway itself" ? _gateway.Port : callee.Port);
+        ApplyEverywhere();
+
+        int answered = 0;
+        for (int i = 0; i < 2; i++)
+        {
+            byte[] hello = await Hellos.ForAsync(SniNames.Peered("db", "home", TestPeer.East.TrustDomain));
+            await using NetworkStream caller = await ConnectAsync(_gateway.Port);
+            await caller.WriteAsync(hello);
+            answered += await AnswerAsync(caller) == Relayed ? 1 : 0;
+        }
+
+        Assert.Equal((relayed, relayed), (answered, await RelayedAsync(_gateway, "east.peer")));
     }
 
     private async Task<SslStream> ConnectAsync(string serverName)

@@ -113,6 +113,9 @@ internal sealed class Instance : Backend
     /// <summary>Null unless the address is that of mesh gateways.</summary>
     public GatewayPools? GatewayPools { get; }
 
+    /// <summary>At a mesh gateway: a handshake has shown that this address, which a peer lists, is that peer's.</summary>
+    public bool LeadsToPeer { get; set; }
+
     /// <summary>A gateway that answers relays the next attempt to another instance, so a call may try it several times.</summary>
     public bool LeadsToOthers => GatewayPools is not null && !_isUnreachable;
 

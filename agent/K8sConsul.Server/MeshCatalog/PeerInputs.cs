@@ -41,10 +41,8 @@ internal sealed class PeerInputs
             StringComparer.OrdinalIgnoreCase);
         var trust = new ProxyInput(ProxyInput.PeerTrust, query.Service, [])
         {
-            // A mesh gateway forwards to every peer, and verifies none.
-            Peers = query.IsMeshGateway
-                ? [.. trusted.Select(static peering => TrustOf(peering) with { Roots = string.Empty })]
-                : [.. trusted.Where(peering => named.Contains(peering.Name)).Select(TrustOf)],
+            // A mesh gateway forwards to every peer.
+            Peers = [.. trusted.Where(peering => query.IsMeshGateway || named.Contains(peering.Name)).Select(TrustOf)],
         };
         return (Math.Max(index, state.ExportedServices(watches).Index), [.. exports, trust]);
     }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using System.Net.Sockets;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Security;
@@ -14,6 +15,8 @@ namespace K8sConsul.Proxy.Tests.Support;
 /// </summary>
 public abstract class MeshGatewayTest(int outsiderBound = 1024) : MeshTest(outsiderBound)
 {
+    internal const string Relayed = "relayed";
+    internal const string Closed = "closed";
     internal const string ToDc2 = "{'Kind':'service-resolver','Name':'db','Redirect':{'Datacenter':'dc2'}}";
 
     private readonly int _closedPort = Ports.Take();
@@ -31,6 +34,19 @@ public abstract class MeshGatewayTest(int outsiderBound = 1024) : MeshTest(outsi
         $"{{'Kind':'proxy-defaults','Name':'global','Config':{{'protocol':'{protocol}'}},'MeshGateway':{{'Mode':'{mode}'}}}}";
 
     internal static string NameOf(string service, string datacenter) => SniNames.Service(service, "", datacenter, TestCa.TrustDomain);
+
+    /// <summary>Whether a target responds to the ClientHello that was sent on the stream.</summary>
+    internal static async Task<string> AnswerAsync(NetworkStream stream)
+    {
+        try
+        {
+            return await stream.ReadAsync(new byte[1]).InTimeAsync() > 0 ? Relayed : Closed;
+        }
+        catch (IOException)
+        {
+            return Closed;
+        }
+    }
 
     internal Sidecar AddGateway(string datacenter, string? name = null)
     {

@@ -46,7 +46,7 @@ internal sealed class MeshGatewayHandler(
 
         try
         {
-            await RelayAsync(connection, target);
+            await RelayAsync(connection, target, ClientHello.ServerName(hello.Span)!);
         }
         finally
         {
@@ -134,7 +134,7 @@ internal sealed class MeshGatewayHandler(
         return target;
     }
 
-    private async Task RelayAsync(Connection connection, SniTarget target)
+    private async Task RelayAsync(Connection connection, SniTarget target, string serverName)
     {
         Cluster cluster = clusters[target.Cluster];
         using var picker = new InstancePicker([cluster], target.LoadBalancer, hash: null);
@@ -144,6 +144,11 @@ internal sealed class MeshGatewayHandler(
             Link link;
             try
             {
+                if (target.Peer is { } peer)
+                {
+                    await PeerGatewayProof.RequireAsync(instance, peer, serverName, service, connection.Aborted);
+                }
+
                 (link, _) = await instance.ConnectTcpAsync(connection.Aborted);
             }
             catch (ConnectException failure)

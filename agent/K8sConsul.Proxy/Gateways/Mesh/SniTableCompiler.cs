@@ -63,7 +63,7 @@ internal sealed class SniTableCompiler(ProxyFeed feed, GatewaySettings settings,
         {
             InstanceQuery gateways = InstanceQuery.MeshGateways(datacenter: string.Empty, wan: true) with { Peer = peer.Name };
             ClusterConfig cluster = ClusterOf(gateways, $"{peer.Name}.peer");
-            _table.AddDomain(peer.SniDomain, new SniTarget(cluster) { IsRemote = true, IsRevocable = true });
+            _table.AddDomain(peer.SniDomain, new SniTarget(cluster) { IsRemote = true, IsRevocable = true, Peer = peer });
         }
     }
 

@@ -1,5 +1,6 @@
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Security;
 
 namespace K8sConsul.Proxy.Gateways.Mesh;
 
@@ -10,6 +11,9 @@ internal sealed record SniTarget(ClusterConfig Cluster)
 
     /// <summary>The cluster consists of the gateways of another place. Only callers of this datacenter may use it.</summary>
     public bool IsRemote { get; init; }
+
+    /// <summary>The peer that lists those gateways; null for a datacenter of this cluster.</summary>
+    public TrustedPeer? Peer { get; init; }
 
     /// <summary>
     /// The name stands for a permission, so its connections are closed when it leaves the table. Others may finish, as those to the last
