@@ -24,6 +24,7 @@ public sealed class PeerGatewayTests : MeshGatewayTest
     [InlineData("db.default.default.north.external.TD", null)]
     [InlineData("cache.default.default.east.external.TD", null)]
     [InlineData("v1.db.default.default.east.external.TD", null)]
+    [InlineData("cache.default.dc1.internal.TD", null)]
     [InlineData("any.default.default.home.external.east.consul", "east.peer")]
     [InlineData("any.default.default.home.external.west.consul", "west.peer")]
     [InlineData("db.default.default.other.external.east.consul", null)]
@@ -56,6 +57,7 @@ public sealed class PeerGatewayTests : MeshGatewayTest
     [Fact]
     public async Task A_peer_gains_nothing_by_the_internal_name_of_a_service_that_is_not_exported()
     {
+        AddGateway("dc2");
         await AddInstanceAsync("dc1", "cache", name: "cache");
         ApplyEverywhere();
 

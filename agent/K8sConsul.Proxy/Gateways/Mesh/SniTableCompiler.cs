@@ -17,13 +17,16 @@ internal sealed class SniTableCompiler(ProxyFeed feed, GatewaySettings settings,
     {
         FeedMeshGateway gateway = feed.MeshGateway ?? new();
 
+        // Only other datacenters use the internal names. A peer could guess them, and find the services that are not exported.
+        IReadOnlyList<FeedGatewayService> offered = gateway.Datacenters.Count == 0 && feed.Peers.Count > 0 ? [] : gateway.Services;
+
         // The subset "v1" of "web" and the service "v1.web" have the same name. Services come first, so that no resolver can hide one.
-        foreach (FeedGatewayService service in gateway.Services)
+        foreach (FeedGatewayService service in offered)
         {
             AddService(service, subsetName: string.Empty, new ResolverSubset());
         }
 
-        foreach (FeedGatewayService service in gateway.Services)
+        foreach (FeedGatewayService service in offered)
         {
             foreach ((string name, ResolverSubset subset) in service.Subsets)
             {
