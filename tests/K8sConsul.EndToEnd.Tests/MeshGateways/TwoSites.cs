@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 
 namespace K8sConsul.EndToEnd.Tests.MeshGateways;
@@ -56,21 +57,37 @@ internal sealed class TwoSites : IAsyncDisposable
         }
     }
 
-    /// <summary>Calls upstreams of the first site until the change is complete, and once more after it.</summary>
+    /// <summary>Calls upstreams of the first site from several callers, which start before the change and go on after it.</summary>
     public async Task WithoutFailureAsync(string what, Func<Task> change, int[] ports, ITestOutputHelper output)
     {
-        Task changing = Task.Run(change);
-        List<string> answers = [];
-        for (bool isDone = false; !isDone;)
+        const int CallersForEachPort = 4;
+        const int CallsAfterChange = 25;
+        ConcurrentQueue<string> answers = [];
+        var changed = new TaskCompletionSource();
+        Task calling = Task.WhenAll(ports.SelectMany(static port => Enumerable.Repeat(port, CallersForEachPort)).Select(CallAsync));
+        int during;
+        try
         {
-            isDone = changing.IsCompleted;
-            answers.AddRange(await Task.WhenAll(ports.Select(port => First.CallAsync(port))));
+            await change();
+            during = answers.Count;
+        }
+        finally
+        {
+            changed.SetResult();
+            await calling;
         }
 
-        await changing;
         string[] failed = [.. answers.Where(static answer => !answer.StartsWith("200"))];
-        output.WriteLine($"{what}: {failed.Length} of {answers.Count} calls failed");
+        output.WriteLine($"{what}: {failed.Length} of {answers.Count} calls failed; {during} ended before the change was complete");
         Assert.True(failed.Length == 0, $"during {what}: {string.Join(", ", failed.Distinct())}{Logs}");
+
+        async Task CallAsync(int port)
+        {
+            for (int after = 0; after < CallsAfterChange; after += changed.Task.IsCompleted ? 1 : 0)
+            {
+                answers.Enqueue(await First.CallAsync(port));
+            }
+        }
     }
 
     public async ValueTask DisposeAsync()
