@@ -9,7 +9,8 @@ public abstract class AgentScenario : IAsyncLifetime
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("k8sconsul-clients-").FullName;
 
-    protected AgentScenario() => Agent = new AgentProcess("node", _directory, "-server", "-bootstrap");
+    protected AgentScenario(params string[] arguments) =>
+        Agent = new AgentProcess("node", _directory, ["-server", "-bootstrap", .. arguments]);
 
     protected AgentProcess Agent { get; }
 

@@ -9,10 +9,16 @@ internal static class KeyNames
     public static void Check(string key, [CallerArgumentExpression(nameof(key))] string? parameter = null)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(key, parameter);
-        string[] segments = (key.EndsWith('/') ? key[..^1] : key).Split('/');
-        if (Array.Exists(segments, static segment => segment is "" or "." or ".."))
+        if (!IsAddressable(key))
         {
             throw new ArgumentException($"The key \"{key}\" begins with a slash, or has an empty or relative segment.", parameter);
         }
+    }
+
+    /// <summary>Whether the name can be the path of a URL. A transaction can also store keys with other names.</summary>
+    public static bool IsAddressable(string key)
+    {
+        string[] segments = (key.EndsWith('/') ? key[..^1] : key).Split('/');
+        return !Array.Exists(segments, static segment => segment is "" or "." or "..");
     }
 }

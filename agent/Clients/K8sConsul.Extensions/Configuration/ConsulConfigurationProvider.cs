@@ -63,7 +63,7 @@ internal sealed class ConsulConfigurationProvider(ConsulConfigurationSource sour
         var options = new QueryOptions { AllowStale = true };
         if (!source.IsJson)
         {
-            return new BlockingQuery<List<KvPair>>(agent, next => KvApi.List(source.Key, next), options).NextAsync;
+            return new FolderQuery(agent, source.Key, options).NextAsync;
         }
 
         var query = new BlockingQuery<KvPair?>(agent, next => KvApi.Get(source.Key, next), options);

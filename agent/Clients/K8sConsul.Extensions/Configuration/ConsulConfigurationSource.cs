@@ -29,8 +29,9 @@ public sealed class ConsulConfigurationSource : IConfigurationSource
     public bool ReloadOnChange { get; set; } = true;
 
     /// <summary>
-    /// Reports a failed read or an invalid value, after which the last valid settings stay. It is called once for each outage,
-    /// and must not throw. By default it writes a line to standard error, because configuration has no logger.
+    /// Reports a failed read, a key that the token may no longer read, or an invalid value, after which the last valid settings stay.
+    /// It is called once for each outage, and must not throw. By default it writes a line to standard error, because configuration has
+    /// no logger.
     /// </summary>
     public Action<Exception> OnError { get; set; } = static failure => Console.Error.WriteLine(failure.Message);
 

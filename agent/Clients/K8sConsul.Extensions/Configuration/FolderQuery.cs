@@ -1,0 +1,61 @@
+using K8sConsul.Contracts.Api;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Contracts.Model;
+using K8sConsul.Extensions.Agent;
+
+namespace K8sConsul.Extensions.Configuration;
+
+/// <summary>Follows the keys below a prefix, and tells deleted keys from those that the token may no longer read.</summary>
+/// <remarks>
+/// A list leaves out both kinds. The header <c>X-Consul-Results-Filtered-By-ACLs</c> does not settle it: Consul before 1.11 never sends
+/// it, a request without a token never gets it, and it is always set if the folder has a key that the token could never read.
+/// So each key that has left the list is read alone, for which every agent answers 404 if it is deleted and 403 if it is hidden.
+/// </remarks>
+internal sealed class FolderQuery(AgentConnection agent, string prefix, QueryOptions options)
+{
+    private readonly BlockingQuery<List<KvPair>> _list = new(agent, next => KvApi.List(prefix, next), options);
+    private List<KvPair> _keys = [];
+
+    /// <inheritdoc cref="BlockingQuery{T}.NextAsync"/>
+    public async Task<List<KvPair>> NextAsync(CancellationToken cancellationToken)
+    {
+        List<KvPair> keys = await _list.NextAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            if (await AreDeletedAsync(MissingFrom(keys), cancellationToken).ConfigureAwait(false))
+            {
+                _keys = keys;
+            }
+        }
+        catch (ConsulException)
+        {
+            // A permission that is granted again does not wake a blocking query.
+            _list.Reset();
+            throw;
+        }
+
+        return _keys;
+    }
+
+    /// <summary>Leaves out folders, which are no settings, and names that cannot be read alone.</summary>
+    private IEnumerable<string> MissingFrom(List<KvPair> keys) => _keys
+        .Select(static pair => pair.Key)
+        .Except(keys.Select(static pair => pair.Key), StringComparer.Ordinal)
+        .Where(static key => !key.EndsWith('/') && KeyNames.IsAddressable(key));
+
+    /// <returns>False if a key is back. The list is then out of date, and the next one has the key.</returns>
+    /// <exception cref="ConsulException">The token may not read one of the keys, or a read has failed.</exception>
+    private async Task<bool> AreDeletedAsync(IEnumerable<string> keys, CancellationToken cancellationToken)
+    {
+        foreach (string key in keys)
+        {
+            ConsulReply<KvPair?> reply = await agent.SendAsync(KvApi.Get(key, options), cancellationToken).ConfigureAwait(false);
+            if (reply.Value is not null)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+}
