@@ -11,11 +11,25 @@ public sealed class AdvertisedAddressTests
     [InlineData(null, 8080)]
     [InlineData("HTTPS", 8443)]
     public void The_first_TCP_listener_of_the_scheme_is_registered(string? scheme, int port) =>
-        Assert.Equal(port, AdvertisedAddress.ChooseListener(_listeners, scheme).Port);
+        Assert.Equal(port, AdvertisedAddress.ChooseListener(_listeners, new() { Scheme = scheme })?.Port);
 
-    [Fact]
-    public void An_application_without_such_a_listener_does_not_start() =>
-        Assert.Throws<InvalidOperationException>(() => AdvertisedAddress.ChooseListener(_listeners[..2], "https"));
+    [Theory]
+    [InlineData("http://unix:/run/app.sock", null)]
+    [InlineData("http://pipe:/app", null)]
+    [InlineData("http://[::]:8080", "https")]
+    public void An_application_with_only_other_listeners_is_told_what_to_set(string listener, string? scheme)
+    {
+        var failure = Assert.Throws<InvalidOperationException>(
+            () => AdvertisedAddress.ChooseListener([listener], new() { Scheme = scheme }));
+        Assert.Contains("ConsulRegistrationOptions.Port", failure.Message);
+    }
+
+    [Theory]
+    [InlineData("http://unix:/run/app.sock", null, "http://*:81")]
+    [InlineData("http://127.0.0.1:8080", "HTTPS", "https://*:81")]
+    [InlineData(null, null, "http://*:81")]
+    public void A_configured_port_needs_no_listener(string? listener, string? scheme, string expected) => Assert.Equal(
+        expected, AdvertisedAddress.ChooseListener(listener is null ? [] : [listener], new() { Scheme = scheme, Port = 81 })?.ToString());
 
     [Theory]
     [InlineData("http://0.0.0.0:1", null)]

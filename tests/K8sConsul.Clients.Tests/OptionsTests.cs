@@ -36,6 +36,13 @@ public sealed class OptionsTests
     }
 
     [Fact]
+    public async Task A_configured_scheme_is_checked()
+    {
+        _builder.Services.AddConsulRegistration("one").Configure<ConsulRegistrationOptions>(options => options.Scheme = "ftp");
+        Assert.Equal("Scheme", (await Assert.ThrowsAsync<ArgumentOutOfRangeException>(CreateHostedServicesAsync)).ParamName);
+    }
+
+    [Fact]
     public async Task A_configured_lock_delay_is_checked()
     {
         _builder.Services.AddConsulLeaderElection<EmptyTask>("leader");

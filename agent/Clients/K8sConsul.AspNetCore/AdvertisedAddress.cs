@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Contracts.Client;
@@ -9,12 +10,35 @@ namespace K8sConsul.AspNetCore;
 internal static class AdvertisedAddress
 {
     /// <param name="addresses">As the server has bound them, so with the real port in place of 0.</param>
-    /// <exception cref="InvalidOperationException">The server has no such listener.</exception>
-    public static BindingAddress ChooseListener(IEnumerable<string> addresses, string? scheme) =>
-        addresses.Select(BindingAddress.Parse)
-            .Where(static address => !address.IsUnixPipe && !address.IsNamedPipe)
-            .FirstOrDefault(address => scheme is null || address.Scheme.Equals(scheme, StringComparison.OrdinalIgnoreCase))
-        ?? throw new InvalidOperationException($"The application cannot register in Consul: it has no {scheme ?? "TCP"} listener.");
+    /// <returns>Null if nobody can reach the application, because its server listens nowhere, as a test server does.</returns>
+    /// <exception cref="InvalidOperationException">The server has only other listeners, and the options name no port.</exception>
+    public static BindingAddress? ChooseListener(IEnumerable<string> addresses, ConsulRegistrationOptions options)
+    {
+        BindingAddress[] listeners = [.. addresses.Select(BindingAddress.Parse)];
+        BindingAddress? chosen = listeners
+            .Where(static listener => !listener.IsUnixPipe && !listener.IsNamedPipe)
+            .FirstOrDefault(listener => options.Scheme?.Equals(listener.Scheme, StringComparison.OrdinalIgnoreCase) ?? true);
+        if (chosen is not null)
+        {
+            return chosen;
+        }
+
+        if (options.Port is { } port)
+        {
+            // The port is that of a proxy in front of the application.
+            string scheme = options.Scheme?.ToLowerInvariant() ?? Uri.UriSchemeHttp;
+            return BindingAddress.Parse(string.Create(CultureInfo.InvariantCulture, $"{scheme}://*:{port}"));
+        }
+
+        if (listeners.Length == 0)
+        {
+            return null;
+        }
+
+        throw new InvalidOperationException(
+            $"The application cannot register in Consul: it has no {options.Scheme ?? "TCP"} listener. "
+            + "Add one, or set ConsulRegistrationOptions.Port, and if needed Address and Scheme, to where others reach the application.");
+    }
 
     /// <returns>Null if the listener has all addresses of the machine.</returns>
     public static string? HostOf(BindingAddress listener)

@@ -19,9 +19,16 @@ public sealed class ConsulRegistrationOptions
     /// <summary>
     /// The port at which others reach this instance, such as a container's published port. Default: the port that it listens on.
     /// </summary>
+    /// <remarks>
+    /// An application that listens only on a Unix socket or a named pipe needs this option, or it does not start.
+    /// One that listens nowhere, as in a test server, starts without it and is not registered.
+    /// </remarks>
     public int? Port { get; set; }
 
-    /// <summary>Chooses among several listeners: <c>http</c> or <c>https</c>. Default: the first listener.</summary>
+    /// <summary>
+    /// Chooses among several listeners: <c>http</c> or <c>https</c>. Default: the first TCP listener. Without such a listener, this is
+    /// the scheme of <see cref="Port"/>, and the default is <c>http</c>.
+    /// </summary>
     public string? Scheme { get; set; }
 
     /// <summary>The tags of the instance.</summary>
@@ -60,6 +67,11 @@ public sealed class ConsulRegistrationOptions
         if (Port is < 1 or > ushort.MaxValue)
         {
             throw new ArgumentOutOfRangeException(nameof(Port), Port, "A port is a number from 1 to 65535.");
+        }
+
+        if (Scheme?.ToUpperInvariant() is not (null or "HTTP" or "HTTPS"))
+        {
+            throw new ArgumentOutOfRangeException(nameof(Scheme), Scheme, "The scheme is http or https.");
         }
     }
 }

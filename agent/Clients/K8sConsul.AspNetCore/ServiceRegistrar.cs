@@ -38,8 +38,12 @@ internal sealed partial class ServiceRegistrar(
     /// <summary>The host calls this after the server has bound its ports.</summary>
     public Task StartedAsync(CancellationToken cancellationToken)
     {
-        BindingAddress listener =
-            AdvertisedAddress.ChooseListener(server.Features.Get<IServerAddressesFeature>()?.Addresses ?? [], options.Scheme);
+        if (AdvertisedAddress.ChooseListener(server.Features.Get<IServerAddressesFeature>()?.Addresses ?? [], options) is not { } listener)
+        {
+            LogNoListener(name);
+            return Task.CompletedTask;
+        }
+
         _id = options.Id ?? $"{name}-{Environment.MachineName}-{options.Port ?? listener.Port}";
         _reporting = Task.Run(() => KeepReportingAsync(listener), CancellationToken.None);
         return Task.CompletedTask;
@@ -205,4 +209,8 @@ internal sealed partial class ServiceRegistrar(
 
     [LoggerMessage(304, LogLevel.Warning, "Cannot deregister {Id}; the agent removes it after its check has expired: {Reason}")]
     private partial void LogCannotDeregister(string id, string reason);
+
+    [LoggerMessage(
+        305, LogLevel.Warning, "{Service} is not registered: its server has no listener, and ConsulRegistrationOptions.Port is not set")]
+    private partial void LogNoListener(string service);
 }
