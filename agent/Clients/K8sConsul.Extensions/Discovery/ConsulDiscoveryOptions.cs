@@ -19,4 +19,13 @@ public sealed class ConsulDiscoveryOptions
     /// By default, the host is the instance's address.
     /// </summary>
     public Func<ServiceEndpoint, bool> ShouldApplyHostNameMetadata { get; set; } = static _ => false;
+
+    /// <summary>
+    /// How many services the application can use at the same time. The lookup of one more fails with an
+    /// <see cref="HttpRequestException"/>. Each service holds a connection to the agent, which allows 200 from one address by default
+    /// (<c>limits.http_max_conns_per_client</c>). At least 1. Default: 128.
+    /// </summary>
+    public int MaxWatchedServices { get; set; } = 128;
+
+    internal void Check() => ArgumentOutOfRangeException.ThrowIfLessThan(MaxWatchedServices, 1);
 }

@@ -29,6 +29,7 @@ internal sealed class ConsulEndpointProviderFactory(
             return false;
         }
 
+        options.Value.Check();
         provider = new ConsulEndpointProvider(query, options.Value, () => Acquire(service), ReleaseAsync);
         return true;
     }
@@ -37,18 +38,35 @@ internal sealed class ConsulEndpointProviderFactory(
 
     public void Dispose() => StopAll();
 
+    /// <exception cref="HttpRequestException">The service has no watch, and as many as are allowed are in use.</exception>
     private ServiceWatch Acquire(string service)
     {
+        ServiceWatch? watch;
+        ServiceWatch? evicted = null;
         lock (_lock)
         {
-            ServiceWatch watch =
-                _watches.Find(known => known.Service == service) ?? new ServiceWatch(service, options.Value, agent, logger);
+            watch = _watches.Find(known => known.Service == service);
+            if (watch is null && _watches.Count >= options.Value.MaxWatchedServices)
+            {
+                evicted = _watches.Find(static known => known.Users == 0) ?? throw TooManyServices(service);
+                _watches.Remove(evicted);
+            }
+
+            watch ??= new ServiceWatch(service, options.Value, agent, logger);
             _watches.Remove(watch);
             _watches.Add(watch);
             watch.Users++;
-            return watch;
         }
+
+        // This cancels its request. The lookup need not wait for the end of its loop.
+        _ = evicted?.StopAsync();
+        return watch;
     }
+
+    private static HttpRequestException TooManyServices(string service) => new(
+        HttpRequestError.NameResolutionError,
+        $"Cannot look up the service {service} in Consul: the application already uses as many services as "
+        + $"{nameof(ConsulDiscoveryOptions)}.{nameof(ConsulDiscoveryOptions.MaxWatchedServices)} allows.");
 
     private async Task ReleaseAsync(ServiceWatch watch)
     {
