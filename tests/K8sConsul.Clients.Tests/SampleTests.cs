@@ -1,5 +1,7 @@
 using System.Diagnostics;
+using System.IO.Compression;
 using System.Text.RegularExpressions;
+using System.Xml.Linq;
 
 namespace K8sConsul.Clients.Tests;
 
@@ -7,7 +9,8 @@ namespace K8sConsul.Clients.Tests;
 /// Builds the application of docs/start/dotnet.md outside the checkout, from the packed packages, and runs it with both agents.
 /// </summary>
 [Tier(Tier.Full)]
-public sealed class SampleTests
+[Collection(nameof(PackedClients))]
+public sealed class SampleTests(PackedClients packages)
 {
     private static readonly string _page = File.ReadAllText(Checkout.File("docs/start/dotnet.md"));
 
@@ -15,10 +18,9 @@ public sealed class SampleTests
     public async Task The_application_finds_a_service_reloads_a_key_and_survives_a_restart_of_the_agent()
     {
         using var shell = new Shell(AgentProcess.Program);
-        string packages = await PackagesAsync(shell);
 
         // A cache of its own, because the version of the packages stays the same from one build to the next.
-        (string, string)[] variables = [("PACKAGES", packages), ("NUGET_PACKAGES", Path.Combine(shell.Directory, "cache"))];
+        (string, string)[] variables = [("PACKAGES", packages.Folder), ("NUGET_PACKAGES", Path.Combine(shell.Directory, "cache"))];
         await SucceedAsync(shell, "set -e\n" + Block("sh"), variables);
         await File.WriteAllTextAsync(Path.Combine(shell.Directory, "shop", "Program.cs"), Block("csharp"));
         const string ForNativeCode = "-warnaserror -p:IsAotCompatible=true -p:EnableRequestDelegateGenerator=true";
@@ -32,17 +34,18 @@ public sealed class SampleTests
         }
     }
 
-    /// <summary><c>.ci/full</c> names the folder of its release, so that the released packages are the tested ones.</summary>
-    private static async Task<string> PackagesAsync(Shell shell)
+    [Fact]
+    public void The_package_for_ASP_NET_Core_accepts_only_its_own_version_of_our_other_packages()
     {
-        if (Environment.GetEnvironmentVariable("K8SCONSUL_PACKAGES") is { Length: > 0 } release)
-        {
-            return release;
-        }
-
-        string packages = Path.Combine(shell.Directory, "packages");
-        await SucceedAsync(shell, $"{Checkout.File(".ci/pack-clients")} {packages}");
-        return packages;
+        string version = typeof(SampleTests).Assembly.GetName().Version!.ToString(3);
+        using ZipArchive package = ZipFile.OpenRead(Path.Combine(packages.Folder, $"K8sConsul.AspNetCore.{version}.nupkg"));
+        using Stream manifest = package.GetEntry("K8sConsul.AspNetCore.nuspec")!.Open();
+        IEnumerable<string> dependencies = XDocument.Load(manifest).Descendants()
+            .Where(element => element.Name.LocalName == "dependency")
+            .Select(element => $"{element.Attribute("id")!.Value} {element.Attribute("version")!.Value}");
+        Assert.Equal(
+            [$"K8sConsul.Contracts [{version}]", $"K8sConsul.Extensions [{version}]", $"K8sConsul.Timing [{version}]"],
+            dependencies.Order());
     }
 
     private static async Task UseAsync(AgentProcess agent, string program)
