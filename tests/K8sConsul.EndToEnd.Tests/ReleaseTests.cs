@@ -79,6 +79,7 @@ public sealed class ReleaseTests
     }
 
     [Theory]
+    [InlineData("K8sConsul.Aspire.Hosting")]
     [InlineData("K8sConsul.AspNetCore")]
     [InlineData("K8sConsul.Extensions")]
     public void A_package_for_applications_comes_with_all_of_ours_that_it_depends_on(string name) => AssertReleased(name);

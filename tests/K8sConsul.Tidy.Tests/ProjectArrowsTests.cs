@@ -58,6 +58,7 @@ public sealed class ProjectArrowsTests
             ["K8sConsul.Controllers", "K8sConsul.Entities", "K8sConsul.Contracts", "K8sConsul.Acl", "K8sConsul.Mesh", "K8sConsul.Tracing"],
         ["K8sConsul.Extensions"] = ["K8sConsul.Contracts", "K8sConsul.Timing"],
         ["K8sConsul.AspNetCore"] = ["K8sConsul.Contracts", "K8sConsul.Extensions", "K8sConsul.Timing"],
+        ["K8sConsul.Aspire.Hosting"] = [],
         ["K8sConsul.Ui"] = [],
         ["K8sConsul.Agent"] =
         [
