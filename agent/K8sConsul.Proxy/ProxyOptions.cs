@@ -33,7 +33,7 @@ public sealed record ProxyOptions(ConsulClientOptions Agent, IReadOnlyList<Proxy
     /// <summary>The agent's address for as long as its name has never been resolved.</summary>
     public IPAddress? AgentIp { get; init; }
 
-    /// <summary>Where the files that a terminating gateway's entry names must be.</summary>
+    /// <summary>Where the certificates and keys that a gateway's config entries name must be.</summary>
     public IReadOnlyList<string> TlsDirectories { get; init; } = [];
 
     public TimeSpan ShutdownDelay { get; init; }

@@ -36,7 +36,7 @@ public sealed class ProjectArrowsTests
         ["K8sConsul.Proxy"] =
         [
             "K8sConsul.Contracts", "K8sConsul.Fields.Generator", "K8sConsul.Kubernetes", "K8sConsul.Logging", "K8sConsul.Mesh",
-            "K8sConsul.Timing", "K8sConsul.Tracing",
+            "K8sConsul.Posix", "K8sConsul.Timing", "K8sConsul.Tracing",
         ],
         ["K8sConsul.State"] = ["K8sConsul.Fields.Generator", "K8sConsul.Go", "K8sConsul.Mesh", "K8sConsul.MessagePack"],
         ["K8sConsul.Storage"] = ["K8sConsul.Raft"],

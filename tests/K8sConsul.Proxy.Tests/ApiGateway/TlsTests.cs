@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net.Security;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Gateways.Api;
@@ -110,6 +111,7 @@ public sealed class TlsTests : GatewayTest
         try
         {
             (string chain, string key) = (Path.Combine(folder.FullName, "crt"), Path.Combine(folder.FullName, "key"));
+            TlsDirectories.Add(folder.FullName);
             Files.Add(new() { Name = "file", CertificateFile = chain, PrivateKeyFile = key });
             Serve(Secure("", "file"));
             Assert.Contains("no such file", Assert.Single(Web.Plane.Status()!.ListenerCertificates).Problem);
@@ -126,6 +128,39 @@ public sealed class TlsTests : GatewayTest
             }
 
             Assert.Contains("listener_certificate_expiry_timestamp_seconds{name='file'}", await MetricsAsync());
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    [Theory]
+    [InlineData("crt", "permitted/key", "crt is not in a directory that -tls-dir names")]
+    [InlineData("permitted/crt", "permitted/../key", "key is not in a directory that -tls-dir names")]
+    [InlineData("permitted/crt", "permitted/pipe", "pipe is not a regular file")]
+    public async Task Only_regular_files_in_the_named_directories_are_read(string chain, string key, string problem)
+    {
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("k8sconsul-gateway-");
+        try
+        {
+            string PathOf(string name) => Path.Combine(folder.FullName, name);
+            TlsDirectories.Add(folder.CreateSubdirectory("permitted").FullName);
+            (byte[] Chain, byte[] Key) pair = Pem("file", "shop.test");
+            foreach (string place in new[] { "", "permitted/" })
+            {
+                await File.WriteAllBytesAsync(PathOf(place + "crt"), pair.Chain);
+                await File.WriteAllBytesAsync(PathOf(place + "key"), pair.Key);
+            }
+
+            using Process mkfifo = Process.Start("mkfifo", [PathOf("permitted/pipe")]);
+            await mkfifo.WaitForExitAsync();
+            Files.Add(new() { Name = "file", CertificateFile = PathOf(chain), PrivateKeyFile = PathOf(key) });
+
+            Serve(Secure("", "file"));
+
+            Assert.Contains(problem, Assert.Single(Web.Plane.Status()!.ListenerCertificates).Problem);
+            Assert.NotNull(await Record.ExceptionAsync(() => SubjectAsync("shop.test")));
         }
         finally
         {

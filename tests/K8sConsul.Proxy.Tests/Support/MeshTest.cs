@@ -25,6 +25,7 @@ public abstract class MeshTest : IAsyncDisposable
         {
             OriginalDestination = _ => Dialed,
             Output = Output,
+            TlsDirectories = TlsDirectories,
             UnusedConnectionsMax = outsiderBound,
             AdmittedConnectionsMax = outsiderBound,
             WaitingRepliesMax = outsiderBound,
@@ -43,6 +44,8 @@ public abstract class MeshTest : IAsyncDisposable
     internal CollectingLogger<MeshTest> Log { get; } = new();
 
     internal MemoryStream Output { get; } = new();
+
+    internal List<string> TlsDirectories { get; } = [];
 
     internal ProxyRuntime Runtime { get; }
 

@@ -35,8 +35,6 @@ public abstract class GatewayTest : MeshTest
 
     internal List<FeedPeer> Peers { get; } = [];
 
-    internal List<string> TlsDirectories { get; } = [];
-
     internal static string NameOf(string service, string subset = "") => SniNames.Service(service, subset, "dc1", TestCa.TrustDomain);
 
     internal static RequestDelegate EchoHost => context =>

@@ -61,7 +61,7 @@ public sealed class TlsOriginationTests : GatewayTest
     {
         using var site = new TlsSite();
         site.WriteClient("client");
-        File.WriteAllBytes(site.PathOf("large.pem"), new byte[TlsFileReader.FileBytesMax + 1]);
+        File.WriteAllBytes(site.PathOf("large.pem"), new byte[PemFiles.FileBytesMax + 1]);
         string Expand(string path) => path.Replace("DIR", site.Folder);
         var last = new TlsMaterial([], null, "last");
 

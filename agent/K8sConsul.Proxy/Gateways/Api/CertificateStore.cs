@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
-using K8sConsul.Contracts.Client;
 using K8sConsul.Proxy.Configuration;
 
 namespace K8sConsul.Proxy.Gateways.Api;
@@ -9,8 +8,6 @@ namespace K8sConsul.Proxy.Gateways.Api;
 /// <remarks>Files that cannot be used, as between the writes of a new certificate and its key, leave the last good pair in place.</remarks>
 internal sealed class CertificateStore(ProxyRuntime runtime) : IDisposable
 {
-    private const int FileBytesMax = 1024 * 1024;
-
     public static readonly TimeSpan ReloadInterval = TimeSpan.FromSeconds(5);
 
     private readonly Lock _lock = new();
@@ -54,7 +51,10 @@ internal sealed class CertificateStore(ProxyRuntime runtime) : IDisposable
 
     public void Dispose() => Update([]);
 
-    private static byte[] Read(string path) => GoFile.TryReadAll(path, FileBytesMax, out string error) ?? throw new IOException(error);
+    private ServerCertificate Read(CertificateSource source, ServerCertificate? previous) => ServerCertificate.Load(
+        PemFiles.Read("Certificate", source.CertificateFile, runtime.TlsDirectories),
+        PemFiles.Read("PrivateKey", source.PrivateKeyFile, runtime.TlsDirectories),
+        previous);
 
     private void Reload()
     {
@@ -67,9 +67,7 @@ internal sealed class CertificateStore(ProxyRuntime runtime) : IDisposable
                 ServerCertificate? certificate = _current.GetValueOrDefault(source.Name);
                 try
                 {
-                    certificate = source.CertificateFile.Length == 0
-                        ? source.Loaded
-                        : ServerCertificate.Load(Read(source.CertificateFile), Read(source.PrivateKeyFile), certificate);
+                    certificate = source.CertificateFile.Length == 0 ? source.Loaded : Read(source, certificate);
                 }
                 catch (Exception failure) when (failure is IOException or CryptographicException)
                 {

@@ -13,11 +13,8 @@ internal sealed class ServerCertificate
 
     private ServerCertificate(string chain, string key, byte[] digest)
     {
-        var leaf = X509Certificate2.CreateFromPem(chain, key);
-        var intermediates = new X509Certificate2Collection();
-        intermediates.ImportFromPem(chain);
-        intermediates.RemoveAt(0);
-        Context = SslStreamCertificateContext.Create(leaf, intermediates, offline: true);
+        Context = PemFiles.ParseIdentity(chain, key);
+        X509Certificate2 leaf = Context.TargetCertificate;
         _digest = digest;
         _names = [.. leaf.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(static names => names.EnumerateDnsNames())];
     }
@@ -33,19 +30,9 @@ internal sealed class ServerCertificate
     public static ServerCertificate Load(byte[] chain, byte[] key, ServerCertificate? previous = null)
     {
         byte[] digest = [.. SHA256.HashData(chain), .. SHA256.HashData(key)];
-        if (previous is not null && previous._digest.AsSpan().SequenceEqual(digest))
-        {
-            return previous;
-        }
-
-        try
-        {
-            return new ServerCertificate(Encoding.UTF8.GetString(chain), Encoding.UTF8.GetString(key), digest);
-        }
-        catch (Exception failure) when (failure is ArgumentException or NotSupportedException)
-        {
-            throw new CryptographicException("the key does not belong to the certificate, or cannot be used for TLS", failure);
-        }
+        return previous is not null && previous._digest.AsSpan().SequenceEqual(digest)
+            ? previous
+            : new ServerCertificate(Encoding.UTF8.GetString(chain), Encoding.UTF8.GetString(key), digest);
     }
 
     /// <summary>Whether a client that asks for this name will accept it. A wildcard stands for one label (RFC 9525 §6.3).</summary>

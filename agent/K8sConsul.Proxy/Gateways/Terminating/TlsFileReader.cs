@@ -2,22 +2,13 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using K8sConsul.Contracts.Client;
 
 namespace K8sConsul.Proxy.Gateways.Terminating;
 
-/// <summary>Reads the files of links, but only from the directories that the gateway's own operator has named.</summary>
-/// <remarks>
-/// Anyone with <c>mesh:write</c> chooses the paths. Without this limit they could make the gateway authenticate with any key on its host,
-/// such as the agent's, and find out which files exist. Symbolic links within a directory are followed: Kubernetes and ACME clients rely
-/// on them, and the author of an entry cannot create one.
-/// </remarks>
+/// <summary>Reads the files of links, by the rules of <see cref="PemFiles"/>.</summary>
 /// <param name="directories">From <c>-tls-dir</c>.</param>
 internal sealed class TlsFileReader(IReadOnlyList<string> directories)
 {
-    /// <summary>A system's whole bundle of roots has about 250 KiB.</summary>
-    public const int FileBytesMax = 1024 * 1024;
-
     /// <summary>Where systems keep their public roots. They count only for a <c>CAFile</c>.</summary>
     private static readonly string[] _systemRoots = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
 
@@ -44,24 +35,8 @@ internal sealed class TlsFileReader(IReadOnlyList<string> directories)
         }
     }
 
-    private static string ReadText(string field, string path, IEnumerable<string> allowed)
-    {
-        // The path that was checked is the one that is opened, so no ".." follows a symbolic link.
-        string? full = path.Contains('\0', StringComparison.Ordinal) ? null : Path.GetFullPath(path);
-        if (full is null || !allowed.Any(directory => IsWithin(full, directory)))
-        {
-            throw new InvalidDataException($"{field} {path} is not in a directory that -tls-dir names");
-        }
-
-        byte[] content = GoFile.TryReadAll(full, FileBytesMax, out string error) ?? throw new InvalidDataException($"{field}: {error}");
-        return Encoding.UTF8.GetString(content);
-    }
-
-    private static bool IsWithin(string fullPath, string directory)
-    {
-        string prefix = Path.GetFullPath(directory).TrimEnd(Path.DirectorySeparatorChar) + Path.DirectorySeparatorChar;
-        return fullPath.StartsWith(prefix, StringComparison.Ordinal);
-    }
+    private static string ReadText(string field, string path, IEnumerable<string> allowed) =>
+        Encoding.UTF8.GetString(PemFiles.Read(field, path, allowed));
 
     private static X509Certificate2Collection ParseRoots(TlsFiles files, string pem)
     {
@@ -82,13 +57,9 @@ internal sealed class TlsFileReader(IReadOnlyList<string> directories)
     {
         try
         {
-            var leaf = X509Certificate2.CreateFromPem(certificate, key);
-            var intermediates = new X509Certificate2Collection();
-            intermediates.ImportFromPem(certificate);
-            intermediates.RemoveAt(0);
-            return SslStreamCertificateContext.Create(leaf, intermediates, offline: true);
+            return PemFiles.ParseIdentity(certificate, key);
         }
-        catch (Exception failure) when (failure is CryptographicException or ArgumentException or NotSupportedException)
+        catch (CryptographicException failure)
         {
             throw new InvalidDataException(
                 $"CertFile {files.CertFile} and KeyFile {files.KeyFile} are not a certificate and its key in PEM format", failure);

@@ -1,0 +1,64 @@
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Posix;
+
+namespace K8sConsul.Proxy.Gateways;
+
+/// <summary>Reads the files that config entries name, but only from the directories that the gateway's own operator has named.</summary>
+/// <remarks>
+/// Anyone with <c>mesh:write</c> chooses the paths. Without this limit they could make the gateway authenticate with any key on its host,
+/// such as the agent's, and find out which files exist. Symbolic links within a directory are followed: Kubernetes and ACME clients rely
+/// on them, and the author of an entry cannot create one.
+/// </remarks>
+internal static class PemFiles
+{
+    /// <summary>A system's whole bundle of roots has about 250 KiB.</summary>
+    public const int FileBytesMax = 1024 * 1024;
+
+    /// <param name="field">The entry's field that has the path, for errors.</param>
+    /// <param name="directories">From <c>-tls-dir</c>.</param>
+    /// <exception cref="IOException">The file is not permitted, or cannot be read.</exception>
+    public static byte[] Read(string field, string path, IEnumerable<string> directories)
+    {
+        // The path that was checked is the one that is opened, so no ".." follows a symbolic link.
+        string? full = path.Length == 0 || path.Contains('\0', StringComparison.Ordinal) ? null : Path.GetFullPath(path);
+        if (full is null || !directories.Any(directory => IsWithin(full, directory)))
+        {
+            throw new IOException($"{field} {path} is not in a directory that -tls-dir names");
+        }
+
+        // Opening a pipe would wait until something writes to it.
+        if (OperatingSystem.IsLinux() && File.Exists(full) && !FileStatus.IsRegular(full, followLinks: true))
+        {
+            throw new IOException($"{field} {path} is not a regular file");
+        }
+
+        return GoFile.TryReadAll(full, FileBytesMax, out string error) ?? throw new IOException($"{field}: {error}");
+    }
+
+    /// <param name="chain">The leaf comes first.</param>
+    /// <exception cref="CryptographicException">One of them is malformed, or the key belongs to another certificate.</exception>
+    public static SslStreamCertificateContext ParseIdentity(string chain, string key)
+    {
+        try
+        {
+            var leaf = X509Certificate2.CreateFromPem(chain, key);
+            var intermediates = new X509Certificate2Collection();
+            intermediates.ImportFromPem(chain);
+            intermediates.RemoveAt(0);
+            return SslStreamCertificateContext.Create(leaf, intermediates, offline: true);
+        }
+        catch (Exception failure) when (failure is ArgumentException or NotSupportedException)
+        {
+            throw new CryptographicException("the key does not belong to the certificate, or cannot be used for TLS", failure);
+        }
+    }
+
+    private static bool IsWithin(string fullPath, string directory)
+    {
+        string prefix = Path.GetFullPath(directory).TrimEnd(Path.DirectorySeparatorChar) + Path.DirectorySeparatorChar;
+        return fullPath.StartsWith(prefix, StringComparison.Ordinal);
+    }
+}
