@@ -55,6 +55,20 @@ public sealed class RequestTests : GatewayTest
         Assert.Equal([grpcStatus], grpc.Headers.GetValues("grpc-status"));
     }
 
+    [Theory]
+    [InlineData("302", "a_b.shop.test", "SHOP.test.", "shop.test.:8080", "shop.test:", "192.0.2.1:80", "[::1]", "[::FFFF:192.0.2.1]:80")]
+    [InlineData("400", "evil.test,a.shop.test", "shop.test:80,evil.test", "shop.test:evil.test", "evil.test;.shop.test", "%73hop.test")]
+    [InlineData("400", ":80", ".", "shop.test..", "[::1", "[]", "[evil.test]", "[::1]evil.test")]
+    public async Task A_host_is_one_name_or_address(string status, params string[] hosts)
+    {
+        Serve(Rule("", "'Redirect':{}"));
+
+        foreach (string host in hosts)
+        {
+            Assert.Equal($"{host} {status}", $"{host} {(await GetAsync("/", host))[..3]}");
+        }
+    }
+
     [Fact]
     public async Task Filters_of_the_rule_apply_before_those_of_the_backend()
     {

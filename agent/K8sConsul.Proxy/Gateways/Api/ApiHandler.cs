@@ -31,7 +31,7 @@ internal sealed class ApiHandler(ApiListenerConfig config, CertificateStore cert
     public override ValueTask<LocalReply?> HandleAsync(Exchange exchange)
     {
         // 1. Normalize, before any rule reads the request, so that /a/../admin is judged as /admin.
-        if (exchange.Normalize(Service.Config.Normalization) is { } invalid)
+        if ((exchange.Normalize(Service.Config.Normalization) ?? RefuseAmbiguous(exchange)) is { } invalid)
         {
             return Reply(exchange, invalid);
         }
@@ -119,6 +119,11 @@ internal sealed class ApiHandler(ApiListenerConfig config, CertificateStore cert
                 ? UpstreamOf(target)
                 : null;
     }
+
+    /// <summary>A backend must not read another host from a request than the rules do.</summary>
+    private static LocalReply? RefuseAmbiguous(Exchange exchange) => HostNames.IsValid(exchange.Request.Headers.Text("host"))
+        ? null
+        : LocalReply.BadRequest.Because("the host is not a name or an address with an optional port");
 
     private RouteTable UpstreamOf(ApiTarget target) => target.Upstreams is [var only] ? only : Router.Choose(target.Upstreams, key: null);
 

@@ -1,7 +1,29 @@
+using System.Buffers;
+
 namespace K8sConsul.Proxy.Gateways.Api;
 
 internal static class HostNames
 {
+    private static readonly SearchValues<char> _nameCharacters =
+        SearchValues.Create("-._0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz");
+
+    private static readonly SearchValues<char> _ipv6Characters = SearchValues.Create(".:0123456789ABCDEFabcdef");
+
+    /// <summary>Whether a <c>Host</c> is one name or address, with an optional port.</summary>
+    /// <remarks>
+    /// URLs allow more. But <c>evil.test,a.shop.test</c> would match <c>*.shop.test</c>, and an application reads two hosts from it.
+    /// </remarks>
+    public static bool IsValid(ReadOnlySpan<char> authority)
+    {
+        ReadOnlySpan<char> name = Of(authority);
+        bool isName = name is ['[', _, .., ']']
+            ? !name[1..^1].ContainsAnyExcept(_ipv6Characters)
+            : name is not ([] or [.., '.']) && !name.ContainsAnyExcept(_nameCharacters);
+        ReadOnlySpan<char> rest = authority[name.Length..];
+        ReadOnlySpan<char> port = rest is ['.', ..] ? rest[1..] : rest;
+        return isName && (port.IsEmpty || (port[0] == ':' && !port[1..].ContainsAnyExceptInRange('0', '9')));
+    }
+
     /// <summary>The name that listeners and routes match: a <c>Host</c> without its port, and without the dot of the DNS root.</summary>
     public static ReadOnlySpan<char> Of(ReadOnlySpan<char> authority)
     {
