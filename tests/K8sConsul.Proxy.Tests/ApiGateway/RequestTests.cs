@@ -69,6 +69,20 @@ public sealed class RequestTests : GatewayTest
         }
     }
 
+    [Theory]
+    [InlineData("400", "..%2Fadmin", "%2e%2E%2fadmin", "x%2F..%2F..%2Fadmin", "..%5Cadmin", "x%2F..", "..;/admin", "..%3Bx/admin")]
+    [InlineData("200", "group%2Fproject", "a..b", "v1...v2%2Fx", "x;v=..", "..x", "x?next=..%2Fadmin")]
+    public async Task No_path_leaves_its_prefix_at_a_backend_that_decodes_it(string status, params string[] paths)
+    {
+        await AddBackendAsync("a");
+        Serve(Rule("a", "'Match':{'PathPrefix':'/public'}"));
+
+        foreach (string path in paths)
+        {
+            Assert.Equal($"{path} {status}", $"{path} {(await GetAsync($"/public/{path}"))[..3]}");
+        }
+    }
+
     [Fact]
     public async Task Filters_of_the_rule_apply_before_those_of_the_backend()
     {

@@ -120,10 +120,18 @@ internal sealed class ApiHandler(ApiListenerConfig config, CertificateStore cert
                 : null;
     }
 
-    /// <summary>A backend must not read another host from a request than the rules do.</summary>
-    private static LocalReply? RefuseAmbiguous(Exchange exchange) => HostNames.IsValid(exchange.Request.Headers.Text("host"))
-        ? null
-        : LocalReply.BadRequest.Because("the host is not a name or an address with an optional port");
+    /// <summary>A backend must not read another host or path from a request than the rules do.</summary>
+    private LocalReply? RefuseAmbiguous(Exchange exchange)
+    {
+        if (!HostNames.IsValid(exchange.Request.Headers.Text("host")))
+        {
+            return LocalReply.BadRequest.Because("the host is not a name or an address with an optional port");
+        }
+
+        return Service.Config.Normalization?.InsecureDisablePathNormalization != true && HiddenSegments.HasParent(exchange.View.Path)
+            ? LocalReply.BadTarget.Because("the path has a .. segment next to an escaped slash or a semicolon")
+            : null;
+    }
 
     private RouteTable UpstreamOf(ApiTarget target) => target.Upstreams is [var only] ? only : Router.Choose(target.Upstreams, key: null);
 
