@@ -9,6 +9,22 @@ internal static class ForwardedHeaders
     /// <summary>Longer than an IPv6 address with a scope.</summary>
     private const int AddressBytesMax = 64;
 
+    private static readonly string[] _names = ["X-Forwarded-For", "X-Forwarded-Proto", "X-Forwarded-Host", "X-Forwarded-Port"];
+
+    /// <summary>Drops what an application could read in place of the gateway's headers.</summary>
+    /// <remarks>Frameworks prefer <c>Forwarded</c> to them, and CGI does not tell an underscore from a hyphen.</remarks>
+    public static void DropSubstitutes(HeaderList headers)
+    {
+        headers.Remove("Forwarded");
+        for (int i = headers.Count - 1; i >= 0; i--)
+        {
+            if (IsSpelledWithUnderscore(headers.NameAt(i)))
+            {
+                headers.RemoveAt(i);
+            }
+        }
+    }
+
     /// <summary>Appends to <c>X-Forwarded-For</c>, and sets <c>X-Forwarded-Proto</c>.</summary>
     public static void AddCaller(Exchange exchange)
     {
@@ -33,5 +49,23 @@ internal static class ForwardedHeaders
         headers.Remove("X-Forwarded-Port");
         headers.Add("X-Forwarded-Host"u8, headers.First("host"));
         headers.Add("X-Forwarded-Port"u8, digits[..length]);
+    }
+
+    private static bool IsSpelledWithUnderscore(ReadOnlySpan<byte> name)
+    {
+        if (!name.Contains((byte)'_'))
+        {
+            return false;
+        }
+
+        foreach (string own in _names)
+        {
+            if (RequestRules.HasName(name, own))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 }

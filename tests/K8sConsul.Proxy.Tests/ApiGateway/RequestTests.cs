@@ -84,6 +84,22 @@ public sealed class RequestTests : GatewayTest
     }
 
     [Fact]
+    public async Task A_client_cannot_name_its_origin_in_another_spelling()
+    {
+        await AddBackendAsync("a", context =>
+        {
+            string names = string.Join(' ', context.Request.Headers.Keys.Order(StringComparer.Ordinal));
+            context.Response.ContentLength = names.Length;
+            return context.Response.WriteAsync(names);
+        });
+        Serve(Rule("a"));
+
+        string seen = await GetAsync(headers: "Forwarded: host=evil\r\nX_Forwarded_For: 192.0.2.1\r\nx-forwarded_host: evil\r\nA_B: 1\r\n");
+
+        Assert.Equal("200 A_B Host X-Forwarded-For X-Forwarded-Host X-Forwarded-Port X-Forwarded-Proto", seen);
+    }
+
+    [Fact]
     public async Task Filters_of_the_rule_apply_before_those_of_the_backend()
     {
         await AddBackendAsync("a", context =>

@@ -52,6 +52,7 @@ internal sealed class ApiHandler(ApiListenerConfig config, CertificateStore cert
         }
 
         // 4. Say who has called, before a rule or a filter reads or changes these headers.
+        ForwardedHeaders.DropSubstitutes(request.Headers);
         ForwardedHeaders.AddCaller(exchange);
         ForwardedHeaders.SetOrigin(request.Headers, listener.Port);
 
