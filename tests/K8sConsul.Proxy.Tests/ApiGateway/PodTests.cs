@@ -59,6 +59,16 @@ public sealed class PodTests : GatewayTest
     }
 
     [Fact]
+    public async Task An_unexpected_failure_ends_the_reader()
+    {
+        Write(Model(Listener("")));
+        var access = new ClusterAccess { Server = new Uri($"http://127.0.0.1:{await StartServerAsync(KubernetesAsync)}") };
+        var reader = new ModelReader(new ConfigMapGateway("web", "shop", "edge", access), Runtime, _ => throw new NotSupportedException());
+
+        await Assert.ThrowsAsync<NotSupportedException>(() => reader.RunAsync(CancellationToken.None).InTimeAsync());
+    }
+
+    [Fact]
     public async Task It_waits_for_its_Secret_and_reads_it_again_only_for_a_new_digest()
     {
         Write(Secure(digest: "1", route: "first"));

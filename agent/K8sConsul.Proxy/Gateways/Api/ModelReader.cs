@@ -63,7 +63,13 @@ internal sealed class ModelReader(ConfigMapGateway gateway, ProxyRuntime runtime
     public async Task RunAsync(CancellationToken stop)
     {
         using var client = new KubernetesClient(gateway.Access);
-        await Task.WhenAll(WatchAsync(client, stop), LoadAsync(client, stop));
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
+
+        // If one loop fails, the other one must end too. Otherwise the gateway would keep its routes forever, and report nothing.
+        Task[] loops = [WatchAsync(client, ended.Token), LoadAsync(client, ended.Token)];
+        await Task.WhenAny(loops);
+        await ended.CancelAsync();
+        await Task.WhenAll(loops);
     }
 
     private async Task WatchAsync(KubernetesClient client, CancellationToken stop)
