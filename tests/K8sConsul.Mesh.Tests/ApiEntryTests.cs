@@ -49,6 +49,26 @@ public sealed class ApiEntryTests
     public void A_field_that_would_have_no_effect_is_refused(string entry, string error) =>
         AssertError(error, Assert.Throws<MeshFormatException>(() => Entry(entry)).Message);
 
+    [Theory]
+    [InlineData("tcp-route r 'Parents':[MANY]", "at most 32 parents")]
+    [InlineData("http-route r 'Parents':[MANY]", "at most 32 parents")]
+    [InlineData("http-route r 'Rules':{'Services':[MANY]}", "at most 32 services")]
+    public void The_lists_of_a_route_are_bounded(string entry, string error)
+    {
+        string? Validate(int count) => Entry(entry.Replace("MANY", string.Join(',', Enumerable.Repeat("{'Name':'a'}", count)))).Validate();
+
+        Assert.Null(Validate(32));
+        AssertError(error, Validate(33));
+    }
+
+    [Fact]
+    public void A_route_is_decoded_once_for_all_reads()
+    {
+        ConfigEntrySet entries = Entries(Gateway, $"tcp-route r {Parent},{ToApi}");
+
+        Assert.Same(RouteEntry.Of("gw", entries)[0], RouteEntry.Of("gw", entries)[0]);
+    }
+
     [Fact]
     public void What_a_client_has_read_can_be_written_back()
     {

@@ -10,6 +10,8 @@ internal static class ApiEntryRules
     private const int ListenersMax = 64;
     private const int HostnamesMax = 64;
     private const int MatchesMax = 1024;
+    private const int ParentsMax = 32;
+    private const int ServicesMax = 32;
 
     public static string? Validate(ApiGatewaySpec spec) =>
         When(spec.Listeners.Count == 0, "api gateway must have at least one listener")
@@ -69,9 +71,12 @@ internal static class ApiEntryRules
         name.EndsWith('.') || !MeshNames.IsHostName(name.StartsWith("*.", StringComparison.Ordinal) ? name[2..] : name),
         $"{Quote(name)} is not a host name; a wildcard can only be the leftmost label");
 
-    private static string? Parents(IReadOnlyList<EntryReference> parents) => Each(parents, static parent =>
+    private static string? Parents(IReadOnlyList<EntryReference> parents) =>
+        When(parents.Count > ParentsMax, $"a route can have at most {ParentsMax} parents") ?? Each(parents, Parent);
+
+    private static string? Parent(EntryReference parent) =>
         When(parent.Kind is not ("" or ConfigEntryKinds.ApiGateway), $"unsupported parent kind: {Quote(parent.Kind)}, must be 'api-gateway'")
-        ?? When(parent.Name.Length == 0, "a parent needs a Name"));
+        ?? When(parent.Name.Length == 0, "a parent needs a Name");
 
     private static string? ServiceName(string name) =>
         When(name is "" or MeshNames.Wildcard, "a service needs a Name, which cannot be a wildcard") ?? Name("Service name", name);
@@ -79,7 +84,8 @@ internal static class ApiEntryRules
     private static string? Rule(HttpRouteRule rule)
     {
         bool rewrites = rule.Services.Select(static it => it.Filters).Append(rule.Filters).Any(static it => it.UrlRewrite?.Path.Length > 0);
-        return Each(rule.Matches, static (match, i) => Within($"Matches[{i}] ", Match(match)))
+        return When(rule.Services.Count > ServicesMax, $"can have at most {ServicesMax} services")
+            ?? Each(rule.Matches, static (match, i) => Within($"Matches[{i}] ", Match(match)))
             ?? When(
                 rewrites && rule.Matches.Any(static match => RouteTranslation.MatchOf(match).PathRegex.Length > 0),
                 "URLRewrite needs an exact path or a prefix, and not a regular expression")

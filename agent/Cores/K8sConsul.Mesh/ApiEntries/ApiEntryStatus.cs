@@ -29,7 +29,7 @@ public static class ApiEntryStatus
 
     private static IEnumerable<EntryCondition> OfRoute(RouteEntry route, IConfigEntries entries)
     {
-        if (route.Entry.Validate() is { } error)
+        if (route.Error is { } error)
         {
             yield return Unmet("Accepted", "Invalid", error);
         }

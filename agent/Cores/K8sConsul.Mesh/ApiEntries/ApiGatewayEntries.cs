@@ -66,9 +66,9 @@ public sealed class ApiGatewayEntries
 
     private static GatewayRule[] ServedRules(RouteEntry route, ICollection<string> warnings)
     {
-        if (route.Entry.Validate() is not { } error)
+        if (route.Error is not { } error)
         {
-            return route.Rules;
+            return [.. route.Rules];
         }
 
         string reason = $"{route.Entry.Kind} {route.Entry.Name} is not served: {error}";

@@ -1,10 +1,50 @@
+using System.Runtime.CompilerServices;
+
 namespace K8sConsul.Mesh.ApiEntries;
 
-/// <summary>An <c>http-route</c> or <c>tcp-route</c> entry. Reading one does not validate it.</summary>
-/// <param name="Protocol">Of the listeners that it can attach to.</param>
-public sealed record RouteEntry(
-    OpaqueEntry Entry, string Protocol, IReadOnlyList<EntryReference> Parents, IReadOnlyList<string> Hostnames, GatewayRule[] Rules)
+/// <summary>An <c>http-route</c> or <c>tcp-route</c> entry, which may be invalid.</summary>
+public sealed class RouteEntry
 {
+    // Each feed and each status reads all routes, and validating one compiles its regular expressions. Entries are immutable.
+    private static readonly ConditionalWeakTable<OpaqueEntry, RouteEntry> Known = [];
+
+    private readonly Lazy<string?> _error;
+
+    private RouteEntry(OpaqueEntry entry)
+    {
+        Entry = entry;
+        _error = new(() => entry.Validate());
+        if (entry.Kind == ConfigEntryKinds.TcpRoute)
+        {
+            TcpRouteSpec tcp = entry.ReadLeniently<TcpRouteSpec>();
+            Protocol = GatewayListener.Tcp;
+            Parents = tcp.Parents;
+            Rules = [RouteTranslation.RuleOf(entry.Name, tcp)];
+        }
+        else
+        {
+            HttpRouteSpec http = entry.ReadLeniently<HttpRouteSpec>();
+            Protocol = GatewayListener.Http;
+            Parents = http.Parents;
+            Hostnames = [.. http.Hostnames.Select(static name => name.ToLowerInvariant())];
+            Rules = [.. RouteTranslation.RulesOf(entry.Name, http)];
+        }
+    }
+
+    public OpaqueEntry Entry { get; }
+
+    /// <summary>Of the listeners that it can attach to.</summary>
+    public string Protocol { get; }
+
+    public IReadOnlyList<EntryReference> Parents { get; }
+
+    public IReadOnlyList<string> Hostnames { get; } = [];
+
+    public IReadOnlyList<GatewayRule> Rules { get; }
+
+    /// <summary>Why a write would refuse it; null if it is valid.</summary>
+    public string? Error => _error.Value;
+
     public IEnumerable<string> Services =>
         Rules.SelectMany(static rule => rule.Targets).Select(static target => target.Backend).Where(static name => name.Length > 0);
 
@@ -19,18 +59,7 @@ public sealed record RouteEntry(
             .ThenBy(static route => route.Entry.Name, StringComparer.Ordinal),
     ];
 
-    internal static RouteEntry Read(OpaqueEntry entry)
-    {
-        if (entry.Kind == ConfigEntryKinds.TcpRoute)
-        {
-            TcpRouteSpec tcp = entry.ReadLeniently<TcpRouteSpec>();
-            return new RouteEntry(entry, GatewayListener.Tcp, tcp.Parents, [], [RouteTranslation.RuleOf(entry.Name, tcp)]);
-        }
-
-        HttpRouteSpec http = entry.ReadLeniently<HttpRouteSpec>();
-        string[] hostnames = [.. http.Hostnames.Select(static name => name.ToLowerInvariant())];
-        return new RouteEntry(entry, GatewayListener.Http, http.Parents, hostnames, [.. RouteTranslation.RulesOf(entry.Name, http)]);
-    }
+    internal static RouteEntry Read(OpaqueEntry entry) => Known.GetValue(entry, static unknown => new RouteEntry(unknown));
 
     /// <summary>The host names under which a listener serves this route. Empty if the route does not attach to it.</summary>
     public string[] HostnamesOn(string gateway, ApiListener listener) =>
