@@ -234,6 +234,17 @@ public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClass
     }
 
     [Fact]
+    public async Task Troubleshoot_expects_no_instance_of_a_destination()
+    {
+        await RegisterAsync("courier", """{"Mode":"transparent"}""");
+        await RegisterAsync("outlet", proxy: null, kind: "terminating-gateway");
+        await WriteAsync("""kind = "service-defaults" name = "maps" destination { addresses = ["maps.test"], port = 443 }""");
+        await WriteAsync("""kind = "terminating-gateway" name = "outlet" services { name = "maps" }""");
+
+        await ExpectAsync("troubleshoot upstream courier maps", 0, "behind the terminating gateway outlet: a destination");
+    }
+
+    [Fact]
     public async Task Troubleshoot_looks_behind_a_terminating_gateway_and_at_a_peering()
     {
         const string Upstreams = """

@@ -28,6 +28,11 @@ internal sealed class GatewayCheck(MeshReader reader, ChainTarget target, string
     {
         List<ServiceEntry> instances = reader.PlainInstances(target.Service, target.Datacenter, target.Subset.Filter);
         string linked = $"{name}, behind the terminating gateway {gateway}";
+        if (instances.Count == 0 && reader.IsDestination(target.Service))
+        {
+            return new(Severity.Ok, Subject, $"{linked}: a destination, whose addresses are not checked");
+        }
+
         return instances.Count == 0
             ? new(Severity.Failure, Subject, $"{linked}: no instance", "Register one, or correct the name in the terminating-gateway entry.")
             : HealthFindings.Of(Subject, linked, instances, target.Subset.OnlyPassing, Severity.Failure);

@@ -84,6 +84,11 @@ internal sealed class MeshReader(ConsulClient client, QueryOptions options, stri
         }
     }
 
+    /// <summary>Whether a name stands for addresses outside of the catalog. Config entries are the same in all datacenters.</summary>
+    public bool IsDestination(string service) =>
+        client.Send(ConfigEntryApi.Get(ConfigEntryKinds.ServiceDefaults, service, options)).Value is { } json
+        && Decode<ServiceDefaultsEntry>(json).Destination is not null;
+
     public IngressGatewayEntry GatewayEntry(string name) =>
         client.Send(ConfigEntryApi.Get(ConfigEntryKinds.IngressGateway, name, options)).Value is { } json
             ? Decode<IngressGatewayEntry>(json)
