@@ -23,9 +23,12 @@ if [ -n "${CONSUL_LOCAL_CONFIG:-}" ]; then
   printf '%s\n' "$CONSUL_LOCAL_CONFIG" >"$config/local.json"
 fi
 
-# The operator passes this setting in a variable, because an older image would refuse it in a file.
+# The operator passes these settings in variables, because an older image would refuse them in a file.
 if [ -n "${K8SCONSUL_EXTERNAL_CHECKS:-}" ]; then
   printf '{"external_checks": %s}\n' "$K8SCONSUL_EXTERNAL_CHECKS" >"$config/external-checks.json"
+fi
+if [ -n "${K8SCONSUL_CONNECT:-}" ]; then
+  printf '{"connect": %s}\n' "$K8SCONSUL_CONNECT" >"$config/connect.json"
 fi
 
 # A leading option, or the name of a command of consul, means consul.

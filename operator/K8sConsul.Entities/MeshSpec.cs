@@ -35,6 +35,10 @@ public sealed class MeshSpec
     [JsonPropertyName("transparentProxy")]
     public bool TransparentProxy { get; set; }
 
+    /// <summary>The provider of the mesh's CA. Without it, the operator leaves the CA as it is.</summary>
+    [JsonPropertyName("ca")]
+    public MeshCaSpec? Ca { get; set; }
+
     /// <summary>CPU and memory of a sidecar.</summary>
     [JsonPropertyName("resources")]
     public V1ResourceRequirements Resources { get; set; } = new()

@@ -74,6 +74,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
             new DisruptionBudgetReconciler(objects),
             _mesh,
             new GatewayReconciler(api, consul, objects),
+            new MeshCaReconciler(consul, time),
             new OutdatedSidecarReconciler(api, time),
             new ReadinessGateReconciler(api, time),
             new DnsReconciler(forwarder),

@@ -4,7 +4,7 @@ using K8sConsul.Operator.Planning;
 
 namespace K8sConsul.Operator.Execution;
 
-/// <summary>The part of <c>/v1/operator/cluster</c> that describes the servers' memory and disks.</summary>
+/// <summary>The part of <c>/v1/operator/cluster</c> that describes the servers' memory and disks, and their access to Vault.</summary>
 internal sealed partial record CapacityReport(List<CapacityReport.Server>? Servers)
 {
     public const string Path = "operator/cluster";
@@ -26,9 +26,10 @@ internal sealed partial record CapacityReport(List<CapacityReport.Server>? Serve
         DiskBytes = server.Disk?.TotalBytes ?? 0,
         DiskFreeBytes = server.Disk?.FreeBytes ?? 0,
         IsDiskFull = server.Disk?.Full ?? false,
+        VaultProblem = server.VaultProblem,
     };
 
-    internal sealed record Server(string Name, MemoryUsage? Memory, DiskUsage? Disk);
+    internal sealed record Server(string Name, MemoryUsage? Memory, DiskUsage? Disk, string? VaultProblem);
 
     internal sealed record MemoryUsage(long LimitBytes, long DataBytes, long DataBytesMax, DateTimeOffset? LastRefusal);
 

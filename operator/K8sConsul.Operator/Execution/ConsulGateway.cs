@@ -40,7 +40,6 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
     public Task<T> SendAsync<T>(string address, ConsulRequest<T> request, CancellationToken cancellation) =>
         AskAsync(ClientOf(address), request, cancellation);
 
-    /// <summary>For a request that takes longer than usual.</summary>
     public Task<T> SendAsync<T>(string address, ConsulRequest<T> request, TimeSpan timeout, CancellationToken cancellationToken) =>
         AskAsync(ClientOf(address), request, timeout, cancellationToken);
 

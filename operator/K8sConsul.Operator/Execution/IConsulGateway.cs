@@ -13,6 +13,9 @@ public interface IConsulGateway
 
     Task<T> SendAsync<T>(string address, ConsulRequest<T> request, CancellationToken cancellation);
 
+    /// <summary>For a request that takes longer than usual.</summary>
+    Task<T> SendAsync<T>(string address, ConsulRequest<T> request, TimeSpan timeout, CancellationToken cancellationToken);
+
     /// <returns>No view if no server knows a leader or responds. IsDenied: a server rejected the token.</returns>
     Task<(ConsensusView? View, bool IsDenied)> ConsensusAsync(
         IReadOnlyList<(string Name, string Address)> servers, CancellationToken cancellation);

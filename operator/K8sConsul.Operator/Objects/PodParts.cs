@@ -130,6 +130,7 @@ internal static class PodParts
             layout.Gossip.Variable,
             .. ClusterTokens.Of(layout, access, isServer),
             .. ExternalChecks.Variables(isServer ? layout.Cluster.Spec.ExternalChecks : null),
+            .. MeshCaSettings.Variables(isServer ? layout.Cluster.Spec.Mesh?.Ca : null),
         ];
 
         // By the environment into a file: a secret in the arguments would show in the node's list of processes.

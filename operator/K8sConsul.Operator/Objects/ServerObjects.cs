@@ -173,13 +173,17 @@ public static class ServerObjects
                     Lifecycle = new V1Lifecycle { PreStop = new V1LifecycleHandler { Exec = new V1ExecAction { Command = ["sh", "-c", HandOver] } } },
                     TerminationMessagePolicy = PodParts.ReportsLastLogLines,
                     Resources = servers.Resources,
-                    VolumeMounts = [.. PodParts.Mounts, .. ClusterCertificates.Mounts(layout.ServersTls), .. WanObjects.Mounts(layout.Wan)],
+                    VolumeMounts =
+                    [
+                        .. PodParts.Mounts, .. ClusterCertificates.Mounts(layout.ServersTls), .. WanObjects.Mounts(layout.Wan),
+                        .. MeshCaSettings.Mounts(spec.Mesh?.Ca),
+                    ],
                 },
             ],
             Volumes =
             [
                 .. PodParts.Volumes(layout.ServersName + "-config"), .. ClusterCertificates.Volumes(layout.ServersTls, layout.ServerCertificateSecretName),
-                .. WanObjects.Volumes(layout),
+                .. WanObjects.Volumes(layout), .. MeshCaSettings.Volumes(spec.Mesh?.Ca),
             ],
         };
     }

@@ -22,4 +22,7 @@ public sealed record ServerCapacity
 
     /// <summary>The Raft log cannot be written for lack of space.</summary>
     public bool IsDiskFull { get; init; }
+
+    /// <summary>Why the mesh CA cannot use Vault. Only the leader reports it.</summary>
+    public string? VaultProblem { get; init; }
 }

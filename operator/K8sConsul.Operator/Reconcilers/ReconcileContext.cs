@@ -86,6 +86,8 @@ internal sealed class ReconcileContext(ClusterState state, string image)
 
     public GatewayReport? Gateways { get; set; }
 
+    public MeshCaReport? MeshCa { get; set; }
+
     public int? OutdatedSidecars { get; set; } = state.Cluster.Status?.OutdatedSidecars;
 
     public void Block(Workloads workloads) => _blocked |= workloads;

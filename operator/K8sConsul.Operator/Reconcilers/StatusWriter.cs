@@ -172,6 +172,11 @@ internal static class StatusWriter
             conditions.Set(GatewayReport.Condition, gateways.IsReady, gateways.Reason, gateways.Message);
         }
 
+        if (context.MeshCa is { } ca)
+        {
+            conditions.Set(MeshCaReport.Condition, ca.IsReady, ca.Reason, ca.Message);
+        }
+
         if (context.Federation?.Report is { } federation)
         {
             conditions.Set("Federated", federation.IsTrue, federation.Reason, federation.Message);

@@ -51,6 +51,9 @@ internal sealed class ScriptedConsul : IConsulGateway
     public async Task<T> SendAsync<T>(string address, ConsulRequest<T> request, CancellationToken cancellation) =>
         (await Server!.SendAsync(request, cancellation)).Value;
 
+    public Task<T> SendAsync<T>(string address, ConsulRequest<T> request, TimeSpan timeout, CancellationToken cancellationToken) =>
+        SendAsync(address, request, cancellationToken);
+
     public void Use(string address, AgentAccess access) => _token = access.Token;
 
     public Task<(ConsensusView? View, bool IsDenied)> ConsensusAsync(

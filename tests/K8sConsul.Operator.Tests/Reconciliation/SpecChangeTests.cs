@@ -47,6 +47,8 @@ public sealed class SpecChangeTests
         "clusterDomain", "tls.mode", "tls.extraDnsNames", "tls.extraIpAddresses", "tls.serverSecretName", "tls.agentSecretName",
         "tls.caCert.secretName", "tls.caCert.secretKey", "tls.caKey.secretName", "tls.caKey.secretKey",
         "mesh.enabled", "mesh.identities", "mesh.namespaces", "mesh.defaultNamespace", "mesh.transparentProxy", "mesh.resources",
+        "mesh.ca.provider", "mesh.ca.vault.address", "mesh.ca.vault.role", "mesh.ca.vault.authMethodPath", "mesh.ca.vault.rootPkiPath",
+        "mesh.ca.vault.intermediatePkiPath", "mesh.ca.vault.namespace", "mesh.ca.vault.caCert.secretName", "mesh.ca.vault.caCert.secretKey",
         "access", "externalChecks.enabled", "externalChecks.allowedTargets", "externalChecks.maxChecks",
         "mesh.injectByDefault", "mesh.namespaceSelector.matchLabels", "mesh.namespaceSelector.matchExpressions", "registrator.readinessGate",
         "peering.enabled", "peering.expose", "peering.addresses", "peering.annotations", "gateways.terminating", "gateways.ingress",

@@ -1161,6 +1161,69 @@ spec:
                       description: Redirects all TCP traffic of a pod through its proxy, unless the pod or its namespace opts out. Needs NET_ADMIN.
                       type: boolean
                       default: false
+                    ca:
+                      description: The provider of the mesh's CA. Without it, the operator leaves the CA as it is.
+                      type: object
+                      properties:
+                        provider:
+                          description: "Where the CA's keys are. A change rotates the root. Default: vault if that field is set, else consul."
+                          type: string
+                          enum:
+                            - consul
+                            - vault
+                        vault:
+                          description: How the servers use Vault. Keep it until a change to the provider consul is complete.
+                          type: object
+                          properties:
+                            address:
+                              description: The URL of Vault.
+                              type: string
+                              minLength: 1
+                              maxLength: 2048
+                              pattern: ^https?://[^@?#$ ]+$
+                            role:
+                              description: The role of Vault's Kubernetes auth method with which the servers' service account logs in.
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                            authMethodPath:
+                              description: 'Where that auth method is mounted. Default: kubernetes.'
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                            rootPKIPath:
+                              description: The PKI mount of the root, which only the primary datacenter needs. Another root starts a rotation.
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                            intermediatePKIPath:
+                              description: The PKI mount of this datacenter's intermediate.
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                            namespace:
+                              description: The namespace in Vault Enterprise.
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                            caCert:
+                              description: 'The CA certificates that verify Vault. Default: those of the system.'
+                              type: object
+                              properties:
+                                secretName:
+                                  description: A Secret in the cluster's namespace.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                                secretKey:
+                                  description: 'Its entry. Default: tls.crt for a certificate, tls.key for a key.'
+                                  type: string
+                              required:
+                                - secretName
+                          required:
+                            - address
+                            - role
+                            - intermediatePKIPath
                     resources:
                       description: CPU and memory of a sidecar.
                       type: object
