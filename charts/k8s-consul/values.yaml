@@ -76,6 +76,24 @@ global:
     # Gives servers and agents the labels app, release and component of HashiCorp's chart.
     legacyLabels: false
 
+  secretsBackend:
+    vault:
+      # Keeps the mesh's CA in Vault. All other secrets still come from Kubernetes.
+      enabled: false
+      # The role of Vault's Kubernetes auth method for the servers' service account.
+      consulServerRole: ""
+      # For Vault Enterprise.
+      vaultNamespace: ""
+      # A Secret with the CA of Vault's certificate. The key defaults to tls.crt.
+      ca: {secretName: "", secretKey: ""}
+      connectCA:
+        address: ""
+        authMethodPath: kubernetes
+        rootPKIPath: ""
+        intermediatePKIPath: ""
+        # Must stay empty. Change other settings with "consul connect ca set-config".
+        additionalConfig: "{}"
+
   gossipEncryption:
     # Whether the operator makes the key which all agents of the datacenter encrypt gossip with.
     autoGenerate: false

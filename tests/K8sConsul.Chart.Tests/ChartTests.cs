@@ -4,6 +4,10 @@ namespace K8sConsul.Chart.Tests;
 
 public sealed partial class ChartTests
 {
+    private const string Vault = "global.secretsBackend.vault.enabled=true,global.secretsBackend.vault.consulServerRole=servers,"
+        + "global.secretsBackend.vault.connectCA.address=https://vault:8200,global.secretsBackend.vault.connectCA.rootPKIPath=root,"
+        + "global.secretsBackend.vault.connectCA.intermediatePKIPath=dc1";
+
     [Fact]
     public void Values_in_the_forms_of_HashiCorps_chart_give_the_expected_cluster()
     {
@@ -85,6 +89,9 @@ public sealed partial class ChartTests
     [InlineData("dns.enabled=false", "spec.dns.enabled", "false")]
     [InlineData("dns.type=LoadBalancer", "spec.dns.type", "LoadBalancer")]
     [InlineData("dns.clusterIP=10.96.0.53", "spec.dns.clusterIP", "10.96.0.53")]
+    [InlineData(Vault, "spec.mesh.ca.vault.role", "servers")]
+    [InlineData(Vault + ",connectInject.enabled=true", "spec.mesh.ca.vault.intermediatePKIPath", "dc1")]
+    [InlineData(Vault + ",global.secretsBackend.vault.ca.secretName=ca", "spec.mesh.ca.vault.caCert.secretName", "ca")]
     [InlineData("externalChecks.allowedTargets={10.20.0.0/16}", "spec.externalChecks.allowedTargets[0]", "10.20.0.0/16")]
     [InlineData("federation.join={192.0.2.10:30802}", "spec.federation.join[0]", "192.0.2.10:30802")]
     public void Values_reach_the_cluster(string set, string path, string expected)
@@ -128,6 +135,9 @@ public sealed partial class ChartTests
     [InlineData("client.hostNetwork=true", "client.hostNetwork: ")]
     [InlineData("server.extraConfig=performance {}", "server.extraConfig: must be a JSON object: ")]
     [InlineData("server.nodeSelector=- a", "server.nodeSelector: must be a YAML object:")]
+    [InlineData("global.secretsBackend.vault.enabled=true", "global.secretsBackend.vault.connectCA.address")]
+    [InlineData(Vault + ",global.gossipEncryption.secretName=secret/data/gossip", "secrets come from Kubernetes")]
+    [InlineData(Vault + ",global.secretsBackend.vault.connectCA.additionalConfig=x", "additionalConfig")]
     public void Values_that_cannot_be_had_are_refused_by_name(string set, string expected)
     {
         Assert.Contains(expected, Assert.Throws<HelmException>(() => Charts.Render(set)).Message, StringComparison.Ordinal);

@@ -38,6 +38,18 @@ global:
     enabled: false
   compat:
     legacyLabels: false
+  secretsBackend:
+    vault:
+      enabled: false
+      consulServerRole: ""
+      vaultNamespace: ""
+      ca: {secretName: "", secretKey: ""}
+      connectCA:
+        address: ""
+        authMethodPath: kubernetes
+        rootPKIPath: ""
+        intermediatePKIPath: ""
+        additionalConfig: "{}"
   gossipEncryption:
     autoGenerate: false
     secretName: ""

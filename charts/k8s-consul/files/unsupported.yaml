@@ -3,7 +3,6 @@
 - {value: global.bootstrapACLs, why: "set global.acls.manageSystemACLs instead"}
 - {value: global.federation.enabled, why: "servers do not federate through mesh gateways; set federation.expose and federation.join instead"}
 - {value: global.adminPartitions.enabled, why: there are no admin partitions}
-- {value: global.secretsBackend.vault.enabled, why: secrets come from Kubernetes}
 - {value: externalServers.enabled, why: set client.join instead}
 - {value: apiGateway.enabled, why: set gatewayApi.enabled instead}
 - {value: server.snapshotAgent.enabled, why: create a ConsulBackup instead}

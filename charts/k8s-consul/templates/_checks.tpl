@@ -92,7 +92,7 @@
   {{- $v := .Values -}}
   {{- $ofOwnCluster := join "|" (list
     `server|client|dns|federation|registrator|cluster\.spec`
-    `global\.(name|datacenter|log|recursors|gossip|metrics|compat|acls\.bootstrap|tls\.(verify|ca|server))`) -}}
+    `global\.(name|datacenter|log|recursors|gossip|secretsBackend|metrics|compat|acls\.bootstrap|tls\.(verify|ca|server))`) -}}
   {{- $mayEditDns := or (not $v.operator.watchNamespaces) $v.operator.manageClusterDns -}}
   {{- $hasMesh := and .Consul.create (include "consul.injects" .) -}}
   {{- $rules := list
@@ -102,6 +102,7 @@
     (list `dns` (include "consul.enabled" (list . "dns")) "dns.enabled")
     (list `dns\.forwarding` (or $mayEditDns (ne (toString $v.dns.forwarding) "manage")) "operator.manageClusterDns")
     (list `global\.tls|server\.serverCert|client\.clientCert` $v.global.tls.enabled "global.tls.enabled")
+    (list `global\.secretsBackend` (($v.global.secretsBackend).vault).enabled "global.secretsBackend.vault.enabled")
     (list `global\.acls` $v.global.acls.manageSystemACLs "global.acls.manageSystemACLs")
     (list `global\.gossipEncryption\.secretKey` $v.global.gossipEncryption.secretName "global.gossipEncryption.secretName")
     (list `global\.metrics` ((.Consul.spec).metrics).enabled "both global.metrics.enabled and global.metrics.enableAgentMetrics")

@@ -3,7 +3,7 @@
   {{- $global := .Values.global -}}
   {{- if .Consul.create -}}
     {{- $_ := set .Consul "spec" dict -}}
-    {{- range list "common" "gossip" "acl" "mesh" "gateways" "peering" "tls" "servers" "agents" "dns" -}}
+    {{- range list "common" "gossip" "acl" "mesh" "gateways" "peering" "vault" "tls" "servers" "agents" "dns" -}}
       {{- include (print "consul.spec." .) $ -}}
     {{- end -}}
     {{- $spec := mergeOverwrite .Consul.spec (deepCopy .Values.cluster.spec) -}}
