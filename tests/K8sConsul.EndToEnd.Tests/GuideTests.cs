@@ -12,6 +12,9 @@ public sealed class GuideTests
 
     private readonly int[] _ports = Ports.Take(_documentedPorts.Length + 3);
 
+    /// <summary>Vault also listens on the port after its own.</summary>
+    private readonly int _vaultPort = Ports.Take(2)[0];
+
     [Theory]
     [InlineData("docs/start/machine.md")]
     [InlineData("docs/start/mesh.md")]
@@ -71,6 +74,14 @@ public sealed class GuideTests
     [Tier(Tier.Full)]
     public Task The_guide_for_mesh_gateways_works() => The_commands_print_what_the_page_shows("docs/guides/mesh-gateway.md");
 
+    [Fact]
+    [Tier(Tier.Full)]
+    public Task The_guide_to_the_CA_in_Vault_works_with_a_real_Vault()
+    {
+        Testbed.Program("vault");
+        return The_commands_print_what_the_page_shows("docs/guides/vault-ca.md");
+    }
+
     private static string Logs(Shell shell) =>
         string.Join('\n', Directory.GetFiles(shell.Directory, "*.log").SelectMany(log => File.ReadLines(log).TakeLast(8).Prepend(log)));
 
@@ -83,6 +94,7 @@ public sealed class GuideTests
             text = text.Replace($"<{_documentedPorts[i]}>", $"{_ports[i]}", StringComparison.Ordinal);
         }
 
+        text = text.Replace("127.0.0.1:8200", $"127.0.0.1:{_vaultPort}", StringComparison.Ordinal);
         string flags = $"-http-port={_ports[0]} -dns-port={_ports[1]} "
             + $"-server-port={_ports[^3]} -serf-lan-port={_ports[^2]} -serf-wan-port={_ports[^1]}";
         text = text.Replace(":8302", $":{_ports[^1]}", StringComparison.Ordinal);
