@@ -4,6 +4,7 @@ using System.Text;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Admin;
 using K8sConsul.Proxy.Tests.Support;
+using K8sConsul.Proxy.Upstreams;
 using Microsoft.AspNetCore.Http;
 using static K8sConsul.Proxy.Tests.ApiGateway.Models;
 
@@ -197,6 +198,30 @@ public sealed class RequestTests : GatewayTest
         Time.Advance(TimeSpan.FromSeconds(1));
 
         Assert.Equal(expected, await SkipPausesAsync(call));
+    }
+
+    [Fact]
+    public async Task An_upload_that_stalls_ends_although_its_rule_has_no_timeout()
+    {
+        var arrived = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await AddBackendAsync("a", context =>
+        {
+            arrived.SetResult();
+            return Task.Delay(Timeout.Infinite, context.RequestAborted);
+        });
+        Serve(Rule("a"));
+
+        Task<string> call = CallAsync(Port, "POST /", "Content-Length: 10\r\n");
+        await arrived.Task.InTimeAsync();
+        await Eventually.TrueAsync(
+            () =>
+            {
+                Time.Advance(RouteOverrides.DefaultIdleTimeout);
+                return call.IsCompleted;
+            },
+            "the timeout passes");
+
+        Assert.StartsWith("408", await call);
     }
 
     [Theory]
