@@ -1,10 +1,13 @@
 using K8sConsul.Kubernetes.Access;
 using K8sConsul.Kubernetes.Resources;
+using Microsoft.AspNetCore.Http;
 
 namespace K8sConsul.Kubernetes.Tests;
 
 public sealed class KubernetesClientTests : IDisposable
 {
+    private const string EmptyList = """{"metadata": {"resourceVersion": "7"}, "items": []}""";
+
     private readonly string _folder = Directory.CreateTempSubdirectory("k8sconsul-kubernetes-").FullName;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
@@ -85,7 +88,7 @@ public sealed class KubernetesClientTests : IDisposable
     [Fact]
     public async Task A_watch_reports_each_version_of_one_ConfigMap()
     {
-        await using FakeApiServer server = await FakeApiServer.StartAsync(_ => (200, """
+        await using FakeApiServer server = await FakeApiServer.StartAsync(request => IsList(request) ? (200, EmptyList) : (200, """
             {"type": "ADDED", "object": {"metadata": {"name": "m"}, "binaryData": {"k": "AQ=="}}}
             {"type": "BOOKMARK", "object": {"metadata": {"resourceVersion": "8"}}}
             {"type": "MODIFIED", "object": {"metadata": {"name": "m"}, "binaryData": {"k": "Ag=="}}}
@@ -95,8 +98,9 @@ public sealed class KubernetesClientTests : IDisposable
         using var client = new KubernetesClient(Access(server));
         List<int?> seen = [];
         await client.WatchConfigMapAsync("n", "m", map => seen.Add(map?.BinaryData!["k"][0]), CancellationToken.None);
-        Assert.Equal([1, 2, null], seen);
-        Assert.Equal(["/api/v1/namespaces/n/configmaps?watch=true&timeoutSeconds=300&fieldSelector=metadata.name=m"], server.Requests);
+        Assert.Equal([null, 1, 2, null], seen);
+        const string List = "/api/v1/namespaces/n/configmaps?fieldSelector=metadata.name=m";
+        Assert.Equal([List, List + "&watch=true&timeoutSeconds=300&resourceVersion=7"], server.Requests);
     }
 
     [Theory]
@@ -106,10 +110,11 @@ public sealed class KubernetesClientTests : IDisposable
     [InlineData(200, "{", 9_000_000, "an event has more than")]
     public async Task A_watch_that_is_refused_or_malformed_fails(int status, string line, int padding, string expected)
     {
-        await using FakeApiServer server = await FakeApiServer.StartAsync(_ => (status, line + new string(' ', padding) + "\n"));
+        await using FakeApiServer server = await FakeApiServer.StartAsync(
+            request => IsList(request) ? (200, EmptyList) : (status, line + new string(' ', padding) + "\n"));
         using var client = new KubernetesClient(Access(server));
         KubernetesException failure = await Assert.ThrowsAsync<KubernetesException>(
-            () => client.WatchConfigMapAsync("n", "m", _ => Assert.Fail("there is no ConfigMap"), CancellationToken.None));
+            () => client.WatchConfigMapAsync("n", "m", Assert.Null, CancellationToken.None));
         Assert.Contains(expected, failure.Message);
     }
 
@@ -128,6 +133,8 @@ public sealed class KubernetesClientTests : IDisposable
         KubernetesException refusal = await Assert.ThrowsAsync<KubernetesException>(() => client.ListPodsAsync("n", "", "", CancellationToken.None));
         Assert.Contains("SSL connection", refusal.Message);
     }
+
+    private static bool IsList(HttpRequest request) => !request.Query.ContainsKey("watch");
 
     private static ClusterAccess Access(FakeApiServer server) => new() { Server = server.Address, Authorities = [server.Certificate] };
 }
