@@ -17,6 +17,7 @@ public sealed partial class KubernetesTests
         const string Upstreams = "consul.hashicorp.com/connect-service-upstreams: 'billing:9001, api.svc.west.peer:9002'";
         _cluster = await kubernetes.EmptyAsync();
         await _cluster.RunAsync($"helm install k8s-consul '{Checkout.File("charts/k8s-consul")}' --set operator.replicas=1 --wait");
+        await _cluster.RunAsync(CrdsAreServed);
         await SaveMeshGatewaysGuideAsync();
         try
         {
