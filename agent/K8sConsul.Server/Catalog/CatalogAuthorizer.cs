@@ -130,6 +130,12 @@ public sealed class CatalogAuthorizer(Authorizer authorizer, ICatalogRecords rec
             throw AclDenial.Deny($"{setting} needs 'service:write' on all services");
         }
 
+        // Callers find mesh gateways by their kind, whatever their name, and the first one lets peers call exported services.
+        if (service.Kind == ServiceKinds.MeshGateway && !MayRunMeshGateway() && !IsStored(service))
+        {
+            throw AclDenial.Deny($"a mesh gateway needs 'service:write' on \"{ServiceKinds.MeshGateway}\", or 'mesh:write'");
+        }
+
         ChangeService(service.Node, service.Id);
         _registered.Add(Key(service.Node, service.Id));
     }
@@ -192,6 +198,10 @@ public sealed class CatalogAuthorizer(Authorizer authorizer, ICatalogRecords rec
 
     private static IEnumerable<TaggedAddress> MappingsOf(ServiceRecord service) =>
         service.TaggedAddresses.Where(static tagged => PortMapping.IsTag(tagged.Name));
+
+    /// <summary>The kind is also a gateway's default name. Consul's documented policies and the registrator's grant that name.</summary>
+    private bool MayRunMeshGateway() =>
+        authorizer.May(AclAccess.Write, AclResource.Service, ServiceKinds.MeshGateway) || authorizer.May(AclAccess.Write, AclResource.Mesh);
 
     /// <summary>A stored record claims nothing new. Agents send it again with each of its checks, under the token of that check.</summary>
     private bool IsStored(ServiceRecord service) => records.Services(service.Node, service.Id).Any(present =>

@@ -16,7 +16,7 @@ public sealed class MeshGatewayFeedTests(MeshAgents agents) : IClassFixture<Mesh
     public async Task The_feed_follows_the_services_of_the_mesh_and_their_subsets(string role)
     {
         OurAgent agent = agents[role];
-        string token = await IdentityAsync(agent, _gateway);
+        string token = await IdentityAsync(agent, _gateway, "mesh-gateway");
         var tagged = new { wan = new { Address = "gateway.example", Port = 443 } };
         await agent.JsonAsync(
             "PUT agent/service/register", new { Kind = "mesh-gateway", Name = _gateway, Port = 8443, TaggedAddresses = tagged }, token);
@@ -76,8 +76,41 @@ public sealed class MeshGatewayFeedTests(MeshAgents agents) : IClassFixture<Mesh
         });
     }
 
-    private static async Task<string> IdentityAsync(OurAgent agent, string service) =>
-        (await agent.JsonAsync("PUT acl/token", new { ServiceIdentities = new[] { new { ServiceName = service } } })).Text("SecretID");
+    [Theory]
+    [InlineData("", 403)]
+    [InlineData("""mesh = "read" service_prefix "" { policy = "read" }""", 403)]
+    [InlineData("""service "mesh-gateway" { policy = "write" }""", 200)]
+    [InlineData("""service_prefix "" { policy = "write" }""", 200)]
+    [InlineData("""mesh = "write" """, 200)]
+    public async Task The_right_to_its_own_name_does_not_make_a_service_a_mesh_gateway(string otherRules, int expected)
+    {
+        OurAgent agent = agents["server"];
+        string rules = $$"""service "{{_gateway}}" { policy = "write" } node_prefix "" { policy = "write" } {{otherRules}}""";
+        await agent.JsonAsync("PUT acl/policy", new { Name = _gateway, Rules = rules });
+        string token = (await agent.JsonAsync("PUT acl/token", new { Policies = new[] { new { Name = _gateway } } })).Text("SecretID");
+        await RegisterAsync(agent, new { Service = _gateway, Port = 1 });
+
+        await ExpectAsync("agent/service/register", $"{{'Kind':'mesh-gateway','Name':'{_gateway}','Port':1}}");
+        await ExpectAsync("catalog/register", $"{{'Node':'{_gateway}','Address':'127.0.0.3','Service':{GatewayAt(2)}}}");
+        await ExpectAsync("txn", $"[{{'Service':{{'Verb':'set','Node':'{_gateway}','Service':{GatewayAt(3)}}}}}]");
+
+        string GatewayAt(int port) => $"{{'Kind':'mesh-gateway','ID':'{_gateway}','Service':'{_gateway}','Port':{port}}}";
+
+        async Task ExpectAsync(string path, string json)
+        {
+            (int status, string body) = await agent.SendAsync(token, "PUT " + path, json.Replace('\'', '"'));
+
+            // A transaction reports a denied operation as a conflict.
+            Assert.Equal(path == "txn" && expected == 403 ? 409 : expected, status);
+            Assert.Equal(expected == 403, body.Contains("a mesh gateway needs", StringComparison.Ordinal));
+        }
+    }
+
+    private static async Task<string> IdentityAsync(OurAgent agent, params string[] services)
+    {
+        var identities = services.Select(static service => new { ServiceName = service });
+        return (await agent.JsonAsync("PUT acl/token", new { ServiceIdentities = identities })).Text("SecretID");
+    }
 
     private Task<JsonNode> RegisterAsync(OurAgent agent, object service) =>
         agent.JsonAsync("PUT catalog/register", new { Node = _gateway, Address = "127.0.0.3", Service = service });
