@@ -51,9 +51,13 @@ public sealed class VaultCredentials
     public static VaultCredentials AppRole(string mountPath, string roleId, string secretId) =>
         Login(mountPath, _ => new JsonObject { ["role_id"] = roleId, ["secret_id"] = secretId });
 
-    private static VaultCredentials Login(string mountPath, Func<IVaultFiles, JsonObject> createBody) => new()
+    private static VaultCredentials Login(string mountPath, Func<IVaultFiles, JsonObject> createBody) =>
+        new() { CreateLogin = files => LoginRequest(mountPath, createBody(files)) };
+
+    private static VaultRequest LoginRequest(string mountPath, JsonObject body) => new(HttpMethod.Post, $"auth/{mountPath.Trim('/')}/login")
     {
-        CreateLogin = files => new VaultRequest(HttpMethod.Post, $"auth/{mountPath.Trim('/')}/login") { Body = createBody(files) },
+        Body = body,
+        Credentials = [.. body.Where(static member => member.Key != "role").Select(static member => member.Value!.GetValue<string>())],
     };
 
     /// <summary>Vault Agent writes a wrapped token as a JSON object.</summary>

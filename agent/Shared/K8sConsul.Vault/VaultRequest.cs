@@ -17,4 +17,7 @@ public sealed class VaultRequest(HttpMethod method, string path)
 
     /// <summary>Replaces <see cref="VaultOptions.Namespace"/> unless it is empty.</summary>
     public string Namespace { get; init; } = string.Empty;
+
+    /// <summary>The secrets in the body of a login. Vault quotes them in some errors, from which they must be removed.</summary>
+    internal IReadOnlyList<string> Credentials { get; init; } = [];
 }

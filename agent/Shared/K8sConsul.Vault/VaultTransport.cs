@@ -57,7 +57,8 @@ internal sealed class VaultTransport : IDisposable
             var response = new VaultResponse((int)received.StatusCode, body);
             return received.IsSuccessStatusCode
                 ? response
-                : throw new VaultException($"{what}: status {response.StatusCode}{Explain(response, token)}", response.StatusCode);
+                : throw new VaultException(
+                    $"{what}: status {response.StatusCode}{Explain(response, request.Credentials.Append(token))}", response.StatusCode);
         }
         catch (HttpRequestException failure)
         {
@@ -69,7 +70,7 @@ internal sealed class VaultTransport : IDisposable
         }
     }
 
-    private static string Explain(VaultResponse response, string token)
+    private static string Explain(VaultResponse response, IEnumerable<string> secrets)
     {
         if (response.StatusCode is >= 300 and < 400)
         {
@@ -77,9 +78,9 @@ internal sealed class VaultTransport : IDisposable
         }
 
         string text = string.Join(' ', response.Json.Texts("errors").Concat(response.Warnings));
-        if (token.Length > 0)
+        foreach (string secret in secrets.Where(static secret => secret.Length > 0))
         {
-            text = text.Replace(token, "<hidden>", StringComparison.Ordinal);
+            text = text.Replace(secret, "<hidden>", StringComparison.Ordinal);
         }
 
         // Vault's errors span several lines.
