@@ -33,6 +33,7 @@ internal sealed partial class CaManager(
     private volatile bool _isLeading;
 
     private volatile string? _vaultFailure;
+    private volatile ApiRefusedException? _creationFailure;
 
     /// <summary>Why the leader's last reconcile failed, if the CA uses Vault or is to start with it.</summary>
     public string? VaultFailure => _vaultFailure;
@@ -45,10 +46,13 @@ internal sealed partial class CaManager(
 
     /// <summary>Creates the mesh CA unless it exists.</summary>
     /// <exception cref="ApiRefusedException">A server is not upgraded, the configuration is invalid, or the primary refuses.</exception>
-    public Task InitializeAsync(CancellationToken cancellationToken) => states.Current.IsInitialized
-        ? Task.CompletedTask
-        : ChangeAsync(
-            ca => ca.IsInitialized ? default : planner.ConfigureAsync(ca, InitialConfiguration(), cancellationToken), cancellationToken);
+    public Task InitializeAsync(CancellationToken cancellationToken)
+    {
+        ApiRefusedException? earlier = _creationFailure;
+        return states.Current.IsInitialized
+            ? Task.CompletedTask
+            : ChangeAsync(ca => ca.IsInitialized ? default : CreateAsync(ca, earlier, cancellationToken), cancellationToken);
+    }
 
     /// <param name="configure">Builds the next configuration from the stored one, which is null if there is none.</param>
     /// <exception cref="ApiRefusedException">The configuration was refused and has not been applied.</exception>
@@ -142,6 +146,29 @@ internal sealed partial class CaManager(
     }
 
     private CaConfigurationRecord InitialConfiguration() => CaConfigurationJson.FromOptions(Mesh, isSecondary: primaryCa is not null);
+
+    /// <summary>
+    /// Callers that have waited for an attempt share its failure. Otherwise each would wait in turn for a Vault that does not respond, and
+    /// hold up a configuration that repairs the CA.
+    /// </summary>
+    /// <param name="earlier">The last failure before the caller began to wait.</param>
+    private async ValueTask<CaRecords?> CreateAsync(CaState ca, ApiRefusedException? earlier, CancellationToken cancellationToken)
+    {
+        if (_creationFailure is { } latest && latest != earlier)
+        {
+            throw new ApiRefusedException(latest.Status, latest.Message, latest.WithReadMeta) { Code = latest.Code };
+        }
+
+        try
+        {
+            return await planner.ConfigureAsync(ca, InitialConfiguration(), cancellationToken).ConfigureAwait(false);
+        }
+        catch (ApiRefusedException refused)
+        {
+            _creationFailure = refused;
+            throw;
+        }
+    }
 
     private bool StartsWithVault() =>
         Mesh is { IsEnabled: true, CaProvider: CaSettings.VaultProvider }

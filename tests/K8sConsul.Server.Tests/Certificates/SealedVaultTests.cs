@@ -1,0 +1,53 @@
+using System.Net;
+using K8sConsul.Api;
+
+namespace K8sConsul.Server.Tests.Certificates;
+
+/// <summary>What the CA sends to a Vault that refuses each request when the test tells it to.</summary>
+public sealed class SealedVaultTests : IDisposable
+{
+    private readonly HttpListener _vault = new();
+    private readonly string _address = $"http://127.0.0.1:{Ports.Take()}";
+
+    public SealedVaultTests()
+    {
+        _vault.Prefixes.Add(_address + "/");
+        _vault.Start();
+    }
+
+    private string Config => $$"""{"Address":"{{_address}}","Token":"token","RootPKIPath":"root","IntermediatePKIPath":"mesh"}""";
+
+    public void Dispose() => _vault.Close();
+
+    [Fact]
+    public async Task Callers_that_wait_for_the_first_CA_share_one_attempt_and_a_later_caller_makes_another()
+    {
+        using var dc = new CaDatacenter(new ManualTime(), mesh: new() { IsEnabled = true, CaProvider = "vault", CaConfig = Config });
+        Task callers = Task.WhenAll(Enumerable.Range(0, 5).Select(_ => InitializeAsync()));
+
+        await RefuseNextAsync();
+        Task next = RefuseNextAsync();
+
+        Assert.Same(callers, await Task.WhenAny(callers, next));
+        await callers;
+        await InitializeAsync();
+        await next;
+
+        async Task InitializeAsync()
+        {
+            ApiRefusedException refused = await Assert.ThrowsAsync<ApiRefusedException>(() => dc.Module.Manager.InitializeAsync(default));
+            Assert.Contains("status 503", refused.Message);
+        }
+    }
+
+    /// <returns>The body of the request.</returns>
+    private async Task<string> RefuseNextAsync()
+    {
+        HttpListenerContext context = await _vault.GetContextAsync();
+        using var reader = new StreamReader(context.Request.InputStream);
+        string body = await reader.ReadToEndAsync();
+        context.Response.StatusCode = 503;
+        context.Response.Close([], willBlock: true);
+        return body;
+    }
+}
