@@ -1,5 +1,10 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using K8sConsul.Api;
+using K8sConsul.Server.Certificates;
+using K8sConsul.Server.Certificates.Vault;
+using K8sConsul.State.Records;
+using K8sConsul.Vault;
 
 namespace K8sConsul.Server.Tests.Certificates;
 
@@ -38,6 +43,21 @@ public sealed class SealedVaultTests : IDisposable
             ApiRefusedException refused = await Assert.ThrowsAsync<ApiRefusedException>(() => dc.Module.Manager.InitializeAsync(default));
             Assert.Contains("status 503", refused.Message);
         }
+    }
+
+    [Fact]
+    public async Task Names_that_Vault_cannot_sign_are_not_requested()
+    {
+        var time = new ManualTime();
+        using var client = new VaultClient(new VaultOptions { Address = _address }, VaultCredentials.None, time);
+        var issuer = new AgentCaRecord { Id = AgentCaRecord.VaultPrefix + "1" };
+        var signer = new VaultSigner(client, CaSettings.ReadStored(Config), "a", root: string.Empty, issuer, time);
+        string[] names = ["*.ingress.consul", "*.ingress.dc_1.consul", "a-.example", "a.-b.example", "my-web.example"];
+
+        Task signing = signer.SignLeafAsync(LeafProfile.Probe("a.consul") with { DnsNames = names }, default).AsTask();
+
+        Assert.Equal("*.ingress.consul,my-web.example", (string?)JsonNode.Parse(await RefuseNextAsync())!["alt_names"]);
+        await Assert.ThrowsAsync<ApiRefusedException>(() => signing);
     }
 
     /// <returns>The body of the request.</returns>

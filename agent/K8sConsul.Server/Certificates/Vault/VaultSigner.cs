@@ -23,6 +23,8 @@ internal sealed class VaultSigner(
             throw ApiRefusedException.Failed("the CA has no intermediate in Vault yet; \"consul status\" shows why");
         }
 
+        // One such name would otherwise leave a gateway or an agent without any certificate.
+        leaf = leaf with { DnsNames = [.. leaf.DnsNames.Where(IsHostName)] };
         var pki = new VaultPki(client, settings.Vault.Intermediate);
         using X509Certificate2 signed = await pki.SignLeafAsync(issuerId, leaf, clusterId, cancellationToken).ConfigureAwait(false);
         return Accept(signed, VaultResults.FindLeafError(signed, leaf, issuer, time.GetUtcNow()));
@@ -49,6 +51,10 @@ internal sealed class VaultSigner(
         using X509Certificate2 signed = await RootPki().SignSelfIssuedAsync(template, cancellationToken).ConfigureAwait(false);
         return Accept(signed, VaultResults.FindCaError(signed, next.PublicKey, root, time.GetUtcNow()));
     }
+
+    /// <summary>Whatever the role allows, Vault signs only host names as RFC 1123 defines them. Our own checks accept more.</summary>
+    private static bool IsHostName(string name) =>
+        name.Split('.').All(static label => !label.Contains('_', StringComparison.Ordinal) && label is not (['-', ..] or [.., '-']));
 
     private static string Accept(X509Certificate2 signed, string? error) => error is null
         ? signed.ExportCertificatePem() + "\n"
