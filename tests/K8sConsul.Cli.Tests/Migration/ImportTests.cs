@@ -18,6 +18,10 @@ public sealed class ImportTests
     [InlineData("22 {'Kind':'proxy-defaults','Name':'global','Config':{'envoy_tracing_json':'secret'}}", "\"envoy_tracing_json\" needs")]
     [InlineData("22 {'Kind':'inline-certificate','Name':'c','PrivateKey':'secret'}", "Loss: config entry \"inline-certificate/c\"")]
     [InlineData("15 {'Provider':'aws-pca','Config':{'Token':'secret'}}", "the provider \"aws-pca\"")]
+    [InlineData("15 {'Provider':'vault','Config':{'Token':'secret'}}", "connect.vault_credential_dirs")]
+    [InlineData(
+        "15 {'Provider':'vault','Config':{'Address':'https://v','IntermediatePKIPath':'i','AuthMethod':{'Type':'aws'}}}",
+        "could not sign with Vault: the auth method \"aws\"")]
     [InlineData("27 {'Name':'m','Type':'aws-iam'}", "logins of type \"aws-iam\"")]
     [InlineData("27 {'Name':'m','Type':'oidc','Config':{'OIDCClientAssertion':{'PrivateKey':'secret'}}}", "with OIDCClientAssertion")]
     [InlineData("17 {'AccessorID':'a','SecretID':'secret','TemplatedPolicies':[{'TemplateName':'later'}]}", "\"later\" grants nothing")]
@@ -38,6 +42,12 @@ public sealed class ImportTests
     [InlineData("22 {'Kind':'exported-services','Name':'default','Services':[{'Name':'a','Consumers':[{'Peer':'east'}]}]}")]
     [InlineData("22 {'Kind':'mesh','TransparentProxy':{'MeshDestinationsOnly':true}}")]
     public void Other_forms_of_the_same_data_are_no_loss(string record) => Assert.Empty(Check(record));
+
+    [Fact]
+    public void A_CA_with_usable_settings_for_Vault_is_no_loss() => Assert.DoesNotContain(
+        "Loss:",
+        Check("15 {'Provider':'vault','Config':{'Address':'https://v','IntermediatePKIPath':'i','Token':'t'}}"),
+        StringComparison.Ordinal);
 
     [Fact]
     public void Nodes_wait_for_their_agents_and_bare_servers_are_left_behind()

@@ -2,6 +2,8 @@ using K8sConsul.Acl;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
+using K8sConsul.Server.Certificates;
+using K8sConsul.State.Codec;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Migration;
 
@@ -34,6 +36,12 @@ internal static class ImportRules
             {
                 findings.Add(Severity.Loss, ItemId.OfEntry(record.Decode()), refusal);
             }
+
+            if (record.Type == CommandType.ConnectCaConfig
+                && ImportedCaSettings.FindVaultError(CaCodec.ReadConfiguration(ref reader)) is { } error)
+            {
+                findings.Add(Severity.Loss, new ItemId(ItemId.CaConfig, string.Empty), $"the CA could not sign with Vault: {error}");
+            }
         }
 
         CheckSessions(archive, restored, findings);
@@ -51,6 +59,15 @@ internal static class ImportRules
         if (id.Kind == ItemId.Service && IsProxy(item))
         {
             findings.Add(Severity.Note, id, $"if Envoy runs this proxy, replace it with 'consul connect proxy': {NoXds}");
+        }
+
+        if (id.Kind == ItemId.CaConfig && item.Text("Provider") == "vault")
+        {
+            findings.Add(
+                Severity.Note,
+                id,
+                "no certificate is issued unless the new servers reach Vault 1.11 or later, "
+                + "and their connect.vault_credential_dirs names the folders of the CA's credential and TLS files");
         }
     }
 
