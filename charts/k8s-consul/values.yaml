@@ -344,6 +344,8 @@ gatewayApi:
   # The other values apply to each Gateway. The type is LoadBalancer, NodePort or ClusterIP.
   serviceType: LoadBalancer
   replicas: 2
+  # Whether a gateway logs each request, as a line of JSON.
+  accessLogs: false
   resources:
     requests: {memory: 64Mi, cpu: 50m}
   nodeSelector: {}

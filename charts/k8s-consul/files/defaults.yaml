@@ -203,6 +203,7 @@ gatewayApi:
   controllerName: k8sconsul.io/gateway-controller
   serviceType: LoadBalancer
   replicas: 2
+  accessLogs: false
   resources:
     requests: {memory: 64Mi, cpu: 50m}
   nodeSelector: {}

@@ -6,7 +6,7 @@
       {{- $why := "classes and routes span namespaces, so it cannot be combined with operator.watchNamespaces" -}}
       {{- include "consul.refuse" (list . "gatewayApi.enabled" $why) -}}
     {{- end -}}
-    {{- $settings := pick $values "className" "controllerName" "serviceType" "replicas" -}}
+    {{- $settings := pick $values "className" "controllerName" "serviceType" "replicas" "accessLogs" -}}
     {{- include "consul.copy" (list . "gatewayApi" $settings (dict "resources" "map" "nodeSelector" "strings" "tolerations" "slice")) -}}
     {{- range $bound, $amounts := $settings.resources -}}
       {{- $_ := set $settings.resources $bound (include "consul.strings" (list $ "gatewayApi.resources" $amounts) | fromJson) -}}

@@ -24,6 +24,9 @@ public sealed class GatewayApiSettings
 
     public int Replicas { get; set; } = 2;
 
+    /// <summary>Each gateway writes a line for each request to its standard output.</summary>
+    public bool AccessLogs { get; set; }
+
     public V1ResourceRequirements? Resources { get; set; }
 
     public IDictionary<string, string>? NodeSelector { get; set; }

@@ -90,6 +90,15 @@ public sealed class ListenerTests
     }
 
     [Fact]
+    public void Access_logs_follow_the_value_of_the_chart()
+    {
+        var scene = new Scene();
+        Assert.Null(scene.Plan.Model.AccessLogs);
+        scene.Settings.AccessLogs = true;
+        Assert.True(scene.Plan.Model.AccessLogs?.Enabled);
+    }
+
+    [Fact]
     public void A_listener_without_a_certificate_counts_its_routes_and_keeps_its_host_name_from_the_others()
     {
         var scene = new Scene($"{{{Https}, hostname: admin.example}}");

@@ -34,7 +34,9 @@ internal sealed class Scene
 
     public Dictionary<ObjectKey, CertificateSecret> Secrets { get; } = [];
 
-    public GatewayApiInput Input => new(new GatewayApiSettings())
+    public GatewayApiSettings Settings { get; } = new();
+
+    public GatewayApiInput Input => new(Settings)
     {
         Clusters = [.. All<ConsulCluster>()],
         Classes = ByKey<GatewayClass>(),

@@ -44,6 +44,7 @@ internal sealed class GatewayPlan
             Listeners = [.. Listeners.Where(one => one.Listener.IsBound).Select(one => one.ToModel())],
             Backends = [.. _backends.Values],
             Certificates = [.. Certificates.Select(CertificateOf)],
+            AccessLogs = Input.Settings.AccessLogs ? new AccessLogsConfig { Enabled = true } : null,
         };
     }
 
