@@ -122,6 +122,16 @@ public sealed class ApiEntryTests
     }
 
     [Fact]
+    public void An_imported_route_with_a_condition_that_cannot_be_evaluated_keeps_its_requests()
+    {
+        const string Match = "{'Path':{'Match':'prefix','Value':'/a'},'Headers':[{'Match':'regex','Name':'b','Value':'('}]}";
+        GatewayRule rule = ModelOf(Entry($"http-route r {Parent},'Rules':{{'Matches':{Match},{ToApi}}}")).Listeners[0].Hosts[0].Rules[0];
+
+        Assert.True(new HttpMatcher(rule.Match).Matches(Request("GET /a")));
+        AssertError("Regex is invalid", rule.Error);
+    }
+
+    [Fact]
     public void An_imported_gateway_with_a_JWT_requirement_has_no_listeners()
     {
         const string Listener = "{'Port':80,'Protocol':'http','Default':{'JWT':{'Providers':[{'Name':'sso'}]}}}";

@@ -73,7 +73,11 @@ public sealed class ApiGatewayEntries
 
         string reason = $"{route.Entry.Kind} {route.Entry.Name} is not served: {error}";
         warnings.Add(reason);
-        return [.. route.Rules.Select(rule => new GatewayRule { Route = rule.Route, Match = rule.Match, Error = reason })];
+        return [.. route.Rules.Select(rule => new GatewayRule { Route = rule.Route, Match = Evaluable(rule.Match), Error = reason })];
+
+        // Conditions that cannot be evaluated would match nothing, so the rule takes all requests with its path.
+        static HttpMatch Evaluable(HttpMatch match) =>
+            new HttpMatcher(match).IsValid ? match : new HttpMatch { PathExact = match.PathExact, PathPrefix = match.PathPrefix };
     }
 
     private static GatewayCertificate CertificateOf(OpaqueEntry entry)
