@@ -57,7 +57,11 @@ internal sealed class FeedFollower(ProxySource source, AgentSession session)
         {
             Hash = $"{registered.Hash}+{last.Hash}",
             DefaultAllow = last.DefaultAllow,
-            Peers = [.. last.Peers.UnionBy(registered.Peers.Select(static peer => peer with { Exports = [] }), static peer => peer.Name)],
+            Peers =
+            [
+                .. last.Peers.UnionBy(
+                    registered.Peers.Select(static peer => peer with { Exports = [] }), static peer => peer.Name, StringComparer.Ordinal),
+            ],
             Service = registered.Service with { Proxy = proxy },
             Entries = [.. registered.Entries.Where(static entry => !DecidesAccess(entry)), .. last.Entries.Where(DecidesAccess)],
             Links = last.Links,

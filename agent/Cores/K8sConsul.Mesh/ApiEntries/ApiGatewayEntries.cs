@@ -94,12 +94,14 @@ public sealed class ApiGatewayEntries
 
     private GatewayListener ListenerOf(ApiListener listener, Dictionary<RouteEntry, GatewayRule[]> rules)
     {
-        IEnumerable<GatewayHost> hosts =
+        IEnumerable<(string Hostname, GatewayRule Rule)> served =
             from route in RoutesOn(listener)
             from hostname in route.HostnamesOn(Entry.Name, listener)
             from rule in rules[route]
-            group rule by hostname into host
-            select new GatewayHost { Hostname = host.Key, Rules = GatewayPrecedence.Sort(host) };
+            select (hostname, rule);
+        IEnumerable<GatewayHost> hosts = served
+            .GroupBy(static pair => pair.Hostname, static pair => pair.Rule, StringComparer.Ordinal)
+            .Select(static host => new GatewayHost { Hostname = host.Key, Rules = GatewayPrecedence.Sort(host) });
         return new GatewayListener
         {
             Name = listener.Name,

@@ -16,18 +16,19 @@ public sealed record GatewayService(ConfigEntry Gateway, string Service, bool Fr
     public LinkedService? Link { get; init; }
 
     /// <summary>Ordered by service and port.</summary>
-    internal static GatewayService[] Of(ApiGatewayEntries gateway) =>
-    [
-        .. from listener in gateway.Listeners
-           from route in gateway.RoutesOn(listener)
-           from service in route.Services
-           from host in route.HostnamesOn(gateway.Entry.Name, listener)
-           group host.Length > 0 ? host : MeshNames.Wildcard by (service, listener.Port, Protocol: listener.ProtocolOrDefault()) into hosts
-           orderby hosts.Key.service.ToLowerInvariant(), hosts.Key.Port
-           select new GatewayService(gateway.Entry, hosts.Key.service, FromWildcard: false)
-           {
-               Listener = new IngressListener { Port = hosts.Key.Port, Protocol = hosts.Key.Protocol },
-               Hosts = [.. hosts.Distinct(StringComparer.Ordinal)],
-           },
-    ];
+    internal static GatewayService[] Of(ApiGatewayEntries gateway)
+    {
+        IEnumerable<GatewayService> links =
+            from listener in gateway.Listeners
+            from route in gateway.RoutesOn(listener)
+            from service in route.Services
+            from host in route.HostnamesOn(gateway.Entry.Name, listener)
+            group host.Length > 0 ? host : MeshNames.Wildcard by (service, listener.Port, Protocol: listener.ProtocolOrDefault()) into hosts
+            select new GatewayService(gateway.Entry, hosts.Key.service, FromWildcard: false)
+            {
+                Listener = new IngressListener { Port = hosts.Key.Port, Protocol = hosts.Key.Protocol },
+                Hosts = [.. hosts.Distinct(StringComparer.Ordinal)],
+            };
+        return [.. links.OrderBy(static link => link.Service, StringComparer.OrdinalIgnoreCase).ThenBy(static link => link.Listener!.Port)];
+    }
 }

@@ -116,7 +116,8 @@ internal sealed class LeafPoller(AgentSession session, Action changed)
     {
         ImmutableDictionary<string, Loaded<Credentials>> next = _entries.Values
             .Where(static entry => entry.Credentials is not null || entry.Problem is not null)
-            .ToImmutableDictionary(static it => it.Service, static it => new Loaded<Credentials>(it.Credentials, it.Problem));
+            .ToImmutableDictionary(
+                static it => it.Service, static it => new Loaded<Credentials>(it.Credentials, it.Problem), StringComparer.Ordinal);
         if (next.Count != _current.Count || !next.All(_current.Contains))
         {
             _current = next;
