@@ -39,7 +39,7 @@ public sealed record ProxyQuery(string Service)
         IsMeshGateway = proxy.Kind == ServiceKinds.MeshGateway,
         Mode = proxy.Kind == "connect-proxy" ? proxy.Proxy?.Mode ?? string.Empty : "direct",
         Upstreams = [.. proxy.Proxy?.Upstreams.Where(HasLocalChain).Select(static u => u.DestinationName) ?? []],
-        Peers = [.. proxy.Proxy?.Upstreams.Select(static u => u.DestinationPeer).Where(static peer => peer.Length > 0).Distinct() ?? []],
+        Peers = [.. proxy.Proxy?.Upstreams.Select(static u => u.DestinationPeer).Except([string.Empty], StringComparer.Ordinal) ?? []],
     };
 
     public ApiQuery ToParameters() => ApiQuery.Of(

@@ -17,7 +17,7 @@ internal sealed record GatewayPod(string Kind, string Service, string Account, s
 
     private const int PrivilegedPortMax = 1023;
 
-    /// <summary>A deleted pod accepts connections for this long, until Services, load balancers and sidecars have stopped using it.</summary>
+    /// <summary>A deleted pod accepts connections for this long, until load balancers and sidecars have stopped using it.</summary>
     private const int ShutdownDelaySeconds = 10;
 
     /// <summary>The proxy waits this long for its inbound connections, and then as long for its outbound ones.</summary>

@@ -9,7 +9,6 @@ using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
 using K8sConsul.Operator.ConfigEntries;
 using K8sConsul.Operator.Execution;
-using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Peerings;
 

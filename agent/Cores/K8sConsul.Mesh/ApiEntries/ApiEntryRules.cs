@@ -65,7 +65,8 @@ internal static class ApiEntryRules
         When(
             listeners.DistinctBy(static it => (it.ProtocolOrDefault(), it.Tls.Certificates.Count > 0)).Count() > 1,
             $"the listeners on port {listeners.Key} must have the same protocol, and all or none of them TLS")
-        ?? Unique(listeners.Select(static it => it.HostnameOrEmpty()), _ => $"two listeners on port {listeners.Key} have the same Hostname");
+        ?? Unique(
+            listeners.Select(static it => it.HostnameOrEmpty()), _ => $"two listeners on port {listeners.Key} have the same Hostname");
 
     private static string? Hostname(string name) => When(
         name.EndsWith('.') || !MeshNames.IsHostName(name.StartsWith("*.", StringComparison.Ordinal) ? name[2..] : name),
@@ -75,7 +76,9 @@ internal static class ApiEntryRules
         When(parents.Count > ParentsMax, $"a route can have at most {ParentsMax} parents") ?? Each(parents, Parent);
 
     private static string? Parent(EntryReference parent) =>
-        When(parent.Kind is not ("" or ConfigEntryKinds.ApiGateway), $"unsupported parent kind: {Quote(parent.Kind)}, must be 'api-gateway'")
+        When(
+            parent.Kind is not ("" or ConfigEntryKinds.ApiGateway),
+            $"unsupported parent kind: {Quote(parent.Kind)}, must be 'api-gateway'")
         ?? When(parent.Name.Length == 0, "a parent needs a Name");
 
     private static string? ServiceName(string name) =>

@@ -84,7 +84,8 @@ public static class ApiEntryStatus
         return sharesHost ? null : "no host name of the route matches that of a listener";
     }
 
-    private static EntryCondition Met(string type, string message) => new() { Type = type, Status = "True", Reason = type, Message = message };
+    private static EntryCondition Met(string type, string message) =>
+        new() { Type = type, Status = "True", Reason = type, Message = message };
 
     private static EntryCondition Unmet(string type, string reason, string message) =>
         new() { Type = type, Status = "False", Reason = reason, Message = message };

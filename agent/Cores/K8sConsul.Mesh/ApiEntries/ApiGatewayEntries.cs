@@ -59,7 +59,7 @@ public sealed class ApiGatewayEntries
         return new GatewayModel
         {
             Listeners = [.. Listeners.Select(listener => ListenerOf(listener, rules))],
-            Backends = [.. Services.Select(static name => new GatewayBackend { Name = name, Kind = GatewayBackend.Mesh, Services = [name] })],
+            Backends = [.. Services.Select(BackendOf)],
             Certificates = [.. Certificates.Select(CertificateOf)],
         };
     }
@@ -79,6 +79,8 @@ public sealed class ApiGatewayEntries
         static HttpMatch Evaluable(HttpMatch match) =>
             new HttpMatcher(match).IsValid ? match : new HttpMatch { PathExact = match.PathExact, PathPrefix = match.PathPrefix };
     }
+
+    private static GatewayBackend BackendOf(string service) => new() { Name = service, Kind = GatewayBackend.Mesh, Services = [service] };
 
     private static GatewayCertificate CertificateOf(OpaqueEntry entry)
     {

@@ -1,6 +1,6 @@
 namespace K8sConsul.Mesh;
 
-/// <summary>The host names of listeners and routes: a name, <c>*.</c> and a suffix of one or more labels, or empty for every host.</summary>
+/// <summary>The host names of listeners and routes: a name, <c>*.</c> and a suffix, or empty for every host.</summary>
 public static class GatewayHostnames
 {
     /// <summary>The names under which a listener serves a route. Empty if the two have no host in common.</summary>

@@ -34,7 +34,7 @@ internal sealed class GatewayCheck(MeshReader reader, ChainTarget target, string
         }
 
         return instances.Count == 0
-            ? new(Severity.Failure, Subject, $"{linked}: no instance", "Register one, or correct the name in the terminating-gateway entry.")
+            ? new(Severity.Failure, Subject, $"{linked}: no instance", "Register one, or correct its name in the gateway's entry.")
             : HealthFindings.Of(Subject, linked, instances, target.Subset.OnlyPassing, Severity.Failure);
     }
 

@@ -117,8 +117,10 @@ internal sealed class MachineFunctions(EngineHost host, TemplateSource source)
         }
         catch (Exception failure) when (hidesTarget && failure is RenderFailedException or TemplateFunctionException)
         {
+#pragma warning disable MA0054 // The caught exception may quote a secret.
             throw new TemplateFunctionException(
                 $"{WriteToFile}: cannot write the file (the details are hidden, because its path or owner may come from a secret)");
+#pragma warning restore MA0054
         }
         catch (RenderFailedException failure)
         {

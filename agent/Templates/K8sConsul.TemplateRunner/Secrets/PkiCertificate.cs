@@ -9,7 +9,10 @@ namespace K8sConsul.TemplateRunner.Secrets;
 internal sealed record PkiCertificate(VaultCertificateData Data, DateTimeOffset NotBefore, DateTimeOffset NotAfter)
 {
     public static PkiCertificate Of(X509Certificate2 leaf, string key, IEnumerable<X509Certificate2> chain) =>
-        new(new VaultCertificateData(PemBlock.Encode(leaf), key, [.. chain.Select(PemBlock.Encode)]), leaf.NotBefore, leaf.NotAfter);
+        new(
+            new VaultCertificateData(PemBlock.Encode(leaf), key, [.. chain.Select(PemBlock.Encode)]),
+            new DateTimeOffset(leaf.NotBefore),
+            new DateTimeOffset(leaf.NotAfter));
 
     /// <param name="data">The member <c>data</c> of the response to an issue or a signature.</param>
     /// <returns>Null if it has no certificate in PEM.</returns>

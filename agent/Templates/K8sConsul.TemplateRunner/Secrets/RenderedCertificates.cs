@@ -1,6 +1,5 @@
 using System.Text;
 using K8sConsul.Contracts.Client;
-using K8sConsul.Go;
 using K8sConsul.Posix;
 using K8sConsul.TemplateRunner.Dependencies;
 
@@ -20,10 +19,10 @@ internal sealed class RenderedCertificates(IEnumerable<(string Template, string 
     public PkiCertificate? Find(Dependency call)
     {
         // No template mentions a path that is computed.
-        (string Template, string Destination)[] files =
+        (string Template, string Destination)[] chosen =
             Array.FindAll(_files, file => Mentions(file.Template, call.Name + '"')) is { Length: > 0 } named ? named : _files;
-        string text = string.Join('\n', files.Select(static file => Read(file.Destination)));
-        return CertificateSearch.Find(text, call.Parameters, needsCa: files.Any(static file => Mentions(file.Template, ".CA")));
+        string text = string.Join('\n', chosen.Select(static file => Read(file.Destination)));
+        return CertificateSearch.Find(text, call.Parameters, needsCa: chosen.Any(static file => Mentions(file.Template, ".CA")));
     }
 
     private static bool Mentions(string template, string word) => template.Contains(word, StringComparison.Ordinal);

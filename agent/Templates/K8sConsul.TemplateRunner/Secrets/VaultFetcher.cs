@@ -62,7 +62,9 @@ internal abstract partial class VaultFetcher(VaultSource source, Dependency depe
         }
         catch (VaultException failure)
         {
+#pragma warning disable MA0054 // The caught exception may quote a secret.
             throw new DependencyFailedException(HideParameters(failure.Message)) { StatusCode = failure.StatusCode };
+#pragma warning restore MA0054
         }
     }
 

@@ -24,7 +24,9 @@ internal static class BackendPods
                 Name = pod.Name(),
                 Uid = pod.Uid(),
                 ResourceVersion = pod.ResourceVersion(),
-                Annotations = hasSidecar ? pod.Annotations()?.IntersectBy(kept, it => it.Key).ToDictionary(StringComparer.Ordinal) : null,
+                Annotations = hasSidecar
+                    ? pod.Annotations()?.IntersectBy(kept, it => it.Key, StringComparer.Ordinal).ToDictionary(StringComparer.Ordinal)
+                    : null,
             },
             Spec = new V1PodSpec
             {
