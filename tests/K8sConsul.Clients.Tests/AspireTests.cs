@@ -60,7 +60,7 @@ public sealed class AspireTests(PackedClients packages)
         });
         File.CreateSymbolicLink(Path.Combine(shell.Directory, "consul-real"), Testbed.Program("consul-real"));
         string page = await File.ReadAllTextAsync(Checkout.File("docs/start/dotnet.md"));
-        string lines = Regex.Match(page, "## Aspire\n.*?```csharp\n(.*?)```", RegexOptions.Singleline).Groups[1].Value;
+        string lines = Regex.Match(page, "## Aspire\n.*?```csharp\n(?<code>.*?)```", RegexOptions.Singleline).Groups["code"].Value;
         WriteProject(shell, "shop", "Microsoft.NET.Sdk.Web", "K8sConsul.AspNetCore", Application);
         WriteProject(shell, "host", "Aspire.AppHost.Sdk/" + AspireVersion(), "K8sConsul.Aspire.Hosting", AppHost(lines));
 

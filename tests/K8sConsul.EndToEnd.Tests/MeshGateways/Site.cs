@@ -127,12 +127,12 @@ internal sealed class Site(string datacenter, string space, string subnet, strin
     }
 
     /// <summary>Gives the CA a new key, and so a new root.</summary>
-    public Task RotateRootAsync()
+    public async Task RotateRootAsync()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var settings = new JsonObject { ["PrivateKey"] = key.ExportECPrivateKeyPem() };
         var configuration = new JsonObject { ["Provider"] = "consul", ["Config"] = settings };
-        return Server.PutAsync("connect/ca/configuration", configuration.ToJsonString());
+        await Server.PutAsync("connect/ca/configuration", configuration.ToJsonString());
     }
 
     public async ValueTask DisposeAsync()

@@ -69,7 +69,7 @@ internal sealed class Scene
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using X509Certificate2 certificate =
-            new CertificateRequest("CN=shop.example", key, HashAlgorithmName.SHA256).CreateSelfSigned(Now, Now.AddDays(1));
+            new CertificateRequest("CN=shop.example", key, HashAlgorithmName.SHA256).CreateSelfSigned(new(Now), new(Now.AddDays(1)));
         return new V1Secret
         {
             Data = new Dictionary<string, byte[]>

@@ -81,7 +81,7 @@ public sealed class CertificateSearchTests
             var request = new CertificateRequest("CN=web", key, HashAlgorithmName.SHA256);
             request.CertificateExtensions.Add(names.Build());
             request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(ca, true, false));
-            using X509Certificate2 leaf = request.Create(ca, ca.NotBefore, ca.NotAfter, [1]);
+            using X509Certificate2 leaf = request.Create(ca, new DateTimeOffset(ca.NotBefore), new DateTimeOffset(ca.NotAfter), [1]);
             pems[certName] = leaf.ExportCertificatePem() + "\n";
             pems[keyName] = key.ExportECPrivateKeyPem() + "\n";
             pems[caName] = ca.ExportCertificatePem() + "\n";
