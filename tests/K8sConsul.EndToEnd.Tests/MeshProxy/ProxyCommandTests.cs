@@ -67,7 +67,7 @@ public sealed class ProxyCommandTests
     }
 
     [Fact]
-    public async Task A_restarted_agent_has_checked_its_sidecars_before_it_serves()
+    public async Task A_restarted_agent_has_checked_its_sidecars_and_gateways_before_it_serves()
     {
         using var shell = new Shell(AgentProcess.Program);
         using var listener = new TcpListener(IPAddress.Loopback, 0);
@@ -80,6 +80,10 @@ public sealed class ProxyCommandTests
                 {"Name": "{{name}}", "Port": 80, "Check": {"TCP": "{{listener.LocalEndpoint}}", "Interval": "24h"},
                  "Connect": {"SidecarService": {"Port": {{port}} } } }
                 """);
+            await agent.PutAsync("agent/service/register", $$"""
+                {"Kind": "mesh-gateway", "Name": "{{name}}-gateway", "Port": {{port}},
+                 "Check": {"TCP": "127.0.0.1:{{port}}", "Interval": "24h"} }
+                """);
         }
 
         await agent.KillAsync();
@@ -88,6 +92,8 @@ public sealed class ProxyCommandTests
         const string Health = "/v1/agent/health/service/id/";
         Assert.Equal(HttpStatusCode.OK, (await agent.Http.GetAsync(Health + "up-sidecar-proxy")).StatusCode);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await agent.Http.GetAsync(Health + "down-sidecar-proxy")).StatusCode);
+        Assert.Equal(HttpStatusCode.OK, (await agent.Http.GetAsync(Health + "up-gateway")).StatusCode);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await agent.Http.GetAsync(Health + "down-gateway")).StatusCode);
     }
 
     [Fact]

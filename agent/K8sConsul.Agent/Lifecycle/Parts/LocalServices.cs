@@ -75,7 +75,7 @@ internal sealed partial class LocalServices : IAgentPart
     {
         LocalSnapshot local = _state.Current;
         IEnumerable<Task> runs = local.Services.Values
-            .Where(static service => service.Record.Kind == "connect-proxy")
+            .Where(static service => service.Record.Kind.Length > 0 /* a sidecar or a gateway */)
             .SelectMany(static proxy => new[] { proxy.Id, proxy.Record.Proxy?.DestinationServiceId, string.Empty /* the node */ })
             .OfType<string>()
             .Distinct(StringComparer.Ordinal)
