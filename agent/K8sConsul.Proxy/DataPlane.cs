@@ -45,6 +45,10 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
         }
     }
 
+    /// <inheritdoc cref="GatewayReport.CertificateProblem"/>
+    public string? CertificateProblem() =>
+        GatewayReport.CertificateProblem(Config?.Listeners.OfType<ApiListenerConfig>() ?? [], _certificates);
+
     /// <returns>Null before the first snapshot.</returns>
     public ServiceStatus? Status()
     {

@@ -178,6 +178,10 @@ public sealed class ProxyHost : IAsyncDisposable
         return null;
     }
 
+    /// <summary>A listener's certificate is no matter of readiness, because the other listeners work without it.</summary>
+    private string? Problem() =>
+        NotReady() ?? _services.Select(static service => service.Plane.CertificateProblem()).OfType<string>().FirstOrDefault();
+
     private async Task WaitUntilReadyAsync(CancellationToken cancellationToken)
     {
         while (Readiness().Status != HttpStatusCode.OK && !_isDraining && !cancellationToken.IsCancellationRequested)
@@ -188,11 +192,15 @@ public sealed class ProxyHost : IAsyncDisposable
 
     private async Task AnnounceAsync(CancellationToken stop)
     {
+        using var starting = new CancellationTokenSource();
+        Task[] reports = [.. _options.Sources.Select(source => source.ReportStartAsync(_session, () => NotReady(), starting.Token))];
         await WaitUntilReadyAsync(stop);
+        await starting.CancelAsync();
+        await Task.WhenAll(reports);
         if (!stop.IsCancellationRequested && !_isDraining)
         {
             _runtime.Logger.Ready();
-            await Task.WhenAll(_options.Sources.Select(source => source.AnnounceAsync(_session, stop)));
+            await Task.WhenAll(_options.Sources.Select(source => source.AnnounceAsync(_session, Problem, stop)));
         }
     }
 

@@ -1,3 +1,4 @@
+using K8sConsul.Mesh;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Local;
@@ -34,6 +35,11 @@ public sealed partial class LocalState
         return true;
     }
 
+    /// <summary>These gateways put their present problem into the output of a TTL check. It rarely changes, so it need not wait.</summary>
+    private static bool IsGatewayReport(LocalSnapshot snapshot, LocalCheck check) =>
+        check.Record.Type == "ttl"
+        && snapshot.Services.GetValueOrDefault(check.ServiceId)?.Record.Kind is ServiceKinds.IngressGateway or ServiceKinds.ApiGateway;
+
     private (LocalSnapshot Next, bool Dirty) Update(LocalSnapshot snapshot, LocalCheck check, string status, string output)
     {
         if (_options.DiscardCheckOutput)
@@ -52,7 +58,7 @@ public sealed partial class LocalState
             CriticalSince = status != CheckStatus.Critical ? null : check.CriticalSince ?? _time.GetTimestamp(),
             Revision = ++_revision,
         };
-        if (check.Status == status && _options.CheckUpdateInterval > TimeSpan.Zero)
+        if (check.Status == status && _options.CheckUpdateInterval > TimeSpan.Zero && !IsGatewayReport(snapshot, check))
         {
             Defer(check.Id);
             return (snapshot.WithCheck(updated with { OutputDeferred = true }), false);

@@ -16,7 +16,12 @@ public abstract class ProxySource
     internal virtual ProxyConfig Compile(ProxyFeed feed) => ConfigCompiler.Compile(feed);
 
     /// <summary>Runs from when the proxy is ready until it begins to stop, for a proxy that registers itself.</summary>
-    internal virtual Task AnnounceAsync(AgentSession session, CancellationToken stop) => Task.CompletedTask;
+    /// <param name="problem">What is wrong with the proxy at present; null if nothing is.</param>
+    internal virtual Task AnnounceAsync(AgentSession session, Func<string?> problem, CancellationToken stop) => Task.CompletedTask;
+
+    /// <summary>Runs until the proxy is ready for the first time, for a proxy that reports in its check why it is not.</summary>
+    /// <param name="notReady">The present reason; null if the proxy has just become ready.</param>
+    internal virtual Task ReportStartAsync(AgentSession session, Func<string?> notReady, CancellationToken stop) => Task.CompletedTask;
 
     /// <summary>The feed of a proxy without a registration and without upstreams.</summary>
     internal static Task<ProxyFeed> ReadByNameAsync(

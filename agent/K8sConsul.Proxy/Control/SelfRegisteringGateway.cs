@@ -1,3 +1,4 @@
+using System.Text.Json;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
@@ -10,11 +11,12 @@ namespace K8sConsul.Proxy.Control;
 public sealed class SelfRegisteringGateway(ServiceRegistration registration) : ProxySource
 {
     private static readonly TimeSpan _heartbeatInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan _startReportInterval = TimeSpan.FromSeconds(2);
 
     private readonly string _id = registration.ID ?? throw new ArgumentException("The registration has no ID.", nameof(registration));
 
     /// <summary>Until then the agent may have the registration of an earlier run, with other addresses.</summary>
-    private bool _hasRegistered;
+    private volatile bool _hasRegistered;
     private volatile bool _hasLeft;
 
     internal override async Task<ProxyFeed> ReadAsync(ConsulClient client, string? hash, TimeSpan wait, CancellationToken cancellationToken)
@@ -36,7 +38,28 @@ public sealed class SelfRegisteringGateway(ServiceRegistration registration) : P
         return await FetchAsync(client, ProxyApi.Config(_id, hash: null, wait), cancellationToken);
     }
 
-    internal override async Task AnnounceAsync(AgentSession session, CancellationToken stop)
+    internal override async Task ReportStartAsync(AgentSession session, Func<string?> notReady, CancellationToken stop)
+    {
+        if (registration.Check is not { TTL: not null, CheckID: { } check })
+        {
+            return;
+        }
+
+        await new AgentWatch("check", session) { Interval = _startReportInterval }.RunAsync(
+            async (client, _, cancellationToken) =>
+            {
+                // A check that is not critical may be kept so by a working gateway with this ID, whose ports are the ones in use.
+                if (_hasRegistered && await IsCriticalAsync(client, check, cancellationToken) && notReady() is { } reason)
+                {
+                    // This is not cancelled, so that it cannot arrive after the first heartbeat.
+                    var update = new CheckUpdate { Status = HealthCheck.Critical, Output = reason };
+                    await session.TrySendAsync("check", AgentApi.UpdateCheck(check, update));
+                }
+            },
+            stop);
+    }
+
+    internal override async Task AnnounceAsync(AgentSession session, Func<string?> problem, CancellationToken stop)
     {
         await new AgentWatch("registration", session) { Interval = _heartbeatInterval }.RunAsync(
             async (client, isFresh, cancellationToken) =>
@@ -49,12 +72,22 @@ public sealed class SelfRegisteringGateway(ServiceRegistration registration) : P
 
                 if (registration.Check is { TTL: not null, CheckID: { } check })
                 {
-                    await client.SendAsync(AgentApi.UpdateCheck(check, new CheckUpdate { Status = "passing" }), cancellationToken);
+                    // A problem is only a warning, because the other listeners still serve.
+                    CheckUpdate update = problem() is { } text
+                        ? new() { Status = HealthCheck.Warning, Output = text }
+                        : new() { Status = HealthCheck.Passing };
+                    await client.SendAsync(AgentApi.UpdateCheck(check, update), cancellationToken);
                 }
             },
             stop);
         _hasLeft = true;
         await session.TrySendAsync("deregistration", AgentApi.DeregisterService(_id));
+    }
+
+    private static async Task<bool> IsCriticalAsync(ConsulClient client, string check, CancellationToken cancellationToken)
+    {
+        using var checks = JsonDocument.Parse((await client.SendAsync(AgentApi.Raw("checks"), cancellationToken)).Value);
+        return checks.RootElement.TryGetProperty(check, out JsonElement found) && found.Text("Status") == HealthCheck.Critical;
     }
 
     private async Task RegisterAsync(ConsulClient client, CancellationToken cancellationToken) =>

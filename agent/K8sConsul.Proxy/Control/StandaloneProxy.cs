@@ -68,7 +68,7 @@ public sealed class StandaloneProxy : ProxySource
     }
 
     /// <summary>Keeps the proxy in the catalog, with a TTL check, until it is stopped.</summary>
-    internal override async Task AnnounceAsync(AgentSession session, CancellationToken stop)
+    internal override async Task AnnounceAsync(AgentSession session, Func<string?> problem, CancellationToken stop)
     {
         if (RegisterId is null)
         {

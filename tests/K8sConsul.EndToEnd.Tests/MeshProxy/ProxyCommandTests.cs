@@ -67,6 +67,33 @@ public sealed class ProxyCommandTests
     }
 
     [Fact]
+    [Tier(Tier.Full)]
+    public async Task An_API_gateway_says_in_its_check_what_is_wrong()
+    {
+        using var shell = new Shell(AgentProcess.Program);
+        await using var agent = new AgentProcess("agent", shell.Directory, "-dev");
+        await agent.StartWithLeaderAsync();
+        int port = Ports.Take(1)[0];
+        using var occupant = new TcpListener(IPAddress.Loopback, port);
+        occupant.Start();
+        await agent.PutAsync("config", """{"Kind": "file-system-certificate", "Name": "shop", "Certificate": "a", "PrivateKey": "b"}""");
+        await agent.PutAsync("config", $$"""
+            {"Kind": "api-gateway", "Name": "edge", "Listeners": [{"Name": "tls", "Port": {{port}}, "Protocol": "http",
+             "TLS": {"Certificates": [{"Kind": "file-system-certificate", "Name": "shop"}]} }]}
+            """);
+        string command = $"connect proxy -http-addr {agent.Address}:{agent.HttpPort} -gateway api -register -service edge";
+        await using var gateway = new BackgroundProcess(AgentProcess.Program, command.Split(' '));
+
+        await UntilAsync("critical", "already in use");
+        occupant.Stop();
+        await UntilAsync("warning", "listener tls has no usable certificate");
+
+        Task UntilAsync(string status, string output) => gateway.WaitUntilAsync(
+            $"the check is {status}",
+            async () => (await agent.Http.GetStringAsync($"/v1/health/state/{status}")).Contains(output, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_restarted_agent_has_checked_its_sidecars_and_gateways_before_it_serves()
     {
         using var shell = new Shell(AgentProcess.Program);

@@ -115,6 +115,8 @@ public sealed class TlsTests : GatewayTest
             Files.Add(new() { Name = "file", CertificateFile = chain, PrivateKeyFile = key });
             Serve(Secure("", "file"));
             Assert.Contains("no such file", Assert.Single(Web.Plane.Status()!.ListenerCertificates).Problem);
+            Assert.Matches("^listener for- has no usable certificate; certificate file: .*no such file", Web.Plane.CertificateProblem());
+            Assert.Null(Web.Plane.NotReady());
 
             (byte[] Chain, byte[] Key) first = Pem("first", "shop.test");
             (byte[] Chain, byte[] Key) second = Pem("second", "shop.test");

@@ -35,6 +35,19 @@ internal static class GatewayReport
             Problem = store.Errors.GetValueOrDefault(name) ?? (certificate is null ? "not loaded" : string.Empty),
         };
 
+    /// <summary>What is wrong with the certificates of the listeners, in one line; null if nothing is.</summary>
+    public static string? CertificateProblem(IEnumerable<ApiListenerConfig> ports, CertificateStore store)
+    {
+        string[] problems =
+        [
+            .. from listener in ListenersOf(ports)
+               where listener.Tls is not null && store.Choose(listener, serverName: string.Empty) is null
+               select $"listener {listener.Name} has no usable certificate",
+            .. store.Errors.Select(static error => $"certificate {error.Key}: {error.Value}").Order(StringComparer.Ordinal),
+        ];
+        return problems.Length > 0 ? string.Join("; ", problems) : null;
+    }
+
     /// <summary>A gateway with several addresses has each listener at all of them.</summary>
     private static IEnumerable<VirtualListener> ListenersOf(IEnumerable<ApiListenerConfig> ports) =>
         ports.SelectMany(static port => port.Listeners.Values).DistinctBy(static it => (it.Name, it.Hostname, it.Port));
