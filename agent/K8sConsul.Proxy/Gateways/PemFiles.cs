@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -54,6 +55,19 @@ internal static class PemFiles
         {
             throw new CryptographicException("the key does not belong to the certificate, or cannot be used for TLS", failure);
         }
+    }
+
+    /// <returns>Why a peer would refuse the leaf at this time; null if it is valid.</returns>
+    public static string? ValidityProblem(SslStreamCertificateContext identity, DateTimeOffset now)
+    {
+        DateTime from = identity.TargetCertificate.NotBefore.ToUniversalTime();
+        DateTime until = identity.TargetCertificate.NotAfter.ToUniversalTime();
+        if (now.UtcDateTime < from)
+        {
+            return string.Create(CultureInfo.InvariantCulture, $"is not valid before {from:u}");
+        }
+
+        return now.UtcDateTime > until ? string.Create(CultureInfo.InvariantCulture, $"expired at {until:u}") : null;
     }
 
     private static bool IsWithin(string fullPath, string directory)

@@ -25,14 +25,15 @@ internal static class Models
     public static GatewayBackend InMesh(string name) => new() { Name = name, Kind = GatewayBackend.Mesh, Services = [name] };
 
     /// <summary>A self-signed certificate and its key, as PEM.</summary>
-    public static (byte[] Chain, byte[] Key) Pem(string subject, string dnsName)
+    public static (byte[] Chain, byte[] Key) Pem(string subject, string dnsName, int daysFromNow = 0)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={subject}", key, HashAlgorithmName.SHA256);
         var names = new SubjectAlternativeNameBuilder();
         names.AddDnsName(dnsName);
         request.CertificateExtensions.Add(names.Build());
-        using X509Certificate2 certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        DateTimeOffset middle = DateTimeOffset.UtcNow.AddDays(daysFromNow);
+        using X509Certificate2 certificate = request.CreateSelfSigned(middle.AddDays(-1), middle.AddDays(1));
         return (Encoding.ASCII.GetBytes(certificate.ExportCertificatePem()), Encoding.ASCII.GetBytes(key.ExportPkcs8PrivateKeyPem()));
     }
 

@@ -138,6 +138,36 @@ public sealed class TlsTests : GatewayTest
     }
 
     [Theory]
+    [InlineData(-2, "expired at")]
+    [InlineData(2, "is not valid before")]
+    public async Task A_certificate_outside_of_its_validity_replaces_no_valid_one(int daysFromNow, string problem)
+    {
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("k8sconsul-gateway-");
+        try
+        {
+            string file = Path.Combine(folder.FullName, "pem");
+            TlsDirectories.Add(folder.FullName);
+            Files.Add(new() { Name = "file", CertificateFile = file, PrivateKeyFile = file });
+            Serve(Secure("", "file"));
+            foreach ((string subject, int days, string served) in
+                new[] { ("only", daysFromNow, "only"), ("valid", 0, "valid"), ("invalid", daysFromNow, "valid") })
+            {
+                (byte[] chain, byte[] key) = Pem(subject, "shop.test", days);
+                await File.WriteAllBytesAsync(file, [.. chain, (byte)'\n', .. key]);
+                Time.Advance(CertificateStore.ReloadInterval);
+                Assert.Equal(served, await SubjectAsync("shop.test"));
+                Assert.Matches(days == 0 ? "^$" : problem, Assert.Single(Web.Plane.Status()!.ListenerCertificates).Problem);
+            }
+
+            Assert.Contains(Log.Lines, line => line.Contains(problem, StringComparison.Ordinal));
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    [Theory]
     [InlineData("crt", "permitted/key", "crt is not in a directory that -tls-dir names")]
     [InlineData("permitted/crt", "permitted/../key", "key is not in a directory that -tls-dir names")]
     [InlineData("permitted/crt", "permitted/pipe", "pipe is not a regular file")]

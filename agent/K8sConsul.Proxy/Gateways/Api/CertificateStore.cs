@@ -51,10 +51,29 @@ internal sealed class CertificateStore(ProxyRuntime runtime) : IDisposable
 
     public void Dispose() => Update([]);
 
-    private ServerCertificate Read(CertificateSource source, ServerCertificate? previous) => ServerCertificate.Load(
-        PemFiles.Read("Certificate", source.CertificateFile, runtime.TlsDirectories),
-        PemFiles.Read("PrivateKey", source.PrivateKeyFile, runtime.TlsDirectories),
-        previous);
+    /// <summary>A certificate that has expired or is not yet valid is served only if there is no valid one.</summary>
+    private Loaded<ServerCertificate> Read(CertificateSource source, ServerCertificate? previous)
+    {
+        try
+        {
+            var read = ServerCertificate.Load(
+                PemFiles.Read("Certificate", source.CertificateFile, runtime.TlsDirectories),
+                PemFiles.Read("PrivateKey", source.PrivateKeyFile, runtime.TlsDirectories),
+                previous);
+            DateTimeOffset now = runtime.Time.GetUtcNow();
+            if (PemFiles.ValidityProblem(read.Context, now) is not { } problem)
+            {
+                return new(read);
+            }
+
+            bool keepsPrevious = previous is not null && PemFiles.ValidityProblem(previous.Context, now) is null;
+            return new(keepsPrevious ? previous : read, $"Certificate {source.CertificateFile} {problem}");
+        }
+        catch (Exception failure) when (failure is IOException or CryptographicException)
+        {
+            return new(previous, failure.Message);
+        }
+    }
 
     private void Reload()
     {
@@ -64,16 +83,10 @@ internal sealed class CertificateStore(ProxyRuntime runtime) : IDisposable
             ImmutableDictionary<string, string> errors = [];
             foreach (CertificateSource source in _sources)
             {
-                ServerCertificate? certificate = _current.GetValueOrDefault(source.Name);
-                try
-                {
-                    certificate = source.CertificateFile.Length == 0 ? source.Loaded : Read(source, certificate);
-                }
-                catch (Exception failure) when (failure is IOException or CryptographicException)
-                {
-                    errors = errors.Add(source.Name, failure.Message);
-                }
-
+                (ServerCertificate? certificate, string? problem) = source.CertificateFile.Length == 0
+                    ? new Loaded<ServerCertificate>(source.Loaded)
+                    : Read(source, _current.GetValueOrDefault(source.Name));
+                errors = problem is null ? errors : errors.Add(source.Name, problem);
                 next = certificate is null ? next : next.Add(source.Name, certificate);
             }
 
