@@ -231,6 +231,10 @@ public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClass
         await ExpectAsync("troubleshoot upstream portal wiki", 1, "to fix: no route of portal leads to wiki");
         await WriteAsync("""kind = "http-route" name = "pages" parents { name = "portal" } rules { services { name = "wiki" } }""");
         await ExpectAsync("troubleshoot upstream portal wiki", 0, "(?s)serves wiki on port 80, by the route pages.*Nothing to fix");
+        await RegisterAsync("portal", proxy: null, "warning", kind: "api-gateway");
+        await ExpectAsync("troubleshoot upstream portal wiki", 0, "to check: portal: .*\n.* is warning");
+        await RegisterAsync("portal", proxy: null, "critical", kind: "api-gateway");
+        await ExpectAsync("troubleshoot upstream portal wiki", 1, "to fix: portal: 0 of 1 instances healthy");
     }
 
     [Fact]
@@ -257,6 +261,8 @@ public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClass
         await ExpectAsync("troubleshoot upstream teller ledger", 1, "to fix: ledger in dc1, behind the terminating gateway exit: no instance");
         await RegisterAsync("ledger", proxy: null, kind: "");
         await ExpectAsync("troubleshoot upstream teller ledger", 0, "behind the terminating gateway exit: 1 of 1 instances healthy");
+        await WriteAsync("""kind = "terminating-gateway" name = "exit" services { name = "ledger" sni = "ledger.test" }""");
+        await ExpectAsync("troubleshoot upstream teller ledger", 1, "to fix: ledger .*: not served\n.*it has no CAFile");
         await ExpectAsync("troubleshoot upstream teller rates", 1, "(?s)the peer bank decides.*to fix: there is no peering bank");
     }
 

@@ -24,8 +24,8 @@ internal sealed class CallerCheck(MeshReader reader, string source, string desti
         }
 
         List<ServiceEntry> gateways = reader.Gateways(source);
-        return gateways.Count > 0
-            ? [Health(gateways), gateways[0].Service.Kind == ServiceKinds.ApiGateway ? CheckRoutes(gateways[0].Service) : CheckGateway()]
+        return gateways is [{ Service: var first }, ..]
+            ? [GatewayHealth(gateways), first.Kind == ServiceKinds.ApiGateway ? CheckRoutes(first) : CheckGateway()]
             : [HealthFindings.Absent(Caller, source, reader.Absence(source, datacenter: string.Empty))];
     }
 
@@ -35,6 +35,13 @@ internal sealed class CallerCheck(MeshReader reader, string source, string desti
         bool isDown = instances.TrueForAll(static instance => instance.Service.Kind is { Length: > 0 }
             && instance.Checks.Exists(static check => check is { Type: "tcp", Status: HealthCheck.Critical, ServiceID.Length: > 0 }));
         return HealthFindings.Of(Caller, source, instances, onlyPassing: false, isDown ? Severity.Failure : Severity.Warning);
+    }
+
+    /// <summary>A gateway has no application, so its checks are about the proxy itself. A warning names a faulty listener.</summary>
+    private Finding GatewayHealth(List<ServiceEntry> gateways)
+    {
+        Finding health = HealthFindings.Of(Caller, source, gateways, onlyPassing: false, Severity.Failure);
+        return health.Severity == Severity.Ok ? HealthFindings.Of(Caller, source, gateways, onlyPassing: true, Severity.Warning) : health;
     }
 
     private Finding CheckUpstreams(List<ServiceEntry> instances)

@@ -26,8 +26,14 @@ internal sealed class GatewayCheck(MeshReader reader, ChainTarget target, string
     /// <summary>The catalog lists terminating gateways as the mesh instances of a service, whether its own are healthy or not.</summary>
     public Finding BehindTerminatingGateway(string gateway)
     {
-        List<ServiceEntry> instances = reader.PlainInstances(target.Service, target.Datacenter, target.Subset.Filter);
         string linked = $"{name}, behind the terminating gateway {gateway}";
+        if (reader.Link(gateway, target.Service) is { } link && LinkedServiceTls.FindProblem(link) is { } problem)
+        {
+            string fix = $"Correct its link in the terminating-gateway entry: {problem}.";
+            return new(Severity.Failure, Subject, $"{linked}: not served", fix);
+        }
+
+        List<ServiceEntry> instances = reader.PlainInstances(target.Service, target.Datacenter, target.Subset.Filter);
         if (instances.Count == 0 && reader.IsDestination(target.Service))
         {
             return new(Severity.Ok, Subject, $"{linked}: a destination, whose addresses are not checked");

@@ -89,6 +89,18 @@ internal sealed class MeshReader(ConsulClient client, QueryOptions options, stri
         client.Send(ConfigEntryApi.Get(ConfigEntryKinds.ServiceDefaults, service, options)).Value is { } json
         && Decode<ServiceDefaultsEntry>(json).Destination is not null;
 
+    /// <returns>The service's own link, else the wildcard; null if the terminating gateway has neither.</returns>
+    public LinkedService? Link(string gateway, string service)
+    {
+        if (client.Send(ConfigEntryApi.Get(ConfigEntryKinds.TerminatingGateway, gateway, options)).Value is not { } json)
+        {
+            return null;
+        }
+
+        IReadOnlyList<LinkedService> links = Decode<TerminatingGatewayEntry>(json).Services;
+        return links.FirstOrDefault(link => link.Name == service) ?? links.FirstOrDefault(static link => link.Name == MeshNames.Wildcard);
+    }
+
     public IngressGatewayEntry GatewayEntry(string name) =>
         client.Send(ConfigEntryApi.Get(ConfigEntryKinds.IngressGateway, name, options)).Value is { } json
             ? Decode<IngressGatewayEntry>(json)

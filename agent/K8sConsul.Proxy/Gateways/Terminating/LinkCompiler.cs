@@ -72,10 +72,7 @@ internal sealed class LinkCompiler(ProxyFeed feed, PublicListenerConfig template
         return service switch
         {
             _ when link.Error.Length > 0 => link.Error,
-            { CaFile: "" } and not { Sni: "", CertFile: "", KeyFile: "" } => "it would be called in plain text, because it has no CAFile",
-            _ when service.CertFile.Length > 0 != service.KeyFile.Length > 0 => "CertFile and KeyFile must be set together",
-            { Sni.Length: > 0 } when Uri.CheckHostName(service.Sni) is UriHostNameType.Unknown or UriHostNameType.Basic =>
-                "its SNI is not a host name",
+            _ when LinkedServiceTls.FindProblem(service) is { } problem => problem,
             _ when destination is { Port: < 1 or > ushort.MaxValue } => "its Destination has no valid port",
             _ when Uri.CheckHostName(ServerName(service.Name)) != UriHostNameType.Dns =>
                 "its name cannot be part of a TLS server name, so no caller can ask for it",
