@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using K8sConsul.Cli.Commands.Troubleshoot;
 using K8sConsul.Cli.Tests.Transcripts;
 
 namespace K8sConsul.Cli.Tests.MeshCommands;
@@ -264,7 +265,16 @@ public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClass
         await WriteAsync("""kind = "terminating-gateway" name = "exit" services { name = "ledger" sni = "ledger.test" }""");
         await ExpectAsync("troubleshoot upstream teller ledger", 1, "to fix: ledger .*: not served\n.*it has no CAFile");
         await ExpectAsync("troubleshoot upstream teller rates", 1, "(?s)the peer bank decides.*to fix: there is no peering bank");
+        await ExpectAsync("peering generate-token -name bank", 0, ".");
+        await ExpectAsync("troubleshoot upstream teller rates", 1, "to fix: the peering bank is PENDING");
     }
+
+    [Theory]
+    [InlineData("ACTIVE", null)]
+    [InlineData("FAILING", "the peering east is FAILING")]
+    [InlineData("TERMINATED", "the peering east is TERMINATED")]
+    public void Troubleshoot_names_the_state_of_a_peering(string state, string? text) =>
+        Assert.Equal(text, GatewayCheck.CheckState(new() { Name = "east", State = state })?.Text);
 
     [Theory]
     [InlineData("troubleshoot upstream a", 2, "exactly two service names")]

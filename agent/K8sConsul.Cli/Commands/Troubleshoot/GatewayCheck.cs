@@ -9,6 +9,19 @@ internal sealed class GatewayCheck(MeshReader reader, ChainTarget target, string
 {
     private const string Subject = "gateway";
 
+    /// <returns>Null if the state does not stand in the way of calls.</returns>
+    public static Finding? CheckState(Peering peering)
+    {
+        string? fix = peering.State switch
+        {
+            "PENDING" => "The peer has not used its token yet. Run `consul peering establish` there.",
+            "FAILING" => "The peer's servers do not answer. Check that they run and can be reached; the servers' log has the error.",
+            "TERMINATED" => "The peer has deleted it. Create a new token with `consul peering generate-token`, and establish it again.",
+            _ => null,
+        };
+        return fix is null ? null : new(Severity.Failure, Subject, $"the peering {peering.Name} is {peering.State}", fix);
+    }
+
     /// <summary>A mode without a healthy gateway is no failure, because the caller then dials the next hop itself.</summary>
     public IEnumerable<Finding> MeshGateways()
     {
@@ -50,6 +63,12 @@ internal sealed class GatewayCheck(MeshReader reader, ChainTarget target, string
         if (reader.Peering(target.Peer) is not { } peering)
         {
             return new(Severity.Failure, Subject, $"there is no peering {target.Peer}", "`consul peering list` shows the names.");
+        }
+
+        // Asking such a peer for instances would only wait for a timeout.
+        if (CheckState(peering) is { } inactive)
+        {
+            return inactive;
         }
 
         if (string.IsNullOrEmpty(peering.PeerTrustDomain))
