@@ -40,6 +40,8 @@ public sealed class ApiEntryTests
     [InlineData("http-route r 'Rules':{'Filters':{'Headers':{'Set':{'a b':'c'}}}}", "not a valid header name")]
     [InlineData("http-route r 'Rules':{'Filters':{'RetryFilter':{'RetryOn':['never']}}}", "invalid retry condition")]
     [InlineData("http-route r 'Rules':{'Services':{'Name':'a','Filters':{'TimeoutFilter':{'IdleTimeout':'1s'}}}}", "of the rule")]
+    [InlineData("http-route r 'Rules':{'Filters':{'TimeoutFilter':{'RequestTimeout':5}}}", "such as \"5s\"")]
+    [InlineData("http-route r 'Rules':{'Filters':{'TimeoutFilter':{'IdleTimeout':'999us'}}}", "IdleTimeout must be at least 1ms")]
     public void A_write_is_validated(string entry, string error) => AssertError(error, Entry(entry).Validate());
 
     [Theory]

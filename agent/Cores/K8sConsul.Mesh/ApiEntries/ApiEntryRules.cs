@@ -119,7 +119,13 @@ internal static class ApiEntryRules
         ?? When(
             request.UrlRewrite is { Path.Length: > 0 } rewrite && !RequestTarget.IsOriginForm(rewrite.Path),
             "URLRewrite.Path must start with '/' and be percent-encoded")
-        ?? NotNegative("RequestTimeout", request.TimeoutFilter?.RequestTimeout.Ticks)
-        ?? NotNegative("IdleTimeout", request.TimeoutFilter?.IdleTimeout.Ticks)
+        ?? Timeout("RequestTimeout", request.TimeoutFilter?.RequestTimeout)
+        ?? Timeout("IdleTimeout", request.TimeoutFilter?.IdleTimeout)
         ?? (request.RetryFilter is { } retry ? HttpRules.Retries(retry.NumRetries, retry.RetryOn, retry.RetryOnStatusCodes) : null);
+
+    private static string? Timeout(string field, TimeSpan? value) =>
+        NotNegative(field, value?.Ticks)
+        ?? When(
+            value is { Ticks: > 0 and < TimeSpan.TicksPerMillisecond },
+            $"{field} must be at least 1ms; a number without a unit means nanoseconds, so write a duration such as \"5s\"");
 }
