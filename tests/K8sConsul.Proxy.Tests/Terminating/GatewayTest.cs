@@ -74,7 +74,7 @@ public abstract class GatewayTest : MeshTest
     {
         ProxyConfig config = ConfigCompiler.Compile(GatewayFeed(Entries(entries)));
         LinkTable links = LinkTable.Of(config)!;
-        var reader = new TlsFileReader(TlsDirectories);
+        var reader = new TlsFileReader(TlsDirectories, Time);
         var resources = new LinkResources(
             links.Services.ToImmutableDictionary(link => link.Service, link => LeafOf(link.Service)),
             links.Services.Select(link => link.Files).OfType<TlsFiles>().ToImmutableDictionary(it => it, it => reader.Read(it, null)),

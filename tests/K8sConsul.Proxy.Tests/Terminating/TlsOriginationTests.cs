@@ -65,10 +65,33 @@ public sealed class TlsOriginationTests : GatewayTest
         string Expand(string path) => path.Replace("DIR", site.Folder);
         var last = new TlsMaterial([], null, "last");
 
-        Loaded<TlsMaterial> read = new TlsFileReader([site.Folder]).Read(new(Expand(ca), Expand(certificate), Expand(key)), last);
+        Loaded<TlsMaterial> read = new TlsFileReader([site.Folder], Time).Read(new(Expand(ca), Expand(certificate), Expand(key)), last);
         Assert.Equal(problem is not null, ReferenceEquals(last, read.Value));
         Assert.Equal(problem is null, read.Problem is null);
         Assert.Contains(problem ?? "", read.Problem ?? "");
+    }
+
+    [Theory]
+    [InlineData(-2, "expired at")]
+    [InlineData(2, "is not valid before")]
+    public void A_client_certificate_outside_of_its_validity_replaces_no_valid_one(int daysFromNow, string problem)
+    {
+        using var site = new TlsSite();
+        var files = new TlsFiles(site.PathOf("ca.pem"), site.PathOf("client.pem"), site.PathOf("client.key"));
+        TlsMaterial? valid = Read(0, previous: null).Value;
+
+        Loaded<TlsMaterial> read = Read(daysFromNow, valid);
+
+        Assert.Same(valid, read.Value);
+        Assert.Contains(problem, read.Problem, StringComparison.Ordinal);
+
+        Loaded<TlsMaterial> Read(int days, TlsMaterial? previous)
+        {
+            (byte[] chain, byte[] key) = ApiGateway.Models.Pem("client", "client.test", days);
+            File.WriteAllBytes(files.CertFile, chain);
+            File.WriteAllBytes(files.KeyFile, key);
+            return new TlsFileReader([site.Folder], Time).Read(files, previous);
+        }
     }
 
     private TlsSite Link(string address, string sni)

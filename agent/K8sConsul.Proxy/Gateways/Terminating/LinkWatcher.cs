@@ -31,7 +31,7 @@ internal sealed class LinkWatcher
         _runtime = session.Runtime;
         _publish = publish;
         _leaves = new LeafPoller(session, OnChanged);
-        _files = new TlsFileWatcher(new TlsFileReader(_runtime.TlsDirectories), _runtime.Time, OnChanged);
+        _files = new TlsFileWatcher(new TlsFileReader(_runtime.TlsDirectories, _runtime.Time), _runtime.Time, OnChanged);
         _hosts = new HostResolver(_runtime, OnChanged);
     }
 

@@ -7,7 +7,7 @@ namespace K8sConsul.Proxy.Gateways.Terminating;
 
 /// <summary>Reads the files of links, by the rules of <see cref="PemFiles"/>.</summary>
 /// <param name="directories">From <c>-tls-dir</c>.</param>
-internal sealed class TlsFileReader(IReadOnlyList<string> directories)
+internal sealed class TlsFileReader(IReadOnlyList<string> directories, TimeProvider time)
 {
     /// <summary>Where systems keep their public roots. They count only for a <c>CAFile</c>.</summary>
     private static readonly string[] _systemRoots = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
@@ -27,6 +27,13 @@ internal sealed class TlsFileReader(IReadOnlyList<string> directories)
             }
 
             SslStreamCertificateContext? identity = files.CertFile.Length > 0 ? ParseIdentity(files, certificate, key) : null;
+            DateTimeOffset now = time.GetUtcNow();
+            if (identity is not null && PemFiles.ValidityProblem(identity, now) is { } problem
+                && previous?.Certificate is { } last && PemFiles.ValidityProblem(last, now) is null)
+            {
+                return new(previous, $"CertFile {files.CertFile} {problem}");
+            }
+
             return new(new TlsMaterial(ParseRoots(files, roots), identity, digest));
         }
         catch (Exception failure) when (failure is InvalidDataException or IOException)
