@@ -7,9 +7,9 @@ internal sealed class EnvoyCommand(Terminal terminal) : Command(terminal)
         Envoy and xDS are not supported. Our own proxy handles TCP, HTTP and gRPC:
 
               $ consul connect proxy -sidecar-for SERVICE_ID
-              $ consul connect proxy -gateway=mesh -register -address IP:PORT -wan-address HOST:PORT
+              $ consul connect proxy -gateway=mesh -register -address IP:PORT
 
-          It also runs terminating, ingress and API gateways, with the same flags as this command.
+          It also runs terminating, ingress and API gateways, with the same flags.
         """;
 
     protected override string UsageText => $"Usage: consul connect envoy\n\n  {Explanation}\n";
