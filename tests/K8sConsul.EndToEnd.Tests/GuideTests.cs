@@ -23,10 +23,7 @@ public sealed class GuideTests
     [InlineData("docs/guides/dns.md")]
     [InlineData("docs/guides/health-checks.md")]
     [InlineData("docs/guides/keys-and-locks.md")]
-    [InlineData("docs/guides/peering.md")]
     [InlineData("docs/guides/prepared-queries.md")]
-    [InlineData("docs/guides/terminating-gateway.md")]
-    [InlineData("docs/guides/zones.md")]
     [InlineData("docs/operate/backup-machines.md")]
     public async Task The_commands_print_what_the_page_shows(string page)
     {
@@ -73,6 +70,14 @@ public sealed class GuideTests
     [Fact]
     [Tier(Tier.Full)]
     public Task The_guide_for_mesh_gateways_works() => The_commands_print_what_the_page_shows("docs/guides/mesh-gateway.md");
+
+    /// <summary>Each waits for the health checks of several proxies.</summary>
+    [Theory]
+    [Tier(Tier.Full)]
+    [InlineData("docs/guides/peering.md")]
+    [InlineData("docs/guides/terminating-gateway.md")]
+    [InlineData("docs/guides/zones.md")]
+    public Task The_guides_with_several_proxies_work(string page) => The_commands_print_what_the_page_shows(page);
 
     [Fact]
     [Tier(Tier.Full)]
