@@ -61,7 +61,7 @@ internal sealed class TokenSource(VaultTransport transport, VaultOptions options
             }
             catch (VaultException failure)
             {
-                report(new VaultTokenStatus(failure, EndsAt: null, _held?.Generation ?? 0));
+                report(new VaultTokenStatus(failure, EndsAt: null, _held?.Generation ?? 0) { HasLapsed = HasLapsed(failure) });
                 pause = Backoff.Pause(failures++);
             }
 
@@ -69,6 +69,9 @@ internal sealed class TokenSource(VaultTransport transport, VaultOptions options
             await Task.Delay(pause > PauseMin ? pause : PauseMin, time, cancellationToken).ConfigureAwait(false);
         }
     }
+
+    /// <summary>A token without a known lease may only lack the right to look itself up. A refused login says nothing about it.</summary>
+    private bool HasLapsed(VaultException failure) => _held?.Lease is { } lease && (Now >= lease.End || (failure.IsForbidden && !LogsIn));
 
     private bool CanExtend(TokenLease lease) => options.RenewToken && lease is { IsRenewable: true, IsAtMaximum: false };
 

@@ -24,7 +24,10 @@ internal sealed partial class VaultSession : IAsyncDisposable
     private readonly string _addressError = string.Empty;
     private readonly Task _keepingToken = Task.CompletedTask;
 
-    private volatile int _tokenGeneration = 1;
+    private int _tokenGeneration = 1;
+
+    /// <summary>The result of the previous check. Only <see cref="OnTokenChecked"/> uses it.</summary>
+    private VaultTokenStatus _lastStatus = new(Failure: null, EndsAt: null, Generation: 1);
 
     /// <summary>The last warning about the token, so that each is logged once. Only <see cref="OnTokenChecked"/> uses it.</summary>
     private string _tokenWarning = string.Empty;
@@ -53,8 +56,8 @@ internal sealed partial class VaultSession : IAsyncDisposable
     /// <exception cref="VaultException">The address is invalid.</exception>
     public VaultClient Client => _client ?? throw new VaultException(_addressError);
 
-    /// <summary>Grows when the token is replaced. Vault revokes the leases of the old token when that token expires.</summary>
-    public int TokenGeneration => _tokenGeneration;
+    /// <summary>Grows when the token is replaced or lapses. Vault revokes the leases of a token when that token ends.</summary>
+    public int TokenGeneration => Volatile.Read(ref _tokenGeneration);
 
     /// <summary>Completes when <see cref="TokenGeneration"/> grows next.</summary>
     public Task NextToken => _tokenReplaced.Next;
@@ -116,11 +119,13 @@ internal sealed partial class VaultSession : IAsyncDisposable
 
     private void OnTokenChecked(VaultTokenStatus status)
     {
-        if (status.Generation > _tokenGeneration)
+        if (status.Generation > _lastStatus.Generation || (status.HasLapsed && !_lastStatus.HasLapsed))
         {
-            _tokenGeneration = status.Generation;
+            Interlocked.Increment(ref _tokenGeneration);
             _tokenReplaced.Set();
         }
+
+        _lastStatus = status with { Generation = Math.Max(status.Generation, _lastStatus.Generation) };
 
         // Another program replaces the token in a file before it expires.
         bool willExpire = status.EndsAt is not null && Config.TokenFile.Length == 0;

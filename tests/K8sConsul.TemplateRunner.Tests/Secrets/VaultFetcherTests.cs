@@ -1,0 +1,54 @@
+using K8sConsul.TemplateRunner.Configuration;
+using K8sConsul.TemplateRunner.Dependencies;
+using K8sConsul.TemplateRunner.Secrets;
+using K8sConsul.TemplateRunner.Watching;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+
+namespace K8sConsul.TemplateRunner.Tests.Secrets;
+
+public sealed class VaultFetcherTests
+{
+    private readonly CollectingLogger<VaultSession> _logger = new();
+    private volatile bool _hasLapsed;
+
+    [Fact]
+    public async Task A_secret_with_a_long_lease_is_read_again_when_the_token_lapses()
+    {
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        await using WebApplication vault = builder.Build();
+        vault.Run(RespondAsync);
+        await vault.StartAsync();
+        var connection = new VaultConnectionConfig { Address = vault.Urls.Single(), Token = new("token") };
+        await using var session = new VaultSession(connection, TimeProvider.System, _logger);
+        IDependencyFetcher fetcher = Open(session, new RenderedCertificates([]), DependencyKind.VaultRead, "db/creds/app");
+        await fetcher.FetchAsync(default, CancellationToken.None);
+        await Eventually.TrueAsync(() => !_logger.Lines.IsEmpty, "the token's end is announced");
+        Task next = fetcher.FetchAsync(default, CancellationToken.None).AsTask();
+
+        _hasLapsed = true;
+
+        Assert.Equal(403, (await Assert.ThrowsAsync<DependencyFailedException>(() => next.InTimeAsync())).StatusCode);
+    }
+
+    private IDependencyFetcher Open(VaultSession session, RenderedCertificates files, DependencyKind kind, params string[] call) =>
+        new VaultSource(session, new VaultConfig(), files, TimeProvider.System, _logger)
+            .Open(VaultDependencies.TryCreate(kind, call[0], call[1..])!);
+
+    private Task RespondAsync(HttpContext context)
+    {
+        if (_hasLapsed)
+        {
+            context.Response.StatusCode = 403;
+            return Task.CompletedTask;
+        }
+
+        return context.Response.WriteAsync(
+            context.Request.Path == "/v1/auth/token/lookup-self"
+                ? """{"data":{"expire_time":"2030-01-01T00:00:00Z","ttl":1}}"""
+                : """{"lease_id":"db/creds/app/1","lease_duration":3600,"renewable":true,"data":{}}""",
+            context.RequestAborted);
+    }
+}
