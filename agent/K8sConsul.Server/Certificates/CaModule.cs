@@ -27,8 +27,8 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
         States = new CaStateCache(server.Store);
         _vaultClients = new VaultClients(States, server.Options.Mesh.VaultCredentialDirs, server.Time);
         _vaultMonitor = new VaultMonitor(server, States, _vaultClients);
-        Signers = new CaSigners(_vaultClients, server.Time);
-        var vault = new VaultProvider(_vaultClients, server.Time, server.Loggers.CreateLogger<VaultProvider>());
+        Signers = new CaSigners(_vaultClients, _vaultMonitor, server.Time);
+        var vault = new VaultProvider(_vaultClients, _vaultMonitor, server.Time, server.Loggers.CreateLogger<VaultProvider>());
         PrimaryCaClient? primary = server.Options.Acl.HasPrimaryElsewhere ? new(server) : null;
         Manager = new CaManager(server, States, new CaPlanner(server, Signers, vault, primary), vault, primary);
         Endpoints = new CaEndpoints(server, States, Manager, ingressNames, sendToLeader);

@@ -5,14 +5,17 @@ using K8sConsul.Server.Certificates.Vault;
 namespace K8sConsul.Server.Certificates;
 
 /// <summary>Chooses the signer for a version of the CA.</summary>
-internal sealed class CaSigners(VaultClients vault, TimeProvider time)
+internal sealed class CaSigners(VaultClients vault, VaultMonitor monitor, TimeProvider time)
 {
     /// <exception cref="ApiRefusedException">The version has no key that this server can use.</exception>
     public ICaSigner Of(CaState ca) => ca switch
     {
         { Signer: { } signer } => new BuiltInSigner(signer, ca.Settings, time),
         { UsesVault: true, ActiveRoot: { } root } =>
-            new VaultSigner(vault.For(ca.Settings.Vault), ca.Settings, ca.ClusterId, root.RootCert, ca.Key, time),
+            new VaultSigner(vault.For(ca.Settings.Vault), ca.Settings, ca.ClusterId, root.RootCert, ca.Key, time)
+            {
+                Report = refusal => monitor.ReportSigning(ca.Settings.Vault, refusal),
+            },
         _ => throw ApiRefusedException.Failed(
             $"the servers do not have the key of the CA provider {GoText.Quote(ca.Records.Configuration?.Provider ?? string.Empty)}; "
             + "change to the provider \"consul\" with ForceWithoutCrossSigning"),

@@ -60,13 +60,34 @@ public sealed class SealedVaultTests : IDisposable
         await Assert.ThrowsAsync<ApiRefusedException>(() => signing);
     }
 
+    [Theory]
+    [InlineData(403, true)]
+    [InlineData(404, true)]
+    [InlineData(400, false)]
+    [InlineData(500, false)]
+    public async Task A_refusal_is_reported_unless_the_request_can_have_caused_it(int status, bool isReported)
+    {
+        var time = new ManualTime();
+        using var client = new VaultClient(new VaultOptions { Address = _address }, VaultCredentials.None, time);
+        var issuer = new AgentCaRecord { Id = AgentCaRecord.VaultPrefix + "1" };
+        List<VaultException?> reports = [];
+        var signer = new VaultSigner(client, CaSettings.ReadStored(Config), "a", root: string.Empty, issuer, time) { Report = reports.Add };
+
+        Task signing = signer.SignLeafAsync(LeafProfile.Probe("a.consul"), default).AsTask();
+        await RefuseNextAsync(status);
+
+        Assert.Equal(500, (await Assert.ThrowsAsync<ApiRefusedException>(() => signing)).Status);
+        Assert.Equal(isReported ? 1 : 0, reports.Count);
+        Assert.All(reports, refusal => Assert.Equal(status, refusal?.StatusCode));
+    }
+
     /// <returns>The body of the request.</returns>
-    private async Task<string> RefuseNextAsync()
+    private async Task<string> RefuseNextAsync(int status = 503)
     {
         HttpListenerContext context = await _vault.GetContextAsync();
         using var reader = new StreamReader(context.Request.InputStream);
         string body = await reader.ReadToEndAsync();
-        context.Response.StatusCode = 503;
+        context.Response.StatusCode = status;
         context.Response.Close([], willBlock: true);
         return body;
     }

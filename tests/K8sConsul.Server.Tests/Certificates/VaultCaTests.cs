@@ -228,6 +228,28 @@ public sealed class VaultCaTests : IAsyncLifetime
         await stop.EndAsync(duties);
     }
 
+    [Fact]
+    public async Task A_policy_that_denies_signing_is_reported_with_the_first_leaf_and_a_signed_leaf_ends_the_report()
+    {
+        const string Rules = """path "*" { capabilities = ["create", "read", "update", "list"] }""";
+        string policy = await _vault.CreatePolicyAsync(Rules);
+        JsonNode created = await _vault.WriteAsync("auth/token/create", new { policies = new[] { policy } });
+        CaDatacenter dc = Start();
+        await dc.ConfigureAsync(Config("a", $$""" ,"Token":"{{created["auth"]!["client_token"]}}" """), provider: "vault");
+        using var stop = new CancellationTokenSource();
+
+        // Only the monitor runs, so that no reconcile finds the problem first.
+        Task monitoring = dc.Module.LeaderDuties().Last()(stop.Token);
+        await _vault.DeleteAsync("sys/policies/acl/" + policy);
+        await Assert.ThrowsAsync<ApiRefusedException>(() => dc.LeafAsync());
+        Assert.Contains("refuses to sign", dc.Module.VaultProblem);
+
+        await _vault.WriteAsync("sys/policies/acl/" + policy, new { policy = Rules });
+        await dc.LeafAsync();
+        Assert.Null(dc.Module.VaultProblem);
+        await stop.EndAsync(monitoring);
+    }
+
     private CaDatacenter Start(CaDatacenter? primary = null, MeshOptions? mesh = null)
     {
         _datacenters.Add(new CaDatacenter(_time, primary, mesh));

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Certificates.Vault;
 
-/// <summary>A leader duty: keeps the CA's token alive, and reports when Vault does not accept it.</summary>
+/// <summary>A leader duty: keeps the CA's token alive, and reports when Vault does not accept it or refuses to sign.</summary>
 /// <remarks>Without this, a lapsed token would show only days later, when leaves expire.</remarks>
 internal sealed partial class VaultMonitor(ServerContext server, CaStateCache states, VaultClients clients)
 {
@@ -15,14 +15,43 @@ internal sealed partial class VaultMonitor(ServerContext server, CaStateCache st
 
     private readonly ILogger _logger = server.Loggers.CreateLogger<VaultMonitor>();
 
+    /// <summary>Keeps a late result for earlier settings, or from an earlier term, from being stored after the reset.</summary>
+    private readonly Lock _lock = new();
+
     private volatile string? _problem;
-    private volatile bool _isWatching;
+    private volatile string? _signingProblem;
+    private volatile VaultSettings? _watched;
 
     /// <summary>Whether this server is the leader of a CA that uses Vault.</summary>
-    public bool IsWatching => _isWatching;
+    public bool IsWatching => _watched is not null;
 
-    /// <summary>Why the token does not work, or will soon stop working. Null if it is well, or is not watched.</summary>
-    public string? Problem => _problem;
+    /// <summary>Why the token does not work or will soon stop working, or why Vault refused the last leaf. Null if all is well.</summary>
+    public string? Problem => _problem ?? _signingProblem;
+
+    /// <param name="settings">Those of the request. The result counts only if they are the stored ones.</param>
+    /// <param name="refusal">Null if Vault has signed a leaf.</param>
+    public void ReportSigning(VaultSettings settings, VaultException? refusal)
+    {
+        string? problem = refusal is null ? null : "Vault refuses to sign for the CA: " + refusal.Message;
+        lock (_lock)
+        {
+            if (settings != _watched || problem == _signingProblem)
+            {
+                return;
+            }
+
+            _signingProblem = problem;
+        }
+
+        if (problem is null)
+        {
+            LogSignsAgain();
+        }
+        else
+        {
+            LogProblem(LogLevel.Error, problem);
+        }
+    }
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -30,7 +59,7 @@ internal sealed partial class VaultMonitor(ServerContext server, CaStateCache st
         {
             VaultSettings? settings = StoredSettings();
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            _isWatching = settings is not null;
+            Watch(settings);
             Task keeping = settings is null
                 ? Task.Delay(Timeout.InfiniteTimeSpan, server.Time, stop.Token)
                 : clients.For(settings).KeepTokenAsync(Report, stop.Token);
@@ -38,9 +67,18 @@ internal sealed partial class VaultMonitor(ServerContext server, CaStateCache st
             Task first = await Task.WhenAny(keeping, changed).ConfigureAwait(false);
             await stop.CancelAsync().ConfigureAwait(false);
             await Task.WhenAll(keeping, changed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            _isWatching = false;
+            Watch(settings: null);
             _problem = null;
             await first.ConfigureAwait(false);
+        }
+    }
+
+    private void Watch(VaultSettings? settings)
+    {
+        lock (_lock)
+        {
+            _watched = settings;
+            _signingProblem = null;
         }
     }
 
@@ -96,4 +134,7 @@ internal sealed partial class VaultMonitor(ServerContext server, CaStateCache st
 
     [LoggerMessage(1176, LogLevel.Information, "Vault accepts the CA's token again")]
     private partial void LogRecovered();
+
+    [LoggerMessage(1177, LogLevel.Information, "Vault signs for the CA again")]
+    private partial void LogSignsAgain();
 }

@@ -122,7 +122,9 @@ internal sealed class VaultPki(VaultClient client, VaultMount mount)
         return PostAsync("roles/" + Role, body, cancellationToken);
     }
 
-    public Task<X509Certificate2> SignLeafAsync(string issuerId, LeafProfile leaf, string clusterId, CancellationToken cancellationToken)
+    /// <param name="report">Gets null after a success, and each refusal that does not depend on what the caller asked for.</param>
+    public async Task<X509Certificate2> SignLeafAsync(
+        string issuerId, LeafProfile leaf, string clusterId, Action<VaultException?>? report, CancellationToken cancellationToken)
     {
         var body = new JsonObject
         {
@@ -136,7 +138,24 @@ internal sealed class VaultPki(VaultClient client, VaultMount mount)
             ["ip_sans"] = string.Join(',', leaf.Addresses),
             ["ttl"] = Seconds(leaf.Ttl - CaSigner.ClockSkew),
         };
-        return SignAsync($"issuer/{issuerId}/sign/{Role}", body, cancellationToken);
+        string path = $"{mount.Path}/issuer/{issuerId}/sign/{Role}";
+        var request = new VaultRequest(HttpMethod.Post, path) { Body = body, Namespace = mount.Namespace };
+        try
+        {
+            VaultResponse response = await client.SendAsync(request, cancellationToken).ConfigureAwait(false);
+            report?.Invoke(null);
+            return CertificateIn(response.Data.Text("certificate"));
+        }
+        catch (VaultException failure)
+        {
+            // The policy or the mount is gone. A caller's key or names can cause a 400 or a 500, and the token's check finds an outage.
+            if (failure.StatusCode is 403 or 404)
+            {
+                report?.Invoke(failure);
+            }
+
+            throw ApiRefusedException.Failed(failure.Message);
+        }
     }
 
     public async Task<IReadOnlyList<string>> ListIssuersAsync(CancellationToken cancellationToken) =>

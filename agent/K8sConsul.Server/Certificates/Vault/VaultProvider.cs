@@ -9,7 +9,7 @@ namespace K8sConsul.Server.Certificates.Vault;
 
 /// <summary>Creates and removes the CA's roots and issuers in Vault. Each failure is an <see cref="ApiRefusedException"/>.</summary>
 /// <remarks>It never unmounts a path, and deletes only keys that it has named itself, and their issuers.</remarks>
-internal sealed partial class VaultProvider(VaultClients clients, TimeProvider time, ILogger<VaultProvider> logger)
+internal sealed partial class VaultProvider(VaultClients clients, VaultMonitor monitor, TimeProvider time, ILogger<VaultProvider> logger)
 {
     /// <summary>Bounds the chain above a root, which every proxy is sent.</summary>
     private const int ParentsMax = 8;
@@ -206,9 +206,14 @@ internal sealed partial class VaultProvider(VaultClients clients, TimeProvider t
         }
     }
 
-    private ValueTask<string> ProbeAsync(CaSettings settings, string clusterId, AgentCaRecord key, CancellationToken cancellationToken) =>
-        new VaultSigner(clients.For(settings.Vault), settings, clusterId, key.Certificate, key, time)
-            .SignLeafAsync(LeafProfile.Probe(CaSigner.TrustDomainOf(clusterId)), cancellationToken);
+    private ValueTask<string> ProbeAsync(CaSettings settings, string clusterId, AgentCaRecord key, CancellationToken cancellationToken)
+    {
+        var signer = new VaultSigner(clients.For(settings.Vault), settings, clusterId, key.Certificate, key, time)
+        {
+            Report = refusal => monitor.ReportSigning(settings.Vault, refusal),
+        };
+        return signer.SignLeafAsync(LeafProfile.Probe(CaSigner.TrustDomainOf(clusterId)), cancellationToken);
+    }
 
     /// <summary>What cannot be deleted now is left to a later <see cref="CleanUpAsync"/>.</summary>
     private async Task DiscardAsync(VaultPki pki, string? issuerId, string keyId, CancellationToken cancellationToken)

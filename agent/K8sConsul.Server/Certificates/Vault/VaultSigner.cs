@@ -15,6 +15,9 @@ namespace K8sConsul.Server.Certificates.Vault;
 internal sealed class VaultSigner(
     VaultClient client, CaSettings settings, string clusterId, string root, AgentCaRecord? issuer, TimeProvider time) : ICaSigner
 {
+    /// <summary>Learns whether Vault signs leaves: it gets the refusal, or null after a success.</summary>
+    public Action<VaultException?>? Report { get; init; }
+
     public async ValueTask<string> SignLeafAsync(LeafProfile leaf, CancellationToken cancellationToken)
     {
         leaf.Validate();
@@ -26,7 +29,8 @@ internal sealed class VaultSigner(
         // One such name would otherwise leave a gateway or an agent without any certificate.
         leaf = leaf with { DnsNames = [.. leaf.DnsNames.Where(IsHostName)] };
         var pki = new VaultPki(client, settings.Vault.Intermediate);
-        using X509Certificate2 signed = await pki.SignLeafAsync(issuerId, leaf, clusterId, cancellationToken).ConfigureAwait(false);
+        using X509Certificate2 signed =
+            await pki.SignLeafAsync(issuerId, leaf, clusterId, Report, cancellationToken).ConfigureAwait(false);
         return Accept(signed, VaultResults.FindLeafError(signed, leaf, issuer, time.GetUtcNow()));
     }
 
