@@ -84,6 +84,7 @@ public sealed class StatusCommandTests
     [InlineData("s1", """{"Memory":{"DataBytes":5,"DataBytesMax":100,"RefusedWrites":7,"LastRefusal":"NOW"}}""", 0, "was short of memory")]
     [InlineData("s1", """{"ReplicationErrors":["config entries: No path"]}""", 1, "Cause: config entries: No path")]
     [InlineData("s1", """{"VaultProblem":"Vault is sealed"}""", 1, "Cause: Vault is sealed")]
+    [InlineData("s1", """{"VaultProblem":"the token was revoked"}""", 1, "If the token has expired")]
     public async Task A_problem_of_servers_is_named(string servers, string fields, int exitCode, string text)
     {
         foreach (string name in servers.Split(' '))

@@ -45,7 +45,8 @@ internal static class CertificateCheck
             Severity.Degraded,
             "The mesh CA has a problem with Vault. Without Vault, no certificate is issued or renewed.",
             server.VaultProblem,
-            "Unseal Vault and check the token's policy, or set a new token with \"consul connect ca set-config\"."));
+            "If the token has expired, was revoked or cannot be renewed, set a new one with \"consul connect ca set-config\". "
+            + "Otherwise correct the cause in Vault."));
 
     private static Severity SeverityOf(CertificateValidity certificate, DateTimeOffset now)
     {
