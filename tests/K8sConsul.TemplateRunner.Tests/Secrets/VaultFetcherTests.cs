@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using K8sConsul.TemplateRunner.Configuration;
 using K8sConsul.TemplateRunner.Dependencies;
 using K8sConsul.TemplateRunner.Secrets;
@@ -31,6 +33,33 @@ public sealed class VaultFetcherTests
         _hasLapsed = true;
 
         Assert.Equal(403, (await Assert.ThrowsAsync<DependencyFailedException>(() => next.InTimeAsync())).StatusCode);
+    }
+
+    [Fact]
+    public async Task A_reused_certificate_is_logged_with_its_file()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        DateTimeOffset now = TimeProvider.System.GetUtcNow();
+        using X509Certificate2 leaf = new CertificateRequest("CN=web", key, HashAlgorithmName.SHA256).CreateSelfSigned(now, now.AddDays(1));
+        DirectoryInfo folder = Directory.CreateTempSubdirectory();
+        try
+        {
+            string certificateFile = Path.Combine(folder.FullName, "web.crt");
+            string keyFile = Path.Combine(folder.FullName, "web.key");
+            await File.WriteAllTextAsync(certificateFile, leaf.ExportCertificatePem());
+            await File.WriteAllTextAsync(keyFile, key.ExportECPrivateKeyPem());
+            var files = new RenderedCertificates([("pkiCert", certificateFile), ("pkiCert", keyFile)]);
+            await using var session = new VaultSession(new(), TimeProvider.System, new CollectingLogger<VaultSession>());
+
+            await Open(session, files, DependencyKind.VaultCertificate, "pki/issue/web", "common_name=web")
+                .FetchAsync(default, CancellationToken.None);
+
+            Assert.Contains($"reusing the certificate in {certificateFile};", Assert.Single(_logger.Lines), StringComparison.Ordinal);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
     }
 
     private IDependencyFetcher Open(VaultSession session, RenderedCertificates files, DependencyKind kind, params string[] call) =>

@@ -2,11 +2,12 @@ using K8sConsul.TemplateRunner.Data;
 using K8sConsul.TemplateRunner.Dependencies;
 using K8sConsul.TemplateRunner.Watching;
 using K8sConsul.Vault;
+using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.TemplateRunner.Secrets;
 
 /// <summary>The function <c>pkiCert</c>. It begins with the certificate of an earlier run, if the rendered files still have it.</summary>
-internal sealed class CertificateFetcher(VaultSource source, Dependency dependency) : VaultFetcher(source, dependency)
+internal sealed partial class CertificateFetcher(VaultSource source, Dependency dependency) : VaultFetcher(source, dependency)
 {
     private bool _hasSearchedFiles;
 
@@ -18,6 +19,8 @@ internal sealed class CertificateFetcher(VaultSource source, Dependency dependen
             if (Source.Files.Find(Dependency) is { } found
                 && Source.NewSchedule().AfterRestore(found.NotBefore, found.NotAfter, Source.Time.GetUtcNow()) is { } next)
             {
+                string files = string.Join(", ", Source.Files.FilesWith(found));
+                LogReused(Source.Logger, Dependency, files);
                 return (found.Data, next);
             }
         }
@@ -31,4 +34,12 @@ internal sealed class CertificateFetcher(VaultSource source, Dependency dependen
         // Vault backdates a certificate by 30 seconds. Counted from then, a short one would be due as soon as it is issued.
         return (issued.Data, Source.NewSchedule().Replace(issued.NotAfter - Source.Time.GetUtcNow()));
     }
+
+    /// <summary>A warning, so that it shows at the default level. A certificate does not say which path issued it.</summary>
+    [LoggerMessage(
+        8895,
+        LogLevel.Warning,
+        "(vault) {Dependency}: reusing the certificate in {Files}; to get a new one, as after a change of the CA or role, "
+        + "delete the file and reload or restart")]
+    private static partial void LogReused(ILogger logger, Dependency dependency, string files);
 }

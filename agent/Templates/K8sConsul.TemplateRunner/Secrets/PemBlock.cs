@@ -23,6 +23,10 @@ internal static partial class PemBlock
             .OfType<X509Certificate2>(),
     ];
 
+    /// <param name="text">Rendered text.</param>
+    /// <param name="pem">One block in canonical PEM.</param>
+    public static bool IsIn(string text, string pem) => Find(text).Any(block => Encode(block.Label, block.Bytes) == pem);
+
     public static string Encode(X509Certificate2 certificate) => Encode("CERTIFICATE", certificate.RawData);
 
     private static string Encode(string label, byte[] bytes) => PemEncoding.WriteString(label, bytes) + "\n";

@@ -25,6 +25,10 @@ internal sealed class RenderedCertificates(IEnumerable<(string Template, string 
         return CertificateSearch.Find(text, call.Parameters, needsCa: chosen.Any(static file => Mentions(file.Template, ".CA")));
     }
 
+    /// <returns>The files that contain the certificate.</returns>
+    public IEnumerable<string> FilesWith(PkiCertificate certificate) =>
+        _files.Select(static file => file.Destination).Where(path => PemBlock.IsIn(Read(path), certificate.Data.Certificate));
+
     private static bool Mentions(string template, string word) => template.Contains(word, StringComparison.Ordinal);
 
     /// <summary>A file that cannot be read counts as empty. The failure is reported when the file is written.</summary>
