@@ -1,3 +1,4 @@
+using K8sConsul.Cli.Commands;
 using K8sConsul.Cli.Completion;
 using K8sConsul.Cli.Hints;
 
@@ -57,7 +58,8 @@ internal static class CommandLine
 
         if (command is ClientCommand client)
         {
-            terminal.Advisor = message => ErrorHints.For(message, client.LacksStale && StaleReads.Includes(invocation.Command));
+            terminal.Advisor = message =>
+                ErrorHints.For(message, client.LacksStale && StaleReads.Includes(invocation.Command), isLogin: client is LoginCommand);
         }
 
         return Finish(command.Run(invocation.Arguments), invocation.Command, command, terminal);

@@ -28,8 +28,9 @@ internal static class ErrorHints
 
     /// <param name="message">What a command printed as an error.</param>
     /// <param name="canReadStale">Whether the command could work without a leader if it were given <c>-stale</c>.</param>
+    /// <param name="isLogin">A login needs no token, but the API refuses it with the same texts as a request with a bad token.</param>
     /// <returns>Null if the message names no failed request, or one whose text needs no explanation.</returns>
-    public static string? For(string message, bool canReadStale)
+    public static string? For(string message, bool canReadStale, bool isLogin = false)
     {
         int start = message.IndexOf(StatusMark, StringComparison.Ordinal);
         if (start >= 0)
@@ -41,7 +42,7 @@ internal static class ErrorHints
             }
 
             string body = rest[StatusDigits..].TrimStart(' ', '(');
-            return ForRefusal(RefusalTexts.CodeOf(status, body), body, canReadStale) ?? ForStatus(status, body);
+            return ForRefusal(RefusalTexts.CodeOf(status, body), body, canReadStale, isLogin) ?? ForStatus(status, body);
         }
 
         foreach (string mark in _requestMarks)
@@ -60,13 +61,19 @@ internal static class ErrorHints
     /// <summary>Whether an agent's error says that it has no certificate from the servers yet.</summary>
     public static bool AwaitsCertificate(string error) => Has(error, "(auto_encrypt)");
 
-    private static string? ForRefusal(RefusalCode code, string body, bool canReadStale) => code switch
+    private static string? ForRefusal(RefusalCode code, string body, bool canReadStale, bool isLogin) => code switch
     {
         RefusalCode.NoLeader when canReadStale =>
             $"The servers have no leader. {RunStatus} to see why. Add -stale to read from any server; its data may be out of date.",
         RefusalCode.NoLeader => $"The servers have no leader. {RunStatus} to see why.",
         RefusalCode.TokenNotFound when Has(body, "must be bootstrapped") =>
             "The cluster has no tokens yet. Create the bootstrap token with \"consul acl bootstrap\".",
+        RefusalCode.TokenNotFound when isLogin =>
+            "This datacenter has no auth method of that name. Check -method. An administrator can list the methods with "
+            + "\"consul acl auth-method list\".",
+        RefusalCode.PermissionDenied when isLogin =>
+            "No binding rule grants you anything, or the auth method rejected your credentials. An administrator can list the rules with "
+            + "\"consul acl binding-rule list\".",
         RefusalCode.TokenNotFound =>
             $"The token is unknown: it was deleted, has expired or is of another cluster. Give a valid SecretID {GiveToken}.",
         RefusalCode.PermissionDenied when Has(body, "Permission denied: anonymous token") =>

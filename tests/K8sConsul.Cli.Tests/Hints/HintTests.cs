@@ -44,6 +44,18 @@ public sealed class HintTests
     }
 
     [Theory]
+    [InlineData("ACL not found", "no auth method of that name")]
+    [InlineData("Permission denied", "No binding rule")]
+    [InlineData("ACL system must be bootstrapped before making any requests that require authorization: ACL not found", "acl bootstrap")]
+    public async Task A_refused_login_does_not_ask_for_a_token(string body, string step)
+    {
+        await using HttpPeer agent = Refusing(403, body);
+        RunResult result = await RawRun.OfAsync(agent.Address, "login -type=oidc -method=sso -token-sink-file=unused");
+        Assert.Contains(step, result.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("CONSUL_HTTP_TOKEN", result.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("http", "dial tcp 127.0.0.1:1: connect: connection refused", "No agent is listening")]
     [InlineData("http", "dial tcp: lookup nowhere: no such host", "host name")]
     [InlineData("http", "dial tcp 10.0.0.1:8500: connect: no route to host", "firewall")]
