@@ -16,12 +16,16 @@ public sealed class RegistrationTests : IAsyncLifetime
     private readonly WebApplication _agent = TestApplication.Builder().Build();
     private readonly WebApplicationBuilder _builder = TestApplication.Builder();
     private readonly ConcurrentQueue<string> _requests = new();
+    private readonly ConcurrentQueue<string> _paths = new();
+    private int _status = 200;
 
     public async ValueTask InitializeAsync()
     {
         _agent.MapPut("/{**path}", async (HttpRequest request) =>
         {
             using var body = new StreamReader(request.Body);
+            request.HttpContext.Response.StatusCode = _status;
+            _paths.Enqueue(request.Path.ToString());
             _requests.Enqueue(await body.ReadToEndAsync());
         });
         await _agent.StartAsync();
@@ -56,6 +60,22 @@ public sealed class RegistrationTests : IAsyncLifetime
 
         JsonNode registration = JsonNode.Parse(_requests.First())!;
         Assert.Equal((81, "http"), ((int)registration["Port"]!, (string?)registration["Meta"]!["scheme"]));
+    }
+
+    [Theory]
+    [InlineData(200, true)]
+    [InlineData(403, false)]
+    [InlineData(500, true)]
+    public async Task An_application_deregisters_unless_its_registration_was_refused(int status, bool deregisters)
+    {
+        _status = status;
+        _builder.Services.AddConsulRegistration("api", options => options.ShutdownDelay = TimeSpan.Zero);
+        await using WebApplication application = _builder.Build();
+        await application.StartAsync();
+        await Eventually.TrueAsync(() => !_requests.IsEmpty, "the application registers");
+        await application.StopAsync();
+
+        Assert.Equal(deregisters, _paths.Any(static path => path.Contains("/deregister/", StringComparison.Ordinal)));
     }
 
     private sealed class ServerWithoutListener : IServer

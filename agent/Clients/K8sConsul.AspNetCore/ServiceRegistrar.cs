@@ -29,6 +29,9 @@ internal sealed partial class ServiceRegistrar(
     private string _id = string.Empty;
     private bool _isRegistered;
 
+    /// <summary>Whether any registration was sent and not refused. One without a response may have arrived.</summary>
+    private bool _mayBeRegistered;
+
     private string CheckId => "service:" + _id;
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
@@ -59,6 +62,11 @@ internal sealed partial class ServiceRegistrar(
 
         await _stop.CancelAsync().ConfigureAwait(false);
         await reporting.ConfigureAwait(false);
+        if (!_mayBeRegistered)
+        {
+            return;
+        }
+
         try
         {
             await agent.SendAsync(AgentApi.DeregisterService(_id), cancellationToken).ConfigureAwait(false);
@@ -163,7 +171,17 @@ internal sealed partial class ServiceRegistrar(
 
         // Not cancellable: a registration that arrived after the deregistration would stay in the catalog.
         _stop.Token.ThrowIfCancellationRequested();
-        await agent.SendAsync(AgentApi.RegisterService(registration), CancellationToken.None).ConfigureAwait(false);
+        try
+        {
+            await agent.SendAsync(AgentApi.RegisterService(registration), CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (ConsulException failure) when (failure.StatusCode is not (>= 400 and < 500))
+        {
+            _mayBeRegistered = true;
+            throw;
+        }
+
+        _mayBeRegistered = true;
         _isRegistered = true;
         LogRegistered(_id, name, registration.Port);
 
