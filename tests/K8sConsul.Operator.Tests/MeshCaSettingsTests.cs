@@ -17,6 +17,17 @@ public sealed class MeshCaSettingsTests
     };
 
     [Fact]
+    public void Kubernetes_expands_no_variable_in_the_settings_of_Vault()
+    {
+        var spec = new MeshCaSpec { Vault = new VaultCaSpec { Role = "$(A)", IntermediatePkiPath = "a$$b" } };
+
+        string value = Assert.Single(MeshCaSettings.Variables(spec)).Value;
+
+        Assert.Contains("\"$$(A)\"", value, StringComparison.Ordinal);
+        Assert.Contains("\"a$$$$b\"", value, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_change_of_the_provider_keeps_the_common_settings_and_is_made_once()
     {
         var toVault = new MeshCaSpec { Vault = Vault };
