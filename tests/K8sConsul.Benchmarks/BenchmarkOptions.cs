@@ -11,7 +11,8 @@ internal sealed record BenchmarkOptions
           --ours PATH      our program; default: what `dotnet publish agent/K8sConsul.Cli -c Release` made
           --real PATH      HashiCorp's program, or an earlier release of ours; default: $K8SCONSUL_TESTBED/bin/consul-real
           --rounds N       rounds, the median of which counts; default 3
-          --only ROW,ROW   only rows whose names begin so, such as kv-write,dns. The rows mesh-... need this, nginx and haproxy
+          --only ROW,ROW   only rows whose names begin so, such as kv-write,dns. The rows mesh-... and gateway-... need this,
+                           nginx and haproxy; the latter also Traefik
           --quick          one round, short loads, fewer keys and watchers: shows that it runs, not how fast
           --markdown PATH  write the table there as markdown too
           --json PATH      write every round there as JSON too

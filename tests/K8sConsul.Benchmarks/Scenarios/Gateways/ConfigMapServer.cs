@@ -20,7 +20,8 @@ internal sealed class ConfigMapServer : IDisposable
         _listener.Start();
         _serving = ServeAsync();
         KubeConfig = Fixtures.Write(setup.Directory, "kubeconfig", $$"""
-            {"current-context": "local", "contexts": [{"name": "local", "context": {"cluster": "local"} }],
+            {"current-context": "local", "contexts": [{"name": "local", "context": {"cluster": "local", "user": "anyone"} }],
+             "users": [{"name": "anyone", "user": {} }],
              "clusters": [{"name": "local", "cluster": {"server": "{{address}}"} }]}
             """);
     }
