@@ -6,11 +6,11 @@ using K8sConsul.Operator.GatewayApi.Core;
 namespace K8sConsul.Operator.GatewayApi;
 
 /// <summary>The Secrets that listeners name. The operator may not list or watch Secrets, so it reads these again on a timer.</summary>
-internal sealed partial class CertificateSecrets(KubeApi api, ILogger logger)
+internal sealed partial class CertificateSecrets(KubeApi api, TimeProvider time, ILogger logger)
 {
     private const int ParallelReadsMax = 8;
 
-    private readonly ConcurrentDictionary<ObjectKey, (string? Version, CertificateSecret Content)> _read = new();
+    private readonly ConcurrentDictionary<ObjectKey, Reading> _read = new();
 
     /// <summary>Reads the Secrets that are new, and forgets those that are not wanted. One that cannot be read is left out.</summary>
     public async Task<Dictionary<ObjectKey, CertificateSecret>> GetAsync(HashSet<ObjectKey> wanted, CancellationToken cancellationToken)
@@ -21,7 +21,7 @@ internal sealed partial class CertificateSecrets(KubeApi api, ILogger logger)
         }
 
         await ReadAsync(wanted.Except(_read.Keys), cancellationToken);
-        return _read.Where(one => wanted.Contains(one.Key)).ToDictionary(one => one.Key, one => one.Value.Content);
+        return _read.Where(one => wanted.Contains(one.Key)).ToDictionary(one => one.Key, one => one.Value.Served);
     }
 
     /// <summary>A Secret that cannot be read keeps its last content.</summary>
@@ -35,7 +35,8 @@ internal sealed partial class CertificateSecrets(KubeApi api, ILogger logger)
         // The API allows any text as the name of a reference, and the API server answers some with an error.
         if (!key.Name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '.') || key.Name.StartsWith('.'))
         {
-            _read[key] = (null, CertificateSecret.Of(null));
+            var absent = CertificateSecret.Of(null);
+            _read[key] = new Reading(null, absent, absent);
             return;
         }
 
@@ -43,10 +44,11 @@ internal sealed partial class CertificateSecrets(KubeApi api, ILogger logger)
         {
             V1Secret? secret = await api.GetAsync(KubeResources.Secrets, key.Namespace, key.Name, cancellationToken);
             string? version = secret?.ResourceVersion();
-            if (!_read.TryGetValue(key, out (string? Version, CertificateSecret Content) known) || known.Version != version)
-            {
-                _read[key] = (version, CertificateSecret.Of(secret));
-            }
+            _read.TryGetValue(key, out Reading? known);
+            CertificateSecret content = known is not null && known.Version == version ? known.Content : CertificateSecret.Of(secret);
+
+            // The choice is made again for an unchanged Secret too, because certificates expire.
+            _read[key] = new Reading(version, content, content.Replacing(known?.Served, time.GetUtcNow()));
         }
         catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
         {
@@ -56,4 +58,7 @@ internal sealed partial class CertificateSecrets(KubeApi api, ILogger logger)
 
     [LoggerMessage(191, LogLevel.Warning, "the certificate in the Secret {Secret} cannot be read: {Reason}")]
     private partial void LogUnreadable(ObjectKey secret, string reason);
+
+    /// <param name="Served">It differs from the content after a bad renewal.</param>
+    private sealed record Reading(string? Version, CertificateSecret Content, CertificateSecret Served);
 }

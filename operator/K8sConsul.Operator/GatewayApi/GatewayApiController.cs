@@ -32,7 +32,7 @@ public sealed partial class GatewayApiController(
     private readonly ILogger _logger = loggers.CreateLogger<GatewayApiController>();
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(capacity: 1);
     private readonly GatewayApiPlanner _planner = new();
-    private readonly CertificateSecrets _secrets = new(api, loggers.CreateLogger<GatewayApiController>());
+    private readonly CertificateSecrets _secrets = new(api, time, loggers.CreateLogger<GatewayApiController>());
     private readonly GatewayWriter _writer = new(api, image, time);
     private readonly StatusPatcher _statuses = new(api, time);
 

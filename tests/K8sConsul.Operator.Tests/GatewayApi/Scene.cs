@@ -65,11 +65,11 @@ internal sealed class Scene
     public static string Faults(IEnumerable<V1Condition>? conditions) => string.Join(
         ' ', conditions!.Where(it => it.Reason != it.Type && it.Reason != "NoConflicts").Select(it => $"{it.Type}:{it.Reason}"));
 
-    public static V1Secret NewCertificate()
+    public static V1Secret NewCertificate(int days = 1)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using X509Certificate2 certificate =
-            new CertificateRequest("CN=shop.example", key, HashAlgorithmName.SHA256).CreateSelfSigned(new(Now), new(Now.AddDays(1)));
+            new CertificateRequest("CN=shop.example", key, HashAlgorithmName.SHA256).CreateSelfSigned(new(Now), new(Now.AddDays(days)));
         return new V1Secret
         {
             Data = new Dictionary<string, byte[]>

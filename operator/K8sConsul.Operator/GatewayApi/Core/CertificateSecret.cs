@@ -7,7 +7,7 @@ using K8sConsul.Controllers.Api;
 namespace K8sConsul.Operator.GatewayApi.Core;
 
 /// <summary>The certificate chain and the key in a Secret that a listener names.</summary>
-internal sealed class CertificateSecret
+internal sealed record CertificateSecret
 {
     private const int EntryBytesMax = 64 * 1024;
 
@@ -21,12 +21,23 @@ internal sealed class CertificateSecret
     /// <summary>Why the Secret cannot be used, or null.</summary>
     public string? Error { get; private init; }
 
+    /// <summary>Why the Secret's present content is not used. If it is set, this is the last good certificate of that Secret.</summary>
+    public string? RenewalError { get; private init; }
+
+    /// <summary>As of the last call of <see cref="Replacing"/>. An expired certificate is still served.</summary>
+    public bool HasExpired { get; private init; }
+
     public byte[] Chain { get; private init; } = [];
 
     public byte[] Key { get; private init; } = [];
 
     /// <summary>It covers only the chain, which is public and determines the key.</summary>
     public string Digest { get; private init; } = "";
+
+    /// <summary>Null if the Secret does not exist.</summary>
+    private string? Uid { get; init; }
+
+    private DateTimeOffset NotAfter { get; init; }
 
     /// <summary>The name in the model and in the gateway's own Secret. A namespace contains no dot, so it is unique.</summary>
     public static string NameOf(ObjectKey secret)
@@ -36,13 +47,27 @@ internal sealed class CertificateSecret
     }
 
     /// <param name="secret">Null if it does not exist.</param>
-    public static CertificateSecret Of(V1Secret? secret)
+    public static CertificateSecret Of(V1Secret? secret) =>
+        secret is null ? Unusable("does not exist") : Parse(secret) with { Uid = secret.Metadata?.Uid ?? "" };
+
+    /// <summary>Chooses what to serve: this content, unless it is a bad renewal. Deleting a Secret withdraws its certificate.</summary>
+    /// <param name="served">The previous choice for the same name, or null.</param>
+    public CertificateSecret Replacing(CertificateSecret? served, DateTimeOffset now)
     {
-        if (secret is null)
+        if (served is { Error: null } && served.Uid == Uid)
         {
-            return Unusable("does not exist");
+            bool isWorse = Error is not null || (NotAfter < now && NotAfter < served.NotAfter);
+            if (isWorse)
+            {
+                return served with { RenewalError = Error ?? "holds an expired certificate", HasExpired = served.NotAfter < now };
+            }
         }
 
+        return this with { HasExpired = Error is null && NotAfter < now };
+    }
+
+    private static CertificateSecret Parse(V1Secret secret)
+    {
         if (secret.Data is not { } data || !data.TryGetValue("tls.crt", out byte[]? chain) || !data.TryGetValue("tls.key", out byte[]? key))
         {
             return Unusable("lacks tls.crt or tls.key");
@@ -53,14 +78,24 @@ internal sealed class CertificateSecret
             return Unusable($"has a certificate chain or a key of more than {EntryBytesMax} bytes");
         }
 
+        string chainText = Encoding.UTF8.GetString(chain);
         try
         {
-            X509Certificate2.CreateFromPem(Encoding.UTF8.GetString(chain), Encoding.UTF8.GetString(key)).Dispose();
-            return new CertificateSecret { Chain = chain, Key = key, Digest = Hash(chain) };
+            X509Certificate2.CreateFromPem(chainText).Dispose();
+        }
+        catch (CryptographicException)
+        {
+            return Unusable("does not hold a PEM certificate in tls.crt");
+        }
+
+        try
+        {
+            using var leaf = X509Certificate2.CreateFromPem(chainText, Encoding.UTF8.GetString(key));
+            return new CertificateSecret { Chain = chain, Key = key, Digest = Hash(chain), NotAfter = leaf.NotAfter.ToUniversalTime() };
         }
         catch (Exception invalid) when (invalid is CryptographicException or ArgumentException)
         {
-            return Unusable("does not hold a PEM certificate and its private key");
+            return Unusable("has a tls.key that is not the private key of its certificate");
         }
     }
 

@@ -125,7 +125,9 @@ internal static class GatewayApiStatus
         ListenerStatus? former = gateway.Status?.Listeners?.FirstOrDefault(status => status.Name == listener.Spec.Name);
         var conditions = new Conditions(former?.Conditions, gateway.Generation(), now);
         conditions.Report(Accepted, listener.Refusal);
-        conditions.Report(ResolvedRefs, listener.Unresolved);
+        Objection? unresolved = listener.Unresolved;
+        IEnumerable<string> messages = unresolved is null ? listener.ExpiryWarnings : listener.ExpiryWarnings.Prepend(unresolved.Message);
+        conditions.Set(ResolvedRefs, unresolved is null, unresolved?.Reason ?? ResolvedRefs, Shortened(string.Join("; ", messages)));
         Objection? conflict = listener.Conflict;
         conditions.Set("Conflicted", isTrue: conflict is not null, conflict?.Reason ?? "NoConflicts", conflict?.Message ?? "");
         Objection? fault = listener.Refusal ?? listener.Unresolved;

@@ -51,6 +51,8 @@ internal sealed class ListenerPlan
         {
             Unresolved ??= new Objection("InvalidRouteKinds", $"routes of the kind {unknown.Kind} are not supported");
         }
+
+        Unresolved ??= FindBadRenewal();
     }
 
     public ListenerSpec Spec { get; }
@@ -68,6 +70,11 @@ internal sealed class ListenerPlan
 
     /// <summary>Why it has no ResolvedRefs.</summary>
     public Objection? Unresolved { get; }
+
+    /// <summary>Names each expired certificate that it serves. That alone changes the status of no condition.</summary>
+    public IEnumerable<string> ExpiryWarnings => Certificates
+        .Where(key => _input.Secrets[key].HasExpired)
+        .Select(key => $"the certificate that is served for the Secret {key} has expired");
 
     /// <summary>
     /// Whether it is in the model. One that is bound but not served still takes the requests for its host name, which would otherwise reach
@@ -238,5 +245,18 @@ internal sealed class ListenerPlan
         }
 
         return first;
+    }
+
+    private Objection? FindBadRenewal()
+    {
+        foreach (ObjectKey key in _certificates)
+        {
+            if (_input.Secrets[key].RenewalError is { } error)
+            {
+                return new Objection("InvalidCertificateRef", $"the Secret {key} {error}, so the listener keeps its last good certificate");
+            }
+        }
+
+        return null;
     }
 }
