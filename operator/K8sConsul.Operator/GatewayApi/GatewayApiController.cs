@@ -33,7 +33,7 @@ public sealed partial class GatewayApiController(
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(capacity: 1);
     private readonly GatewayApiPlanner _planner = new();
     private readonly CertificateSecrets _secrets = new(api, time, loggers.CreateLogger<GatewayApiController>());
-    private readonly GatewayWriter _writer = new(api, image, time);
+    private readonly GatewayWriter _writer = new(api, image, time, loggers.CreateLogger<GatewayApiController>());
     private readonly StatusPatcher _statuses = new(api, time);
 
     /// <summary>Set before the first key is queued. Workers always use the latest one.</summary>

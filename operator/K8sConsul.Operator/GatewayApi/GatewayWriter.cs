@@ -8,9 +8,12 @@ using K8sConsul.Operator.GatewayApi.Core;
 namespace K8sConsul.Operator.GatewayApi;
 
 /// <summary>Writes the objects of Gateways. An unchanged object is written again only every minute, to repair drift.</summary>
-internal sealed class GatewayWriter(KubeApi api, string image, TimeProvider time)
+internal sealed partial class GatewayWriter(KubeApi api, string image, TimeProvider time, ILogger logger)
 {
     private readonly ExpiringCache _written = new(TimeSpan.FromMinutes(1), time);
+
+    /// <summary>Plans can follow each other ten times a second, and a pod can stay unready for long.</summary>
+    private readonly ExpiringCache _rechecked = new(TimeSpan.FromSeconds(5), time);
 
     /// <exception cref="ReconcileException">The model is too large, or an object of the same name belongs to somebody else.</exception>
     public async Task ApplyAsync(GatewayPlan plan, CancellationToken cancellationToken)
@@ -19,6 +22,8 @@ internal sealed class GatewayWriter(KubeApi api, string image, TimeProvider time
         {
             return;
         }
+
+        RecheckIfPodIsNotReady(plan);
 
         // A pod reads the Secret when the model names a new certificate, so the Secret comes first. Both come before the objects that a
         // quota or a policy may refuse, so that running pods still follow their routes.
@@ -64,6 +69,10 @@ internal sealed class GatewayWriter(KubeApi api, string image, TimeProvider time
 
             await api.ApplyAsync(resource, wanted, cancellationToken);
             _written.Set(key, content);
+            if (live is null && plan.Deployment is not null && wanted is V1Secret or V1ConfigMap)
+            {
+                LogRestored(resource.Kind, plan.Parts);
+            }
         }
     }
 
@@ -93,9 +102,24 @@ internal sealed class GatewayWriter(KubeApi api, string image, TimeProvider time
         }
     }
 
+    /// <summary>A pod cannot start without the Secret and the ConfigMap, and the operator watches neither.</summary>
+    private void RecheckIfPodIsNotReady(GatewayPlan plan)
+    {
+        string key = plan.Parts.ToString();
+        if (plan.Deployment?.Status is { } status && (status.ReadyReplicas ?? 0) < status.Replicas && !_rechecked.Has(key))
+        {
+            _rechecked.Set(key);
+            _written.Remove(KeyOf(plan.Gateway, KubeResources.Secrets.Kind));
+            _written.Remove(KeyOf(plan.Gateway, KubeResources.ConfigMaps.Kind));
+        }
+    }
+
     /// <summary>Autoscalers and "kubectl scale" write through this subresource, and then own the number of pods.</summary>
     private static bool IsScaledByOthers(IKubernetesObject<V1ObjectMeta>? live) =>
         live?.Metadata.ManagedFields?.Any(entry => entry.Subresource == "scale") == true;
 
     private static string KeyOf(KubeGateway gateway, string kind) => $"{gateway.Uid()}/{kind}";
+
+    [LoggerMessage(195, LogLevel.Warning, "Gateway API: the {Kind} {Key} was missing and has been restored")]
+    private partial void LogRestored(string kind, ObjectKey key);
 }
