@@ -11,6 +11,8 @@ internal sealed class MeshGatewayFeed(IClusterApi cluster, TimeProvider time)
     /// <summary>The list of datacenters comes from gossip, and has no index to block on.</summary>
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(5);
 
+    private readonly RecentDatacenters _datacenters = new(time);
+
     /// <exception cref="ApiRefusedException">No server lists the datacenters.</exception>
     public async Task<FeedMeshGateway> ReadAsync(ApiRequest request, ProxyInputs inputs, CancellationToken cancellationToken) => new()
     {
@@ -47,6 +49,6 @@ internal sealed class MeshGatewayFeed(IClusterApi cluster, TimeProvider time)
         }
 
         IEnumerable<string> names = GoJsonParser.Parse(response.Body.Span).Items.Select(static name => name.Text);
-        return [.. names.Where(name => name != caller.Source.Datacenter).Order(StringComparer.Ordinal)];
+        return _datacenters.Merge(names.Where(name => name != caller.Source.Datacenter));
     }
 }
