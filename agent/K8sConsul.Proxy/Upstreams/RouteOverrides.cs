@@ -5,7 +5,7 @@ namespace K8sConsul.Proxy.Upstreams;
 /// <summary>What the rule of an API gateway sets. It takes precedence over the upstream's own routes.</summary>
 internal sealed record RouteOverrides
 {
-    /// <summary>For a request without any timeout. Otherwise clients that stall could take all connections of a port.</summary>
+    /// <summary>For a request without an idle timeout. Otherwise clients that stall could take all connections of a port.</summary>
     public static readonly TimeSpan DefaultIdleTimeout = TimeSpan.FromMinutes(5);
 
     public RequestTimeouts Timeouts { get; init; }
@@ -17,7 +17,12 @@ internal sealed record RouteOverrides
 
     public RequestTimeouts Apply(RequestTimeouts own)
     {
-        RequestTimeouts merged = Timeouts with { Total = Timeouts.Total ?? own.Total, Idle = Timeouts.Idle ?? own.Idle };
-        return merged is { Total: null, Attempt: null, Idle: null } ? merged with { Idle = DefaultIdleTimeout } : merged;
+        TimeSpan? total = Timeouts.Total ?? own.Total;
+
+        // An upgrade ends the other timeouts, so it needs this one. It must not cut a request that they still allow.
+        TimeSpan longest = Longer(Longer(DefaultIdleTimeout, total), Timeouts.Attempt);
+        return Timeouts with { Total = total, Idle = Timeouts.Idle ?? own.Idle ?? longest };
     }
+
+    private static TimeSpan Longer(TimeSpan first, TimeSpan? second) => second > first ? second.Value : first;
 }

@@ -200,6 +200,16 @@ public sealed class RequestTests : GatewayTest
         Assert.Equal(expected, await SkipPausesAsync(call));
     }
 
+    [Theory]
+    [InlineData(1, 5)]
+    [InlineData(60, 60)]
+    public void A_rule_with_a_timeout_also_has_an_idle_timeout_for_its_WebSockets(int totalMinutes, int idleMinutes)
+    {
+        var overrides = new RouteOverrides { Timeouts = new(TimeSpan.FromMinutes(totalMinutes), Idle: null) };
+
+        Assert.Equal(TimeSpan.FromMinutes(idleMinutes), overrides.Apply(default).Idle);
+    }
+
     [Fact]
     public async Task An_upload_that_stalls_ends_although_its_rule_has_no_timeout()
     {
