@@ -19,6 +19,7 @@ internal sealed class ModelReader(ConfigMapGateway gateway, ProxyRuntime runtime
     /// <summary>Changes of routes wait for the Secret, but no longer than this.</summary>
     private static readonly TimeSpan _secretTimeout = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan _healthyWatch = TimeSpan.FromSeconds(30);
     private static readonly ExponentialBackoff _backoff = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(10));
 
     private readonly WakeSignal _changed = new();
@@ -77,15 +78,19 @@ internal sealed class ModelReader(ConfigMapGateway gateway, ProxyRuntime runtime
         int failures = 0;
         while (true)
         {
+            long started = runtime.Time.GetTimestamp();
             try
             {
                 await client.WatchConfigMapAsync(gateway.Namespace, gateway.Name, Take, stop);
+                failures = 0;
             }
             catch (KubernetesException failure)
             {
                 stop.ThrowIfCancellationRequested();
                 _watch.Report(failure.Message);
-                failures++;
+
+                // A list that succeeds before each refused watch must not end the backoff.
+                failures = runtime.Time.GetElapsedTime(started) > _healthyWatch ? 1 : failures + 1;
                 runtime.Metrics.KubernetesUp.Set(0);
             }
 
@@ -95,7 +100,6 @@ internal sealed class ModelReader(ConfigMapGateway gateway, ProxyRuntime runtime
         // This runs on a thread that serves sockets, so the work is left to the other loop.
         void Take(ConfigMap? map)
         {
-            failures = 0;
             _watch.Report(error: null);
             Volatile.Write(ref _arrived, map?.BinaryData?.GetValueOrDefault(ModelKey) ?? []);
             _changed.Wake();
