@@ -30,6 +30,13 @@ internal sealed record TokenLease(DateTimeOffset Start, TimeSpan Duration, TimeS
         };
     }
 
+    /// <summary>Follows a renewal by another program, such as Vault Agent. Vault counts whole seconds, so less is no renewal.</summary>
+    public TokenLease Observed(JsonElement data, DateTimeOffset start)
+    {
+        TokenLease current = FromLookup(data, start);
+        return current.End > End + TimeSpan.FromSeconds(2) ? current : this;
+    }
+
     public TokenLease Renewed(JsonElement auth, DateTimeOffset start)
     {
         TimeSpan granted = AtLeastASecond(auth.Seconds("lease_duration"));

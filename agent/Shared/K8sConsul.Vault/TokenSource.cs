@@ -102,6 +102,12 @@ internal sealed class TokenSource(VaultTransport transport, VaultOptions options
             }
         }
 
+        if (!LogsIn && !CanExtend(held.Lease))
+        {
+            held.Lease = held.Lease.Observed((await LookUpAsync(held, cancellationToken).ConfigureAwait(false)).Data, start);
+            return held;
+        }
+
         return isDue && LogsIn
             ? await AcquireAsync(held, given: null, wasRefused: false, cancellationToken).ConfigureAwait(false)
             : await VerifyAsync(held, cancellationToken).ConfigureAwait(false);
