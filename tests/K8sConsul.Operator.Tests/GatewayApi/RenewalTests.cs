@@ -102,7 +102,7 @@ public sealed class RenewalTests
         $"spec: {{from: [{{group: gateway.networking.k8s.io, kind: Gateway, namespace: {toNamespace}}}], to: [{{kind: Secret}}]}}");
 
     private void Read(V1Secret? secret, int day = 10) =>
-        _scene.Secrets[Key] = CertificateSecret.Of(secret).Replacing(_scene.Secrets.GetValueOrDefault(Key), Scene.Now.AddDays(day));
+        _scene.Secrets[Key] = CertificateSecret.Of(secret).Replacing(_scene.Secrets.GetValueOrDefault(Key), new(Scene.Now.AddDays(day)));
 
     private void AssertServes(V1Secret secret)
     {

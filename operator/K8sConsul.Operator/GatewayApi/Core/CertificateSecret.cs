@@ -91,7 +91,7 @@ internal sealed record CertificateSecret
         try
         {
             using var leaf = X509Certificate2.CreateFromPem(chainText, Encoding.UTF8.GetString(key));
-            return new CertificateSecret { Chain = chain, Key = key, Digest = Hash(chain), NotAfter = leaf.NotAfter.ToUniversalTime() };
+            return new CertificateSecret { Chain = chain, Key = key, Digest = Hash(chain), NotAfter = new(leaf.NotAfter) };
         }
         catch (Exception invalid) when (invalid is CryptographicException or ArgumentException)
         {
