@@ -68,7 +68,7 @@ internal sealed class ProxyCommand : ClientCommand
 
           Register and run a mesh gateway:
 
-              $ consul connect proxy -gateway=mesh -register -address 10.0.0.5:8443 -wan-address 192.0.2.5:443
+              $ consul connect proxy -gateway=mesh -register -address 10.0.0.5:8443
 
         """;
 

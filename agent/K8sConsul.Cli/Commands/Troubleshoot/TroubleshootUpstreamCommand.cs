@@ -25,8 +25,8 @@ internal sealed class TroubleshootUpstreamCommand : MeshCommand
         Usage: consul troubleshoot upstream [options] SRC DST
 
           Checks what a call from SRC to DST in the service mesh needs: registrations,
-          the upstream, the discovery chain, gateways, health, intentions and protocols. It
-          ends with the first thing to fix. It reads the catalog, and makes no call itself.
+          the upstream, the discovery chain, gateways, health, intentions and protocols.
+          It ends with the first thing to fix. It reads the catalog, and makes no call.
 
               $ consul troubleshoot upstream web api
 
