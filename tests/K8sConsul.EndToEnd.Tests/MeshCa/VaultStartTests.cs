@@ -71,6 +71,8 @@ public sealed class VaultStartTests
             """);
         AgentProcess ours = site.Start(AgentProcess.Program, "ours", "-server", "-bootstrap");
         await Task.WhenAll(WaitForLeaderAsync(theirs), WaitForLeaderAsync(ours));
+        await Eventually.TrueAsync(
+            "Consul has its root", async () => (string?)(await GetAsync(theirs, "connect/ca/roots"))["ActiveRootID"] is { Length: > 0 });
         JsonNode before = await GetAsync(theirs, "connect/ca/roots");
 
         ShellResult result = await site.Shell.RunAsync(

@@ -145,9 +145,13 @@ public sealed class VaultTrafficTests : IAsyncLifetime
         await ConfigureAsync(leader, name, Token(await _vault.CreateTokenAsync(Rules, ttl: "6s", maxTtl: "12s")));
         await ExpectProblemAsync("has expired or was revoked");
         Assert.Contains("Vault token has expired", leader.Log);
-        JsonNode metrics = (await leader.Http.GetFromJsonAsync<JsonNode>("/v1/agent/metrics"))!;
-        JsonNode healthy = metrics["Gauges"]!.AsArray().Single(static one => ((string)one!["Name"]!).EndsWith("mesh.ca.vault.healthy"))!;
-        Assert.Equal(0, (int)healthy["Value"]!);
+
+        // The JSON metrics are those of the last interval that has ended.
+        await Eventually.TrueAsync("the metric reports the token", async () =>
+        {
+            JsonArray gauges = (await leader.Http.GetFromJsonAsync<JsonNode>("/v1/agent/metrics"))!["Gauges"]!.AsArray();
+            return gauges.Any(static one => ((string)one!["Name"]!).EndsWith("mesh.ca.vault.healthy") && (int)one["Value"]! == 0);
+        });
 
         (string roleId, string secretId) = await _vault.CreateAppRoleAsync("approle", Rules, ttl: "6s", maxTtl: "10s");
         int logins = 0;
