@@ -44,7 +44,7 @@ public static class ServerModules
     /// <summary>A module may use those above it.</summary>
     private static void AddAll(ModuleList modules)
     {
-        modules.Add((server, cluster) => new AclModule(server, cluster.Authorizers));
+        modules.Add((server, cluster) => new AclModule(server, cluster));
         modules.Add((server, cluster) => new SessionModule(server));
         modules.Add((server, cluster) => new KvModule(server, cluster.Raft));
         modules.Add((server, cluster) => new ExternalCheckModule(server));

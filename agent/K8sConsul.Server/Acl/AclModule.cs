@@ -31,8 +31,12 @@ internal sealed class AclModule : IServerModule<AclModule>
     private readonly AclSystemEndpoints _system;
     private readonly AclReplicaEndpoints _replica;
 
-    public AclModule(ServerContext server, TokenAuthorizers authorizers)
+    /// <summary>Null in a secondary datacenter, which receives the built-in records by replication.</summary>
+    private readonly InitialRecords? _builtins;
+
+    public AclModule(ServerContext server, ClusterParts cluster)
     {
+        TokenAuthorizers authorizers = cluster.Authorizers;
         ConsulServerOptions options = server.Options;
         _server = server;
         _replication = new ReplicationStatus(server.Time);
@@ -51,10 +55,17 @@ internal sealed class AclModule : IServerModule<AclModule>
         {
             authorizers.Primary = new AclCache(ResolveAtPrimaryAsync, options.Acl, server.Time);
         }
+        else
+        {
+            _builtins = new InitialRecords(cluster.Raft, AclReconciler.HasBegun, server.Time);
+        }
     }
 
-    public static IEnumerable<ApiRoute> Routes(RouteBinder<AclModule> bind) =>
-        [.. SystemRoutes(bind), .. TokenRoutes(bind), .. LegacyTokenRoutes(bind), .. PolicyRoutes(bind), .. LoginRoutes(bind)];
+    public static IEnumerable<ApiRoute> Routes(RouteBinder<AclModule> bind)
+    {
+        RouteBinder<AclModule> held = bind.After(static m => m._builtins);
+        return [.. SystemRoutes(held), .. TokenRoutes(held), .. LegacyTokenRoutes(held), .. PolicyRoutes(held), .. LoginRoutes(held)];
+    }
 
     /// <summary>Why the replication from the primary datacenter fails. Only a leader has errors.</summary>
     public IEnumerable<string> ReplicationErrors() => _replication.Now.Errors.Select(static error => $"ACL {error.Key}: {error.Value}");

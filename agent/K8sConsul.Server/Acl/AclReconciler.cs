@@ -15,6 +15,9 @@ public sealed partial class AclReconciler(AclOptions options, StateStore store, 
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>Whether the state has the built-in records. The anonymous token is stored last.</summary>
+    internal static bool HasBegun(StateSnapshot state) => state.AclTokenBySecret(TokenRecord.AnonymousSecret) is not null;
+
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         if (!options.IsEnabled)
@@ -34,7 +37,8 @@ public sealed partial class AclReconciler(AclOptions options, StateStore store, 
             await Task.Delay(PollInterval, time, cancellationToken).ConfigureAwait(false);
             if (!options.HasPrimaryElsewhere)
             {
-                await StoreBuiltinPoliciesAsync().ConfigureAwait(false);
+                // A restored snapshot may come from a cluster without ACLs.
+                await (HasBegun(store.Current) ? StoreBuiltinPoliciesAsync() : BeginAsync()).ConfigureAwait(false);
             }
 
             DateTimeOffset now = time.GetUtcNow();
@@ -55,7 +59,7 @@ public sealed partial class AclReconciler(AclOptions options, StateStore store, 
             await MakeInitialAsync(state).ConfigureAwait(false);
         }
 
-        if (state.AclTokenBySecret(TokenRecord.AnonymousSecret) is null)
+        if (!HasBegun(state))
         {
             await StoreAsync(AclContents.Hashed(new TokenRecord
             {

@@ -10,6 +10,7 @@ namespace K8sConsul.Server.Autopilot;
 internal sealed class AutopilotModule : IServerModule<AutopilotModule>
 {
     private readonly AutopilotEndpoints _autopilot;
+    private readonly InitialRecords _configuration;
 
     public AutopilotModule(ServerContext server, ClusterParts cluster)
     {
@@ -30,6 +31,7 @@ internal sealed class AutopilotModule : IServerModule<AutopilotModule>
             server.Loggers.CreateLogger<AutopilotLoop>(),
             new AutopilotMetrics(server.Metrics.Registry));
         _autopilot = new AutopilotEndpoints(server.Log, server.Store, () => Loop.Health);
+        _configuration = new InitialRecords(cluster.Raft, static state => state.Autopilot is not null, server.Time);
     }
 
     public AutopilotLoop Loop { get; }
@@ -38,12 +40,13 @@ internal sealed class AutopilotModule : IServerModule<AutopilotModule>
     {
         Permission read = Permission.To(AclAccess.Read, AclResource.Operator);
         Permission write = Permission.To(AclAccess.Write, AclResource.Operator);
+        RouteBinder<AutopilotModule> held = bind.After(static m => m._configuration);
         return
         [
             new(
                 "/v1/operator/autopilot/configuration",
-                bind.Get(ApiScope.Read, read, static m => m._autopilot.ConfigurationAsync),
-                bind.Put(ApiScope.Leader, write, static m => m._autopilot.ConfigureAsync))
+                held.Get(ApiScope.Read, read, static m => m._autopilot.ConfigurationAsync),
+                held.Put(ApiScope.Leader, write, static m => m._autopilot.ConfigureAsync))
             {
                 HasMetaOnFailure = false,
             },

@@ -2,6 +2,7 @@ using K8sConsul.Acl;
 using K8sConsul.Server.Acl;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Tests.Support;
+using K8sConsul.State;
 using K8sConsul.State.Acl;
 
 namespace K8sConsul.Server.Tests.Authorization;
@@ -136,6 +137,22 @@ public sealed class TokenAuthorizersTests
 
         Assert.True(_authorizers.Find("s")!.May(AclAccess.Write, AclResource.Peering));
         Assert.Equal(["renamed", "builtin/global-read-only", "p"], _log.Store.Current.AclPolicies().Policies.Select(policy => policy.Name));
+    }
+
+    [Fact]
+    public async Task A_leader_stores_the_builtin_tokens_again_after_a_restore_without_them()
+    {
+        using var stop = new CancellationTokenSource();
+        var reconciler = new AclReconciler(_authorizers.Options, _log.Store, _log, _time, new CollectingLogger<AclReconciler>());
+        Task running = reconciler.RunAsync(stop.Token);
+        await Eventually.TrueAsync(() => _time.Armed == 1, "the reconciler waits");
+
+        _log.Replace(new StateStore().Current);
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        await Eventually.TrueAsync(() => AclReconciler.HasBegun(_log.Store.Current), "the anonymous token is back");
+        Assert.NotNull(_log.Store.Current.AclTokenBySecret(Initial));
+        await stop.EndAsync(running);
     }
 
     private static TokenRecord Token => new() { AccessorId = "t", SecretId = "s" };
