@@ -12,7 +12,7 @@ rm -rf "$results"
 mkdir -p "$results"
 status=0
 
-stage() { printf '== %d:%02d %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$1"; }
+stage() { printf '== %d:%02d %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$1" | tee -a "$results/stages"; }
 
 # record COMMAND…: runs `dotnet test`. A failure fails the run at its end, so that later stages still report theirs.
 record() { "$@" --logger trx --results-directory "$results" 2>&1 | tee -a "$results/log" || status=1; }
@@ -28,7 +28,8 @@ run_tier() {
 }
 
 finish() {
-  stage finished
+  stage finished >/dev/null
+  cat "$results/stages"
   grep -E '^ +Failed [A-Za-z0-9_.]+' "$results/log" || true
   awk '/^(Passed|Failed|Skipped)! / { failed += $4; passed += $6; skipped += $8 }
     END { printf "%d passed, %d failed, %d skipped\n", passed, failed, skipped }' "$results/log"
