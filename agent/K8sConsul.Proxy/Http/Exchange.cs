@@ -60,11 +60,16 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
     /// <summary>Whether trailers with an underscore in their name are dropped. It is too late to refuse the request for them.</summary>
     public bool DropsUnderscores { get; private set; }
 
+    /// <summary>Whether the request has passed <see cref="Normalize"/>.</summary>
+    public bool IsNormalized { get; private set; }
+
     /// <inheritdoc cref="RequestRules.Normalize"/>
     public LocalReply? Normalize(RequestNormalization? options)
     {
         DropsUnderscores = options?.HeadersWithUnderscoresAction is "DROP_HEADER" or "REJECT_REQUEST";
-        return RequestRules.Normalize(request, options);
+        LocalReply? refusal = RequestRules.Normalize(request, options);
+        IsNormalized = refusal is null;
+        return refusal;
     }
 
     /// <summary>The total timeout covers all attempts.</summary>

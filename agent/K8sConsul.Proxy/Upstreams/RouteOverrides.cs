@@ -1,4 +1,5 @@
 using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Http;
 
 namespace K8sConsul.Proxy.Upstreams;
 
@@ -14,6 +15,12 @@ internal sealed record RouteOverrides
 
     /// <summary>For a service whose protocol is <c>tcp</c>: the mesh does not know which version of HTTP its application takes.</summary>
     public bool UsesHttp2 { get; init; }
+
+    /// <summary>The sidecar of a TCP service denies the whole connection. The client gets the response to a denied request.</summary>
+    public LocalReply Denial { get; } = LocalReply.Denied;
+
+    /// <summary>For a service whose protocol is <c>tcp</c>. The client's own version does not count.</summary>
+    public VersionChoice VersionFor(MessageHead request) => UsesHttp2 || request.IsGrpc ? VersionChoice.Http2 : VersionChoice.Http1;
 
     public RequestTimeouts Apply(RequestTimeouts own)
     {

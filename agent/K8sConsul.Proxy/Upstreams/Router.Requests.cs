@@ -8,13 +8,14 @@ namespace K8sConsul.Proxy.Upstreams;
 internal sealed partial class Router
 {
     /// <summary>The outbound steps of a request, in their order. The listener has chosen the upstream.</summary>
-    /// <param name="overrides">From an API gateway, which has normalized the request for its own rules.</param>
+    /// <param name="overrides">From the rule of an API gateway; null if only the upstream's own routes apply.</param>
     /// <returns>What the proxy itself must respond; null if a response was forwarded.</returns>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<LocalReply?> ForwardAsync(Exchange exchange, RouteTable upstream, RouteOverrides? overrides = null)
     {
         // 1. Normalize, before any rule reads the request, so that routes see the same path as the callee's intentions.
-        LocalReply? refusal = overrides is null ? exchange.Normalize(service.Config.Normalization) : null;
+        // An API gateway has done so for its own rules, and what its filters have written since then stays as it is.
+        LocalReply? refusal = exchange.IsNormalized ? null : exchange.Normalize(service.Config.Normalization);
 
         // 2. Choose the route and the split, once: a retry stays with the same service and subset.
         Route route = refusal is null ? Match(upstream, exchange.View) : upstream.Routes[^1];
@@ -51,10 +52,12 @@ internal sealed partial class Router
 
             // 7. Try instances until one responds or nothing allows another attempt.
             (bool hadInstance, LocalReply? reply) = await SendAsync(exchange, overrides?.Retry ?? route.Retry, picker, overrides);
+            if (!hadInstance)
+            {
+                return NoInstance(split);
+            }
 
-            // The sidecar of a TCP service denies the whole connection. The client of a gateway gets the same status as for a request.
-            bool isDenied = overrides is not null && reply?.Error == ProxyErrors.RequestDenied;
-            return !hadInstance ? NoInstance(split) : isDenied ? LocalReply.Denied : reply;
+            return reply?.Error == ProxyErrors.RequestDenied ? overrides?.Denial ?? reply : reply;
         }
         catch (InterruptedException interrupted)
         {
@@ -87,8 +90,7 @@ internal sealed partial class Router
         {
             Protocol.Http => cluster.Config.Outside is null ? VersionChoice.ByPeer : VersionChoice.Http1,
             Protocol.Http2 => VersionChoice.Http2,
-            _ when overrides is not null => overrides.UsesHttp2 || request.IsGrpc ? VersionChoice.Http2 : VersionChoice.Http1,
-            _ => request.Version == MessageVersion.Http2 ? VersionChoice.Http2 : VersionChoice.Http1,
+            _ => overrides?.VersionFor(request) ?? (request.Version == MessageVersion.Http2 ? VersionChoice.Http2 : VersionChoice.Http1),
         };
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]

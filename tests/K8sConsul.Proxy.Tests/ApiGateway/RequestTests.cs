@@ -130,6 +130,15 @@ public sealed class RequestTests : GatewayTest
     }
 
     [Fact]
+    public async Task The_path_that_a_filter_has_written_is_not_normalized_again()
+    {
+        await AddBackendAsync("a");
+        Serve(Rule("a", "'Match':{'PathPrefix':'/old'},'Filters':{'Path':{'ReplacesPrefix':true,'Value':'/%6Eew'}}"));
+
+        Assert.Equal("200 a GET /%6Eew/x", await GetAsync("/old/%78"));
+    }
+
+    [Fact]
     public async Task A_redirect_has_the_port_that_clients_dial_and_the_response_headers_of_its_rule()
     {
         Serve(Rule("", """
