@@ -194,11 +194,25 @@ public sealed class AutopilotEndpoints(ICommandLog log, StateStore store, Func<C
     private static void WriteStats(GoJsonWriter json, ServerHealth server)
     {
         json.Name("LastContact"u8);
-        json.String((server.Stats?.LastContact is { } contact ? GoDuration.FromTimeSpan(contact) : UnknownContact).ToString());
+        json.String(LastContactOf(server).ToString());
         json.Name("LastTerm"u8);
         json.Number(server.Stats?.LastEntry.Term.Value ?? 0);
         json.Name("LastIndex"u8);
         json.Number(server.Stats?.LastEntry.Index.Value ?? 0);
+    }
+
+    /// <summary>
+    /// The leader shows zero, as in Consul. The age of its data is above zero whenever autopilot has looked between a commit and its
+    /// application on a busy machine. That age still decides its health.
+    /// </summary>
+    internal static GoDuration LastContactOf(ServerHealth server)
+    {
+        if (server.Stats?.LastContact is not { } age)
+        {
+            return UnknownContact;
+        }
+
+        return server.IsLeader ? GoDuration.Zero : GoDuration.FromTimeSpan(age);
     }
 
     /// <summary>Rounds to the second. Null becomes Go's zero time.</summary>
