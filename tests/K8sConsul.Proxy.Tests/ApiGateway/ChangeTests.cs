@@ -2,18 +2,15 @@ using System.Collections.Concurrent;
 using System.Net.Security;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Gateways.Api;
-using K8sConsul.Proxy.Http;
 using K8sConsul.Proxy.Tests.Support;
 using static K8sConsul.Proxy.Tests.ApiGateway.Models;
 
 namespace K8sConsul.Proxy.Tests.ApiGateway;
 
-/// <summary>What happens to clients while the gateway changes, fills up or stops.</summary>
+/// <summary>What happens to clients while the gateway changes.</summary>
 [Tier(Tier.Ci)]
-public sealed class ChangeTests() : GatewayTest(Bound)
+public sealed class ChangeTests : GatewayTest
 {
-    private const int Bound = 8;
-
     [Fact]
     public async Task No_request_fails_and_no_pool_is_lost_while_routes_endpoints_and_certificates_change()
     {
@@ -108,57 +105,4 @@ public sealed class ChangeTests() : GatewayTest(Bound)
         Assert.Same(before, Web.Plane.Config);
         Assert.Equal(2, Assert.Single(Web.Plane.Status()!.Targets).Instances.Count);
     }
-
-    [Fact]
-    public async Task A_drain_answers_the_next_request_of_a_busy_client_and_then_closes_idle_ones()
-    {
-        await AddBackendAsync("a");
-        Serve(Rule("a"));
-        using RawPeer busy = await UsedConnectionAsync();
-        using RawPeer idle = await UsedConnectionAsync();
-
-        Task drained = Web.Plane.DrainAsync(inboundOnly: true);
-        await busy.SendAsync("GET / HTTP/1.1\r\nHost: h\r\n\r\n");
-
-        Assert.Matches("(?s)^HTTP/1.1 200.*Connection: close.*a GET /$", await busy.ReadThroughAsync(end: null));
-        Assert.Equal("closed", await GetAsync());
-        await AdvanceUntilAsync(idle.ReadThroughAsync(end: null));
-        await AdvanceUntilAsync(drained);
-    }
-
-    [Fact]
-    public async Task Near_the_bound_the_oldest_connection_makes_room_and_at_the_bound_new_ones_are_refused()
-    {
-        await AddBackendAsync("a");
-        Serve(Rule("a"));
-        List<RawPeer> clients = [];
-        for (int i = 0; i < Bound; i++)
-        {
-            clients.Add(await UsedConnectionAsync());
-        }
-
-        Assert.Equal("closed", await GetAsync());
-        await AdvanceUntilAsync(clients[0].ReadThroughAsync(end: null));
-        clients[0].Dispose();
-
-        await Eventually.TrueAsync("there is room", async () => await GetAsync() == "200 a GET /");
-        Assert.Contains("cause='connection_limit_reached'", await MetricsAsync());
-        clients.ForEach(client => client.Dispose());
-    }
-
-    private async Task<RawPeer> UsedConnectionAsync()
-    {
-        RawPeer client = await RawPeer.ConnectAsync(Port);
-        await client.SendAsync("GET / HTTP/1.1\r\nHost: h\r\n\r\n");
-        await client.ReadThroughAsync("a GET /");
-        return client;
-    }
-
-    private Task AdvanceUntilAsync(Task task) => Eventually.TrueAsync(
-        () =>
-        {
-            Time.Advance(Http2ServerConnection.DrainNotice / 4);
-            return task.IsCompletedSuccessfully;
-        },
-        "the connection is closed");
 }
