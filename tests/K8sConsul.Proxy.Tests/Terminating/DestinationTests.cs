@@ -33,7 +33,7 @@ public sealed class DestinationTests : GatewayTest
         Dialed = new IPEndPoint(IPAddress.Loopback, await StartServerAsync(TestServer.Echo("outside")));
         Configure(Destination(protocol, Dialed.Port, address));
         Assert.Equal("200 outside GET /", await CallAsync(_outbound, host: host));
-        Assert.Equal(isRecognized, (await MetricsAsync()).Contains(Served));
+        await AssertServedAsync(isRecognized);
 
         Configure(Destination(protocol, Dialed.Port, address), DenyWeb);
         Assert.Equal(isRecognized, !(await CallAsync(_outbound, host: host)).StartsWith("200"));
@@ -63,7 +63,7 @@ public sealed class DestinationTests : GatewayTest
         await using var tls = new SslStream(await ConnectAsync(_outbound));
         await tls.AuthenticateAsClientAsync(site.ClientOptions(serverName));
         Assert.Equal($"200 sni={serverName} client=", await SendRawAsync(tls));
-        Assert.Equal(isRecognized, (await MetricsAsync()).Contains(Served));
+        await AssertServedAsync(isRecognized);
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class DestinationTests : GatewayTest
         };
         using HttpResponseMessage response = await Client.SendAsync(request);
         Assert.Equal("outside GET /", await response.Content.ReadAsStringAsync());
-        Assert.Equal(isRecognized, (await MetricsAsync()).Contains(Served));
+        await AssertServedAsync(isRecognized);
     }
 
     [Fact]
@@ -102,15 +102,16 @@ public sealed class DestinationTests : GatewayTest
     {
         Dialed = new IPEndPoint(IPAddress.Loopback, await StartServerAsync(TestServer.Echo("outside")));
         Configure(Destination("http", Dialed.Port, "db.example"));
+        int timers = Time.Armed;
         await using Stream slow = await ConnectAsync(_outbound);
         await slow.WriteAsync("GE"u8.ToArray());
+        await Eventually.TrueAsync(() => Time.Armed == timers + 2, "the link monitor and the wait for a name have set their timers");
+
+        // The clock moves only once, because the connect timeout begins next.
+        Time.Advance(EgressSelector.NameTimeout);
+
         await Eventually.TrueAsync(
-            "the connection is relayed",
-            async () =>
-            {
-                Time.Advance(EgressSelector.NameTimeout / 10);
-                return (await MetricsAsync()).Contains("direction='outbound',source='web',destination=''");
-            });
+            "the connection is relayed", async () => (await MetricsAsync()).Contains("direction='outbound',source='web',destination=''"));
         Assert.Equal("200 outside GET /", await SendRawAsync(slow, "T /", host: "db.example"));
     }
 
@@ -151,7 +152,7 @@ public sealed class DestinationTests : GatewayTest
         Dialed = new IPEndPoint(IPAddress.Loopback, await StartServerAsync(TestServer.Echo("outside")));
         Configure(Destination("http", Dialed.Port, linked), Destination("http", Dialed.Port, unlinked, name: "other-0"));
         Assert.Equal("200 outside GET /", await CallAsync(_outbound, host: "db.example"));
-        Assert.Contains(Served, await MetricsAsync());
+        await AssertServedAsync(isServed: true);
     }
 
     [Fact]
@@ -168,4 +169,17 @@ public sealed class DestinationTests : GatewayTest
 
     private static string Destination(string protocol, int port, string address, string name = "db") =>
         $"{{'Kind':'service-defaults','Name':'{name}','Protocol':'{protocol}','Destination':{{'Addresses':['{address}'],'Port':{port}}}}}";
+
+    /// <summary>The gateway responds on a shared HTTP/2 connection, which may send the response before the request is counted.</summary>
+    private async Task AssertServedAsync(bool isServed)
+    {
+        if (isServed)
+        {
+            await Eventually.TrueAsync("the gateway counts the call", async () => (await MetricsAsync()).Contains(Served));
+        }
+        else
+        {
+            Assert.DoesNotContain(Served, await MetricsAsync());
+        }
+    }
 }

@@ -104,7 +104,7 @@ public sealed class LinkWatcherTests : GatewayTest
         () =>
         {
             Time.Advance(TimeSpan.FromMilliseconds(500));
-            return _published is not null && condition();
+            return condition();
         },
         "the gateway follows");
 
@@ -121,6 +121,8 @@ public sealed class LinkWatcherTests : GatewayTest
         Task running = watcher.RunAsync(stop.Token);
         try
         {
+            // The clock stands still until the first leaves are read, so that none of these reads times out.
+            await Eventually.TrueAsync(() => _published is not null, "the gateway has tried each link");
             await test();
         }
         finally
