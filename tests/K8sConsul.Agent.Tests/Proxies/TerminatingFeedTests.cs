@@ -33,14 +33,15 @@ public sealed class TerminatingFeedTests(MeshAgents agents) : IClassFixture<Mesh
         JsonArray links = await LinksAsync(_gateway);
         Assert.Equal(("ca.pem", "http"), (links[0]!["Service"].Text("CAFile"), links[0].Text("Protocol")));
         Assert.Contains("service:write on \"hidden\"", links[1].Text("Error"));
-        Assert.Contains(links, link => link!["Service"].Text("Name") == _db + "-any");
         Assert.DoesNotContain("secret", links.ToJsonString());
 
         await agent.JsonAsync("PUT agent/service/deregister/" + _gateway);
         Assert.Equal(links[0]!.ToJsonString(), (await LinksAsync($"?service={_gateway}&kind=terminating-gateway"))[0]!.ToJsonString());
 
-        Task<JsonArray> LinksAsync(string proxy) => Eventually.GetAsync("the intentions arrive", async () =>
+        // An agent may respond to a registration before the catalog has it.
+        Task<JsonArray> LinksAsync(string proxy) => Eventually.GetAsync("the intentions and the wildcard's service arrive", async () =>
             (await agent.JsonAsync("GET agent/connect/proxy-config/" + proxy, token: token))["Links"] is JsonArray found
+            && found.Any(link => link!["Service"].Text("Name") == _db + "-any")
             && found[0]!["Entries"]?.AsArray().Count(entry => entry.Text("Name") == _db) == 2
                 ? found
                 : null);
@@ -59,12 +60,16 @@ public sealed class TerminatingFeedTests(MeshAgents agents) : IClassFixture<Mesh
         var sidecar = new { Proxy = new { Mode = "transparent" }, Check = new { TTL = "1h" } };
         await agent.JsonAsync("PUT agent/service/register", new { Name = web, Connect = new { SidecarService = sidecar } });
 
-        Assert.StartsWith("240.", (string?)(await UpstreamAsync(_db))["VirtualIPs"]![0]);
+        // The leader turns on the virtual IPs of linked services with a write of its own.
+        JsonNode address = await Eventually.GetAsync(
+            "the service has a virtual IP", async () => (await UpstreamAsync(_db))["VirtualIPs"]?.AsArray().FirstOrDefault());
+        Assert.StartsWith("240.", (string?)address);
         Assert.Equal(443, (int)(await UpstreamAsync(_db + "-far"))["Destination"]!["Port"]!);
 
         string target = Uri.EscapeDataString($"service={_db}&filter={Uri.EscapeDataString("v1 in Service.Tags")}");
-        JsonNode health = await agent.JsonAsync("GET agent/connect/proxy-health?target=" + target);
-        Assert.Contains(health[0]!["Instances"]!.AsArray(), instance => instance!["Service"].Text("Service") == _gateway);
+        await Eventually.TrueAsync("the subset has the gateway", async () =>
+            (await agent.JsonAsync("GET agent/connect/proxy-health?target=" + target))[0]!["Instances"]!.AsArray()
+                .Any(instance => instance!["Service"].Text("Service") == _gateway));
 
         Task<JsonNode> UpstreamAsync(string name) => Eventually.GetAsync($"{name} is an upstream", async () =>
             (await agent.JsonAsync($"GET agent/connect/proxy-config/{web}-sidecar-proxy"))["Upstreams"]!.AsArray()
