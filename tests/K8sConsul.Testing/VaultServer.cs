@@ -16,8 +16,7 @@ public sealed class VaultServer : IAsyncDisposable
 
     private VaultServer(bool tls)
     {
-        // Vault also listens on the port after its own.
-        string listener = $"127.0.0.1:{Ports.Take(2)[0]}";
+        string listener = $"127.0.0.1:{TakePortAndNext()}";
         Address = $"{(tls ? "https" : "http")}://{listener}";
         string[] mode = tls ? ["-dev-tls", "-dev-tls-cert-dir=" + _folder.FullName] : ["-dev"];
         _process = new BackgroundProcess(
@@ -101,6 +100,19 @@ public sealed class VaultServer : IAsyncDisposable
         string name = Guid.NewGuid().ToString("N");
         await WriteAsync("sys/policies/acl/" + name, new { policy = rules });
         return name;
+    }
+
+    /// <summary>Vault also listens on the port after its own. Another test can take that one between two calls.</summary>
+    private static int TakePortAndNext()
+    {
+        while (true)
+        {
+            int port = Ports.Take();
+            if (Ports.Take() == port + 1)
+            {
+                return port;
+            }
+        }
     }
 
     private static async Task<JsonNode> ParseAsync(string path, Task<HttpResponseMessage> sending)
