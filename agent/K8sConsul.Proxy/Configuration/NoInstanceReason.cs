@@ -35,6 +35,9 @@ internal sealed record NoInstanceReason(string Code, string Text)
     public static NoInstanceReason OfUntrustedPeer(string peer) =>
         new("unknown_peer", $"there is no peering named {peer}, or the clusters have not exchanged their roots");
 
+    public static NoInstanceReason OfForbiddenTarget(string service) =>
+        new("not_permitted", $"no ReferenceGrant lets the routers, splitters and resolvers of this backend lead to {service}");
+
     public static NoInstanceReason OfLookupError(string error) => new("lookup_failed", $"the instances cannot be read: {error}");
 
     /// <summary>The agent sent an error in place of the upstream's discovery chain, usually because the token may not read it.</summary>

@@ -19,7 +19,9 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
 
     /// <param name="ingress">A gateway's settings for this upstream.</param>
     /// <param name="selection">For the calls to one frontend of a Kubernetes Service.</param>
-    public RouteTable Compile(FeedUpstream upstream, IngressService? ingress = null, Selection? selection = null)
+    /// <param name="permits">Whether a target of the chain may be called. Null permits all.</param>
+    public RouteTable Compile(
+        FeedUpstream upstream, IngressService? ingress = null, Selection? selection = null, Predicate<ChainTarget>? permits = null)
     {
         UpstreamDefinition definition = upstream.Upstream;
         string name = definition.DestinationName;
@@ -50,7 +52,7 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
         }
 
         IEnumerable<ChainRoute> routes = chain.Nodes[chain.StartNode].Routes.DefaultIfEmpty(new ChainRoute { NextNode = chain.StartNode });
-        return new RouteTable(name, template.Protocol, [.. routes.Select(route => CompileRoute(chain, route, template, ingress))]);
+        return new RouteTable(name, template.Protocol, [.. routes.Select(route => CompileRoute(chain, route, template, ingress, permits))]);
     }
 
     /// <summary>Adds a cluster of all local instances of an upstream, whatever its chain says, for calls to their own addresses.</summary>
@@ -62,7 +64,7 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
         return cluster;
     }
 
-    private static RouteTable SingleRoute(string name, Protocol protocol, Split split) =>
+    public static RouteTable SingleRoute(string name, Protocol protocol, Split split) =>
         new(name, protocol, [new Route(new HttpMatcher(null), [split])]);
 
     private static HeaderModifiers[] Present(params HeaderModifiers?[] modifiers) => [.. modifiers.OfType<HeaderModifiers>()];
@@ -117,7 +119,8 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
         return template;
     }
 
-    private Route CompileRoute(DiscoveryChain chain, ChainRoute route, ClusterConfig template, IngressService? ingress)
+    private Route CompileRoute(
+        DiscoveryChain chain, ChainRoute route, ClusterConfig template, IngressService? ingress, Predicate<ChainTarget>? permits)
     {
         HttpMatch? match = route.Definition.Match?.Http;
         ServiceRouteDestination destination = route.Definition.Destination ?? new();
@@ -133,12 +136,16 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
 
             string[] targets = [resolver.Target, .. resolver.Failover?.Targets ?? []];
             ClusterConfig[] clusters =
-                [.. targets.Select(id => chain.Targets[id]).Where(IsReachable).Select(target => ClusterOf(target, resolver, template))];
+            [
+                .. targets.Select(id => chain.Targets[id])
+                    .Where(target => IsReachable(target, permits))
+                    .Select(target => ClusterOf(target, resolver, template)),
+            ];
             Clusters.UnionWith(clusters);
             TimeSpan total = destination.RequestTimeout == TimeSpan.Zero ? resolver.RequestTimeout : destination.RequestTimeout;
             splits.Add(new Split(split.Weight, clusters)
             {
-                NoClusters = FindObstacle(chain.Targets[resolver.Target]) ?? NoInstanceReason.UnsupportedTarget,
+                NoClusters = FindObstacle(chain.Targets[resolver.Target], permits) ?? NoInstanceReason.UnsupportedTarget,
                 Timeouts = new RequestTimeouts(ConfigValues.Timeout(total), ConfigValues.Timeout(destination.IdleTimeout)),
                 LoadBalancer = node.LoadBalancer ?? (template.Selection?.Frontend.IsSticky == true ? _byCaller : null),
                 RequestHeaders = Present(split.Definition.RequestHeaders, destination.RequestHeaders, ingress?.RequestHeaders),
@@ -185,9 +192,9 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
         return target.Peer.Length > 0 ? _peers.Compile(cluster, target) : WithGateways(cluster, target);
     }
 
-    private bool IsReachable(ChainTarget target)
+    private bool IsReachable(ChainTarget target, Predicate<ChainTarget>? permits)
     {
-        if (FindObstacle(target) is { } obstacle)
+        if (FindObstacle(target, permits) is { } obstacle)
         {
             warnings.Add($"target {target.Id} is skipped: {obstacle.Text}");
             return false;
@@ -196,8 +203,9 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
         return true;
     }
 
-    private NoInstanceReason? FindObstacle(ChainTarget target) => target switch
+    private NoInstanceReason? FindObstacle(ChainTarget target, Predicate<ChainTarget>? permits) => target switch
     {
+        _ when permits?.Invoke(target) == false => NoInstanceReason.OfForbiddenTarget(target.Service),
         { External: true } => NoInstanceReason.UnsupportedTarget,
         { Peer.Length: > 0 } => _peers.FindObstacle(target),
         _ => null,

@@ -10,6 +10,7 @@ namespace K8sConsul.Operator.Tests.GatewayApi;
 public sealed class BackendTests
 {
     private const string Web = "rules: [{backendRefs: [{name: web, port: 80}]}]";
+    private const string MeshService = "group: consul.hashicorp.com, kind: MeshService";
     private const string Ready = "{addresses: [10.0.0.1]}";
     private const string Starting = "{addresses: [10.0.0.2], conditions: {ready: false, serving: false}}";
     private const string Stopping = "{addresses: [10.0.0.3], conditions: {ready: false, serving: true, terminating: true}}";
@@ -212,6 +213,56 @@ public sealed class BackendTests
         scene.Add<MeshResource>("MeshService", "shop/vm", $"spec: {{name: {name}, plainText: true}}");
         KubeRoute route = scene.Route("rules: [{backendRefs: [{group: consul.hashicorp.com, kind: MeshService, name: vm}]}]");
         Assert.Equal(expected, scene.FaultsOf(route));
+    }
+
+    [Theory]
+    [InlineData("bank", "HTTPRoute", "kind: Secret", "")]
+    [InlineData("bank", "HTTPRoute", "kind: Service", "ledger--bank rates--bank vault")]
+    [InlineData("bank", "GRPCRoute", "kind: Service", "")]
+    [InlineData("bank", "HTTPRoute", "kind: Service, name: ledger", "")]
+    [InlineData("bank", "HTTPRoute", $"{MeshService}, name: ledger", "ledger--bank")]
+    [InlineData("bank", "HTTPRoute", MeshService, "ledger--bank vault")]
+    [InlineData("default", "HTTPRoute", "kind: Service", "billing")]
+    [InlineData("consul", "HTTPRoute", MeshService, "web--shop@west")]
+    public void The_chain_of_a_backend_leads_only_to_its_namespace_and_to_what_is_granted(
+        string grantor, string routeKind, string to, string granted)
+    {
+        Scene scene = WithMeshPod();
+        scene.Mesh("identities: [{namespace: shop, services: [cart]}, {namespace: bank, services: [vault]}]");
+        scene.Slice(InMesh);
+        scene.Add<MeshResource>("MeshService", "bank/ledger", "spec: {name: ledger--bank}");
+        scene.Add<MeshResource>("MeshService", "bank/vault", "spec: {name: vault}");
+        scene.Add<MeshResource>("MeshService", "shop/foreign", "spec: {name: rates--bank}");
+        scene.Add<MeshResource>("MeshService", "consul/west", "spec: {name: web--shop, peer: west}");
+        scene.Add<ReferenceGrant>(
+            "ReferenceGrant",
+            grantor + "/grant",
+            $"spec: {{from: [{{group: gateway.networking.k8s.io, kind: {routeKind}, namespace: shop}}], to: [{{{to}}}]}}");
+        string[] targets =
+        [
+            "canary--shop", "cart", "ledger--bank", "rates--bank", "vault", "Vault", "billing", "consul", "a--bank--shop", "a--",
+            "web--shop@west", "web--shop@north",
+        ];
+
+        GatewayReach reach = Assert.Single(scene.Plan.Model.Backends).Reach!;
+
+        IEnumerable<string> permitted = targets.Where(it => reach.Permits(it.Split('@')[0], it.Split('@').ElementAtOrDefault(1) ?? ""));
+        Assert.Equal($"canary--shop cart {granted}".Trim(), string.Join(' ', permitted));
+    }
+
+    [Fact]
+    public void A_MeshService_of_the_cluster_gives_the_owner_of_its_service_no_further_reach()
+    {
+        var scene = new Scene("{name: http, port: 80, protocol: HTTP, allowedRoutes: {namespaces: {from: All}}}");
+        scene.Mesh();
+        scene.Add<MeshResource>("MeshService", "consul/web", "spec: {name: web--shop}");
+        scene.Add<MeshResource>("MeshService", "consul/ledger", "spec: {name: ledger--bank}");
+        scene.Route($"rules: [{{backendRefs: [{{{MeshService}, name: web}}]}}]", "consul/a");
+
+        GatewayReach reach = Assert.Single(scene.Plan.Model.Backends).Reach!;
+
+        Assert.True(reach.Permits("canary--shop", ""));
+        Assert.False(reach.Permits("ledger--bank", ""));
     }
 
     private static Scene WithMeshPod(string inNamespace = "shop", string service = "web--shop", string cluster = "consul/main")

@@ -3,6 +3,7 @@ using System.Net.WebSockets;
 using System.Text;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Admin;
+using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Tests.Support;
 using K8sConsul.Proxy.Upstreams;
 using Microsoft.AspNetCore.Http;
@@ -302,6 +303,38 @@ public sealed class RequestTests : GatewayTest
 
         Assert.Equal("db GET /v2/x", await response.Content.ReadAsStringAsync());
         Assert.Equal(["router", "gateway"], response.Headers.GetValues("r"));
+    }
+
+    [Theory]
+    [InlineData("'Kind':'service-resolver','Redirect':{'Service':'other--bank'}", "")]
+    [InlineData("'Kind':'service-resolver','Redirect':{'Service':'other--bank','Datacenter':'dc2'}", "")]
+    [InlineData("'Kind':'service-resolver','Failover':{'*':{'Service':'other--bank'}}", "db")]
+    [InlineData("'Kind':'service-splitter','Splits':[{'Weight':50},{'Weight':50,'Service':'other--bank'}]", "db")]
+    [InlineData("'Kind':'service-router','Routes':[{'Destination':{'Service':'other--bank'}}]", "db")]
+    public void A_discovery_chain_leads_to_no_service_beyond_the_reach_of_its_backend(string entry, string remaining)
+    {
+        ProxyFeed feed = Web.Feed(Entries(Http, $"{{'Name':'db',{entry}}}"));
+
+        Assert.Equal(remaining, ServicesWith(new() { Suffixes = ["--shop"] }));
+        Assert.Equal($"{remaining} other--bank".Trim(), ServicesWith(new() { Suffixes = ["--shop", "--bank"] }));
+        Assert.Equal($"{remaining} other--bank".Trim(), ServicesWith(reach: null));
+
+        string ServicesWith(GatewayReach? reach) => string.Join(
+            ' ',
+            ConfigCompiler.CompileBackends(feed, [InMesh("db") with { Reach = reach }]).Clusters
+                .Select(cluster => cluster.Query.Name).Distinct().Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_backend_does_not_share_the_reach_of_another_one()
+    {
+        Backends.Add(InMesh("db") with { Name = "limited", Reach = new() });
+        Backends.Add(InMesh("db") with { Name = "granted", Reach = new() { Services = [new() { Name = "other" }] } });
+        UseMesh(await AddServiceAsync(), Http, "{'Kind':'service-resolver','Name':'db','Redirect':{'Service':'other'}}");
+        Serve(Rule("granted", "'Match':{'PathExact':'/granted'}"), Rule("limited"));
+
+        Assert.StartsWith("503", await GetAsync());
+        Assert.Contains("cause='not_permitted'", await MetricsAsync());
     }
 
     [Fact]

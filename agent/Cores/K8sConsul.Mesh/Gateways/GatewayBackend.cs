@@ -32,4 +32,7 @@ public sealed partial record GatewayBackend
 
     /// <summary>The peer that exports the mesh service; empty for this cluster.</summary>
     public string Peer { get; init; } = string.Empty;
+
+    /// <summary>Null if the discovery chains may lead anywhere, as on machines, where routes need <c>mesh:write</c>.</summary>
+    public GatewayReach? Reach { get; init; }
 }

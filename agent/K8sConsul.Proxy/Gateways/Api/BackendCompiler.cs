@@ -70,7 +70,7 @@ internal sealed class BackendCompiler(GatewayModel model, ProxyFeed feed, RouteC
             split = new Split(100, [cluster]);
         }
 
-        return new RouteTable(query.Name, protocol, [new Route(new HttpMatcher(null), [split])]);
+        return RouteCompiler.SingleRoute(query.Name, protocol, split);
     }
 
     private RouteTable[] Mesh(GatewayBackend backend)
@@ -80,8 +80,13 @@ internal sealed class BackendCompiler(GatewayModel model, ProxyFeed feed, RouteC
             ? new Selection(frontend with { IsNodeLocal = false }, Node: null)
             : null;
         FeedUpstream[] selected = [.. backend.Services.Select(name => UpstreamOf(name, backend.Peer))];
-        return [.. DestinationTable.EntryPoints(selected, feed.Datacenter).Select(it => routes.Compile(it, selection: selection))];
+        FeedUpstream[] entryPoints = DestinationTable.EntryPoints(selected, feed.Datacenter);
+        return [.. entryPoints.Select(it => routes.Compile(it, selection: selection, permits: target => MayReach(backend, target)))];
     }
+
+    private static bool MayReach(GatewayBackend backend, ChainTarget target) =>
+        backend.Reach is null || backend.Reach.Permits(target.Service, target.Peer)
+        || (target.Peer == backend.Peer && backend.Services.Contains(target.Service, StringComparer.Ordinal));
 
     private FeedUpstream UpstreamOf(string name, string peer) => _upstreams[(name, peer)].FirstOrDefault() ?? new FeedUpstream
     {

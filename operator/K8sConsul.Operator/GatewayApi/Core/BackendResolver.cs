@@ -25,6 +25,7 @@ internal sealed class BackendResolver(GatewayApiInput input, ServiceEndpoints en
     private const string UnsupportedProtocol = "UnsupportedProtocol";
 
     private readonly Dictionary<(ObjectKey Service, int? Port, bool IsGrpc), ResolvedBackend> _services = [];
+    private readonly Dictionary<(string Namespace, bool IsGrpc), GatewayReach> _reaches = [];
 
     /// <summary>All that a route was permitted to name, whether they exist or not.</summary>
     public IEnumerable<ObjectKey> Services => _services.Keys.Select(key => key.Service);
@@ -99,7 +100,7 @@ internal sealed class BackendResolver(GatewayApiInput input, ServiceEndpoints en
         // A Service that moves into the mesh keeps its old pods until the first new one is ready. From then on, only the mesh is called.
         if ((usable.Length > 0 ? usable : [.. all]).Any(endpoint => endpoint.MeshPod is not null))
         {
-            return OfMeshPods(name, service, port, [.. all.Where(endpoint => endpoint.MeshPod is not null)]);
+            return OfMeshPods(name, service, port, [.. all.Where(endpoint => endpoint.MeshPod is not null)], isGrpc);
         }
 
         return new ResolvedBackend(new GatewayBackend
@@ -117,7 +118,7 @@ internal sealed class BackendResolver(GatewayApiInput input, ServiceEndpoints en
         .Where(target => target is { Group: null or "", Kind: ServiceKind })
         .Any(target => target.Name == service.Name && (target.SectionName ?? port.Name) == port.Name);
 
-    private ResolvedBackend OfMeshPods(string name, V1Service service, V1ServicePort port, ServiceEndpoint[] members)
+    private ResolvedBackend OfMeshPods(string name, V1Service service, V1ServicePort port, ServiceEndpoint[] members, bool isGrpc)
     {
         var key = ObjectKey.Of(service);
         if (mesh is null)
@@ -155,6 +156,7 @@ internal sealed class BackendResolver(GatewayApiInput input, ServiceEndpoints en
             Kind = GatewayBackend.Mesh,
             Services = [.. names],
             Frontend = hasSelector ? frontend.ToString() : "",
+            Reach = ReachOf(key.Namespace, isGrpc, mesh),
         });
     }
 
@@ -176,9 +178,7 @@ internal sealed class BackendResolver(GatewayApiInput input, ServiceEndpoints en
             return Fail(NotFound, $"the MeshService {key} needs a mesh: {whyNoMesh}");
         }
 
-        bool isOwn = backend.Peer.Length == 0 && mesh.Identities.NamespaceOf(service) == key.Namespace
-            && !service.Equals(MeshIdentities.ServersService, StringComparison.OrdinalIgnoreCase);
-        if (!isOwn && key.Namespace != mesh.Layout.Namespace)
+        if (!MayName(key, service, backend.Peer, mesh))
         {
             return Fail(
                 NotPermitted,
@@ -191,7 +191,53 @@ internal sealed class BackendResolver(GatewayApiInput input, ServiceEndpoints en
             return Fail(UnsupportedProtocol, $"pods of the service \"{service}\" have sidecars: remove plainText from {key}");
         }
 
-        return new ResolvedBackend(backend with { Name = NameOf($"{key}:catalog", isGrpc), UsesHttp2 = isGrpc });
+        // The namespace of the service writes its routers and resolvers, even if the MeshService is in that of the cluster.
+        string owner = backend.Peer.Length == 0 ? mesh.Identities.NamespaceOf(service) : key.Namespace;
+        return new ResolvedBackend(backend with
+        {
+            Name = NameOf($"{key}:catalog", isGrpc),
+            UsesHttp2 = isGrpc,
+            Reach = backend.Kind == GatewayBackend.Mesh ? ReachOf(owner, isGrpc, mesh) : null,
+        });
+    }
+
+    private static bool MayName(ObjectKey meshService, string service, string peer, GatewayMesh mesh) =>
+        meshService.Namespace == mesh.Layout.Namespace
+        || (peer.Length == 0 && mesh.Identities.NamespaceOf(service) == meshService.Namespace
+            && !service.Equals(MeshIdentities.ServersService, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>The discovery chain of a service may lead only to what a route in the service's namespace could name itself.</summary>
+    private GatewayReach ReachOf(string owner, bool isGrpc, GatewayMesh joined)
+    {
+        if (!_reaches.TryGetValue((owner, isGrpc), out GatewayReach? reach))
+        {
+            string routeKind = isGrpc ? KubeRoute.GrpcKind : KubeRoute.HttpKind;
+
+            // A grant for one Service does not count, because it covers only some pods and ports of an identity.
+            IEnumerable<string> namespaces = input.GrantedTo(routeKind, owner, "", ServiceKind)
+                .Where(granted => granted.Name is null)
+                .Select(granted => granted.Namespace);
+            reach = ChainReach.Of([owner, .. namespaces], MeshServicesFor(routeKind, owner, joined), joined.Identities);
+            _reaches[(owner, isGrpc)] = reach;
+        }
+
+        return reach;
+    }
+
+    /// <summary>The services of the valid MeshServices that the routes of a namespace may use with mutual TLS.</summary>
+    private IEnumerable<ReachableService> MeshServicesFor(string routeKind, string routeNamespace, GatewayMesh joined)
+    {
+        HashSet<(string Namespace, string? Name)> granted =
+            [(routeNamespace, null), .. input.GrantedTo(routeKind, routeNamespace, MeshResource.Group, MeshServiceKind)];
+        foreach ((ObjectKey key, MeshResource resource) in input.MeshServices)
+        {
+            if ((granted.Contains((key.Namespace, null)) || granted.Contains((key.Namespace, key.Name)))
+                && Parse(resource.Spec) is { Kind: GatewayBackend.Mesh, Services: [var service], Peer: var peer }
+                && MayName(key, service, peer, joined))
+            {
+                yield return new ReachableService { Name = service, Peer = peer };
+            }
+        }
     }
 
     /// <returns>Null if the spec is invalid.</returns>

@@ -59,9 +59,18 @@ internal sealed record GatewayApiInput(GatewayApiSettings Settings)
     /// <summary>Whether an object of the Gateway API may refer to a target: it is in the same namespace, or has a ReferenceGrant.</summary>
     public bool Permits(GatewayApiObject from, string group, string kind, ObjectKey target) =>
         from.Namespace() == target.Namespace || Grants.Any(grant =>
-            grant.Namespace() == target.Namespace
-            && (grant.Spec.From ?? []).Any(it => (it.Group, it.Kind, it.Namespace) == (GatewayApiObject.Group, from.Kind, from.Namespace()))
-            && (grant.Spec.To ?? []).Any(it => (it.Group ?? "", it.Kind, it.Name ?? target.Name) == (group, kind, target.Name)));
+            grant.Namespace() == target.Namespace && IsFor(grant, from.Kind, from.Namespace())
+            && TargetsOf(grant, group, kind).Any(it => (it.Name ?? target.Name) == target.Name));
+
+    /// <summary>The targets of one kind that ReferenceGrants open to some objects. A null name stands for all of its namespace.</summary>
+    public IEnumerable<(string Namespace, string? Name)> GrantedTo(string fromKind, string fromNamespace, string group, string kind) =>
+        Grants.Where(grant => IsFor(grant, fromKind, fromNamespace)).SelectMany(grant => TargetsOf(grant, group, kind));
+
+    private static bool IsFor(ReferenceGrant grant, string kind, string inNamespace) =>
+        (grant.Spec.From ?? []).Any(it => (it.Group, it.Kind, it.Namespace) == (GatewayApiObject.Group, kind, inNamespace));
+
+    private static IEnumerable<(string Namespace, string? Name)> TargetsOf(ReferenceGrant grant, string group, string kind) =>
+        (grant.Spec.To ?? []).Where(it => (it.Group ?? "", it.Kind) == (group, kind)).Select(it => (grant.Namespace(), it.Name));
 
     private static ReadOnlyDictionary<ObjectKey, T> None<T>() => ReadOnlyDictionary<ObjectKey, T>.Empty;
 }
