@@ -97,8 +97,8 @@ public sealed class KubernetesClientTests : IDisposable
             """));
         using var client = new KubernetesClient(Access(server));
         List<int?> seen = [];
-        await client.WatchConfigMapAsync("n", "m", map => seen.Add(map?.BinaryData!["k"][0]), CancellationToken.None);
-        Assert.Equal([null, 1, 2, null], seen);
+        await client.WatchConfigMapAsync("n", "m", map => seen.Add(map?.BinaryData!["k"][0]), () => seen.Add(0), CancellationToken.None);
+        Assert.Equal([null, 0, 1, 2, null], seen);
         const string List = "/api/v1/namespaces/n/configmaps?fieldSelector=metadata.name=m";
         Assert.Equal([List, List + "&watch=true&timeoutSeconds=300&resourceVersion=7"], server.Requests);
     }
@@ -113,8 +113,10 @@ public sealed class KubernetesClientTests : IDisposable
         await using FakeApiServer server = await FakeApiServer.StartAsync(
             request => IsList(request) ? (200, EmptyList) : (status, line + new string(' ', padding) + "\n"));
         using var client = new KubernetesClient(Access(server));
+        bool wasAccepted = false;
         KubernetesException failure = await Assert.ThrowsAsync<KubernetesException>(
-            () => client.WatchConfigMapAsync("n", "m", Assert.Null, CancellationToken.None));
+            () => client.WatchConfigMapAsync("n", "m", Assert.Null, () => wasAccepted = true, CancellationToken.None));
+        Assert.Equal(status == 200, wasAccepted);
         Assert.Contains(expected, failure.Message);
     }
 

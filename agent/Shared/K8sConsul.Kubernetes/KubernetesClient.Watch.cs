@@ -22,8 +22,10 @@ public sealed partial class KubernetesClient
     /// fails with older releases of etcd for as long as no ConfigMap changes.
     /// </remarks>
     /// <param name="report">Gets null if the ConfigMap does not exist.</param>
+    /// <param name="watching">Is called once the server has accepted the watch, which it may refuse after a successful list.</param>
     /// <exception cref="KubernetesException">No answer, a refusal, or a watch that broke off.</exception>
-    public async Task WatchConfigMapAsync(string space, string name, Action<ConfigMap?> report, CancellationToken cancellationToken)
+    public async Task WatchConfigMapAsync(
+        string space, string name, Action<ConfigMap?> report, Action watching, CancellationToken cancellationToken)
     {
         string path = $"api/v1/namespaces/{Uri.EscapeDataString(space)}/configmaps"
             + $"?fieldSelector={Uri.EscapeDataString($"metadata.name={name}")}";
@@ -44,6 +46,7 @@ public sealed partial class KubernetesClient
             using HttpResponseMessage answer =
                 await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, deadline.Token).ConfigureAwait(false);
             await RequireSuccessAsync(answer, deadline.Token).ConfigureAwait(false);
+            watching();
             Stream events = await answer.Content.ReadAsStreamAsync(deadline.Token).ConfigureAwait(false);
             await ReadLinesAsync(events, line => Report(line, report), deadline.Token).ConfigureAwait(false);
             return true;

@@ -23,6 +23,7 @@ public sealed class PodTests : GatewayTest
     private volatile byte[]? _content;
     private volatile Dictionary<string, byte[]>? _secret;
     private volatile bool _isKubernetesDown;
+    private volatile bool _isWatchRefused;
     private volatile bool _isAgentDown;
     private int _secretReads;
     private int _legacyPort;
@@ -51,7 +52,7 @@ public sealed class PodTests : GatewayTest
             Write(Model(Listener("", Host("", Rule("b")))));
             _isKubernetesDown = false;
             await UntilAsync(async () => await GetAsync() == "200 b GET /");
-            Assert.DoesNotContain("KubernetesErrors", await CallAsync(_admin, "GET /status"));
+            await UntilAsync(async () => !(await CallAsync(_admin, "GET /status")).Contains("KubernetesErrors"));
         });
 
         Assert.Empty(_agentCalls);
@@ -66,6 +67,37 @@ public sealed class PodTests : GatewayTest
         var reader = new ModelReader(new ConfigMapGateway("web", "shop", "edge", access), Runtime, _ => throw new NotSupportedException());
 
         await Assert.ThrowsAsync<NotSupportedException>(() => reader.RunAsync(CancellationToken.None).InTimeAsync());
+    }
+
+    [Fact]
+    public async Task A_refused_watch_is_retried_ever_later_and_stays_an_error_although_each_list_succeeds()
+    {
+        _isWatchRefused = true;
+        Write(Model(Listener("")));
+        var access = new ClusterAccess { Server = new Uri($"http://127.0.0.1:{await StartServerAsync(KubernetesAsync)}") };
+        var time = new ManualTime();
+        var log = new CollectingLogger<PodTests>();
+        await using var runtime = new ProxyRuntime(log, time);
+        int published = 0;
+        var reader = new ModelReader(new("web", "shop", "edge", access), runtime, _ => Interlocked.Increment(ref published));
+        using var stop = new CancellationTokenSource();
+        Task running = reader.RunAsync(stop.Token);
+
+        foreach ((int round, double seconds) in new[] { 0.4, 0.8, 1.6, 3.2, 6.4, 10, 10 }.Index())
+        {
+            // After the list's model is published, the only timer that can be armed is the pause before the next list.
+            await Eventually.TrueAsync(() => Volatile.Read(ref published) > round && time.Armed == 1, "the reader pauses");
+            Assert.InRange(time.NextDue!.Value.TotalSeconds, seconds / 2, seconds);
+            Assert.Contains("may not watch", Assert.Single(log.Lines));
+            Assert.Equal(0, runtime.Metrics.KubernetesUp.Value);
+            _isWatchRefused = round < 6;
+            time.Advance(time.NextDue.Value);
+        }
+
+        await Eventually.TrueAsync(() => runtime.Metrics.KubernetesUp.Value > 0, "the watch is accepted");
+        Assert.Null(reader.Error);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running.InTimeAsync());
     }
 
     [Fact]
@@ -233,6 +265,13 @@ public sealed class PodTests : GatewayTest
         if (!context.Request.Query.ContainsKey("watch"))
         {
             await context.Response.WriteAsync(JsonSerializer.Serialize(new { items = ConfigMaps() }));
+            return;
+        }
+
+        if (_isWatchRefused)
+        {
+            context.Response.StatusCode = 403;
+            await context.Response.WriteAsync("""{"message":"may not watch"}""");
             return;
         }
 

@@ -22,6 +22,7 @@ internal sealed class ModelReader(ConfigMapGateway gateway, ProxyRuntime runtime
     private static readonly TimeSpan _healthyWatch = TimeSpan.FromSeconds(30);
     private static readonly ExponentialBackoff _backoff = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(10));
 
+    private readonly Lock _metricLock = new();
     private readonly WakeSignal _changed = new();
     private readonly ReadProblem _watch = new($"ConfigMap {gateway.Namespace}/{gateway.Name}", runtime);
     private readonly ReadProblem _content = new($"ConfigMap {gateway.Namespace}/{gateway.Name}, key {ModelKey}", runtime);
@@ -81,7 +82,7 @@ internal sealed class ModelReader(ConfigMapGateway gateway, ProxyRuntime runtime
             long started = runtime.Time.GetTimestamp();
             try
             {
-                await client.WatchConfigMapAsync(gateway.Namespace, gateway.Name, Take, stop);
+                await client.WatchConfigMapAsync(gateway.Namespace, gateway.Name, Take, Watching, stop);
                 failures = 0;
             }
             catch (KubernetesException failure)
@@ -91,18 +92,33 @@ internal sealed class ModelReader(ConfigMapGateway gateway, ProxyRuntime runtime
 
                 // A list that succeeds before each refused watch must not end the backoff.
                 failures = runtime.Time.GetElapsedTime(started) > _healthyWatch ? 1 : failures + 1;
-                runtime.Metrics.KubernetesUp.Set(0);
+                UpdateMetric();
             }
 
-            await Task.Delay(_backoff.Pause(failures) * (1 + runtime.Random.NextDouble()) / 2, runtime.Time, stop);
+            await Task.Delay(_backoff.PauseWithJitter(failures, runtime.Random), runtime.Time, stop);
         }
 
         // This runs on a thread that serves sockets, so the work is left to the other loop.
         void Take(ConfigMap? map)
         {
-            _watch.Report(error: null);
             Volatile.Write(ref _arrived, map?.BinaryData?.GetValueOrDefault(ModelKey) ?? []);
             _changed.Wake();
+        }
+
+        // A list alone does not end the error, because without a watch the model goes out of date again.
+        void Watching()
+        {
+            _watch.Report(error: null);
+            _changed.Wake();
+        }
+    }
+
+    /// <summary>Both loops call it. The lock keeps one from overwriting the metric with a value from before the other's failure.</summary>
+    private void UpdateMetric()
+    {
+        lock (_metricLock)
+        {
+            runtime.Metrics.KubernetesUp.Set(Error is null ? 1 : 0);
         }
     }
 
@@ -119,7 +135,7 @@ internal sealed class ModelReader(ConfigMapGateway gateway, ProxyRuntime runtime
                 publish(input);
             }
 
-            runtime.Metrics.KubernetesUp.Set(Error is null ? 1 : 0);
+            UpdateMetric();
         }
     }
 
