@@ -3,6 +3,7 @@ using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Gateways;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Peerings;
 
@@ -78,6 +79,11 @@ internal sealed class ResourceReconciler(
                 string message = $"\"{blocked.Target}\" of the {blocked.Kind.Name} {blocked.Owner} cannot be deleted yet: {reason}";
                 await events.RecordAsync(cluster, "DeletionBlocked", message, isWarning: true, cancellation);
             }
+        }
+
+        foreach (Declaration stored in accepted.Where(one => results.GetValueOrDefault(one) is { IsSynced: true }))
+        {
+            results[stored] = GatewayEntryCheck.FindMismatch(stored, cluster) ?? results[stored];
         }
 
         foreach (Declaration declaration in accepted.Where(one => one.Kind.IsPeering))

@@ -100,6 +100,8 @@ internal sealed class GatewayObjects(ClusterLayout layout, GatewaySpec spec)
         _ => [MeshPod.GatewayPort],
     };
 
+    public static string MountPathOf(GatewayVolumeSpec volume) => $"{VolumesFolder}/{volume.Name}";
+
     private static string PortName(int port) => "gateway-" + port.ToString(CultureInfo.InvariantCulture);
 
     private static V1ServicePort ServicePort(int port, int target, int? nodePort) =>
@@ -159,7 +161,7 @@ internal sealed class GatewayObjects(ClusterLayout layout, GatewaySpec spec)
             Mounts =
             [
                 .. volumes.Select((volume, index) =>
-                    new V1VolumeMount { Name = VolumeName(index), MountPath = $"{VolumesFolder}/{volume.Name}", ReadOnlyProperty = true }),
+                    new V1VolumeMount { Name = VolumeName(index), MountPath = MountPathOf(volume), ReadOnlyProperty = true }),
             ],
         };
     }

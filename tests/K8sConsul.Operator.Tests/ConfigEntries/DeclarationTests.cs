@@ -2,6 +2,7 @@ using System.Text.Json;
 using K8sConsul.Entities;
 using K8sConsul.Mesh;
 using K8sConsul.Operator.ConfigEntries;
+using K8sConsul.Operator.Gateways;
 using K8sConsul.Operator.Peerings;
 
 namespace K8sConsul.Operator.Tests.ConfigEntries;
@@ -26,6 +27,31 @@ public sealed class DeclarationTests
     [InlineData("JWTProvider", "consul/okta", "{}", "Unsupported")]
     public void A_namespace_configures_only_its_own_services(string kind, string key, string spec, string? reason) =>
         Assert.Equal(reason, ResourceRules.Refusals([Declare(kind, key, spec)], Cluster("main")).Values.SingleOrDefault()?.Reason);
+
+    [Theory]
+    [InlineData("IngressGateway", "door", "{'listeners': [{'port': 8443, 'services': [{'name': 'a'}]}]}", null)]
+    [InlineData("IngressGateway", "door", "{'listeners': [{'port': 9000, 'services': [{'name': 'a'}]}]}", "lacks port 9000")]
+    [InlineData("IngressGateway", "elsewhere", "{'listeners': [{'port': 9000, 'services': [{'name': 'a'}]}]}", null)]
+    [InlineData("IngressGateway", "egress", "{}", "is of the kind terminating-gateway")]
+    [InlineData("IngressGateway", "dns", "{}", "is not applied")]
+    [InlineData("TerminatingGateway", "egress", "{'services': [{'name': 'a'}, {'name': 'b', 'caFile': '/consul/userconfig/ca/a'}]}", null)]
+    [InlineData("TerminatingGateway", "egress", "{'services': [{'name': 'a', 'caFile': '/consul/userconfig/ca2/a'}]}", "in no volume")]
+    [InlineData("TerminatingGateway", "egress", "{'services': [{'name': 'a', 'caFile': '/consul/userconfig/ca/../a'}]}", "in no volume")]
+    [InlineData("ServiceDefaults", "door", "{}", null)]
+    public void The_resource_of_a_gateway_must_fit_the_pods_that_the_operator_runs(string kind, string name, string spec, string? cause)
+    {
+        ConsulCluster cluster = Cluster("main");
+        cluster.Spec.Gateways = new GatewaysSpec
+        {
+            Ingress = [new() { Name = "door" }, new() { Name = "dns" }],
+            Terminating = [new() { Name = "egress", Volumes = [new() { Name = "ca" }] }],
+        };
+
+        SyncResult? mismatch = GatewayEntryCheck.FindMismatch(Declare(kind, "consul/" + name, spec), cluster);
+
+        Assert.Equal(cause is null ? null : "GatewayMismatch", mismatch?.Reason);
+        Assert.Contains(cause ?? "", mismatch?.Message ?? "", StringComparison.Ordinal);
+    }
 
     [Fact]
     public void The_oldest_allowed_resource_wins()
