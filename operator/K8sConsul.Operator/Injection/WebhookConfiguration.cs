@@ -12,6 +12,7 @@ namespace K8sConsul.Operator.Injection;
 internal sealed class WebhookConfiguration(Platform platform, string operatorNamespace, KubernetesVersion version)
 {
     private const string NameLabel = "kubernetes.io/metadata.name";
+    private const string NameSuffix = ".k8sconsul.io";
     private const string UninstallLabel = "k8sconsul.io/uninstall-check";
 
     public static KubeResource<V1MutatingWebhookConfiguration> Resource { get; } =
@@ -25,8 +26,9 @@ internal sealed class WebhookConfiguration(Platform platform, string operatorNam
         cluster is { Spec: { Agents.Enabled: true, Registrator: { Enabled: true, ReadinessGate: true } } }
         && cluster.Metadata.DeletionTimestamp is null;
 
+    /// <param name="stored">A cluster with an invalid selector keeps the one that it has in this configuration.</param>
     /// <returns>Null if none of the clusters needs a webhook.</returns>
-    public V1MutatingWebhookConfiguration? Of(IReadOnlyList<ConsulCluster> clusters)
+    public V1MutatingWebhookConfiguration? Of(IReadOnlyList<ConsulCluster> clusters, V1MutatingWebhookConfiguration? stored)
     {
         List<V1MutatingWebhook> webhooks = [];
         ConsulCluster[] meshes = [.. clusters.Where(Injects)];
@@ -37,12 +39,11 @@ internal sealed class WebhookConfiguration(Platform platform, string operatorNam
             webhooks.Add(UninstallCheck());
         }
 
-        foreach ((int index, ConsulCluster cluster) in meshes.Where(cluster => cluster.Spec.Mesh!.InjectByDefault == true).Index())
+        foreach (ConsulCluster cluster in meshes.Where(cluster => cluster.Spec.Mesh!.InjectByDefault == true))
         {
-            if (InMesh([cluster]) is { } covered)
+            if (ForUnlabelledNamespaces(cluster, stored) is { } webhook)
             {
-                V1LabelSelectorRequirement undecided = Requirement(DefaultInjection.NamespaceLabel, "NotIn", "true", "false");
-                webhooks.Add(ByDefault($"default-{index}.inject", [covered, undecided, .. RequirementsOf(cluster.Spec.Mesh!)]));
+                webhooks.Add(webhook);
             }
         }
 
@@ -65,12 +66,6 @@ internal sealed class WebhookConfiguration(Platform platform, string operatorNam
     private static V1LabelSelectorRequirement Requirement(string key, string comparison, params IEnumerable<string> values) =>
         new() { Key = key, OperatorProperty = comparison, Values = values.ToList() is [_, ..] list ? list : null };
 
-    private static IEnumerable<V1LabelSelectorRequirement> RequirementsOf(MeshSpec mesh) =>
-    [
-        .. mesh.NamespaceSelector?.MatchLabels?.Select(label => Requirement(label.Key, "In", label.Value)) ?? [],
-        .. mesh.NamespaceSelector?.MatchExpressions?.Select(rule => Requirement(rule.Key, rule.Operator, rule.Values ?? [])) ?? [],
-    ];
-
     /// <param name="namespaces">Null for all but those of the system.</param>
     private static V1LabelSelectorRequirement In(IEnumerable<string>? namespaces) =>
         namespaces is null ? Requirement(NameLabel, "NotIn", MeshSpec.SystemNamespaces) : Requirement(NameLabel, "In", namespaces);
@@ -86,6 +81,29 @@ internal sealed class WebhookConfiguration(Platform platform, string operatorNam
         string[]? namespaces = (platform.Namespaces ?? listed)
             ?.Where(name => meshes.Any(mesh => mesh.Covers(name))).Distinct(StringComparer.Ordinal).ToArray();
         return namespaces is [] ? null : In(namespaces);
+    }
+
+    /// <summary>Implements a cluster's injectByDefault. The UID in its name identifies it while other clusters come and go.</summary>
+    /// <returns>Null if the mesh has no watched namespace, or if its selector is invalid and no valid one is stored.</returns>
+    private V1MutatingWebhook? ForUnlabelledNamespaces(ConsulCluster cluster, V1MutatingWebhookConfiguration? stored)
+    {
+        if (InMesh([cluster]) is not { } covered)
+        {
+            return null;
+        }
+
+        string name = $"default-{cluster.Uid()}.inject";
+        V1LabelSelectorRequirement[] own = [covered, Requirement(DefaultInjection.NamespaceLabel, "NotIn", "true", "false")];
+        if (NamespaceSelector.WhyInvalid(cluster.Spec.Mesh!) is null)
+        {
+            return ByDefault(name, [.. own, .. NamespaceSelector.RequirementsOf(cluster.Spec.Mesh!)]);
+        }
+
+        // Only the user's requirements are kept, so that the rest of the webhook still follows the spec and the operator's version.
+        V1MutatingWebhook? former = stored?.Webhooks?.FirstOrDefault(webhook => webhook.Name == name + NameSuffix);
+        return former?.NamespaceSelector?.MatchExpressions is { } requirements
+            ? ByDefault(name, [.. own, .. requirements.Skip(own.Length)])
+            : null;
     }
 
     /// <summary>For the pods whose annotation or label <paramref name="key"/> is not false.</summary>
@@ -147,7 +165,7 @@ internal sealed class WebhookConfiguration(Platform platform, string operatorNam
         WebhookEndpoint endpoint = platform.Webhook!;
         return new V1MutatingWebhook
         {
-            Name = name + ".k8sconsul.io",
+            Name = name + NameSuffix,
             AdmissionReviewVersions = ["v1"],
             SideEffects = "None",
             FailurePolicy = "Fail",

@@ -26,9 +26,13 @@ internal sealed class WebhookRegistration(KubeApi api, TimeProvider time)
         {
             ConsulCluster[] clusters = await ClustersAsync(platform, cancellation);
             KubernetesVersion version = await KubernetesVersion.ReadAsync(api, cancellation);
-            V1MutatingWebhookConfiguration? webhook = new WebhookConfiguration(platform, api.Namespace, version).Of(clusters);
+            string name = WebhookConfiguration.NameOf(api.Namespace);
+            V1MutatingWebhookConfiguration? stored = clusters.Any(HasInvalidSelector)
+                ? await api.GetAsync(WebhookConfiguration.Resource, null, name, cancellation)
+                : null;
+            V1MutatingWebhookConfiguration? webhook = new WebhookConfiguration(platform, api.Namespace, version).Of(clusters, stored);
             await (webhook is null
-                ? api.DeleteAsync(WebhookConfiguration.Resource, null, WebhookConfiguration.NameOf(api.Namespace), cancellation)
+                ? api.DeleteAsync(WebhookConfiguration.Resource, null, name, cancellation)
                 : ApplyAsync(endpoint, webhook, cancellation));
             return true;
         }
@@ -41,6 +45,9 @@ internal sealed class WebhookRegistration(KubeApi api, TimeProvider time)
             Gate.Release();
         }
     }
+
+    private static bool HasInvalidSelector(ConsulCluster cluster) =>
+        WebhookConfiguration.Injects(cluster) && NamespaceSelector.WhyInvalid(cluster.Spec.Mesh!) is not null;
 
     private async Task ApplyAsync(WebhookEndpoint endpoint, V1MutatingWebhookConfiguration webhook, CancellationToken cancellation)
     {

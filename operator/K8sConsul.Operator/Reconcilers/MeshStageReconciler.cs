@@ -22,6 +22,14 @@ internal sealed class MeshStageReconciler(KubeApi api) : ISubReconciler
             }
 
             context.Refusals.AddRange(InvalidNames(mesh).Take(1).Select(message => new Problem("InvalidSpec", message)));
+            if (NamespaceSelector.WhyInvalid(mesh) is { } fault)
+            {
+                context.Mesh = new MeshReport(
+                    "InvalidSpec",
+                    $"mesh.namespaceSelector: {fault}. Until then, injectByDefault uses the last valid selector, or is off without one");
+                context.Refusals.Add(new Problem(context.Mesh.Reason, context.Mesh.Message));
+            }
+
             context.Layout = context.Layout with { Mesh = MeshIdentities.Of(context.Cluster) };
         }
         else if (context.Layout.Mesh is { } running)

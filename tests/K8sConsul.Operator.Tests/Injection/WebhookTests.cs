@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.RegularExpressions;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
+using K8sConsul.Controllers.Election;
 using K8sConsul.Entities;
 using K8sConsul.Entities.Injection;
 using K8sConsul.Operator.Injection;
@@ -21,6 +22,8 @@ public sealed class WebhookTests : NamespaceTest
     private readonly IPEndPoint _address = new(IPAddress.Loopback, Ports.Take());
 
     private string Configuration => WebhookConfiguration.NameOf(Namespace);
+
+    private Platform Platform => new() { Namespaces = [Namespace], Webhook = new(null, _address) };
 
     [Fact]
     public async Task The_program_injects_pods_until_its_cluster_is_deleted()
@@ -76,7 +79,7 @@ public sealed class WebhookTests : NamespaceTest
         await Eventually.TrueAsync("it is registered", async () => await RefusalAsync(Asks) != "");
         Assert.Empty(await RefusalAsync(""));
 
-        await LabelNamespaceAsync("team=a", expected: "default-0.inject");
+        await LabelNamespaceAsync("team=a", expected: "default-1234.inject");
         Assert.Empty(await RefusalAsync(MeshAnnotations.Inject + ": 'false'"));
         Assert.Empty(await RefusalAsync("", labels: MeshAnnotations.Inject + ": 'false'"));
         Assert.Empty(await RefusalAsync("", labels: ClusterLayout.ClusterLabel + ": consul"));
@@ -91,6 +94,53 @@ public sealed class WebhookTests : NamespaceTest
             await Server.KubectlAsync("label", "--overwrite", "namespace", Namespace, label);
             await Eventually.TrueAsync(label + " applies", async () => Regex.IsMatch(await RefusalAsync(""), expected));
         }
+    }
+
+    [Fact]
+    public async Task The_API_server_refuses_the_same_selectors_as_the_operator()
+    {
+        foreach ((string selector, string? error) in NamespaceSelectorTests.Selectors.Select(row => row.Data))
+        {
+            V1MutatingWebhookConfiguration configuration = ConfigurationOf("mesh: {enabled: true}");
+            configuration.Webhooks[0].NamespaceSelector.MatchExpressions =
+                NamespaceSelector.RequirementsOf(NamespaceSelectorTests.MeshWith(selector));
+            Exception? refusal =
+                await Record.ExceptionAsync(() => Api.ApplyAsync(WebhookConfiguration.Resource, configuration, default, dryRun: true));
+            Assert.True(
+                error is null ? refusal is null : refusal is KubeApiException { Code: HttpStatusCode.UnprocessableEntity },
+                $"{selector}: {refusal?.Message ?? "accepted"}");
+        }
+    }
+
+    [Fact]
+    public async Task A_cluster_with_an_invalid_selector_keeps_its_last_valid_one_and_blocks_no_other_cluster()
+    {
+        ConsulCluster first = await CreateOwnClusterAsync("first", "matchLabels: {team: a}");
+        ConsulCluster second = await CreateOwnClusterAsync("second", "matchLabels: {team: b}");
+        await GrantConfigurationAsync();
+        using KubeApi operatorApi = KubeApi.Connect(OperatorRun.Name, await NamespacedKubeconfigAsync());
+        var registration = new WebhookRegistration(operatorApi, TimeProvider.System);
+        await Eventually.TrueAsync(
+            "the permissions apply", async () => await registration.TrySyncAsync(Platform, default) && await TeamOfAsync(second) == "b");
+
+        await SelectAsync("second", "b*");
+        await SelectAsync("first", "c");
+        ConsulCluster neverValid = await CreateOwnClusterAsync("never-valid", "matchExpressions: [{key: team, operator: In}]");
+        Assert.True(await registration.TrySyncAsync(Platform, default));
+        Assert.Equal(("c", "b"), (await TeamOfAsync(first), await TeamOfAsync(second)));
+        Assert.Null(await TeamOfAsync(neverValid));
+
+        await PatchAsync(ConsulCluster.Resource, "first", "spec", """{"mesh": {"enabled": false}}""");
+        Assert.True(await registration.TrySyncAsync(Platform, default));
+        Assert.Null(await TeamOfAsync(first));
+        Assert.Equal("b", await TeamOfAsync(second));
+
+        await SelectAsync("second", "d");
+        Assert.True(await registration.TrySyncAsync(Platform, default));
+        Assert.Equal("d", await TeamOfAsync(second));
+
+        Task SelectAsync(string name, string team) => PatchAsync(
+            ConsulCluster.Resource, name, "spec", $$"""{"mesh": {"namespaceSelector": {"matchLabels": {"team": "{{team}}"} } } }""");
     }
 
     [Fact]
@@ -137,12 +187,32 @@ public sealed class WebhookTests : NamespaceTest
     ]);
 
     /// <summary>Registers the webhooks without a server, so that each call refuses its pod and names the webhook.</summary>
-    private async Task RegisterDownAsync(string spec, int minor = 34)
+    private Task<V1MutatingWebhookConfiguration> RegisterDownAsync(string spec, int minor = 34) =>
+        Api.ApplyAsync(WebhookConfiguration.Resource, ConfigurationOf(spec, minor), default);
+
+    private V1MutatingWebhookConfiguration ConfigurationOf(string spec, int minor = 34)
     {
         ConsulCluster cluster = Yaml.To<ConsulCluster>($"spec: {{{spec}}}");
         cluster.Metadata = Named("consul");
-        var platform = new Platform { Namespaces = [Namespace], Webhook = new(null, _address) };
-        await Api.ApplyAsync(WebhookConfiguration.Resource, new WebhookConfiguration(platform, Namespace, new(minor)).Of([cluster])!, default);
+        cluster.Metadata.Uid = "1234";
+        return new WebhookConfiguration(Platform, Namespace, new(minor)).Of([cluster], stored: null)!;
+    }
+
+    private Task<ConsulCluster> CreateOwnClusterAsync(string name, string selector)
+    {
+        var cluster = new ConsulCluster { Metadata = Named(name), Spec = new() { Mesh = NamespaceSelectorTests.MeshWith(selector) } };
+        cluster.SetAnnotation(EntityClaims.Annotation, Namespace);
+        return Api.CreateAsync(ConsulCluster.Resource, cluster, default);
+    }
+
+    /// <returns>The values that the cluster's webhook requires of the label "team". Null if the cluster has no webhook.</returns>
+    private async Task<string?> TeamOfAsync(ConsulCluster cluster)
+    {
+        V1MutatingWebhookConfiguration? stored = await Api.GetAsync(WebhookConfiguration.Resource, null, Configuration, default);
+        V1MutatingWebhook? webhook = stored?.Webhooks.SingleOrDefault(it => it.Name.Contains(cluster.Uid(), StringComparison.Ordinal));
+        return webhook is null
+            ? null
+            : string.Join(',', webhook.NamespaceSelector.MatchExpressions.Where(it => it.Key == "team").SelectMany(it => it.Values));
     }
 
     private async Task<bool> ReportsAsync(string reason) =>
@@ -157,7 +227,7 @@ public sealed class WebhookTests : NamespaceTest
           - apiGroups: [admissionregistration.k8s.io]
             resources: [mutatingwebhookconfigurations]
             resourceNames: [{{Configuration}}]
-            verbs: [create, patch, delete]
+            verbs: [get, create, patch, delete]
         ---
         apiVersion: rbac.authorization.k8s.io/v1
         kind: ClusterRoleBinding

@@ -47,4 +47,18 @@ public sealed class MeshStageTests
         Assert.Equal(("Off", without), (cluster.Condition("MeshReady").Reason, await TemplatesAsync()));
         Assert.Null(await cluster.FindAsync(KubeResources.Services, "consul-local-agent"));
     }
+
+    [Fact]
+    public async Task An_invalid_namespace_selector_is_reported_until_it_is_corrected()
+    {
+        using TestCluster cluster = await TestCluster.CreateAsync(
+            "servers: {replicas: 1}, mesh: {enabled: true, injectByDefault: true, namespaceSelector: {matchLabels: {team: 'a*'}}}");
+        cluster.RestartOperator(platform: new Platform { Webhook = new WebhookEndpoint("webhook") });
+        await cluster.SettleAsync();
+        await cluster.AssertReportsAsync("InvalidSpec", "mesh.namespaceSelector: \"a*\" is not a label value");
+        Assert.Equal(("False", "InvalidSpec"), (cluster.Condition("MeshReady").Status, cluster.Condition("MeshReady").Reason));
+
+        await cluster.ChangeAndSettleAsync("mesh: {namespaceSelector: {matchLabels: {team: a}}}");
+        Assert.Equal(("True", "True"), (cluster.Condition("MeshReady").Status, cluster.Condition("SpecApplied").Status));
+    }
 }
