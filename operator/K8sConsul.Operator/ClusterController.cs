@@ -19,6 +19,11 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
     private static readonly TimeSpan BusyInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(10);
 
+    private static readonly Problem MeshDeleted = new(
+        "MeshDeleted",
+        "the cluster is deleted with its mesh. Unless another mesh includes their namespace, new pods start without a proxy and no "
+        + "intention protects them. Remove the mesh's workloads, or create the cluster again and then restart them");
+
     private readonly KubeApi _api;
     private readonly EventRecorder _events;
     private readonly NoteWriter _notes;
@@ -114,6 +119,11 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
 
     public async Task<TimeSpan?> FinalizeAsync(ConsulCluster entity, CancellationToken cancellation)
     {
+        if (MeshReport.Concerns(entity))
+        {
+            await WarnAsync(entity, MeshDeleted, cancellation);
+        }
+
         var layout = new ClusterLayout(entity, entity.Metadata.Name) { Platform = Platform };
         await _mesh.FinalizeAsync(layout, cancellation);
         await _finalizer.FinalizeAsync(layout, cancellation);

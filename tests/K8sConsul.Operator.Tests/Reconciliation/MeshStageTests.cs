@@ -1,4 +1,5 @@
 using k8s;
+using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
@@ -60,5 +61,16 @@ public sealed class MeshStageTests
 
         await cluster.ChangeAndSettleAsync("mesh: {namespaceSelector: {matchLabels: {team: a}}}");
         Assert.Equal(("True", "True"), (cluster.Condition("MeshReady").Status, cluster.Condition("SpecApplied").Status));
+    }
+
+    [Theory]
+    [InlineData("true", 1)]
+    [InlineData("false", 0)]
+    public async Task Deleting_a_cluster_warns_if_it_has_a_mesh(string enabled, int warnings)
+    {
+        using TestCluster cluster = await TestCluster.CreateAsync($"mesh: {{enabled: {enabled}}}");
+        await cluster.FinalizeAsync();
+        IReadOnlyList<Corev1Event> events = await cluster.ListAsync(KubeResources.Events);
+        Assert.Equal(warnings, events.Count(it => it is { Type: "Warning", Reason: "MeshDeleted" }));
     }
 }
