@@ -25,6 +25,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         + "intention protects them. Remove the mesh's workloads, or create the cluster again and then restart them");
 
     private readonly KubeApi _api;
+    private readonly IConsulGateway _consul;
     private readonly EventRecorder _events;
     private readonly NoteWriter _notes;
     private readonly string _ownImage;
@@ -47,6 +48,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         ILogger<ClusterController> logger)
     {
         (_api, _events, _notes, _ownImage, _time, _logger) = (api, events, notes, ownImage, time, logger);
+        _consul = consul;
         var objects = new ObjectApplier(api, time);
         var forwarder = new DnsForwarder(api, time);
         _reader = new ClusterReader(api, consul, time);
@@ -137,6 +139,11 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
             SpecValidator.ValidateName(cluster);
             List<Problem> refusals = SpecValidator.RestoreImmutableFields(cluster);
             ClusterState state = await _reader.ReadAsync(cluster, Platform, cancellation);
+            if (state.Consul is { Address: var address })
+            {
+                state = state with { Capacities = await _consul.CapacitiesAsync(address, cancellation) };
+            }
+
             return new ReconcileContext(state, ClusterLayout.ImageOf(cluster, _ownImage)) { Refusals = refusals };
         }
         catch (Exception failure) when (!cancellation.IsCancellationRequested)

@@ -32,9 +32,10 @@ public sealed record ClusterState
 
     public Observed Observed { get; init; } = new();
 
-    public ConsulCluster Cluster => Layout.Cluster;
+    /// <summary>Only <see cref="ClusterController"/> reads these from the servers. Empty if they did not report them.</summary>
+    public IReadOnlyList<ServerCapacity> Capacities { get; init; } = [];
 
-    public IReadOnlyList<ServerCapacity> Capacities => Observed.Consensus?.Capacities ?? [];
+    public ConsulCluster Cluster => Layout.Cluster;
 
     public V1PersistentVolumeClaim? ClaimOf(string server) => Claims.FirstOrDefault(claim => claim.Metadata.Name == "data-" + server);
 

@@ -116,11 +116,7 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
                 AutopilotConfiguration autopilot = await AskAsync(client, OperatorApi.Autopilot(), cancellation).ConfigureAwait(false);
                 List<AgentMember>? members = await AskAsync(client, AgentApi.Members(string.Empty, wan: false), cancellation).ConfigureAwait(false);
                 string version = health.Servers.Find(server => server.Leader)?.Version ?? "";
-                Consensus consensus = View(raft, health, autopilot, members ?? []) with
-                {
-                    Capacities = await CapacitiesAsync(client, address, cancellation).ConfigureAwait(false),
-                };
-                return (new ConsensusView(address, consensus, version), false);
+                return (new ConsensusView(address, View(raft, health, autopilot, members ?? []), version), false);
             }
             catch (ConsulException failure)
             {
@@ -130,6 +126,25 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
         }
 
         return (null, isDenied);
+    }
+
+    /// <summary>No plan depends on these, so a failure only leaves them out of the status.</summary>
+    public async Task<IReadOnlyList<ServerCapacity>> CapacitiesAsync(string address, CancellationToken cancellationToken)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(RequestTimeout);
+        try
+        {
+            ConsulClient client = ClientOf(address);
+            using ConsulStream response = await client.OpenAsync(RawApi.Get(CapacityReport.Path), limit.Token).ConfigureAwait(false);
+            return await CapacityReport.ReadAsync(response.Body, limit.Token).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is ConsulException or IOException or JsonException or OperationCanceledException
+            && !cancellationToken.IsCancellationRequested)
+        {
+            LogNoCapacities(address, failure.Message);
+            return [];
+        }
     }
 
     public async Task<IReadOnlyList<string>> NodesAsync(string address, string metaKey, string metaValue, CancellationToken cancellation)
@@ -275,25 +290,6 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
         foreach (ConsulClient client in _clients.Values)
         {
             client.Dispose();
-        }
-    }
-
-    /// <summary>No plan depends on these, so a failure only leaves them out of the status.</summary>
-    private async Task<IReadOnlyList<ServerCapacity>> CapacitiesAsync(
-        ConsulClient client, string address, CancellationToken cancellationToken)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(RequestTimeout);
-        try
-        {
-            using ConsulStream response = await client.OpenAsync(RawApi.Get(CapacityReport.Path), limit.Token).ConfigureAwait(false);
-            return await CapacityReport.ReadAsync(response.Body, limit.Token).ConfigureAwait(false);
-        }
-        catch (Exception failure) when (failure is ConsulException or IOException or JsonException or OperationCanceledException
-            && !cancellationToken.IsCancellationRequested)
-        {
-            LogNoCapacities(address, failure.Message);
-            return [];
         }
     }
 

@@ -20,6 +20,9 @@ public interface IConsulGateway
     Task<(ConsensusView? View, bool IsDenied)> ConsensusAsync(
         IReadOnlyList<(string Name, string Address)> servers, CancellationToken cancellation);
 
+    /// <returns>The memory and disks of all servers. Empty if the server at this address does not report them.</returns>
+    Task<IReadOnlyList<ServerCapacity>> CapacitiesAsync(string address, CancellationToken cancellationToken);
+
     Task<IReadOnlyList<LogPosition>> LogsAsync(IReadOnlyList<(string Name, string Address)> servers, CancellationToken cancellation);
 
     Task TransferLeadershipAsync(string address, string toId, CancellationToken cancellation);

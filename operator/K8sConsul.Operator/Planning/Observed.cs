@@ -125,9 +125,6 @@ public sealed record Consensus
 
     /// <summary>Living servers that do not name their release in gossip, as all do since 2.1.</summary>
     public IReadOnlyList<string> ServersWithoutRelease { get; init; } = [];
-
-    /// <summary>Empty if the servers did not report them.</summary>
-    public IReadOnlyList<ServerCapacity> Capacities { get; init; } = [];
 }
 
 public sealed record Peer

@@ -77,12 +77,14 @@ internal sealed class ScriptedConsul : IConsulGateway
             Peers = [.. Peers.Select(id => voter with { Id = id, Name = id, IsLeader = id == _leader, IsHealthy = healthy.Contains(id) })],
             FailureTolerance = tolerance - Unreachable.Count,
             MinQuorum = _minQuorum,
-            Capacities = Capacities,
             ServersWithoutRelease = ServersWithoutRelease,
             FailedAgents = [.. FailedAgents.Keys],
         };
         return Task.FromResult<(ConsensusView?, bool)>((new ConsensusView(servers[0].Address, consensus, "1.0.0"), false));
     }
+
+    public Task<IReadOnlyList<ServerCapacity>> CapacitiesAsync(string address, CancellationToken cancellationToken) =>
+        Task.FromResult<IReadOnlyList<ServerCapacity>>(Capacities);
 
     public Task<IReadOnlyList<LogPosition>> LogsAsync(
         IReadOnlyList<(string Name, string Address)> servers, CancellationToken cancellation) =>
