@@ -23,7 +23,7 @@ internal static class TrustRules
     /// <param name="own">What this cluster tells that peer.</param>
     /// <param name="all">The stored peerings.</param>
     /// <returns>The record to store, which equals <paramref name="peering"/> if nothing changes.</returns>
-    /// <exception cref="ApiRefusedException">400: the bundle is invalid, or its trust domain is in use.</exception>
+    /// <exception cref="ApiRefusedException">400: the bundle is invalid, or its trust domain is in use or has changed.</exception>
     public static PeeringRecord Adopt(PeeringRecord peering, TrustBundle sent, TrustBundle own, IEnumerable<PeeringRecord> all)
     {
         bool isWanted = sent.HasMeshGateway || own.HasMeshGateway || peering.PeerTrustDomain.Length > 0;
@@ -44,9 +44,17 @@ internal static class TrustRules
             throw ApiRefusedException.BadRequest($"both clusters have the trust domain {id.TrustDomain}");
         }
 
-        if (all.Any(other => other.Name != peering.Name && other.PeerTrustDomain == id.TrustDomain))
+        // The peer reads this error, so it does not name the other peering.
+        if (RivalOf(peering, id.TrustDomain, all) is not null)
         {
             throw ApiRefusedException.BadRequest($"another peering has the trust domain {id.TrustDomain}");
+        }
+
+        // Nothing proves that a trust domain is the sender's. A peer that could change it could take any that becomes free.
+        if (peering.PeerTrustDomain.Length > 0 && peering.PeerTrustDomain != id.TrustDomain)
+        {
+            throw ApiRefusedException.BadRequest(
+                $"the trust domain has changed from {peering.PeerTrustDomain} to {id.TrustDomain}, which needs a new peering token");
         }
 
         PeeringBody.RequireName(sent.PeerName);
@@ -58,6 +66,11 @@ internal static class TrustRules
             MayCallServices = peering.MayCallServices || own.HasMeshGateway,
         };
     }
+
+    /// <returns>Another peering that has the trust domain, or null.</returns>
+    public static PeeringRecord? RivalOf(PeeringRecord peering, string trustDomain, IEnumerable<PeeringRecord> all) =>
+        all.FirstOrDefault(other =>
+            other.Name != peering.Name && other.PeerTrustDomain.Equals(trustDomain, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Encodes the certificates again, so that no other text of the peer's reaches the state and the proxies.</summary>
     private static string OnlyCertificates(string pem)

@@ -43,6 +43,18 @@ public sealed class TrustRulesTests
     }
 
     [Fact]
+    public void A_peer_keeps_its_trust_domain_until_the_peering_is_established_again()
+    {
+        PeeringRecord stored = TrustRules.Adopt(East, Sent, Own, []);
+        TrustBundle changed = Sent with { TrustDomain = "free.consul" };
+
+        var refusal = Assert.Throws<ApiRefusedException>(() => TrustRules.Adopt(stored, changed, Own, [stored]));
+
+        Assert.Contains("has changed from east.consul to free.consul", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal("free.consul", TrustRules.Adopt(stored.WithoutTrust(), changed, Own, []).PeerTrustDomain);
+    }
+
+    [Fact]
     public void A_bundle_needs_roots_and_a_name_for_this_cluster()
     {
         TrustBundle[] invalid =
