@@ -60,7 +60,12 @@ public static class ServerModules
         modules.Add((server, cluster) => new CaModule(server, cluster.Api.InvokeAsync, cluster.Api.FindAuthorizerAsync));
         modules.Add((server, cluster) => new ConfigEntryModule(server, modules.Get<CaModule>().Endpoints.EnsureInitializedAsync));
         modules.Add((server, cluster) => new OverviewModule(
-            server, cluster, modules.Get<AclModule>(), modules.Get<ConfigEntryModule>(), modules.Get<CaModule>()));
+            server,
+            cluster,
+            modules.Get<AclModule>(),
+            modules.Get<ConfigEntryModule>(),
+            modules.Get<CaModule>(),
+            modules.Get<PeeringModule>()));
         modules.Add((server, cluster) => new MeshCatalogModule(server));
         modules.Add((server, cluster) => new SummaryModule(server));
         modules.Add((server, cluster) => new SubscriptionModule(server, cluster, modules.Get<MeshCatalogModule>().ProxyInputs));

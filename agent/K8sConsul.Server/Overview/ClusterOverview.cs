@@ -1,3 +1,4 @@
+using K8sConsul.Acl;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Server.Autopilot;
@@ -92,6 +93,9 @@ public sealed record ClusterOverview(
 
     /// <summary>Empty while there is no mesh CA.</summary>
     public IReadOnlyList<CertificateValidity> MeshCertificates { get; init; } = [];
+
+    public ClusterOverview VisibleTo(Authorizer authorizer) =>
+        this with { Servers = [.. Servers.Select(server => server with { Vitals = server.Vitals?.VisibleTo(authorizer) })] };
 
     /// <summary>Without what changes all the time or differs between those who tell it.</summary>
     public ClusterOverview Settled() => this with

@@ -33,7 +33,7 @@ public sealed class OverviewEndpoints(
         while (true)
         {
             (Task view, Task members, Task note) = (raft.NextViewAsync(), gossip.NextMembersAsync(), notes.NextAsync());
-            ClusterOverview overview = await CollectAsync(cancellationToken).ConfigureAwait(false);
+            ClusterOverview overview = (await CollectAsync(cancellationToken).ConfigureAwait(false)).VisibleTo(request.Authorizer);
             ulong index = IndexOf(overview);
             TimeSpan left = wait - time.GetElapsedTime(started);
             if (index != options.MinIndex || left <= TimeSpan.Zero)

@@ -144,6 +144,14 @@ public static class OverviewJson
             json.String(problem);
         }
 
+        if (server.Vitals is { Peerings: { } peerings, Gateways: { } gateways })
+        {
+            json.Name("Peerings"u8);
+            peerings.Write(json);
+            json.Name("Gateways"u8);
+            gateways.Write(json);
+        }
+
         json.EndObject();
     }
 

@@ -1,10 +1,13 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Raft;
 using K8sConsul.Server.Acl;
 using K8sConsul.Server.Certificates;
 using K8sConsul.Server.ConfigEntries;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Modules;
+using K8sConsul.Server.Peering;
+using K8sConsul.State;
 
 namespace K8sConsul.Server.Overview;
 
@@ -14,18 +17,31 @@ internal sealed class OverviewModule : IServerModule<OverviewModule>
     private readonly OverviewEndpoints _overview;
     private readonly OperatorNotes _notes;
 
-    public OverviewModule(ServerContext server, ClusterParts cluster, AclModule acl, ConfigEntryModule entries, CaModule ca)
+    public OverviewModule(
+        ServerContext server, ClusterParts cluster, AclModule acl, ConfigEntryModule entries, CaModule ca, PeeringModule peering)
     {
         RaftHostOptions raft = server.Options.Raft;
         var roles = new RoleHistory(id => cluster.Directory.FindById(id.Value!)?.Name ?? id.ToString(), raft.Tick, server.Time);
         cluster.Raft.OnStateChange = roles.Add;
         var vitals = new VitalsReader(
             server.Options, cluster.Raft, () => acl.ReplicationErrors().Concat(entries.ReplicationErrors()), () => ca.VaultProblem);
-        Reporter = new ServerReporter(cluster.Raft, roles, vitals.Read);
+        Reporter = new ServerReporter(cluster.Raft, roles, ReadVitals);
         var reports = new ReportFetcher(Reporter, raft.Self, cluster.Pool, server.Time);
         _notes = new OperatorNotes(server.Time);
         _overview = new OverviewEndpoints(
             cluster.Raft, server.Store, cluster.Directory, cluster.Gossip, reports, _notes, server.Options.ReadLimits, server.Time);
+
+        ServerVitals ReadVitals()
+        {
+            if (cluster.Raft.View.Role != RaftRole.Leader)
+            {
+                return vitals.Read();
+            }
+
+            StateSnapshot state = server.Store.Current;
+            FeatureReport gateways = GatewayFindings.Of(state, hasOtherDatacenters: cluster.WideArea.Names.Count > 1);
+            return vitals.Read() with { Peerings = peering.Report(state), Gateways = gateways };
+        }
     }
 
     public ServerReporter Reporter { get; }

@@ -1,3 +1,4 @@
+using K8sConsul.Acl;
 using K8sConsul.Api.Memory;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.Settings;
@@ -11,6 +12,19 @@ public sealed record ServerVitals(
 {
     /// <summary>Why the mesh CA cannot use Vault, or soon will not. Empty on all servers but the leader.</summary>
     public string VaultProblem { get; init; } = string.Empty;
+
+    /// <summary>Null on all servers but the leader.</summary>
+    public FeatureReport? Peerings { get; init; }
+
+    /// <inheritdoc cref="Peerings"/>
+    public FeatureReport? Gateways { get; init; }
+
+    /// <summary>The right to read <c>operator</c> includes <c>peering</c> and <c>mesh</c>, unless a rule denies them.</summary>
+    public ServerVitals VisibleTo(Authorizer authorizer) => this with
+    {
+        Peerings = Peerings is null || authorizer.May(AclAccess.Read, AclResource.Peering) ? Peerings : FeatureReport.Hidden,
+        Gateways = Gateways is null || authorizer.May(AclAccess.Read, AclResource.Mesh) ? Gateways : FeatureReport.Hidden,
+    };
 
     /// <summary>Without the figures that change all the time.</summary>
     public ServerVitals Settled() => this with
@@ -27,6 +41,8 @@ public sealed record ServerVitals(
                 ? null
                 : new ReportedDisk { TotalBytes = Disk.TotalBytes, FreeBytes = Disk.FreeBytes, Full = Disk.IsFull, Stalled = Disk.IsStalled },
             VaultProblem = VaultProblem,
+            Peerings = Peerings?.ToWire(),
+            Gateways = Gateways?.ToWire(),
             Memory = new ReportedMemory
             {
                 LimitBytes = Memory.LimitBytes,
@@ -63,6 +79,8 @@ public sealed record ServerVitals(
             [.. wire.ReplicationErrors])
         {
             VaultProblem = wire.VaultProblem,
+            Peerings = FeatureReport.FromWire(wire.Peerings),
+            Gateways = FeatureReport.FromWire(wire.Gateways),
         };
     }
 

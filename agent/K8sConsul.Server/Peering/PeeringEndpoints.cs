@@ -9,6 +9,7 @@ using K8sConsul.Server.Consensus;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 using ApiRequest = K8sConsul.Api.ApiRequest;
 
@@ -20,7 +21,7 @@ internal sealed partial class PeeringEndpoints(
     StateStore store,
     ReadableLog log,
     PeerLinks links,
-    PeerReads reads,
+    PeerMonitor monitor,
     PeerExchange exchange,
     PeerGrants grants,
     Func<PeeringInvitation?> invite,
@@ -168,13 +169,9 @@ internal sealed partial class PeeringEndpoints(
             return ApiResponse.Empty();
         }
 
-        if (peering is { State: PeeringState.Active, PeerAddresses.Count: > 0 })
+        if (PeerMonitor.CanBeQueried(peering))
         {
-            await TryAskAsync(
-                peering,
-                stop => links.AskAsync(peering, PeeringApi.End(peering.SecretForPeer), TimeSpan.Zero, stop).AsTask(),
-                LogNotTold,
-                cancellationToken).ConfigureAwait(false);
+            await AnnounceEndAsync(peering, cancellationToken).ConfigureAwait(false);
         }
 
         await log.ApplyAsync(new PeeringCommand(IsDeletion: true, peering, ExpectedIndex: 0)).ConfigureAwait(false);
@@ -211,33 +208,28 @@ internal sealed partial class PeeringEndpoints(
     private async Task<Look> LookAsync(PeeringRecord peering, CancellationToken cancellationToken)
     {
         IReadOnlyList<string> exported = grants.ServicesFor(peering.Name, store.Current);
-        if (peering is not { State: PeeringState.Active, PeerAddresses.Count: > 0 })
+        if (!PeerMonitor.CanBeQueried(peering))
         {
             return new Look(peering, peering.State, [], exported);
         }
 
-        List<string> imported = [];
-        return await TryAskAsync(peering, async stop => imported = await reads.ServicesOfAsync(peering, stop).ConfigureAwait(false), LogFailing, cancellationToken).ConfigureAwait(false)
+        return await monitor.QueryAsync(peering, cancellationToken).ConfigureAwait(false) is { } imported
             ? new Look(peering, peering.State, imported, exported)
             : new Look(peering, "FAILING", [], exported);
     }
 
-    /// <summary>A word with a peer that the caller can do without.</summary>
-    /// <param name="ask">What is said.</param>
-    /// <param name="tell">Logs the peer's name and why it has not answered in time.</param>
-    private async Task<bool> TryAskAsync(PeeringRecord peering, Func<CancellationToken, Task> ask, Action<string, string> tell, CancellationToken cancellationToken)
+    /// <summary>The peering is deleted even if the peer does not respond.</summary>
+    private async Task AnnounceEndAsync(PeeringRecord peering, CancellationToken cancellationToken)
     {
-        using var limit = new CancellationTokenSource(_timeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
         try
         {
-            await ask(either.Token).ConfigureAwait(false);
-            return true;
+            using var deadline = new Deadline(_timeout, time, cancellationToken);
+            await links.AskAsync(peering, PeeringApi.End(peering.SecretForPeer), TimeSpan.Zero, deadline.Token).ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is ConsulException || (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested))
+        catch (Exception failure)
+            when (failure is ConsulException || (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            tell(peering.Name, failure.Message);
-            return false;
+            LogNotTold(peering.Name, failure.Message);
         }
     }
 
@@ -318,9 +310,6 @@ internal sealed partial class PeeringEndpoints(
 
     [LoggerMessage(1161, LogLevel.Warning, "could not tell a peer that its peering was deleted: peer={Peer} error={Error}")]
     private partial void LogNotTold(string peer, string error);
-
-    [LoggerMessage(1162, LogLevel.Warning, "a peer cannot be asked: peer={Peer} error={Error}")]
-    private partial void LogFailing(string peer, string error);
 
     /// <summary>A peering with what its peer says now.</summary>
     private sealed record Look(PeeringRecord Peering, string State, IReadOnlyList<string> Imported, IReadOnlyList<string> Exported);

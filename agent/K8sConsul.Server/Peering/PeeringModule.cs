@@ -3,7 +3,10 @@ using K8sConsul.Api;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Server.Modules;
+using K8sConsul.Server.Overview;
 using K8sConsul.Server.Settings;
+using K8sConsul.State;
+using K8sConsul.State.Records;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Peering;
@@ -15,7 +18,9 @@ internal sealed class PeeringModule : IServerModule<PeeringModule>, IDisposable
     private readonly PeerExchange _exchange;
     private readonly ExportEndpoints _exports;
     private readonly TrustKeeper _trust;
-    private readonly TrustSync? _trustSync;
+    private readonly TrustSync _trustSync;
+    private readonly PeerMonitor _monitor;
+    private readonly bool _isEnabled;
 
     public PeeringModule(ServerContext server, ClusterParts cluster)
     {
@@ -25,13 +30,23 @@ internal sealed class PeeringModule : IServerModule<PeeringModule>, IDisposable
         var reads = new PeerReads(server.Reader, links, options.ReadLimits);
         cluster.Api.UsePeers(reads.ReadAsync);
         _trust = new TrustKeeper(server);
-        _trustSync = options.HasPeering ? new TrustSync(server, _trust, links) : null;
+        _trustSync = new TrustSync(server, _trust, links);
+        _monitor = new PeerMonitor(server, reads);
+        _isEnabled = options.HasPeering;
         var instances = new ExportedInstances(server.Reader);
         _exchange = new PeerExchange(
             server.Store, server.Log, grants, _trust, instances, () => cluster.Api.Router, options.Datacenter, server.Time);
         _exports = new ExportEndpoints(server.Reader, grants, options.Datacenter);
         _peerings = new PeeringEndpoints(
-            server.Store, server.Log, links, reads, _exchange, grants, Invite, server.Time, server.Loggers.CreateLogger<PeeringEndpoints>());
+            server.Store,
+            server.Log,
+            links,
+            _monitor,
+            _exchange,
+            grants,
+            Invite,
+            server.Time,
+            server.Loggers.CreateLogger<PeeringEndpoints>());
 
         PeeringInvitation? Invite() => PeeringBody.Invite(
             options.PublicApi(), cluster.WideArea.ServersOf(options.Datacenter) ?? [options.RpcAdvertise.ToString()], options.Datacenter);
@@ -39,9 +54,26 @@ internal sealed class PeeringModule : IServerModule<PeeringModule>, IDisposable
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<PeeringModule> bind) => [.. UserRoutes(bind), .. PeerRoutes(bind)];
 
-    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() => _trustSync is null ? [] : [_trustSync.RunAsync];
+    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() => _isEnabled ? [_trustSync.RunAsync, _monitor.RunAsync] : [];
+
+    /// <summary>On the leader: what is wrong with the peerings and the exports. It waits for no peer.</summary>
+    public FeatureReport Report(StateSnapshot state)
+    {
+        PeeringRecord[] peerings = _isEnabled ? [.. state.Peerings().Peerings] : [];
+        IEnumerable<Finding> unknown = (state.ExportedServices().Exports?.Services ?? [])
+            .SelectMany(static service => service.Consumers, static (_, consumer) => consumer.Peer)
+            .Where(static peer => peer.Length > 0)
+            .Except(peerings.Select(static peering => peering.Name), StringComparer.OrdinalIgnoreCase)
+            .Select(static peer => new Finding(Finding.UnknownConsumer, peer));
+        return FeatureReport.Of(peerings.Length, peerings.Select(FindingOf).OfType<Finding>().Concat(unknown));
+    }
 
     public void Dispose() => _trust.Dispose();
+
+    /// <summary>Only the first cause counts: the roots cannot be exchanged with a peer that does not respond.</summary>
+    private Finding? FindingOf(PeeringRecord peering) => peering.State == PeeringState.Terminated
+        ? new Finding(Finding.PeerTerminated, peering.Name)
+        : _monitor.FindingOf(peering) ?? _trust.FindingOf(peering) ?? _trustSync.FindingOf(peering);
 
     private static ApiRoute[] UserRoutes(RouteBinder<PeeringModule> bind)
     {

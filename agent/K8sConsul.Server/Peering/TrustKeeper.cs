@@ -3,6 +3,7 @@ using K8sConsul.Api;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Certificates;
 using K8sConsul.Server.Modules;
+using K8sConsul.Server.Overview;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
@@ -21,6 +22,9 @@ internal sealed partial class TrustKeeper(ServerContext server) : IDisposable
 
     private readonly ILogger _logger = server.Loggers.CreateLogger<TrustKeeper>();
     private readonly ConcurrentDictionary<string, RateLimiter> _changes = new(StringComparer.Ordinal);
+
+    /// <summary>Why the last bundle of a peer was refused, by its name. It holds until the peering changes.</summary>
+    private readonly ConcurrentDictionary<string, (ulong PeeringIndex, Finding Finding)> _refusals = new(StringComparer.Ordinal);
 
     /// <summary>Two peers that claim one trust domain at the same time must not both find it unused.</summary>
     private readonly SemaphoreSlim _storing = new(1, 1);
@@ -45,6 +49,10 @@ internal sealed partial class TrustKeeper(ServerContext server) : IDisposable
         };
     }
 
+    /// <returns>Null unless the peer's last bundle was refused. This also covers a peer that this cluster cannot reach.</returns>
+    public Finding? FindingOf(PeeringRecord peering) =>
+        _refusals.TryGetValue(peering.Name, out var refusal) && refusal.PeeringIndex == peering.ModifyIndex ? refusal.Finding : null;
+
     /// <param name="peering">As it was before the bundle was received. If it has changed since, the bundle is dropped as outdated.</param>
     /// <exception cref="ApiRefusedException">The bundle is refused, or not all servers can store it yet.</exception>
     public async Task StoreAsync(PeeringRecord peering, TrustBundle sent, CancellationToken cancellationToken)
@@ -52,7 +60,7 @@ internal sealed partial class TrustKeeper(ServerContext server) : IDisposable
         await _storing.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            PeeringRecord next = TrustRules.Adopt(peering, sent, Own(server.Store.Current), server.Store.Current.Peerings().Peerings);
+            PeeringRecord next = Adopt(peering, sent, server.Store.Current);
             if (next == peering)
             {
                 return;
@@ -72,6 +80,24 @@ internal sealed partial class TrustKeeper(ServerContext server) : IDisposable
         finally
         {
             _storing.Release();
+        }
+    }
+
+    private PeeringRecord Adopt(PeeringRecord peering, TrustBundle sent, StateSnapshot state)
+    {
+        try
+        {
+            PeeringRecord next = TrustRules.Adopt(peering, sent, Own(state), state.Peerings().Peerings);
+            _refusals.TryRemove(peering.Name, out _);
+            return next;
+        }
+        catch (ApiRefusedException refusal)
+        {
+            Finding finding = TrustRules.RivalOf(peering, sent.TrustDomain, state.Peerings().Peerings) is { } rival
+                ? new Finding(Finding.TrustDomainTaken, peering.Name, rival.Name)
+                : new Finding(Finding.PeerUntrusted, peering.Name, refusal.Message);
+            _refusals[peering.Name] = (peering.ModifyIndex, finding);
+            throw;
         }
     }
 

@@ -4,6 +4,7 @@ using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Modules;
+using K8sConsul.Server.Overview;
 using K8sConsul.State;
 using K8sConsul.State.Records;
 using K8sConsul.State.Watching;
@@ -46,13 +47,16 @@ internal sealed partial class TrustSync(ServerContext server, TrustKeeper keeper
         }
     }
 
+    /// <returns>Null unless the exchanges with the peer fail, and a mesh gateway depends on them.</returns>
+    public Finding? FindingOf(PeeringRecord peering) =>
+        _attempts.TryGetValue(peering.Name, out Attempt? last) && last.PeeringIndex == peering.ModifyIndex ? last.Warning : null;
+
     /// <returns>The peers that can be asked. There are none while this cluster has no mesh.</returns>
     private (PeeringRecord[] Peers, TrustBundle Own) Read(WatchSet watches)
     {
         StateSnapshot state = server.Store.Current;
         state.WatchRestore(watches);
-        PeeringRecord[] peers =
-            [.. state.Peerings(watches).Peerings.Where(static peer => peer is { State: PeeringState.Active, PeerAddresses.Count: > 0 })];
+        PeeringRecord[] peers = [.. state.Peerings(watches).Peerings.Where(PeerMonitor.CanBeQueried)];
         TrustBundle own = peers.Length == 0 ? new() : keeper.Own(state, watches);
         return (own.TrustDomain.Length == 0 ? [] : peers, own);
     }
@@ -66,20 +70,20 @@ internal sealed partial class TrustSync(ServerContext server, TrustKeeper keeper
         }
 
         long started = server.Time.GetTimestamp();
-        string? error = await ExchangeAsync(peer, own, cancellationToken).ConfigureAwait(false);
+        Finding? error = await ExchangeAsync(peer, own, cancellationToken).ConfigureAwait(false);
 
         // The first attempt of a new peering may come before the peer has stored its side. Without a gateway, nothing depends on it.
         bool warns = error is not null && last is not null && (own.HasMeshGateway || peer.PeerTrustDomain.Length > 0);
         if (warns && error != last!.Warning)
         {
-            LogFailed(peer.Name, error!);
+            LogFailed(peer.Name, error!.Detail);
         }
 
         _attempts[peer.Name] = new Attempt(peer.ModifyIndex, own, started, warns ? error : null);
     }
 
     /// <returns>Why it failed, or null.</returns>
-    private async Task<string?> ExchangeAsync(PeeringRecord peer, TrustBundle own, CancellationToken cancellationToken)
+    private async Task<Finding?> ExchangeAsync(PeeringRecord peer, TrustBundle own, CancellationToken cancellationToken)
     {
         try
         {
@@ -93,15 +97,15 @@ internal sealed partial class TrustSync(ServerContext server, TrustKeeper keeper
         }
         catch (ConsulException failure) when (failure.StatusCode == 404)
         {
-            return "its release is older than 2.1, and supports only discovery";
+            return new Finding(Finding.PeerOutdated, peer.Name, "its release is older than 2.1, and supports only discovery");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return "it did not respond in time";
+            return new Finding(Finding.PeerUntrusted, peer.Name, "it did not respond in time");
         }
         catch (Exception failure) when (failure is ConsulException or MeshFormatException or ApiRefusedException)
         {
-            return failure.Message;
+            return new Finding(Finding.PeerUntrusted, peer.Name, failure.Message);
         }
     }
 
@@ -110,5 +114,5 @@ internal sealed partial class TrustSync(ServerContext server, TrustKeeper keeper
 
     /// <param name="At">A timestamp.</param>
     /// <param name="Warning">The failure that has been logged, so that it is not logged again.</param>
-    private sealed record Attempt(ulong PeeringIndex, TrustBundle Own, long At, string? Warning);
+    private sealed record Attempt(ulong PeeringIndex, TrustBundle Own, long At, Finding? Warning);
 }

@@ -52,6 +52,8 @@ public sealed class StatusCommandTests
             services      ok  1 of 1 available
             tokens        ok  none expires within 7 days
             replication   ok  no errors
+            peerings      ok  none
+            gateways      ok  none needed
             releases      ok  2.1.0 on 4 agents
 
             Not checked: whether other agents can update the catalog, and the certificates of other client
@@ -92,6 +94,35 @@ public sealed class StatusCommandTests
             Change(name, fields.Replace("NOW", InDays(0), StringComparison.Ordinal));
         }
 
+        await ExpectAsync(exitCode, text);
+    }
+
+    [Theory]
+    [InlineData("Peerings", "peer-failing", 1, "The leader cannot query east: north Next: Check that the servers can reach")]
+    [InlineData("Peerings", "peer-terminated", 1, "consul peering delete -name east")]
+    [InlineData("Peerings", "peer-untrusted", 1, "The exchange with east fails: north")]
+    [InlineData("Peerings", "trust-domain-taken", 1, "east states the trust domain that the peering north has.")]
+    [InlineData("Peerings", "peer-unchecked", 1, "peerings unknown 2 peers; the leader has not queried east yet")]
+    [InlineData("Peerings", "peer-outdated", 0, "Notice: The peering with east supports only discovery")]
+    [InlineData("Peerings", "unknown-consumer", 0, "Notice: Services are exported to east, but there is no such peering.")]
+    [InlineData("Gateways", "export-without-gateway", 1, "the peer east cannot call")]
+    [InlineData("Gateways", "local-mode-without-gateway", 1, "The mesh gateway mode local is set by east.")]
+    [InlineData("Gateways", "remote-mode-without-gateway", 0, "The mesh gateway mode remote is set by east.")]
+    [InlineData("Gateways", "entry-without-gateway", 0, "Notice: No gateway of this datacenter serves east.")]
+    [InlineData("Gateways", "later", 1, "The leader reports later for east.")]
+    public async Task A_finding_of_the_leader_is_explained(string part, string kind, int exitCode, string text)
+    {
+        Change("s1", $$"""{"{{part}}":{"Count":2,"Findings":[{"Kind":"{{kind}}","Subject":"east","Detail":"north"}]} }""");
+        await ExpectAsync(exitCode, text);
+    }
+
+    [Theory]
+    [InlineData("""{"Peerings":{"Hidden":true}}""", 1, "peerings unknown the token lacks peering:read")]
+    [InlineData("""{"Gateways":{"Hidden":true}}""", 1, "gateways unknown the token lacks mesh:read")]
+    [InlineData("""{"Memory":null,"Peerings":null,"Gateways":null}""", 0, "peerings unknown not reported by s1 (release before 2.1)")]
+    public async Task A_report_of_the_leader_that_cannot_be_seen_is_unknown(string fields, int exitCode, string text)
+    {
+        Change("s1", fields);
         await ExpectAsync(exitCode, text);
     }
 
@@ -329,7 +360,7 @@ public sealed class StatusCommandTests
     private static string Server(string name) => $$"""
         {"ID":"{{name}}","Name":"{{name}}","Address":"{{name}}:8300","Role":"{{(name == "s1" ? "leader" : "follower")}}","Voter":true,
          "Healthy":true,"Disk":{"TotalBytes":107374182400,"FreeBytes":53687091200},
-         "Memory":{"DataBytes":10485760,"DataBytesMax":104857600} }
+         "Memory":{"DataBytes":10485760,"DataBytesMax":104857600},"Peerings":{},"Gateways":{} }
         """;
 
     private static string Member(string name) => $$"""{"Name":"{{name}}","Status":"alive","Release":"2.1.0"}""";

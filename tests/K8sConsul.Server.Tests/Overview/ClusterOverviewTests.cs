@@ -65,6 +65,8 @@ public sealed class ClusterOverviewTests
         var vitals = new ServerVitals(new DiskUsage(9, 1, IsFull: true, IsStalled: false), new(8, 5, 6, 2, _start), [certificate], ["no path"])
         {
             VaultProblem = "sealed",
+            Peerings = new FeatureReport(2, [new Finding(Finding.PeerFailing, "east", "refused")]),
+            Gateways = new FeatureReport(1, []),
         };
         ServerReport report = Report(ServerRole.Leader, 9, contact: 0);
 

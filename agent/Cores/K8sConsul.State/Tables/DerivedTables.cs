@@ -55,6 +55,16 @@ internal sealed class DerivedTables
     public Tally<string> MeshGatewayNames { get; } = Schema.DeclareTally<ServiceRecord, string>(
         Schema.Services, static service => service.Kind == ServiceKinds.MeshGateway ? [service.Service] : [], TableKey.Exact);
 
+    /// <summary>The names of the proxies whose registrations set the mesh gateway mode <c>local</c>.</summary>
+    public Tally<string> LocalGatewayUsers { get; } = Schema.DeclareTally<ServiceRecord, string>(
+        Schema.Services,
+        static service => service.Proxy is { } proxy
+            && (proxy.MeshGateway.Mode == MeshGatewayModes.Local
+                || proxy.Upstreams.Any(static upstream => upstream.MeshGateway.Mode == MeshGatewayModes.Local))
+            ? [service.Service]
+            : [],
+        TableKey.Exact);
+
     /// <inheritdoc cref="ServiceCheckTally"/>
     public Tally<(string Service, string Status)> ServiceChecks { get; } =
         Schema.DeclareTally<(string Service, string Status)>(static checks => new(checks.Status) { Text = checks.Service });

@@ -18,6 +18,8 @@ internal sealed record Diagnosis(Observations Observations, IReadOnlyList<(strin
         ("services", ServiceCheck.Run),
         ("tokens", TokenCheck.Run),
         ("replication", ReplicationCheck.Run),
+        ("peerings", PeeringCheck.Run),
+        ("gateways", GatewayCheck.Run),
         ("releases", ReleaseCheck.Run),
     ];
 

@@ -35,7 +35,8 @@ internal static class StatusScreen
 
         if (diagnosis.Parts.Any(static part => part.Status.Gap?.Kind == GapKind.Denied))
         {
-            blocks.Add("To check all parts, set -token or CONSUL_HTTP_TOKEN to a token that may read operator, agent, node\nand acl.");
+            blocks.Add("To check all parts, set -token or CONSUL_HTTP_TOKEN to a token that may read operator, agent, node\nand acl, "
+                + "and that denies neither peering nor mesh.");
         }
 
         return string.Join("\n\n", blocks);

@@ -7,18 +7,13 @@ internal static class ReplicationCheck
 {
     public static PartStatus Run(Observations seen)
     {
-        if (!seen.Cluster.HasValue)
+        Observed<ServerStatus> leader = seen.LeaderStatus();
+        if (!leader.HasValue)
         {
-            return PartStatus.Unseen(seen.Cluster.Gap);
+            return PartStatus.Unseen(leader.Gap);
         }
 
-        ServerStatus? leader = seen.Cluster.Value.Servers.Find(static server => server.IsLeader);
-        if (leader?.Memory is null)
-        {
-            return PartStatus.Unseen(leader is null ? new Gap(GapKind.Failed, "no leader responds") : Gap.OlderRelease(leader.Name));
-        }
-
-        if (leader.ReplicationErrors is not [string first, ..])
+        if (leader.Value.ReplicationErrors is not [string first, ..])
         {
             return new PartStatus("no errors", [], Gap: null);
         }

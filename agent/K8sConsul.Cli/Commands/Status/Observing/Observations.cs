@@ -1,5 +1,6 @@
 using System.Globalization;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Server.Overview;
 
 namespace K8sConsul.Cli.Commands.Status.Observing;
 
@@ -49,6 +50,40 @@ internal sealed record Observations
         .Where(static expected => expected > 0)
         .DefaultIfEmpty()
         .Min();
+
+    /// <summary>The leader, if it reports its vitals.</summary>
+    public Observed<ServerStatus> LeaderStatus()
+    {
+        if (!Cluster.HasValue)
+        {
+            return new(null, Cluster.Gap);
+        }
+
+        return Cluster.Value.Servers.Find(static server => server.IsLeader) switch
+        {
+            null => new(null, new Gap(GapKind.Failed, "no leader responds")),
+            { Memory: null } older => new(null, Gap.OlderRelease(older.Name)),
+            var leader => new(leader),
+        };
+    }
+
+    /// <summary>One of the reports that only the leader makes.</summary>
+    /// <param name="permission">What the token needs to read it.</param>
+    public Observed<FeatureReport> LeaderReport(Func<ServerStatus, FeatureReport?> select, string permission)
+    {
+        Observed<ServerStatus> leader = LeaderStatus();
+        if (!leader.HasValue)
+        {
+            return new(null, leader.Gap);
+        }
+
+        return select(leader.Value) switch
+        {
+            null => new(null, new Gap(GapKind.Failed, "the leader is changing")),
+            { IsHidden: true } => new(null, Gap.Denied(permission)),
+            var report => new(report),
+        };
+    }
 
     /// <summary>The servers' list of members, which ACLs do not filter, or else the agent's.</summary>
     public Observed<List<MemberReport>> Members()

@@ -66,5 +66,23 @@ internal sealed class ServerStatus(GoJsonValue json)
     /// <summary>Empty unless this is the leader, and the mesh CA has a problem with Vault.</summary>
     public string VaultProblem => json["VaultProblem"].Text;
 
+    /// <summary>Null unless this is the leader, and its release is at least 2.1.</summary>
+    public FeatureReport? Peerings => ReportOf(json["Peerings"]);
+
+    /// <inheritdoc cref="Peerings"/>
+    public FeatureReport? Gateways => ReportOf(json["Gateways"]);
+
     public static ServerStatus Of(GoJsonValue json) => new(json);
+
+    private static FeatureReport? ReportOf(GoJsonValue report)
+    {
+        if (report.IsNull)
+        {
+            return null;
+        }
+
+        List<Finding> findings =
+            report["Findings"].AsList(static found => new Finding(found["Kind"].Text, found["Subject"].Text, found["Detail"].Text));
+        return report["Hidden"].Bool ? FeatureReport.Hidden : new FeatureReport((int)report["Count"].AsNumber(), findings);
+    }
 }

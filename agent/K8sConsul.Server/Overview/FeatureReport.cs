@@ -1,0 +1,59 @@
+using K8sConsul.Api.Json;
+using K8sConsul.Contracts.GoJson;
+using K8sConsul.Server.Rpc.Wire;
+
+namespace K8sConsul.Server.Overview;
+
+/// <summary>What the leader knows about the peerings, or about the gateways.</summary>
+/// <param name="Count">The peerings, or the healthy gateway instances.</param>
+public sealed record FeatureReport(int Count, IReadOnlyList<Finding> Findings)
+{
+    private const int FindingsMax = 256;
+
+    /// <summary>A detail can quote a peer's response.</summary>
+    private const int DetailLengthMax = 400;
+
+    /// <summary>Stands for a report that the caller's token may not read.</summary>
+    public static FeatureReport Hidden { get; } = new(0, []) { IsHidden = true };
+
+    public bool IsHidden { get; private init; }
+
+    /// <param name="findings">The most important first, because a long list is cut.</param>
+    internal static FeatureReport Of(int count, IEnumerable<Finding> findings) => new(count, [.. findings.Take(FindingsMax).Select(Cut)]);
+
+    internal static FeatureReport? FromWire(ReportedFeature? wire) =>
+        wire is null ? null : Of(wire.Count, wire.Findings.Select(static found => new Finding(found.Kind, found.Subject, found.Detail)));
+
+    internal ReportedFeature ToWire()
+    {
+        var wire = new ReportedFeature { Count = Count };
+        wire.Findings.AddRange(
+            Findings.Select(static found => new ReportedFinding { Kind = found.Kind, Subject = found.Subject, Detail = found.Detail }));
+        return wire;
+    }
+
+    internal void Write(GoJsonWriter json)
+    {
+        json.BeginObject();
+        json.Name("Hidden"u8);
+        json.Bool(IsHidden);
+        json.Name("Count"u8);
+        json.Number(Count);
+        json.Name("Findings"u8);
+        RecordJson.WriteList(json, Findings, static (json, found) =>
+        {
+            json.BeginObject();
+            json.Name("Kind"u8);
+            json.String(found.Kind);
+            json.Name("Subject"u8);
+            json.String(found.Subject);
+            json.Name("Detail"u8);
+            json.String(found.Detail);
+            json.EndObject();
+        });
+        json.EndObject();
+    }
+
+    private static Finding Cut(Finding found) =>
+        found.Detail.Length <= DetailLengthMax ? found : found with { Detail = found.Detail[..DetailLengthMax] };
+}

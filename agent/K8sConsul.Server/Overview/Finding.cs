@@ -1,0 +1,40 @@
+namespace K8sConsul.Server.Overview;
+
+/// <summary>Something that is wrong with a peering or a gateway. <c>consul status</c> explains each kind.</summary>
+/// <param name="Kind">One of the constants.</param>
+/// <param name="Subject">The name of a peer, unless the kind says otherwise.</param>
+public sealed record Finding(string Kind, string Subject, string Detail = "")
+{
+    /// <summary>This leader has not queried the peer yet.</summary>
+    public const string PeerUnchecked = "peer-unchecked";
+
+    /// <summary>The peer cannot be queried. The detail is the error.</summary>
+    public const string PeerFailing = "peer-failing";
+
+    /// <summary>The other cluster has deleted the peering.</summary>
+    public const string PeerTerminated = "peer-terminated";
+
+    /// <summary>The release of the peer has no mesh traffic between peers.</summary>
+    public const string PeerOutdated = "peer-outdated";
+
+    /// <summary>The roots cannot be exchanged. The detail is the error.</summary>
+    public const string PeerUntrusted = "peer-untrusted";
+
+    /// <summary>The peer states the trust domain of another peering. The detail is the name of that one.</summary>
+    public const string TrustDomainTaken = "trust-domain-taken";
+
+    /// <summary>Services are exported to a name that no peering has.</summary>
+    public const string UnknownConsumer = "unknown-consumer";
+
+    /// <summary>No mesh gateway is healthy, and the subject, a config entry or a proxy, sets the mode <c>local</c>.</summary>
+    public const string LocalModeWithoutGateway = "local-mode-without-gateway";
+
+    /// <summary>No mesh gateway is healthy, and the subject, a config entry, sets the mode <c>remote</c>.</summary>
+    public const string RemoteModeWithoutGateway = "remote-mode-without-gateway";
+
+    /// <summary>No mesh gateway is healthy, and the peer may call services of the mesh.</summary>
+    public const string ExportWithoutGateway = "export-without-gateway";
+
+    /// <summary>The subject, the config entry of a terminating or API gateway, has no healthy instance.</summary>
+    public const string EntryWithoutGateway = "entry-without-gateway";
+}
