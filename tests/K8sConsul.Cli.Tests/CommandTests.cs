@@ -192,18 +192,27 @@ public sealed class CommandTests
         Assert.Equal(new RunResult(string.Empty, "Missing the required -name flag\n", 1), await RunAsync(West, "peering", "read"));
     }
 
-    [Fact]
-    public async Task A_service_is_exported_beside_those_that_were()
+    [Theory]
+    [InlineData(200, """[{"Name":"west"},{"Name":"east"}]""", "")]
+    [InlineData(200, """[{"Name":"west"}]""", "Warning: There is no peering named \"east\". The export takes effect when there is one.\n")]
+    [InlineData(
+        403, "Permission denied", "Warning: The peer names could not be checked: Unexpected response code: 403 (Permission denied)\n")]
+    public async Task A_service_is_exported_beside_those_that_were(int status, string peerings, string warning)
     {
         var asked = new List<string>();
         await using var agent = new HttpPeer(request =>
         {
+            if (request.Target == "/v1/peerings")
+            {
+                return Task.FromResult(new PeerAnswer(status, [], Encoding.UTF8.GetBytes(peerings)));
+            }
+
             asked.Add($"{request.Method} {request.Target} {Encoding.UTF8.GetString(request.Body)}".Trim());
             string answer = request.Method == "GET" ? """{"Kind":"exported-services","Name":"default","Services":[{"Name":"db","Consumers":[{"Peer":"west"}]}],"ModifyIndex":7}""" : "true";
             return Task.FromResult(new PeerAnswer(200, [], Encoding.UTF8.GetBytes(answer)));
         });
         RunResult result = await Runs.OursAsync(new ProgramRun(["services", "export", "-name=web", "-consumer-peers=west,east"]), new Normaliser(), agent.Address);
-        Assert.Equal(new RunResult("Successfully exported service \"web\" to peers \"west,east\"\n", string.Empty, 0), result);
+        Assert.Equal(new RunResult("Successfully exported service \"web\" to peers \"west,east\"\n", warning, 0), result);
         Assert.Equal(
             [
                 "GET /v1/config/exported-services/default",

@@ -79,6 +79,24 @@ internal sealed class ServicesExportCommand : ClientCommand
         }
 
         Terminal.Print($"Successfully exported service \"{_name.Value}\" to peers \"{string.Join(',', peers)}\"");
+        WarnAboutUnknown(client, peers);
         return ExitCode.Success;
+    }
+
+    /// <summary>An export may precede its peering, so an unknown name is no error.</summary>
+    private void WarnAboutUnknown(ConsulClient client, string[] peers)
+    {
+        try
+        {
+            IEnumerable<string> known = Receive(client, PeeringApi.List(Http.Query)).Select(static peering => peering.Name);
+            foreach (string peer in peers.Except(known, StringComparer.OrdinalIgnoreCase))
+            {
+                Terminal.Error($"Warning: There is no peering named \"{peer}\". The export takes effect when there is one.");
+            }
+        }
+        catch (ConsulException failure)
+        {
+            Terminal.Error($"Warning: The peer names could not be checked: {Describe(failure)}");
+        }
     }
 }
