@@ -106,7 +106,7 @@ internal sealed class ServiceConfigEndpoints(
         var builder = new ProxyFeedBuilder(inputs, request.Source.Datacenter, trustDomain)
         {
             InheritsMutualTlsMode = string.IsNullOrEmpty(registered.Proxy?.MutualTlsMode),
-            MeshGateway = query.IsMeshGateway
+            MeshGateway = query.Kind == ServiceKinds.MeshGateway
                 ? await meshGateways.ReadAsync(request, inputs, cancellationToken).ConfigureAwait(false)
                 : null,
         };

@@ -11,7 +11,7 @@ internal static class LinkInputs
     /// <returns>In the order of <see cref="ProxyInput.Key"/>; none for other proxies. The index also moves with the catalog.</returns>
     public static (ulong Index, ProxyInput[] Inputs) Of(ProxyQuery query, StateSnapshot state, WatchSet? watches)
     {
-        if (!query.IsTerminating)
+        if (query.Kind != ServiceKinds.TerminatingGateway)
         {
             return (0, []);
         }

@@ -13,9 +13,10 @@ internal sealed class PeerInputs
     private readonly PeerGrants _grants = new();
 
     /// <param name="upstreams">The proxy's <see cref="ProxyInput.Upstream"/> inputs, whose resolvers may name peers.</param>
+    /// <param name="links">Its <see cref="ProxyInput.Link"/> inputs, whose services may be exported.</param>
     /// <returns>The inputs in the order of their keys. There are none for an agent or a proxy before 2.1.</returns>
     public (ulong Index, IReadOnlyList<ProxyInput> Inputs) Of(
-        ProxyQuery query, IEnumerable<ProxyInput> upstreams, StateSnapshot state, WatchSet? watches)
+        ProxyQuery query, IEnumerable<ProxyInput> upstreams, IEnumerable<ProxyInput> links, StateSnapshot state, WatchSet? watches)
     {
         if (query.Format < FormatVersion.Release21)
         {
@@ -31,7 +32,7 @@ internal sealed class PeerInputs
 
         ProxyInput[] exports =
         [
-            .. ServedBy(query, state)
+            .. ServedBy(query, links, state)
                 .Select(service => ExportOf(service, trusted, state))
                 .Where(static export => export.Peers.Count > 0)
                 .OrderBy(static export => export.Key, StringComparer.Ordinal),
@@ -39,20 +40,20 @@ internal sealed class PeerInputs
         var named = new HashSet<string>(
             [.. exports.SelectMany(static export => export.Peers, static (_, peer) => peer.Name), .. query.Peers, .. TargetsOf(upstreams)],
             StringComparer.OrdinalIgnoreCase);
+        bool forwardsToAll = query.Kind == ServiceKinds.MeshGateway;
         var trust = new ProxyInput(ProxyInput.PeerTrust, query.Service, [])
         {
-            // A mesh gateway forwards to every peer.
-            Peers = [.. trusted.Where(peering => query.IsMeshGateway || named.Contains(peering.Name)).Select(TrustOf)],
+            Peers = [.. trusted.Where(peering => forwardsToAll || named.Contains(peering.Name)).Select(TrustOf)],
         };
         return (Math.Max(index, state.ExportedServices(watches).Index), [.. exports, trust]);
     }
 
     /// <summary>The services that peers can call through the proxy. The proxy's other inputs watch what this reads.</summary>
-    private static IEnumerable<string> ServedBy(ProxyQuery query, StateSnapshot state) => query switch
+    private static IEnumerable<string> ServedBy(ProxyQuery query, IEnumerable<ProxyInput> links, StateSnapshot state) => query.Kind switch
     {
-        { IsIngress: true } or { IsApiGateway: true } => [],
-        { IsMeshGateway: true } => state.MeshServices().Union(NamedExports(state), StringComparer.Ordinal),
-        { IsTerminating: true } => state.TerminatingLinks(query.Service).Links.Select(static link => link.Service),
+        ServiceKinds.IngressGateway or ServiceKinds.ApiGateway => [],
+        ServiceKinds.MeshGateway => state.MeshServices().Union(NamedExports(state), StringComparer.Ordinal),
+        ServiceKinds.TerminatingGateway => links.Select(static link => link.Service),
         _ => [query.Service],
     };
 

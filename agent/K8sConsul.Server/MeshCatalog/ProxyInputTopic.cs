@@ -37,12 +37,13 @@ internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Top
             entries.ProxyDefaults(),
             entries.ServiceDefaults(service),
             entries.Mesh(),
-            query.IsIngress ? entries.Find(ConfigEntryKinds.IngressGateway, service) : null,
-            query.IsTerminating ? entries.Find(ConfigEntryKinds.TerminatingGateway, service) : null,
+
+            // The entry of a gateway has the same kind as its registration.
+            query.Kind is ServiceKinds.IngressGateway or ServiceKinds.TerminatingGateway ? entries.Find(query.Kind, service) : null,
         ];
         (ulong linksIndex, ProxyInput[] links) = LinkInputs.Of(query, state, watches);
-        ApiGatewayEntries? api = query.IsApiGateway ? ApiGatewayEntries.Find(service, entries) : null;
-        ProxyInput[] routes = query.IsApiGateway ? [new(ProxyInput.Routes, service, [.. api?.All ?? []])] : [];
+        ApiGatewayEntries? api = query.Kind == ServiceKinds.ApiGateway ? ApiGatewayEntries.Find(service, entries) : null;
+        ProxyInput[] routes = query.Kind == ServiceKinds.ApiGateway ? [new(ProxyInput.Routes, service, [.. api?.All ?? []])] : [];
         IEnumerable<ProxyInput> upstreams =
             api is null ? ImplicitUpstreams(state, query, allowsByDefault, watches) : UpstreamInputs.Implicit(api.Services, state, watches);
         if (query.Upstreams.Count > 0)
@@ -53,7 +54,7 @@ internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Top
         }
 
         upstreams = [.. upstreams];
-        (ulong peersIndex, IReadOnlyList<ProxyInput> peers) = _peers.Of(query, upstreams, state, watches);
+        (ulong peersIndex, IReadOnlyList<ProxyInput> peers) = _peers.Of(query, upstreams, links, state, watches);
 
         // The kinds are in the order of their keys.
         IEnumerable<ProxyInput> inputs =
@@ -63,7 +64,7 @@ internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Top
             .. peers,
             .. routes,
             new(ProxyInput.Settings, service, [.. settings.OfType<ConfigEntry>()]),
-            .. query.IsMeshGateway ? MeshGatewayInputs.Targets(state, watches) : [],
+            .. query.Kind == ServiceKinds.MeshGateway ? MeshGatewayInputs.Targets(state, watches) : [],
             .. upstreams,
         ];
         ulong index = Math.Max(state.MeshIndex(), Math.Max(peersIndex, linksIndex));
@@ -91,7 +92,7 @@ internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Top
 
     private IEnumerable<ProxyInput> ImplicitUpstreams(StateSnapshot state, ProxyQuery query, bool allowsByDefault, WatchSet? watches)
     {
-        if (query.IsIngress)
+        if (query.Kind == ServiceKinds.IngressGateway)
         {
             return UpstreamInputs.ExposedBy(query.Service, state, watches);
         }

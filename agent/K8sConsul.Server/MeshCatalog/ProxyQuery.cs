@@ -7,18 +7,14 @@ namespace K8sConsul.Server.MeshCatalog;
 /// <summary>Selects the <see cref="ProxyInput"/>s of a proxy. The instances of a service usually share one feed.</summary>
 public sealed record ProxyQuery(string Service)
 {
-    public bool IsIngress { get; init; }
+    /// <summary>Agents and servers of 2.0 know only this parameter, and not the kind.</summary>
+    private const string IngressParameter = "ingress";
 
-    /// <summary>Adds the entries of an API gateway, and the services that its routes lead to.</summary>
-    public bool IsApiGateway { get; init; }
-
-    public bool IsMeshGateway { get; init; }
+    /// <summary>One of <see cref="ServiceKinds"/>. Each kind of gateway has inputs of its own.</summary>
+    public string Kind { get; init; } = ServiceKinds.Sidecar;
 
     /// <summary>The registration's <c>Proxy.Mode</c>; empty inherits.</summary>
     public string Mode { get; init; } = "direct";
-
-    /// <summary>Adds the entry of a terminating gateway, and its links.</summary>
-    public bool IsTerminating { get; init; }
 
     /// <summary>The agent's <c>default_intention_policy</c>; empty leaves it to the servers.</summary>
     public string DefaultPolicy { get; init; } = string.Empty;
@@ -33,11 +29,8 @@ public sealed record ProxyQuery(string Service)
 
     public static ProxyQuery Of(string service, ServiceRecord proxy) => new(service)
     {
-        IsTerminating = proxy.Kind == ServiceKinds.TerminatingGateway,
-        IsIngress = proxy.Kind == "ingress-gateway",
-        IsApiGateway = proxy.Kind == ConfigEntryKinds.ApiGateway,
-        IsMeshGateway = proxy.Kind == ServiceKinds.MeshGateway,
-        Mode = proxy.Kind == "connect-proxy" ? proxy.Proxy?.Mode ?? string.Empty : "direct",
+        Kind = proxy.Kind,
+        Mode = proxy.Kind == ServiceKinds.Sidecar ? proxy.Proxy?.Mode ?? string.Empty : "direct",
         Upstreams = [.. proxy.Proxy?.Upstreams.Where(HasLocalChain).Select(static u => u.DestinationName) ?? []],
         Peers = [.. proxy.Proxy?.Upstreams.Select(static u => u.DestinationPeer).Except([string.Empty], StringComparer.Ordinal) ?? []],
     };
@@ -45,10 +38,8 @@ public sealed record ProxyQuery(string Service)
     public ApiQuery ToParameters() => ApiQuery.Of(
     [
         new("service", Service),
-        new("terminating", IsTerminating ? "1" : "0"),
-        new("ingress", IsIngress ? "1" : "0"),
-        new("api", IsApiGateway ? "1" : "0"),
-        new("mesh-gateway", IsMeshGateway ? "1" : "0"),
+        new("kind", Kind),
+        new(IngressParameter, Kind == ServiceKinds.IngressGateway ? "1" : "0"),
         new("mode", Mode),
         new("default", DefaultPolicy),
         new(FormatVersions.Parameter, Format.ToNumber()),
@@ -58,16 +49,23 @@ public sealed record ProxyQuery(string Service)
 
     internal static ProxyQuery Parse(ApiQuery parameters) => new(parameters["service"])
     {
-        IsTerminating = parameters["terminating"] == "1",
-        IsIngress = parameters["ingress"] == "1",
-        IsApiGateway = parameters["api"] == "1",
-        IsMeshGateway = parameters["mesh-gateway"] == "1",
+        Kind = KindOf(parameters),
         Mode = parameters["mode"],
         DefaultPolicy = parameters["default"],
         Format = FormatVersions.Negotiate(parameters[FormatVersions.Parameter]),
         Upstreams = [.. parameters.All("u")],
         Peers = [.. parameters.All("p")],
     };
+
+    private static string KindOf(ApiQuery parameters)
+    {
+        if (parameters["kind"] is { Length: > 0 } kind)
+        {
+            return kind;
+        }
+
+        return parameters[IngressParameter] == "1" ? ServiceKinds.IngressGateway : ServiceKinds.Sidecar;
+    }
 
     private static bool HasLocalChain(UpstreamRecord upstream) =>
         upstream is { DestinationType: not "prepared_query", DestinationPeer: "" };

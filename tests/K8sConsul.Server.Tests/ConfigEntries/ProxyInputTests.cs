@@ -1,3 +1,4 @@
+using K8sConsul.Api;
 using K8sConsul.Mesh;
 using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Server.Settings;
@@ -32,8 +33,8 @@ public sealed class ProxyInputTests
             new("db") { Mode = "transparent", DefaultPolicy = "deny", Upstreams = ["api", "a b", "api"] },
             new("api") { Mode = string.Empty, DefaultPolicy = "allow" },
             new("api") { Upstreams = ["db", "a-b"] },
-            new("web") { IsIngress = true },
-            new("api") { IsTerminating = true },
+            new("web") { Kind = ServiceKinds.IngressGateway },
+            new("api") { Kind = ServiceKinds.TerminatingGateway },
         ];
         (WatchSet Watches, IReadOnlyList<ProxyInput> Inputs)[] known = [.. queries.Select(Watch)];
         for (int step = 0; step < 450; step++)
@@ -88,6 +89,15 @@ public sealed class ProxyInputTests
             Array.ForEach(proxies, watches => watches.Dispose());
             return proxies.Count(watches => watches.Signalled.IsCompleted);
         }
+    }
+
+    [Theory]
+    [InlineData("0", ServiceKinds.Sidecar)]
+    [InlineData("1", ServiceKinds.IngressGateway)]
+    public void Release_2_0_names_the_kind_by_the_parameter_ingress(string ingress, string kind)
+    {
+        Assert.Equal(kind, ProxyQuery.Parse(ApiQuery.Parse($"service=web&ingress={ingress}")!).Kind);
+        Assert.Equal(ingress, new ProxyQuery("web") { Kind = kind }.ToParameters()["ingress"]);
     }
 
     private static string Describe(IReadOnlyList<ProxyInput> inputs) => string.Join('\n', inputs.Select(input =>
