@@ -40,7 +40,10 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
         }
 
         UpstreamDefinition[] registered = [.. proxy.Proxy?.Upstreams.Select(FeedRecords.Of) ?? []];
+
+        // Of the destinations that share an address, the proxy takes the first. So those that it may call come first.
         IEnumerable<UpstreamDefinition> implied = inputs.Upstreams
+            .OrderBy(static input => input.IsDenied)
             .Where(input => input.IsImplicit && !registered.Any(own => IsLocalService(own) && own.DestinationName == input.Service))
             .Select(input => FeedRecords.Of(merge(new UpstreamRecord { DestinationType = "service", DestinationName = input.Service })));
         var byName = inputs.Upstreams.ToDictionary(static input => input.Service, StringComparer.Ordinal);

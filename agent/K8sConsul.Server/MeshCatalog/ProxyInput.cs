@@ -53,6 +53,9 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
     /// <summary>An <see cref="Upstream"/> that a transparent proxy may call, or that an ingress gateway exposes.</summary>
     public bool IsImplicit { get; init; }
 
+    /// <summary>An implicit upstream that the proxy may not call. It is a destination, whose gateway must refuse the call.</summary>
+    public bool IsDenied { get; init; }
+
     /// <summary>Identifies the input in a feed. It is ASCII, so that the ordinal order is that of the bytes.</summary>
     internal string Key => $"{Kind}/{Uri.EscapeDataString(Service)}";
 
@@ -64,6 +67,7 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
             VirtualIps = [.. json["VirtualIPs"].Items.Select(static address => address.Text)],
             Frontends = [.. json["Frontends"].Items.Select(static frontend => frontend.Text)],
             IsImplicit = json["Implicit"].Bool,
+            IsDenied = json["Denied"].Bool,
         };
 
     internal static void Write(GoJsonWriter json, ProxyInput input)
@@ -93,6 +97,12 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
 
         json.Name("Implicit"u8);
         json.Bool(input.IsImplicit);
+        if (input.IsDenied)
+        {
+            json.Name("Denied"u8);
+            json.Bool(input.IsDenied);
+        }
+
         json.EndObject();
     }
 
@@ -103,6 +113,7 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
 
     internal bool IsSame(ProxyInput other) =>
         (Kind, Service, AllowsByDefault, IsImplicit) == (other.Kind, other.Service, other.AllowsByDefault, other.IsImplicit)
+        && IsDenied == other.IsDenied
         && Entries.SequenceEqual<ConfigEntry>(other.Entries, ReferenceEqualityComparer.Instance)
         && Peers.SequenceEqual(other.Peers)
         && VirtualIps.SequenceEqual(other.VirtualIps, StringComparer.Ordinal)

@@ -97,7 +97,20 @@ internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Top
             return UpstreamInputs.ExposedBy(query.Service, state, watches);
         }
 
-        bool isTransparent = new CentralConfig(state.ConfigEntryView(watches)).ModeOf(query.Service, query.Mode) == "transparent";
-        return isTransparent ? _upstreams.CallableFrom(query.Service, allowsByDefault, state, watches) : [];
+        if (new CentralConfig(state.ConfigEntryView(watches)).ModeOf(query.Service, query.Mode) != "transparent")
+        {
+            return [];
+        }
+
+        // A proxy of 2.0 does not recognize destinations. A declared upstream is an input whatever the intentions say.
+        ProxyInput[] denied = query.Format < FormatVersion.Release21 ? [] :
+        [
+            .. UpstreamInputs.DeniedDestinations(query.Service, allowsByDefault, state, watches)
+                .Where(input => !query.Upstreams.Contains(input.Service, StringComparer.Ordinal)),
+        ];
+        IEnumerable<ProxyInput> callable = _upstreams.CallableFrom(query.Service, allowsByDefault, state, watches);
+        return denied.Length == 0
+            ? callable
+            : callable.UnionBy(denied, KeyOf, StringComparer.Ordinal).OrderBy(KeyOf, StringComparer.Ordinal);
     }
 }

@@ -84,6 +84,35 @@ internal sealed class UpstreamInputs
             Allows(source, destination, state.IntentionEntriesTo(destination, entryWatches), allowsByDefault);
     }
 
+    /// <summary>The linked destinations that intentions forbid a transparent proxy to call.</summary>
+    /// <remarks>
+    /// A proxy passes calls to unknown addresses through, so it must know these to send their calls to the gateway, which refuses them.
+    /// A service's own token can give it any address. So a wildcard link counts only for a destination with intentions of its own;
+    /// otherwise any service could block any address under a default of deny.
+    /// </remarks>
+    public static IEnumerable<ProxyInput> DeniedDestinations(string source, bool allowsByDefault, StateSnapshot state, WatchSet? watches)
+    {
+        HashSet<string> linked =
+        [
+            .. state.ConfigEntries(ConfigEntryKinds.TerminatingGateway, watches).Entries
+                .OfType<TerminatingGatewayEntry>()
+                .SelectMany(static gateway => gateway.Services, static (_, link) => link.Name),
+        ];
+        if (linked.Remove(MeshNames.Wildcard))
+        {
+            linked.UnionWith(state.ConfigEntries(ConfigEntryKinds.ServiceDefaults, watches).Entries
+                .Where(entry => IsDestination(entry) && state.ServiceIntentions(entry.Name, watches) is not null)
+                .Select(static entry => entry.Name));
+        }
+
+        return linked
+            .Where(name => IsDestination(state.ConfigEntry(ConfigEntryKinds.ServiceDefaults, name, watches).Entry))
+            .Where(name => !Allows(source, name, state.IntentionEntriesTo(name, watches), allowsByDefault))
+            .Select(name => Of(name, state, watches) with { IsImplicit = true, IsDenied = true, VirtualIps = [], Frontends = [] });
+
+        static bool IsDestination(ConfigEntry? entry) => entry is ServiceDefaultsEntry { Destination: not null };
+    }
+
     /// <summary>The services that a caller may call if no intention forbids it.</summary>
     private static ProxyInput[] AllServices(StateSnapshot state) =>
         Implicit(state.MeshServices().Where(name => !state.DeniesAllCallers(name)), state, watches: null);

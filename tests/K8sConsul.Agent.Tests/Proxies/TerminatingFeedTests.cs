@@ -77,6 +77,31 @@ public sealed class TerminatingFeedTests(MeshAgents agents) : IClassFixture<Mesh
     }
 
     [Fact]
+    public async Task A_transparent_caller_gets_a_denied_destination_after_an_allowed_one_with_the_same_address()
+    {
+        OurAgent agent = agents["client"];
+        (string web, string denied, string allowed) = ("web-" + _db, _db + "-a", _db + "-b");
+        await RegisterGatewayAsync(agent, new { Name = denied }, new { Name = allowed });
+        foreach ((string name, string action) in new[] { (denied, "deny"), (allowed, "allow") })
+        {
+            var destination = new { Addresses = new[] { "shared.example" }, Port = 443 };
+            await agent.JsonAsync("PUT config", new { Kind = "service-defaults", Name = name, Destination = destination });
+            object[] sources = [new { Name = web, Action = action }];
+            await agent.JsonAsync("PUT config", new { Kind = "service-intentions", Name = name, Sources = sources });
+        }
+
+        var sidecar = new { Proxy = new { Mode = "transparent" }, Check = new { TTL = "1h" } };
+        await agent.JsonAsync("PUT agent/service/register", new { Name = web, Connect = new { SidecarService = sidecar } });
+
+        await Eventually.TrueAsync("both are destinations, in that order", async () =>
+            (await agent.JsonAsync($"GET agent/connect/proxy-config/{web}-sidecar-proxy?format-version=8"))["Upstreams"]!.AsArray()
+                .Where(upstream => upstream!["Destination"] is not null && upstream["Chain"] is not null)
+                .Select(upstream => upstream!["Upstream"].Text("DestinationName"))
+                .Where(name => name == denied || name == allowed)
+                .SequenceEqual([allowed, denied]));
+    }
+
+    [Fact]
     public async Task An_instance_of_the_service_itself_is_no_gateway_for_its_destination()
     {
         OurAgent agent = agents["server"];

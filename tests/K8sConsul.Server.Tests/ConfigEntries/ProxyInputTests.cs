@@ -46,7 +46,8 @@ public sealed class ProxyInputTests
                 Assert.Equal(inputs.Select(input => input.Key).Distinct().Order(StringComparer.Ordinal), inputs.Select(input => input.Key));
                 if (query.Mode == "transparent")
                 {
-                    Assert.Equal(Callable(query), inputs.Where(input => input.IsImplicit).Select(input => input.Service).ToHashSet());
+                    IEnumerable<ProxyInput> allowed = inputs.Where(input => input is { IsImplicit: true, IsDenied: false });
+                    Assert.Equal(Callable(query), allowed.Select(input => input.Service).ToHashSet());
                 }
 
                 if (known[at].Watches.Signalled.IsCompleted)
@@ -92,6 +93,32 @@ public sealed class ProxyInputTests
     }
 
     [Theory]
+    [InlineData("db", "", "deny", true)]
+    [InlineData("db", "deny", "allow", true)]
+    [InlineData("db", "allow", "deny", false)]
+    [InlineData("other", "deny", "deny", false)]
+    [InlineData("*", "deny", "allow", true)]
+    [InlineData("*", "", "deny", false)]
+    public void A_transparent_proxy_learns_a_denied_destination_unless_only_its_owner_has_named_it(
+        string link, string action, string defaultPolicy, bool isListed)
+    {
+        Write(new ServiceDefaultsEntry { Name = "db", Destination = new() { Addresses = ["db.example"], Port = 443 } });
+        Write(new TerminatingGatewayEntry { Name = "out", Services = [new() { Name = link }] });
+        if (action.Length > 0)
+        {
+            Write(new ServiceIntentionsEntry { Name = "db", Sources = [new() { Name = "web", Action = action }] });
+        }
+
+        var query = new ProxyQuery("web") { Mode = "transparent", DefaultPolicy = defaultPolicy };
+
+        Assert.Equal(isListed, HasDenied(query));
+        Assert.False(HasDenied(query with { Mode = "direct" }));
+        Assert.False(HasDenied(query with { Format = FormatVersion.Release21 - 1 }));
+
+        bool HasDenied(ProxyQuery asked) => _topic.Read(State, asked, watches: null).Inputs.Any(input => input.IsDenied);
+    }
+
+    [Theory]
     [InlineData("0", ServiceKinds.Sidecar)]
     [InlineData("1", ServiceKinds.IngressGateway)]
     public void Release_2_0_names_the_kind_by_the_parameter_ingress(string ingress, string kind)
@@ -101,7 +128,8 @@ public sealed class ProxyInputTests
     }
 
     private static string Describe(IReadOnlyList<ProxyInput> inputs) => string.Join('\n', inputs.Select(input =>
-        $"{input.Key} {input.IsImplicit} {string.Join(',', input.VirtualIps)} {Convert.ToHexString(MeshJson.Serialize(input.Entries))}"));
+        $"{input.Key} {input.IsImplicit} {input.IsDenied} {string.Join(',', input.VirtualIps)} "
+        + Convert.ToHexString(MeshJson.Serialize(input.Entries))));
 
     private (WatchSet Watches, IReadOnlyList<ProxyInput> Inputs) Watch(ProxyQuery query)
     {

@@ -61,6 +61,7 @@ internal sealed class RandomMesh(int seed)
             Name = Pick(Names),
             Mode = Pick(string.Empty, "transparent"),
             Protocol = Pick("tcp", "http"),
+            Destination = _random.Next(2) == 0 ? new() { Addresses = ["db.example"], Port = 443 } : null,
             EnvoyExtensions = _random.Next(4) == 0 ? [new() { Name = "builtin/lua" }] : [],
         },
         3 or 4 => new ServiceResolverEntry { Name = Pick(Names), Redirect = new() { Service = Pick(Names) } },
