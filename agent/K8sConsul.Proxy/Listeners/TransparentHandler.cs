@@ -52,7 +52,9 @@ internal sealed class TransparentHandler(TransparentListenerConfig config, Route
             : PassThroughAsync(exchange, outside);
     }
 
-    public override TrafficMetrics TrafficOf(Connection connection) => router.TrafficTo(UpstreamOf(connection)?.Name ?? string.Empty);
+    /// <summary>An error without a route belongs to none of the upstreams that share an address.</summary>
+    public override TrafficMetrics TrafficOf(Connection connection) =>
+        router.TrafficTo(DestinationOf(connection) is { Upstreams: [var only] } ? only.Name : string.Empty);
 
     public override void Review(Connection connection)
     {
@@ -126,10 +128,13 @@ internal sealed class TransparentHandler(TransparentListenerConfig config, Route
         }
     }
 
+    private Destination? DestinationOf(Connection connection) =>
+        connection.OriginalDestination is { } dialed ? config.Destinations.Find(dialed) : null;
+
     /// <summary>Chooses anew for each request, so that an open connection follows a Service from one identity to another.</summary>
     private RouteTable? UpstreamOf(Connection connection)
     {
-        Destination? destination = connection.OriginalDestination is { } dialed ? config.Destinations.Find(dialed) : null;
+        Destination? destination = DestinationOf(connection);
         if (destination is not { Upstreams: [_, _, ..] upstreams })
         {
             return destination?.Upstreams[0];
