@@ -1,5 +1,6 @@
 using System.Net;
 using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Transport;
 
 namespace K8sConsul.Proxy.Admin;
 
@@ -48,16 +49,14 @@ internal static class AdminAccess
     {
         DnsEndPoint named => named.Port == admin.Port,
         IPEndPoint literal when literal.Port == admin.Port =>
-            IsUnspecified(literal.Address) || (IsLoopback(literal.Address) && (IsUnspecified(admin.Address) || IsSame(literal, admin))),
+            EndPoints.IsUnspecified(literal.Address)
+            || (IsLoopback(literal.Address) && (EndPoints.IsUnspecified(admin.Address) || IsSame(literal, admin))),
         _ => false,
     };
 
     private static bool IsSame(IPEndPoint left, IPEndPoint right) => Unmap(left.Address).Equals(Unmap(right.Address));
 
     private static bool IsLoopback(IPAddress address) => IPAddress.IsLoopback(Unmap(address));
-
-    /// <summary>As a destination, it stands for loopback.</summary>
-    private static bool IsUnspecified(IPAddress address) => Unmap(address).Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
     private static IPAddress Unmap(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
 }

@@ -38,7 +38,7 @@ internal static class RequestRules
     public static void SetHost(HeaderList headers, string host)
     {
         headers.Remove("host");
-        headers.Prepend("Host"u8, Encoding.ASCII.GetBytes(host));
+        headers.Prepend("Host"u8, Encoding.UTF8.GetBytes(host));
     }
 
     /// <summary>Drops the fields that only a proxy may set, and applies the rule about underscores. It also serves for trailers.</summary>

@@ -40,5 +40,9 @@ public static class EndPoints
     internal static IPEndPoint Unmap(IPEndPoint address) =>
         address.Address.IsIPv4MappedToIPv6 ? new IPEndPoint(address.Address.MapToIPv4(), address.Port) : address;
 
+    /// <summary>As a destination, such an address stands for loopback.</summary>
+    internal static bool IsUnspecified(IPAddress address) =>
+        address.Equals(IPAddress.IPv6Any) || (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).Equals(IPAddress.Any);
+
     private static int Checked(int port) => port is >= 0 and <= ushort.MaxValue ? port : throw new FormatException($"{port} is not a port");
 }

@@ -64,7 +64,7 @@ internal sealed class EgressTable
         foreach ((string address, string serverName) in DestinationNames.Of(name, destination, feed.Datacenter, feed.TrustDomain))
         {
             ClusterConfig cluster = direct with { Query = gateways, Sni = serverName };
-            var table = new RouteTable(name, cluster.Protocol, [new Route(new HttpMatcher(null), [new Split(100, [cluster])])]);
+            RouteTable table = RouteCompiler.SingleRoute(name, cluster.Protocol, new Split(100, [cluster]));
             List<RouteTable> claims = Claims(address, destination.Port);
             if (claims is [.., var last] && last.Name == name)
             {

@@ -1,4 +1,3 @@
-using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Upstreams;
 
@@ -15,7 +14,7 @@ internal sealed record LinkTable(
     /// <summary>The routes in the form in which a proxy's status shows upstreams.</summary>
     public IEnumerable<RouteTable> Upstreams => Routes.Values
         .DistinctBy(static route => route.Split.Clusters[0])
-        .Select(static it => new RouteTable(it.Link.Service, it.Link.Inbound.Protocol, [new Route(new HttpMatcher(null), [it.Split])]));
+        .Select(static it => RouteCompiler.SingleRoute(it.Link.Service, it.Link.Inbound.Protocol, it.Split));
 
     /// <returns>Null unless the proxy is a terminating gateway.</returns>
     public static LinkTable? Of(ProxyConfig config) => config.Listeners.OfType<TerminatingListenerConfig>().FirstOrDefault()?.Links;

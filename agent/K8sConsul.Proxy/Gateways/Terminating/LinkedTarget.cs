@@ -1,6 +1,5 @@
 using System.Net;
 using System.Runtime.CompilerServices;
-using System.Text;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Http;
 using K8sConsul.Proxy.Listeners;
@@ -138,7 +137,7 @@ internal sealed class LinkedTarget(LinkRoute route, IReadOnlyDictionary<ClusterC
     private bool IsOwnPort(Instance instance) =>
         instance.Address.EndPoint is IPEndPoint dialed
         && EndPoints.Unmap(dialed).Address is var ip
-        && (IPAddress.IsLoopback(ip) || ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any))
+        && (IPAddress.IsLoopback(ip) || EndPoints.IsUnspecified(ip))
         && gateway.Runtime.OwnPorts.Contains(dialed.Port);
 
     private string WhyNoInstance() => gateway.WhyNoInstance(route.Split)?.Text ?? LocalReply.NoInstance.Text;
@@ -157,8 +156,7 @@ internal sealed class LinkedTarget(LinkRoute route, IReadOnlyDictionary<ClusterC
         {
             string original = request.OriginalHost ??= request.Headers.Text("host") ?? string.Empty;
             bool keeps = hostName is null || new HostString(original).Host.Equals(hostName, StringComparison.OrdinalIgnoreCase);
-            request.Headers.Remove("host");
-            request.Headers.Prepend("Host"u8, Encoding.UTF8.GetBytes(keeps ? original : hostName!));
+            RequestRules.SetHost(request.Headers, keeps ? original : hostName!);
         }
     }
 }
