@@ -8,53 +8,60 @@ namespace K8sConsul.Operator.GatewayApi;
 /// <summary>The Secrets that listeners name. The operator may not list or watch Secrets, so it reads these again on a timer.</summary>
 internal sealed partial class CertificateSecrets(KubeApi api, TimeProvider time, ILogger logger)
 {
-    private const int ParallelReadsMax = 8;
+    private readonly ConcurrentDictionary<SecretUse, Reading> _read = new();
 
-    private readonly ConcurrentDictionary<ObjectKey, Reading> _read = new();
+    /// <summary>Those that have been read.</summary>
+    public IEnumerable<SecretUse> Known => _read.Keys;
 
-    /// <summary>Reads the Secrets that are new, and forgets those that are not wanted. One that cannot be read is left out.</summary>
-    public async Task<Dictionary<ObjectKey, CertificateSecret>> GetAsync(HashSet<ObjectKey> wanted, CancellationToken cancellationToken)
+    public bool IsKnown(SecretUse use) => _read.ContainsKey(use);
+
+    /// <summary>Returns what has been read of the wanted Secrets, and forgets all others.</summary>
+    public Dictionary<SecretUse, CertificateSecret> Keep(HashSet<SecretUse> wanted)
     {
-        foreach (ObjectKey key in _read.Keys.Except(wanted))
+        foreach (SecretUse use in _read.Keys.Except(wanted))
         {
-            _read.TryRemove(key, out _);
+            _read.TryRemove(use, out _);
         }
 
-        await ReadAsync(wanted.Except(_read.Keys), cancellationToken);
         return _read.Where(one => wanted.Contains(one.Key)).ToDictionary(one => one.Key, one => one.Value.Served);
     }
 
-    /// <summary>A Secret that cannot be read keeps its last content.</summary>
-    public Task RefreshAsync(CancellationToken cancellationToken) => ReadAsync(_read.Keys, cancellationToken);
-
-    private Task ReadAsync(IEnumerable<ObjectKey> keys, CancellationToken cancellationToken) => Parallel.ForEachAsync(
-        keys, new ParallelOptions { MaxDegreeOfParallelism = ParallelReadsMax, CancellationToken = cancellationToken }, ReadAsync);
-
-    private async ValueTask ReadAsync(ObjectKey key, CancellationToken cancellationToken)
+    /// <summary>A Secret that cannot be read keeps its last content, or stays unknown.</summary>
+    /// <returns>Whether the result of <see cref="Keep"/> has changed.</returns>
+    public async Task<bool> ReadAsync(SecretUse use, CancellationToken cancellationToken)
     {
-        // The API allows any text as the name of a reference, and the API server answers some with an error.
-        if (!key.Name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '.') || key.Name.StartsWith('.'))
-        {
-            var absent = CertificateSecret.Of(null);
-            _read[key] = new Reading(null, absent, absent);
-            return;
-        }
-
         try
         {
-            V1Secret? secret = await api.GetAsync(KubeResources.Secrets, key.Namespace, key.Name, cancellationToken);
+            V1Secret? secret = await GetAsync(use.Secret, cancellationToken);
             string? version = secret?.ResourceVersion();
-            _read.TryGetValue(key, out Reading? known);
+            _read.TryGetValue(use, out Reading? known);
             CertificateSecret content = known is not null && known.Version == version ? known.Content : CertificateSecret.Of(secret);
+            DateTimeOffset now = time.GetUtcNow();
+            CertificateSecret? before = known?.Served;
+            if (before is null && content.MayBeBadRenewal(now))
+            {
+                // The operator may have restarted since the renewal. The Gateway's own Secret still has what its pods serve.
+                ObjectKey own = new(use.Gateway.Namespace, GatewayParts.NameOf(use.Gateway.Name));
+                before = CertificateSecret.OfPublished(use.Secret, await GetAsync(own, cancellationToken));
+            }
 
             // The choice is made again for an unchanged Secret too, because certificates expire.
-            _read[key] = new Reading(version, content, content.Replacing(known?.Served, time.GetUtcNow()));
+            CertificateSecret served = content.Replacing(before, now);
+            _read[use] = new Reading(version, content, served);
+            return served != known?.Served;
         }
         catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
         {
-            LogUnreadable(key, failure.Message);
+            LogUnreadable(use.Secret, failure.Message);
+            return false;
         }
     }
+
+    /// <summary>The API allows any text as the name of a reference, and the API server answers some with an error.</summary>
+    private async Task<V1Secret?> GetAsync(ObjectKey key, CancellationToken cancellationToken) =>
+        key.Name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '.') && !key.Name.StartsWith('.')
+            ? await api.GetAsync(KubeResources.Secrets, key.Namespace, key.Name, cancellationToken)
+            : null;
 
     [LoggerMessage(191, LogLevel.Warning, "the certificate in the Secret {Secret} cannot be read: {Reason}")]
     private partial void LogUnreadable(ObjectKey secret, string reason);

@@ -11,7 +11,7 @@ using K8sConsul.Operator.Objects;
 namespace K8sConsul.Operator.GatewayApi;
 
 /// <summary>Runs the Gateways of the Gateway API. After each change it makes a new plan, and workers write what differs from it.</summary>
-/// <remarks>Each kind has its own queue, so that new endpoints do not wait for the statuses of many routes.</remarks>
+/// <remarks>Each kind of work has its own queue, so that new endpoints wait neither for the statuses of routes nor for Secrets.</remarks>
 /// <param name="clusters">Those of this installation. Null until they are listed.</param>
 public sealed partial class GatewayApiController(
     KubeApi api,
@@ -50,14 +50,18 @@ public sealed partial class GatewayApiController(
         using var classes = new WorkQueue<ObjectKey>(time);
         using var gateways = new WorkQueue<ObjectKey>(time);
         using var routes = new WorkQueue<(string Kind, ObjectKey Key)>(time);
+        using var newSecrets = new WorkQueue<SecretUse>(time);
+        using var knownSecrets = new WorkQueue<SecretUse>(time);
         var cache = new GatewayApiCache(api, Wake, time, loggers);
         Task caching = cache.RunAsync(cancellationToken);
         try
         {
             await cache.Synced.WaitAsync(cancellationToken);
             await Task.WhenAll(
-                ResyncAsync(cancellationToken),
+                ResyncAsync(knownSecrets, cancellationToken),
                 PlanAsync(cache, QueueAll, cancellationToken),
+                WorkAsync(newSecrets, ReadIfNewAsync, cancellationToken),
+                WorkAsync(knownSecrets, use => ReadSecretAsync(use, cancellationToken), cancellationToken),
                 WorkAsync(classes, key => ReconcileClassAsync(key, cache.ClassResource, cancellationToken), cancellationToken),
                 WorkAsync(gateways, key => ReconcileGatewayAsync(key, cancellationToken), cancellationToken),
                 WorkAsync(routes, key => ReconcileRouteAsync(key, cancellationToken), cancellationToken));
@@ -69,8 +73,11 @@ public sealed partial class GatewayApiController(
 
         await caching;
 
+        Task ReadIfNewAsync(SecretUse use) => _secrets.IsKnown(use) ? Task.CompletedTask : ReadSecretAsync(use, cancellationToken);
+
         void QueueAll(GatewayApiInput input)
         {
+            GatewayApiPlanner.SecretsOf(input).Except(input.Secrets.Keys).ToList().ForEach(newSecrets.Add);
             input.Classes.Keys.Append(new ObjectKey("", settings.ClassName)).ToList().ForEach(classes.Add);
             input.Gateways.Keys.ToList().ForEach(gateways.Add);
             _routeStatuses.Keys.ToList().ForEach(routes.Add);
@@ -80,13 +87,21 @@ public sealed partial class GatewayApiController(
     /// <summary>If the channel is full, a plan is due anyway.</summary>
     private void Wake() => _changes.Writer.TryWrite(true);
 
-    private async Task ResyncAsync(CancellationToken cancellationToken)
+    private async Task ResyncAsync(WorkQueue<SecretUse> secrets, CancellationToken cancellationToken)
     {
         while (true)
         {
             Wake();
             await Task.Delay(ResyncInterval, time, cancellationToken);
-            await _secrets.RefreshAsync(cancellationToken);
+            _secrets.Known.ToList().ForEach(secrets.Add);
+        }
+    }
+
+    private async Task ReadSecretAsync(SecretUse use, CancellationToken cancellationToken)
+    {
+        if (await _secrets.ReadAsync(use, cancellationToken))
+        {
+            Wake();
         }
     }
 
@@ -101,7 +116,7 @@ public sealed partial class GatewayApiController(
                 if (clusters() is { } own)
                 {
                     GatewayApiInput input = cache.Snapshot(settings) with { Clusters = [.. own], Platform = Platform };
-                    input = input with { Secrets = await _secrets.GetAsync(GatewayApiPlanner.SecretsOf(input), cancellationToken) };
+                    input = input with { Secrets = _secrets.Keep(GatewayApiPlanner.SecretsOf(input)) };
                     Publish(_planner.Plan(input));
                     cache.Focus(_plan);
                     planned(input);

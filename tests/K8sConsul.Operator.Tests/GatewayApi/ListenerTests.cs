@@ -85,7 +85,7 @@ public sealed class ListenerTests
         Assert.Empty(GatewayApiPlanner.SecretsOf(scene.Input));
 
         scene.Add<ReferenceGrant>("ReferenceGrant", "bank/grant", $"spec: {{from: [{from}], to: [{to}]}}");
-        Assert.Equal(isRead, GatewayApiPlanner.SecretsOf(scene.Input).Contains(new ObjectKey("bank", "tls")));
+        Assert.Equal(isRead, GatewayApiPlanner.SecretsOf(scene.Input).Contains(new SecretUse(new("shop", "edge"), new("bank", "tls"))));
         Assert.Equal(isRead, scene.Plan.IsIncomplete);
     }
 

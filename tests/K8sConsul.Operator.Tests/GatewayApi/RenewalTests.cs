@@ -1,6 +1,7 @@
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities.GatewayApi;
+using K8sConsul.Operator.GatewayApi;
 using K8sConsul.Operator.GatewayApi.Core;
 
 namespace K8sConsul.Operator.Tests.GatewayApi;
@@ -75,6 +76,41 @@ public sealed class RenewalTests
         Grant("other");
         Assert.Empty(_scene.Plan.Certificates);
         Assert.Equal("RefNotPermitted", ResolvedRefs.Reason);
+    }
+
+    [Theory]
+    [InlineData("junk", "first", true)]
+    [InlineData("expired", "first", true)]
+    [InlineData("junk", "created again", false)]
+    public async Task A_restarted_operator_takes_the_last_good_certificate_from_the_Secret_of_the_Gateway(
+        string fault, string uid, bool isKept)
+    {
+        await using ObjectServer server = await ObjectServer.StartAsync();
+        Read(_good with { Metadata = new() { Uid = "first" } });
+        await server.Api.ApplyAsync(KubeResources.Secrets, new GatewayParts(_scene.Plan).Secret(), default);
+        V1Secret renewal = Bad(fault) with { Metadata = new() { NamespaceProperty = Key.Namespace, Name = Key.Name, Uid = uid } };
+        await server.Api.ApplyAsync(KubeResources.Secrets, renewal, default);
+        var use = new SecretUse(ObjectKey.Of(_scene.Gateway), Key);
+        var ofOtherGateway = new SecretUse(new ObjectKey("bank", "edge"), Key);
+        var time = new ManualTime(new DateTimeOffset(Scene.Now.AddDays(10)));
+        var restarted = new CertificateSecrets(server.Api, time, new CollectingLogger<RenewalTests>());
+
+        Assert.True(await restarted.ReadAsync(use, default));
+        Assert.False(await restarted.ReadAsync(use, default));
+        Assert.True(await restarted.ReadAsync(ofOtherGateway, default));
+
+        Dictionary<SecretUse, CertificateSecret> read = restarted.Keep([use, ofOtherGateway]);
+        Assert.NotEqual(_good.Data["tls.crt"], read[ofOtherGateway].Chain);
+        _scene.Secrets[Key] = read[use];
+        Assert.Equal("False", ResolvedRefs.Status);
+        if (isKept)
+        {
+            AssertServes(_good);
+        }
+        else
+        {
+            Assert.Empty(_scene.Plan.Certificates);
+        }
     }
 
     private static V1Secret Bad(string fault)

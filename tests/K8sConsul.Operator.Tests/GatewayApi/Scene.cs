@@ -50,7 +50,7 @@ internal sealed class Scene
         Slices = [.. All<V1EndpointSlice>()],
         Pods = All<V1Pod>().Select(BackendPods.Reduce).ToDictionary(pod => ObjectKey.Of(pod)),
         Deployments = ByKey<V1Deployment>(),
-        Secrets = Secrets,
+        Secrets = Secrets.ToDictionary(one => new SecretUse(ObjectKey.Of(Gateway), one.Key), one => one.Value),
     };
 
     public GatewayApiPlan Plans => new GatewayApiPlanner().Plan(Input);

@@ -48,7 +48,25 @@ internal sealed record CertificateSecret
 
     /// <param name="secret">Null if it does not exist.</param>
     public static CertificateSecret Of(V1Secret? secret) =>
-        secret is null ? Unusable("does not exist") : Parse(secret) with { Uid = secret.Metadata?.Uid ?? "" };
+        secret is null ? Unusable("does not exist") : Parse(secret.Data, "tls") with { Uid = secret.Metadata?.Uid ?? "" };
+
+    /// <summary>Reads back what <see cref="Publish"/> has put into a Gateway's own Secret.</summary>
+    /// <returns>Null if that has no copy of the source.</returns>
+    public static CertificateSecret? OfPublished(ObjectKey source, V1Secret? own) =>
+        own?.Data is { } data && data.TryGetValue(NameOf(source) + ".uid", out byte[]? uid)
+            ? Parse(data, NameOf(source)) with { Uid = Encoding.UTF8.GetString(uid) }
+            : null;
+
+    /// <summary>Pods read the chain and the key. The UID tells a restarted operator whether the source was deleted meanwhile.</summary>
+    public void Publish(ObjectKey source, IDictionary<string, byte[]> data)
+    {
+        data[NameOf(source) + ".crt"] = Chain;
+        data[NameOf(source) + ".key"] = Key;
+        data[NameOf(source) + ".uid"] = Encoding.UTF8.GetBytes(Uid ?? "");
+    }
+
+    /// <summary>Whether <see cref="Replacing"/> could prefer an earlier certificate to this content.</summary>
+    public bool MayBeBadRenewal(DateTimeOffset now) => Uid is not null && (Error is not null || NotAfter < now);
 
     /// <summary>Chooses what to serve: this content, unless it is a bad renewal. Deleting a Secret withdraws its certificate.</summary>
     /// <param name="served">The previous choice for the same name, or null.</param>
@@ -66,9 +84,9 @@ internal sealed record CertificateSecret
         return this with { HasExpired = Error is null && NotAfter < now };
     }
 
-    private static CertificateSecret Parse(V1Secret secret)
+    private static CertificateSecret Parse(IDictionary<string, byte[]>? data, string stem)
     {
-        if (secret.Data is not { } data || !data.TryGetValue("tls.crt", out byte[]? chain) || !data.TryGetValue("tls.key", out byte[]? key))
+        if (data is null || !data.TryGetValue(stem + ".crt", out byte[]? chain) || !data.TryGetValue(stem + ".key", out byte[]? key))
         {
             return Unusable("lacks tls.crt or tls.key");
         }

@@ -42,7 +42,12 @@ internal sealed record GatewayApiInput(GatewayApiSettings Settings)
     public IReadOnlyDictionary<ObjectKey, V1Deployment> Deployments { get; init; } = None<V1Deployment>();
 
     /// <summary>What <see cref="GatewayApiPlanner.SecretsOf"/> names. A Secret that could not be read so far is absent.</summary>
-    public IReadOnlyDictionary<ObjectKey, CertificateSecret> Secrets { get; init; } = None<CertificateSecret>();
+    public IReadOnlyDictionary<SecretUse, CertificateSecret> Secrets { get; init; } =
+        ReadOnlyDictionary<SecretUse, CertificateSecret>.Empty;
+
+    /// <returns>Null if it has not been read for this Gateway.</returns>
+    public CertificateSecret? SecretOf(KubeGateway gateway, ObjectKey secret) =>
+        Secrets.GetValueOrDefault(new SecretUse(ObjectKey.Of(gateway), secret));
 
     /// <returns>Null unless the Gateway's class exists and names this controller.</returns>
     public GatewayClass? OwnClassOf(KubeGateway gateway) =>

@@ -12,9 +12,12 @@ internal sealed class GatewayApiPlanner
     private readonly ConditionalWeakTable<KubeRoute, TranslatedRoute> _translations = [];
 
     /// <summary>The Secrets that listeners name and may read. The operator reads no others.</summary>
-    public static HashSet<ObjectKey> SecretsOf(GatewayApiInput input) =>
+    public static HashSet<SecretUse> SecretsOf(GatewayApiInput input) =>
     [
-        .. OwnGateways(input).SelectMany(gateway => gateway.Spec.Listeners.SelectMany(it => ListenerPlan.SecretsOf(gateway, it, input))),
+        .. from gateway in OwnGateways(input)
+           from listener in gateway.Spec.Listeners
+           from secret in ListenerPlan.SecretsOf(gateway, listener, input)
+           select new SecretUse(ObjectKey.Of(gateway), secret),
     ];
 
     public GatewayApiPlan Plan(GatewayApiInput input)

@@ -97,8 +97,7 @@ internal sealed class GatewayParts(GatewayPlan plan)
         Dictionary<string, byte[]> data = new(StringComparer.Ordinal);
         foreach (ObjectKey key in plan.Certificates)
         {
-            data[CertificateSecret.NameOf(key) + ".crt"] = plan.Input.Secrets[key].Chain;
-            data[CertificateSecret.NameOf(key) + ".key"] = plan.Input.Secrets[key].Key;
+            plan.Input.SecretOf(Gateway, key)!.Publish(key, data);
         }
 
         return new V1Secret { Metadata = Metadata(), Type = "Opaque", Data = data };

@@ -80,13 +80,13 @@ internal sealed class GatewayPlan
     /// <summary>A Secret could not be read since the operator started, so the model would take a certificate from the pods.</summary>
     public bool IsIncomplete =>
         Gateway.Spec.Listeners.SelectMany(listener => ListenerPlan.SecretsOf(Gateway, listener, Input))
-            .Any(key => !Input.Secrets.ContainsKey(key));
+            .Any(key => Input.SecretOf(Gateway, key) is null);
 
     /// <summary>The Services whose changes affect this plan.</summary>
     public IEnumerable<ObjectKey> Services => _resolver.Services.Append(Parts);
 
     private GatewayCertificate CertificateOf(ObjectKey secret) =>
-        new() { Name = CertificateSecret.NameOf(secret), Digest = Input.Secrets[secret].Digest };
+        new() { Name = CertificateSecret.NameOf(secret), Digest = Input.SecretOf(Gateway, secret)!.Digest };
 
     private Objection? CheckSpec()
     {

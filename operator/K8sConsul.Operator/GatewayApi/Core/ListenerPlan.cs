@@ -73,7 +73,7 @@ internal sealed class ListenerPlan
 
     /// <summary>Names each expired certificate that it serves. That alone changes the status of no condition.</summary>
     public IEnumerable<string> ExpiryWarnings => Certificates
-        .Where(key => _input.Secrets[key].HasExpired)
+        .Where(key => _input.SecretOf(_gateway, key)!.HasExpired)
         .Select(key => $"the certificate that is served for the Secret {key} has expired");
 
     /// <summary>
@@ -233,7 +233,7 @@ internal sealed class ListenerPlan
         foreach (TargetReference reference in references)
         {
             ObjectKey key = KeyOf(_gateway, reference);
-            string? error = _input.Secrets.TryGetValue(key, out CertificateSecret? secret) ? secret.Error : "has not been read yet";
+            string? error = _input.SecretOf(_gateway, key) is { } secret ? secret.Error : "has not been read yet";
             Objection? fault = CheckReference(_gateway, reference, _input)
                 ?? (error is null ? null : new Objection("InvalidCertificateRef", $"the Secret {key} {error}"));
             if (fault is null && !_certificates.Contains(key))
@@ -251,7 +251,7 @@ internal sealed class ListenerPlan
     {
         foreach (ObjectKey key in _certificates)
         {
-            if (_input.Secrets[key].RenewalError is { } error)
+            if (_input.SecretOf(_gateway, key)!.RenewalError is { } error)
             {
                 return new Objection("InvalidCertificateRef", $"the Secret {key} {error}, so the listener keeps its last good certificate");
             }

@@ -1,0 +1,59 @@
+using System.Collections.Concurrent;
+using System.Net;
+using k8s;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Entities;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Operator.Tests.GatewayApi;
+
+/// <summary>Stands for Kubernetes. It stores the body of each PATCH, and returns it for a GET of the same path.</summary>
+internal sealed class ObjectServer : IAsyncDisposable
+{
+    private readonly WebApplication _server;
+
+    private ObjectServer()
+    {
+        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+        _server = builder.Build();
+        _server.Run(RespondAsync);
+    }
+
+    /// <summary>By path.</summary>
+    public ConcurrentDictionary<string, string> Objects { get; } = new(StringComparer.Ordinal);
+
+    public KubeApi Api { get; private set; } = null!;
+
+    public static async Task<ObjectServer> StartAsync()
+    {
+        EntityJson.Register();
+        var started = new ObjectServer();
+        await started._server.StartAsync();
+        started.Api = new KubeApi(new KubernetesClientConfiguration { Host = started._server.Urls.Single() }, "test");
+        return started;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Api.Dispose();
+        await _server.DisposeAsync();
+    }
+
+    private async Task RespondAsync(HttpContext context)
+    {
+        string path = context.Request.Path.Value!;
+        if (context.Request.Method == HttpMethods.Patch)
+        {
+            using var body = new StreamReader(context.Request.Body);
+            Objects[path] = await body.ReadToEndAsync();
+        }
+
+        context.Response.StatusCode = Objects.TryGetValue(path, out string? found) ? 200 : 404;
+        await context.Response.WriteAsync(found ?? "not found");
+    }
+}
