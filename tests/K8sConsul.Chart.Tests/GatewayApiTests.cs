@@ -44,6 +44,13 @@ public sealed class GatewayApiTests
             spec: {parentRefs: [{name: edge}], rules: [{backendRefs: [{name: web, port: 80}]}]}
         """;
 
+    private const string RegexRoute = """
+        apiVersion: gateway.networking.k8s.io/v1
+        kind: HTTPRoute
+        metadata: {name: regex}
+        spec: {parentRefs: [{name: edge}], rules: [{matches: [{path: {type: RegularExpression, value: /a+}}]}]}
+        """;
+
     private const string Slice = """
         apiVersion: discovery.k8s.io/v1
         kind: EndpointSlice
@@ -178,6 +185,9 @@ public sealed class GatewayApiTests
         await RenewCertificateAsync();
         await _server.ApplyAsync(_namespace, Slice);
         await UntilAsync("the model has the endpoint", async () => (await ModelAsync()).Backends is [{ Endpoints: ["10.0.0.1:8080"] }]);
+        await _server.ApplyAsync(_namespace, RegexRoute);
+        await UntilAsync("the model has the regular expression", async () =>
+            (await ModelAsync()).Listeners[0].Hosts[0].Rules.Any(rule => rule.Match.PathRegex == "/a+"));
         await _server.ApplyAsync(_namespace, Objects.Replace("port: 443", "port: 8443", StringComparison.Ordinal));
         await UntilAsync("the Service has the port", async () =>
             (await GetAsync(KubeResources.Services, Parts))!.Spec.Ports is [_, { Port: 8443 }]);

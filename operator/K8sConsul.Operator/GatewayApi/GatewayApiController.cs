@@ -52,6 +52,8 @@ public sealed partial class GatewayApiController(
         using var routes = new WorkQueue<(string Kind, ObjectKey Key)>(time);
         using var newSecrets = new WorkQueue<SecretUse>(time);
         using var knownSecrets = new WorkQueue<SecretUse>(time);
+        using var uncheckedRoutes = new WorkQueue<string>(time);
+        var backlog = new RouteBacklog(route => _planner.Translate(route));
         var cache = new GatewayApiCache(api, Wake, time, loggers);
         Task caching = cache.RunAsync(cancellationToken);
         try
@@ -59,7 +61,8 @@ public sealed partial class GatewayApiController(
             await cache.Synced.WaitAsync(cancellationToken);
             await Task.WhenAll(
                 ResyncAsync(knownSecrets, cancellationToken),
-                PlanAsync(cache, QueueAll, cancellationToken),
+                PlanAsync(cache, backlog, QueueAll, cancellationToken),
+                WorkAsync(uncheckedRoutes, uid => CheckRouteAsync(backlog, uid, cancellationToken), cancellationToken),
                 WorkAsync(newSecrets, ReadIfNewAsync, cancellationToken),
                 WorkAsync(knownSecrets, use => ReadSecretAsync(use, cancellationToken), cancellationToken),
                 WorkAsync(classes, key => ReconcileClassAsync(key, cache.ClassResource, cancellationToken), cancellationToken),
@@ -78,6 +81,7 @@ public sealed partial class GatewayApiController(
         void QueueAll(GatewayApiInput input)
         {
             GatewayApiPlanner.SecretsOf(input).Except(input.Secrets.Keys).ToList().ForEach(newSecrets.Add);
+            backlog.Waiting.ToList().ForEach(uncheckedRoutes.Add);
             input.Classes.Keys.Append(new ObjectKey("", settings.ClassName)).ToList().ForEach(classes.Add);
             input.Gateways.Keys.ToList().ForEach(gateways.Add);
             _routeStatuses.Keys.ToList().ForEach(routes.Add);
@@ -105,7 +109,15 @@ public sealed partial class GatewayApiController(
         }
     }
 
-    private async Task PlanAsync(GatewayApiCache cache, Action<GatewayApiInput> planned, CancellationToken cancellationToken)
+    /// <summary>It takes a thread of its own, because it could keep one of the pool for seconds.</summary>
+    private async Task CheckRouteAsync(RouteBacklog backlog, string uid, CancellationToken cancellationToken)
+    {
+        await Task.Factory.StartNew(() => backlog.Check(uid), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        Wake();
+    }
+
+    private async Task PlanAsync(
+        GatewayApiCache cache, RouteBacklog backlog, Action<GatewayApiInput> planned, CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -116,7 +128,11 @@ public sealed partial class GatewayApiController(
                 if (clusters() is { } own)
                 {
                     GatewayApiInput input = cache.Snapshot(settings) with { Clusters = [.. own], Platform = Platform };
-                    input = input with { Secrets = _secrets.Keep(GatewayApiPlanner.SecretsOf(input)) };
+                    input = input with
+                    {
+                        Routes = backlog.Select(input.Routes),
+                        Secrets = _secrets.Keep(GatewayApiPlanner.SecretsOf(input)),
+                    };
                     Publish(_planner.Plan(input));
                     cache.Focus(_plan);
                     planned(input);

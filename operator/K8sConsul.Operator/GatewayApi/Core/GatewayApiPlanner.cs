@@ -46,7 +46,8 @@ internal sealed class GatewayApiPlanner
         return new GatewayApiPlan(input, plans, failures);
     }
 
-    private TranslatedRoute Translate(KubeRoute route) => _translations.GetValue(route, it => new TranslatedRoute(it));
+    /// <summary>Any thread may call it ahead of a plan.</summary>
+    public TranslatedRoute Translate(KubeRoute route) => _translations.GetValue(route, it => new TranslatedRoute(it));
 
     private static IEnumerable<KubeGateway> OwnGateways(GatewayApiInput input) =>
         input.Gateways.Values.Where(gateway => gateway.DeletionTimestamp() is null && input.OwnClassOf(gateway) is not null);

@@ -9,8 +9,9 @@ namespace K8sConsul.Operator.GatewayApi.Core;
 /// <summary>Turns the match of a route into one of the model, or throws <see cref="UnsupportedValueException"/>.</summary>
 internal static class MatchTranslator
 {
+    public const string RegularExpression = "RegularExpression";
+
     private const string Exact = "Exact";
-    private const string RegularExpression = "RegularExpression";
     private const string AnySegment = "[^/]+";
 
     public static HttpMatch OfHttp(MatchSpec match)
