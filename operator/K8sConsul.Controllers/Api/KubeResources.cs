@@ -9,6 +9,8 @@ public static class KubeResources
 
     public static KubeResource<V1Service> Services { get; } = new("", "v1", "services", "Service");
 
+    public static KubeResource<V1EndpointSlice> EndpointSlices { get; } = new("discovery.k8s.io", "v1", "endpointslices", "EndpointSlice");
+
     public static KubeResource<V1ConfigMap> ConfigMaps { get; } = new("", "v1", "configmaps", "ConfigMap");
 
     public static KubeResource<V1Secret> Secrets { get; } = new("", "v1", "secrets", "Secret");

@@ -51,9 +51,7 @@ internal sealed class GatewayApiCache
         _namespaces = Watch(Source([KubeResources.Namespaces]));
         _deployments = Watch(Source([KubeResources.Deployments], new Selection(GatewayParts.SelectorLabel)));
         _services = Watch(Source([KubeResources.Services]), service => IsUsed(ObjectKey.Of(service)));
-        _slices = Watch(
-            Source<V1EndpointSlice>([new("discovery.k8s.io", "v1", "endpointslices", "EndpointSlice")]),
-            slice => IsUsed(ServiceEndpoints.ServiceOf(slice)));
+        _slices = Watch(Source([KubeResources.EndpointSlices]), slice => IsUsed(ServiceEndpoints.ServiceOf(slice)));
         _pods = Watch(
             new DiscoveredSource<V1Pod>(api, [KubeResources.Pods], Selection.All, BackendPods.Reduce, time),
             pod => _usedServices?.Any(service => service.Namespace == pod.Namespace()) != false);

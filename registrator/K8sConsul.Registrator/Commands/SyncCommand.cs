@@ -51,7 +51,7 @@ internal sealed class SyncCommand(Surroundings surroundings)
 
         EntityJson.Register();
         using KubeApi kube = KubeApi.Connect("consul-sync", _flags.Kubeconfig);
-        if (!await kube.ServesAsync(SyncResources.EndpointSlices, stop).ConfigureAwait(false))
+        if (!await kube.ServesAsync(KubeResources.EndpointSlices, stop).ConfigureAwait(false))
         {
             return "service sync needs the EndpointSlices of Kubernetes 1.21 or later";
         }

@@ -43,7 +43,7 @@ internal sealed record CertificateSecret
     public static string NameOf(ObjectKey secret)
     {
         string name = $"{secret.Namespace}.{secret.Name}";
-        return name.Length <= NameLengthMax ? name : Hash(Encoding.UTF8.GetBytes(name));
+        return name.Length <= NameLengthMax ? name : ContentHash.Of(name);
     }
 
     /// <param name="secret">Null if it does not exist.</param>
@@ -109,7 +109,7 @@ internal sealed record CertificateSecret
         try
         {
             using var leaf = X509Certificate2.CreateFromPem(chainText, Encoding.UTF8.GetString(key));
-            return new CertificateSecret { Chain = chain, Key = key, Digest = Hash(chain), NotAfter = new(leaf.NotAfter) };
+            return new CertificateSecret { Chain = chain, Key = key, Digest = ContentHash.Of(chain), NotAfter = new(leaf.NotAfter) };
         }
         catch (Exception invalid) when (invalid is CryptographicException or ArgumentException)
         {
@@ -119,6 +119,4 @@ internal sealed record CertificateSecret
 
     /// <param name="error">It completes the sentence "the Secret NAME …".</param>
     private static CertificateSecret Unusable(string error) => new() { Error = error };
-
-    private static string Hash(byte[] content) => Convert.ToHexStringLower(SHA256.HashData(content));
 }

@@ -17,11 +17,10 @@ internal sealed record GatewayMesh(ClusterLayout Layout, MeshIdentities Identiti
     public static GatewayMesh? Of(KubeGateway gateway, GatewayApiInput input, out string whyNone)
     {
         string own = gateway.Namespace();
-        string? named = gateway.Metadata.Annotation(ResourceRules.ClusterAnnotation);
         ConsulCluster[] candidates =
         [
             .. input.Clusters.Where(cluster => ResourceRules.HasMesh(cluster) && cluster.Spec.Mesh!.Covers(own))
-                .Where(cluster => named is null || named == cluster.Name() || named == ObjectKey.Of(cluster).ToString()),
+                .Where(cluster => ResourceRules.FitsAnnotation(cluster, gateway.Metadata)),
         ];
         if (candidates is not [var only])
         {

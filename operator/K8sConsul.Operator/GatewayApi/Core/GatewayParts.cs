@@ -1,6 +1,4 @@
 using System.IO.Compression;
-using System.Security.Cryptography;
-using System.Text;
 using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
@@ -52,7 +50,7 @@ internal sealed class GatewayParts(GatewayPlan plan)
 
         string words = string.Join('-', gateway.Split(['.', '-'], StringSplitOptions.RemoveEmptyEntries));
         string stem = char.IsAsciiLetter(words[0]) ? words : "g" + words;
-        string hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(gateway)))[..HashLength];
+        string hash = ContentHash.Of(gateway)[..HashLength];
         return $"{stem[..Math.Min(stem.Length, LabelLengthMax - Suffix.Length - HashLength - 1)].TrimEnd('-')}-{hash}{Suffix}";
     }
 

@@ -113,11 +113,7 @@ internal sealed class ListenerPlan
     }
 
     /// <summary>The host names that this listener and a route have in common.</summary>
-    public string[] HostnamesOf(KubeRoute route) =>
-    [
-        .. (route.Spec.Hostnames ?? []).DefaultIfEmpty("")
-            .Select(name => Hostnames.Intersect(Hostname, name)).OfType<string>().Distinct(StringComparer.Ordinal),
-    ];
+    public string[] HostnamesOf(KubeRoute route) => GatewayHostnames.Intersect(Hostname, route.Spec.Hostnames ?? []);
 
     public GatewayListener ToModel(IReadOnlyList<GatewayHost> hosts) => new()
     {

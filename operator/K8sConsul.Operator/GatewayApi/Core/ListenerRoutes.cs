@@ -28,7 +28,7 @@ internal sealed class ListenerRoutes(ListenerPlan listener)
     public bool IsClaimedByOtherKind(TranslatedRoute route)
     {
         HashSet<string> claimed = _claims[route.IsGrpc ? KubeRoute.HttpKind : KubeRoute.GrpcKind];
-        return ClaimsOf(route).Any(name => claimed.Any(other => Hostnames.Intersect(name, other) is not null));
+        return ClaimsOf(route).Any(name => claimed.Any(other => GatewayHostnames.Intersect(name, [other]).Length > 0));
     }
 
     public void Add(TranslatedRoute route, IReadOnlyList<GatewayRule> rules, bool isAccepted)

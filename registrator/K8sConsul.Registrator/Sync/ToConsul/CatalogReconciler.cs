@@ -26,7 +26,7 @@ internal sealed partial class CatalogReconciler(SyncContext context) : ISyncDire
     public Task RunAsync(CancellationToken stop)
     {
         Informer<V1Service> services = _loop.Watch(KubeResources.Services);
-        Informer<V1EndpointSlice> slices = _loop.Watch(SyncResources.EndpointSlices);
+        Informer<V1EndpointSlice> slices = _loop.Watch(KubeResources.EndpointSlices);
         Informer<V1Node> nodes = _loop.Watch(KubeResources.Nodes);
         Informer<V1Ingress>? ingresses = _settings.SyncIngresses ? _loop.Watch(SyncResources.Ingresses) : null;
         Informer<ConsulCluster>? clusters =

@@ -21,7 +21,7 @@ internal sealed partial class KubeReconciler(SyncContext context) : ISyncDirecti
     public Task RunAsync(CancellationToken stop)
     {
         Informer<V1Service> services = _loop.Watch(KubeResources.Services, _settings.WriteNamespace);
-        Informer<V1EndpointSlice> slices = _loop.Watch(SyncResources.EndpointSlices, _settings.WriteNamespace);
+        Informer<V1EndpointSlice> slices = _loop.Watch(KubeResources.EndpointSlices, _settings.WriteNamespace);
         _loop.WatchConsul(CatalogApi.Services);
         if (_settings.KubeServiceType == KubeServiceType.Headless)
         {
@@ -38,7 +38,7 @@ internal sealed partial class KubeReconciler(SyncContext context) : ISyncDirecti
         ResourceList<V1Service> services =
             await context.Kube.ListAsync(KubeResources.Services, _settings.WriteNamespace, Selection.All, stop).ConfigureAwait(false);
         ResourceList<V1EndpointSlice> slices =
-            await context.Kube.ListAsync(SyncResources.EndpointSlices, _settings.WriteNamespace, Selection.All, stop).ConfigureAwait(false);
+            await context.Kube.ListAsync(KubeResources.EndpointSlices, _settings.WriteNamespace, Selection.All, stop).ConfigureAwait(false);
         return await ApplyAsync(KubePlan.For([], services.Items, slices.Items, _settings.Owner), stop).ConfigureAwait(false);
     }
 
@@ -90,7 +90,7 @@ internal sealed partial class KubeReconciler(SyncContext context) : ISyncDirecti
     private async Task<bool> ApplyAsync(KubePlan plan, CancellationToken stop)
     {
         bool isComplete = await ApplyAsync(KubeResources.Services, plan.Services, stop).ConfigureAwait(false);
-        return await ApplyAsync(SyncResources.EndpointSlices, plan.Slices, stop).ConfigureAwait(false) && isComplete;
+        return await ApplyAsync(KubeResources.EndpointSlices, plan.Slices, stop).ConfigureAwait(false) && isComplete;
     }
 
     /// <summary>The cache may be behind. Each write has a precondition, so none can hit an object that replaced ours.</summary>
