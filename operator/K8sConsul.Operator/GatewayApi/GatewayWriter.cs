@@ -28,9 +28,14 @@ internal sealed partial class GatewayWriter(KubeApi api, string image, TimeProvi
         // A pod reads the Secret when the model names a new certificate, so the Secret comes first. Both come before the objects that a
         // quota or a policy may refuse, so that running pods still follow their routes.
         var objects = new GatewayParts(plan);
-        V1ConfigMap configuration = objects.ConfigMap();
+        string modelHash = objects.ConfigMapHash();
+        V1ConfigMap? changed = _written.Has(KeyOf(plan.Gateway, KubeResources.ConfigMaps.Kind), modelHash) ? null : objects.ConfigMap();
         await ApplyAsync(KubeResources.Secrets, objects.Secret());
-        await ApplyAsync(KubeResources.ConfigMaps, configuration);
+        if (changed is not null)
+        {
+            await WriteAsync(plan, KubeResources.ConfigMaps, changed, modelHash, cancellationToken);
+        }
+
         if (plan.Refusal is not null)
         {
             return;
@@ -46,32 +51,10 @@ internal sealed partial class GatewayWriter(KubeApi api, string image, TimeProvi
         async Task ApplyAsync<T>(KubeResource<T> resource, T wanted, bool isMissing = false)
             where T : class, IKubernetesObject<V1ObjectMeta>
         {
-            string key = KeyOf(plan.Gateway, resource.Kind);
             string content = ContentHash.Of(KubernetesJson.Serialize(wanted));
-            if (!isMissing && _written.Has(key, content))
+            if (isMissing || !_written.Has(KeyOf(plan.Gateway, resource.Kind), content))
             {
-                return;
-            }
-
-            // A failed request may still have had an effect.
-            _written.Remove(key);
-            T? live = await api.GetAsync(resource, wanted.Namespace(), wanted.Name(), cancellationToken);
-            if (live is not null && !GatewayParts.IsOwned(live, plan.Gateway))
-            {
-                throw new ReconcileException(
-                    "NameConflict", $"the {resource.Kind} {plan.Parts} exists and does not belong to this Gateway: rename one of them");
-            }
-
-            if (wanted is V1Deployment deployment && IsScaledByOthers(live))
-            {
-                deployment.Spec.Replicas = null;
-            }
-
-            await api.ApplyAsync(resource, wanted, cancellationToken);
-            _written.Set(key, content);
-            if (live is null && plan.Deployment is not null && wanted is V1Secret or V1ConfigMap)
-            {
-                LogRestored(resource.Kind, plan.Parts);
+                await WriteAsync(plan, resource, wanted, content, cancellationToken);
             }
         }
     }
@@ -99,6 +82,35 @@ internal sealed partial class GatewayWriter(KubeApi api, string image, TimeProvi
             {
                 await api.DeleteAsync(resource, live.Namespace(), live.Name(), cancellationToken, live.Uid());
             }
+        }
+    }
+
+    /// <param name="content">The hash by which the next plan recognizes that the object is unchanged.</param>
+    private async Task WriteAsync<T>(
+        GatewayPlan plan, KubeResource<T> resource, T wanted, string content, CancellationToken cancellationToken)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        string key = KeyOf(plan.Gateway, resource.Kind);
+
+        // A failed request may still have had an effect.
+        _written.Remove(key);
+        T? live = await api.GetAsync(resource, wanted.Namespace(), wanted.Name(), cancellationToken);
+        if (live is not null && !GatewayParts.IsOwned(live, plan.Gateway))
+        {
+            throw new ReconcileException(
+                "NameConflict", $"the {resource.Kind} {plan.Parts} exists and does not belong to this Gateway: rename one of them");
+        }
+
+        if (wanted is V1Deployment deployment && IsScaledByOthers(live))
+        {
+            deployment.Spec.Replicas = null;
+        }
+
+        await api.ApplyAsync(resource, wanted, cancellationToken);
+        _written.Set(key, content);
+        if (live is null && plan.Deployment is not null && wanted is V1Secret or V1ConfigMap)
+        {
+            LogRestored(resource.Kind, plan.Parts);
         }
     }
 

@@ -27,7 +27,7 @@ internal sealed class StatusPatcher(KubeApi api, TimeProvider time)
     {
         string status = KubernetesJson.Serialize(wanted);
         string attempt = $"{entity.ResourceVersion()} {ContentHash.Of(status)}";
-        if (!Differs(present, wanted) || _written.Has(entity.Uid(), attempt))
+        if (_written.Has(entity.Uid(), attempt) || (present is not null && KubernetesJson.Serialize(present) == status))
         {
             return;
         }

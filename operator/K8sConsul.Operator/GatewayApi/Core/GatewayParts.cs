@@ -38,6 +38,8 @@ internal sealed class GatewayParts(GatewayPlan plan)
 
     private string Name => plan.Parts.Name;
 
+    private byte[] ModelJson => field ??= MeshJson.Serialize(plan.Model);
+
     private Dictionary<string, string> Selector => new(StringComparer.Ordinal) { [SelectorLabel] = Name };
 
     /// <summary>NAME-gateway. A name that would not be valid for a Service and for an identity in the mesh gets a hash.</summary>
@@ -67,17 +69,19 @@ internal sealed class GatewayParts(GatewayPlan plan)
         && live.Metadata.OwnerReferences?.FirstOrDefault(owner => owner.Controller == true) is var controller
         && (controller is null || (controller.Kind, controller.Name) == (KubeGateway.KindName, gateway.Name()));
 
+    /// <summary>Stands for the result of <see cref="ConfigMap"/>, without the cost of compressing the model.</summary>
+    public string ConfigMapHash() => ContentHash.Of(ModelJson) + ContentHash.Of(KubernetesJson.Serialize(Metadata()));
+
     /// <exception cref="ReconcileException">The model is too large.</exception>
     public V1ConfigMap ConfigMap()
     {
-        byte[] json = MeshJson.Serialize(plan.Model);
         using var compressed = new MemoryStream();
         using (var gzip = new GZipStream(compressed, CompressionLevel.Optimal, leaveOpen: true))
         {
-            gzip.Write(json);
+            gzip.Write(ModelJson);
         }
 
-        if (json.Length > ModelBytesMax || compressed.Length > CompressedBytesMax)
+        if (ModelJson.Length > ModelBytesMax || compressed.Length > CompressedBytesMax)
         {
             throw new ReconcileException(
                 "TooLarge", "the routes and endpoints do not fit into a ConfigMap, so the pods keep the former ones: use several Gateways");
