@@ -1,5 +1,4 @@
 using K8sConsul.Entities;
-using K8sConsul.Entities.Injection;
 using K8sConsul.Mesh;
 using K8sConsul.Operator.ConfigEntries;
 
