@@ -250,6 +250,55 @@ public sealed class WalFlushTests
         Assert.Throws<ArgumentOutOfRangeException>(() => log.Read(new LogIndex(590), new LogIndex(600), 1, []));
     }
 
+    /// <summary>The power goes off at each change of the disk in turn, and the reopened log finishes the work.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_rollover_lets_compacted_entries_leave_the_disk_and_loses_nothing(bool compactsFirst)
+    {
+        var options = new WriteAheadLogOptions { SegmentBytes = 4096, FlushesItself = false, PreparesAhead = false };
+        var last = new EntryId(new Term(1), new LogIndex(2));
+        bool hasCrashed = true;
+        for (int crashAfter = 0; hasCrashed; crashAfter++)
+        {
+            var files = new SimulatedFileSystem();
+            files.CreateDirectory(Directory);
+            WriteAheadLog log = WriteAheadLog.Open(files, Directory, options);
+            Assert.True(Flush(log, log.AppendAsync(Write(1))) && Flush(log, log.AppendAsync(Write(2))));
+            files.CrashAtChange = files.ChangeCount + crashAfter;
+            hasCrashed = !Erase(log);
+            Assert.True(hasCrashed ? crashAfter < 100 : !log.StoresEntryBefore(last.Index));
+            files.PowerOff();
+            files.PowerOn(new RaftRandom((ulong)crashAfter + 1));
+
+            await using WriteAheadLog reopened = WriteAheadLog.Open(files, Directory, options);
+            Assert.Equal((last, new Term(1)), (reopened.Last, reopened.HardState.Term));
+            Assert.Equal(files.List(Directory).Contains(WalSegment.NameOf(1)), reopened.StoresEntryBefore(last.Index));
+            Assert.True(Erase(reopened) && Flush(reopened, reopened.AppendAsync(Write(3))));
+            Assert.Equal([WalSegment.NameOf(2)], files.List(Directory));
+        }
+
+        bool Erase(WriteAheadLog log) => compactsFirst
+            ? Flush(log, log.CompactAsync(last)) && Flush(log, log.RollOverAsync(last.Index))
+            : Flush(log, log.RollOverAsync(last.Index)) && Flush(log, log.CompactAsync(last));
+
+        static bool Flush(WriteAheadLog log, Task operation) => log.FlushOnce() && operation.IsCompletedSuccessfully;
+    }
+
+    [Fact]
+    public async Task A_rollover_that_finds_no_room_delays_no_write()
+    {
+        _files.Capacity = 8192 + 100;
+        await using WriteAheadLog log = WriteAheadLog.Open(_files, Directory, new WriteAheadLogOptions { SegmentBytes = 8192 });
+        await log.AppendAsync(Write(1));
+
+        await log.RollOverAsync(new LogIndex(2)).WaitAsync(s_timeout);
+        await log.AppendAsync(Write(2)).WaitAsync(s_timeout);
+
+        Assert.True(log.StoresEntryBefore(new LogIndex(2)));
+        Assert.Equal([WalSegment.NameOf(1)], _files.List(Directory));
+    }
+
     [Fact]
     public async Task A_write_that_does_not_continue_the_log_fails_and_stops_it()
     {

@@ -45,4 +45,13 @@ public interface IRaftLogStore : IRaftLogReader, IAsyncDisposable
     /// On a full disk it takes effect before the writes that wait, but its task still completes after them.
     /// </summary>
     Task CompactAsync(EntryId last);
+
+    /// <summary>Whether the bytes of an entry before <paramref name="index"/> are still stored, even if it has been compacted.</summary>
+    bool StoresEntryBefore(LogIndex index);
+
+    /// <summary>
+    /// Begins a new segment if the active one stores an entry before <paramref name="index"/>, so that a compaction can delete that
+    /// entry. Deletes the segments that are already compacted. The log's content does not change, and a full disk gets no new segment.
+    /// </summary>
+    Task RollOverAsync(LogIndex index);
 }

@@ -147,6 +147,18 @@ public sealed class MemoryLog : IRaftLogStore
         return Task.CompletedTask;
     }
 
+    /// <inheritdoc/>
+    public bool StoresEntryBefore(LogIndex index)
+    {
+        lock (_gate)
+        {
+            return _entries.Count > 0 && _entries[0].Index < index;
+        }
+    }
+
+    /// <inheritdoc/>
+    public Task RollOverAsync(LogIndex index) => Task.CompletedTask;
+
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     private int Slot(LogIndex index) => (int)(index - _start.Index) - 1;

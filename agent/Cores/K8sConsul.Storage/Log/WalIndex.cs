@@ -65,6 +65,7 @@ internal sealed class WalIndex
         }
 
         _locations.Add(location);
+        location.Segment?.NoteEntry(id.Index);
         if (type == EntryType.Configuration)
         {
             _configurations.Add(id.Index);

@@ -11,7 +11,11 @@ internal sealed record WalOperation(LogWrite Write, EntryId? CompactTo)
     /// <summary>Continuations run elsewhere: the flusher goes on to the next group.</summary>
     public TaskCompletionSource Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public bool IsEmpty => CompactTo is null && Write.Reset is null && Write.HardState is null && Write.Entries.IsEmpty;
+    /// <summary>See <see cref="IRaftLogStore.RollOverAsync"/>.</summary>
+    public LogIndex? RollOverBefore { get; init; }
+
+    public bool IsEmpty =>
+        CompactTo is null && RollOverBefore is null && Write.Reset is null && Write.HardState is null && Write.Entries.IsEmpty;
 
     public bool MayFreeSegments => CompactTo is not null || Write.Reset is not null;
 

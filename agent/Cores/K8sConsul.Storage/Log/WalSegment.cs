@@ -1,4 +1,5 @@
 using System.Globalization;
+using K8sConsul.Raft;
 
 namespace K8sConsul.Storage;
 
@@ -6,6 +7,9 @@ namespace K8sConsul.Storage;
 internal sealed class WalSegment(IStorageFile file, ulong sequence, ulong firstFrame, ulong salt, long size) : IDisposable
 {
     private const string Suffix = ".wal";
+
+    /// <summary>The lowest index of all entries in the file, including those that were compacted or replaced.</summary>
+    private ulong _lowestEntry = ulong.MaxValue;
 
     public IStorageFile File => file;
 
@@ -30,6 +34,10 @@ internal sealed class WalSegment(IStorageFile file, ulong sequence, ulong firstF
         return name.Length == 20 + Suffix.Length && name.EndsWith(Suffix, StringComparison.Ordinal)
             && ulong.TryParse(name.AsSpan(0, 20), NumberStyles.None, CultureInfo.InvariantCulture, out sequence);
     }
+
+    public void NoteEntry(LogIndex index) => _lowestEntry = Math.Min(_lowestEntry, index.Value);
+
+    public bool StoresEntryBefore(LogIndex index) => _lowestEntry < index.Value;
 
     public void Dispose() => file.Dispose();
 }

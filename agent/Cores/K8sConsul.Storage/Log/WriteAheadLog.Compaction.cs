@@ -4,6 +4,36 @@ namespace K8sConsul.Storage;
 
 public sealed partial class WriteAheadLog
 {
+    /// <inheritdoc/>
+    public bool StoresEntryBefore(LogIndex index)
+    {
+        lock (_gate)
+        {
+            return _segments.Exists(segment => segment.StoresEntryBefore(index));
+        }
+    }
+
+    /// <inheritdoc/>
+    public Task RollOverAsync(LogIndex index) => Enqueue(new WalOperation(default, CompactTo: null) { RollOverBefore = index });
+
+    private void RollOver(LogIndex index)
+    {
+        if (Active.StoresEntryBefore(index))
+        {
+            try
+            {
+                AddSegment(_options.SegmentBytes, minimumBytes: 0);
+                _isClosedOnDisk = false;
+            }
+            catch (StorageFullException)
+            {
+                // Writes go on in the active segment. StoresEntryBefore tells the caller that it has to try again.
+            }
+        }
+
+        DropSegments();
+    }
+
     /// <summary>
     /// On a full disk, carries out a queued compaction ahead of the writes that wait for room, since it may be what makes that room. The
     /// operation stays queued, and finds nothing left to do when its turn comes.

@@ -239,6 +239,14 @@ public sealed partial class WriteAheadLog
             }
         }
 
+        foreach (WalOperation operation in group)
+        {
+            if (operation.RollOverBefore is { } index)
+            {
+                RollOver(index);
+            }
+        }
+
         lock (_gate)
         {
             _isBusy = false;
