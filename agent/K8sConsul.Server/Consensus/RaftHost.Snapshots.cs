@@ -187,14 +187,14 @@ public sealed partial class RaftHost
             while (true)
             {
                 await Task.Delay(_options.SnapshotInterval * (1 + random.NextDouble()), _time, _stopping.Token).ConfigureAwait(false);
-                if (!IsSnapshotDue())
-                {
-                    continue;
-                }
-
                 try
                 {
-                    await TakeSnapshotAsync(_stopping.Token).ConfigureAwait(false);
+                    if (IsSnapshotDue())
+                    {
+                        await TakeSnapshotAsync(_stopping.Token).ConfigureAwait(false);
+                    }
+
+                    await EraseCaKeysAsync(_stopping.Token).ConfigureAwait(false);
                 }
                 catch (StorageException failure)
                 {

@@ -13,6 +13,8 @@ internal sealed class TestDisks : IDisposable
 
     public FailingFileSystem this[ServerId server] => _disks[server];
 
+    public string Directory => _directory.Path;
+
     public Task<RaftStorage> OpenAsync(string server)
     {
         var disk = new FailingFileSystem();
