@@ -14,6 +14,9 @@ internal sealed class BlockingQuery<T>(AgentConnection agent, Func<QueryOptions,
     private ulong _index;
     private long _sentAt;
 
+    /// <summary>Whether the agent has said that the token may not read a part of the last result.</summary>
+    public bool IsFilteredByAcls { get; private set; }
+
     /// <summary>Makes the next read return at once.</summary>
     public void Reset() => _index = 0;
 
@@ -35,6 +38,7 @@ internal sealed class BlockingQuery<T>(AgentConnection agent, Func<QueryOptions,
         QueryOptions query = options with { WaitIndex = index, WaitTime = index == 0 ? null : wait };
         (T value, QueryMeta meta) = await agent.SendAsync(request(query), wait, cancellationToken).ConfigureAwait(false);
         _index = Math.Max(meta.LastIndex, 1);
+        IsFilteredByAcls = meta.IsFilteredByAcls;
         return value;
     }
 }

@@ -1,4 +1,3 @@
-using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Extensions.Agent;
@@ -7,7 +6,7 @@ using Microsoft.Extensions.Primitives;
 
 namespace K8sConsul.Extensions.Discovery;
 
-/// <summary>Follows the instances of one service, and keeps the last list while the agent is away.</summary>
+/// <summary>Follows the instances of one service, and keeps the last list while the agent is away or hides it.</summary>
 internal sealed partial class ServiceWatch
 {
     private readonly ILogger _logger;
@@ -23,10 +22,7 @@ internal sealed partial class ServiceWatch
     {
         Service = service;
         _logger = logger;
-        var query = new BlockingQuery<List<ServiceEntry>>(
-            agent,
-            next => HealthApi.Service(service, options: next),
-            new QueryOptions { AllowStale = true, Datacenter = options.Datacenter, Filter = options.Filter });
+        var query = new InstanceQuery(agent, service, options);
         _following = Task.Run(() => agent.FollowAsync(query.NextAsync, Update, Fail, _stop.Token));
     }
 
