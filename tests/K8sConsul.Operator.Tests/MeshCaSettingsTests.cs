@@ -53,6 +53,7 @@ public sealed class MeshCaSettingsTests
         JsonNode toBuiltIn = JsonNode.Parse(Assert.Single(MeshCaSettings.Variables(back)).Value)!;
 
         Assert.Equal($"{folder}/{entry}", (string?)toVault["ca_config"]!["CAFile"]);
+        Assert.Equal([Vault.Address], toVault["vault_addresses"]!.AsArray().GetValues<string>());
         Assert.Contains(folder, toBuiltIn["vault_credential_dirs"]!.AsArray().GetValues<string>());
         Assert.Null(toBuiltIn["ca_provider"]);
         Assert.Empty(MeshCaSettings.Variables(new() { Provider = "consul" }));

@@ -119,7 +119,7 @@ internal sealed class CaEndpoints(
             : throw ApiRefusedException.BadRequest("Invalid cas index");
         await manager.ConfigureAsync(
             stored => cas is null || cas == (stored?.ModifyIndex ?? 0)
-                ? CaConfigurationJson.Read(request.Body.Span, stored)
+                ? ReadConfiguration(request, stored)
                 : throw ApiRefusedException.Failed("ModifyIndex did not match existing"),
             cancellationToken).ConfigureAwait(false);
         return ApiResponse.Empty();
@@ -135,5 +135,15 @@ internal sealed class CaEndpoints(
             gateway => CaStatus.Digest(ingressNames.Of(gateway)),
             StringComparer.Ordinal);
         return (index, new CaStatus(index, ca.Index, ca.ClusterId, ca.IsInitialized ? ca.Roots : [], digests));
+    }
+
+    private CaConfigurationRecord ReadConfiguration(ApiRequest request, CaConfigurationRecord? stored)
+    {
+        CaConfigurationRecord config = CaConfigurationJson.Read(request.Body.Span, stored);
+        CaSecrets.RequireAllowedAddress(
+            CaSettings.Parse(config.Provider, config.Config).Vault,
+            CaSettings.ReadStored(stored?.Config ?? string.Empty).Vault,
+            server.Options.Mesh.VaultAddresses);
+        return config;
     }
 }

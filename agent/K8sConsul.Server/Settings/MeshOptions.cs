@@ -20,4 +20,7 @@ public sealed record MeshOptions
 
     /// <summary><c>connect.vault_credential_dirs</c>: the only folders from which the CA reads credential and TLS files.</summary>
     public IReadOnlyList<string> VaultCredentialDirs { get; init; } = [];
+
+    /// <summary><c>connect.vault_addresses</c>: the only addresses to which a request can make the CA send a credential file.</summary>
+    public IReadOnlyList<string> VaultAddresses { get; init; } = [];
 }

@@ -39,7 +39,11 @@ internal static class MeshCaSettings
         }
 
         // The folders stay allowed for the provider consul, because Vault has to cross-sign that provider's root.
-        var connect = new JsonObject { ["vault_credential_dirs"] = new JsonArray(ServiceAccountFolder, CaFolder) };
+        var connect = new JsonObject
+        {
+            ["vault_addresses"] = new JsonArray(vault.Address),
+            ["vault_credential_dirs"] = new JsonArray(ServiceAccountFolder, CaFolder),
+        };
         if (provider == "vault")
         {
             connect["ca_provider"] = provider;

@@ -142,11 +142,41 @@ public sealed class VaultSettingsTests : IDisposable
     public async Task No_setting_reads_a_file_unless_the_server_allows_it(string settings)
     {
         await File.WriteAllTextAsync(In("secret"), "content");
-        string config = $"{{{Paths},{settings}}}".Replace("FILE", In("secret")).Replace("localhost:1", $"127.0.0.1:{Ports.Take()}");
+        string host = $"127.0.0.1:{Ports.Take()}";
+        string config = $"{{{Paths},{settings}}}".Replace("FILE", In("secret")).Replace("localhost:1", host);
+        using var dc = new CaDatacenter(new ManualTime(), mesh: new() { IsEnabled = true, VaultAddresses = [$"https://{host}/"] });
 
-        ApiRefusedException refused = await Assert.ThrowsAsync<ApiRefusedException>(() => _dc.ConfigureAsync(config, provider: "vault"));
+        ApiRefusedException refused = await Assert.ThrowsAsync<ApiRefusedException>(() => dc.ConfigureAsync(config, provider: "vault"));
 
         Assert.Contains("vault_credential_dirs", refused.Message);
+    }
+
+    /// <summary>No folder is allowed, so a login that passes the check of its address ends before it reads or sends anything.</summary>
+    [Theory]
+    [InlineData("""{"Type":"jwt","Params":{"role":"r","path":"FILE"}}""", "", "vault_credential_dirs")]
+    [InlineData("""{"Type":"jwt","Params":{"role":"r","path":"FILE"}}""", "/other", "vault_addresses")]
+    [InlineData("""{"Type":"jwt","Params":{"role":"r","path":"FILE.other"}}""", "", "vault_addresses")]
+    [InlineData("""{"Type":"kubernetes","Params":{"role":"r","token_path":"FILE","jwt":""}}""", "", "vault_addresses")]
+    [InlineData("""{"Type":"approle","Params":{"role_id_file_path":"FILE"}}""", "", "vault_addresses")]
+    public async Task Only_the_stored_login_sends_a_file_to_an_address_that_the_server_does_not_name(
+        string method, string addressSuffix, string error)
+    {
+        string address = $"http://127.0.0.1:{Ports.Take()}";
+        await _dc.LeafAsync();
+        CaConfigurationRecord stored = _dc.State.Records.Configuration! with
+        {
+            Provider = "vault",
+            Config = Config(address, """{"Type":"jwt","Params":{"role":"r","path":"FILE"}}"""),
+        };
+        _dc.Log.Apply(new CaSetCommand(_dc.State.Records with { Configuration = stored, Keys = [] }, _dc.State.Index));
+
+        ApiRefusedException refused = await Assert.ThrowsAsync<ApiRefusedException>(
+            () => _dc.ConfigureAsync(Config(address + addressSuffix, method), provider: "vault"));
+
+        Assert.Contains(error, refused.Message);
+
+        string Config(string url, string login) =>
+            $$"""{ {{Paths}},"AuthMethod":{{login}} }""".Replace("FILE", In("token")).Replace("https://localhost:1", url);
     }
 
     [Fact]

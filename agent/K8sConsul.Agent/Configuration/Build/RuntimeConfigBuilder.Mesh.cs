@@ -23,6 +23,7 @@ internal sealed partial class RuntimeConfigBuilder
             CaProvider = _settings.Section("connect").Text("ca_provider") ?? string.Empty,
             CaConfig = OpaqueJson.Of(_settings.Section("connect").Tree("ca_config")),
             VaultCredentialDirs = _settings.Section("connect").Texts("vault_credential_dirs"),
+            VaultAddresses = _settings.Section("connect").Texts("vault_addresses"),
             RotationSpread = RotationSpread(),
         };
     }

@@ -24,6 +24,9 @@ public sealed record MeshConfig
     /// <summary><c>connect.vault_credential_dirs</c>: the only folders from which the CA reads credential and TLS files.</summary>
     public IReadOnlyList<string> VaultCredentialDirs { get; init; } = [];
 
+    /// <summary><c>connect.vault_addresses</c>: the only addresses to which a request can make the CA send a credential file.</summary>
+    public IReadOnlyList<string> VaultAddresses { get; init; } = [];
+
     /// <summary><c>connect.test_ca_leaf_root_change_spread</c>: the period after a rotation in which leaves are renewed.</summary>
     public TimeSpan RotationSpread { get; init; }
 }

@@ -160,6 +160,7 @@ internal static partial class AgentSchema
                 .. All(_flag, "enabled enable_mesh_gateway_wan_federation"),
                 .. All(_text, "ca_provider test_ca_leaf_root_change_spread"),
                 Key("ca_config", _opaque),
+                Key("vault_addresses", _texts),
                 Key("vault_credential_dirs", _texts),
             ]);
     }

@@ -81,6 +81,7 @@ internal static class ServerSettings
         CaProvider = config.Mesh.CaProvider,
         CaConfig = config.Mesh.CaConfig,
         VaultCredentialDirs = config.Mesh.VaultCredentialDirs,
+        VaultAddresses = config.Mesh.VaultAddresses,
     };
 
     /// <summary>Client agents need these too, for the routes that they forward.</summary>

@@ -10,6 +10,9 @@ namespace K8sConsul.Server.Certificates.Vault;
 /// <param name="MountPath">Empty for the name of the type.</param>
 internal sealed record VaultAuthMethod(string Type, string MountPath, ImmutableSortedDictionary<string, string> Params)
 {
+    /// <summary>Whether the login sends the content of a file.</summary>
+    public bool SendsFiles => !Has("jwt") && !Has("role_id");
+
     /// <summary>Whether a parameter may hold a credential. An imported configuration can have parameters that are unknown here.</summary>
     public static bool IsSecret(string parameter) =>
         parameter is not ("role" or "token_path" or "path" or "role_id_file_path" or "secret_id_file_path");
