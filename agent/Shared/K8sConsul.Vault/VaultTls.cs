@@ -1,5 +1,4 @@
 using System.Net.Security;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Contracts.Client;
 
@@ -46,29 +45,16 @@ internal static class VaultTls
 
         string chain = files.ReadText(tls.CertFile);
         string key = tls.KeyFile.Length > 0 ? files.ReadText(tls.KeyFile) : chain;
-        try
-        {
-            var own = X509Certificate2.CreateFromPem(chain, key);
-            return SslStreamCertificateContext.Create(own, Parse(chain, tls.CertFile), offline: true);
-        }
-        catch (Exception failure) when (failure is CryptographicException or ArgumentException)
-        {
-            throw new VaultException($"{tls.CertFile} is not a PEM certificate with a matching, unencrypted key");
-        }
+        X509Certificate2 own = CertificateFiles.TryJoin(chain, key, out X509Certificate2Collection intermediates, out string error)
+            ?? throw new VaultException($"cannot use the client certificate {tls.CertFile}: {error}");
+        return SslStreamCertificateContext.Create(own, intermediates, offline: true);
     }
 
     private static X509Certificate2Collection Parse(string pem, string origin)
     {
         var certificates = new X509Certificate2Collection();
-        try
-        {
-            certificates.ImportFromPem(pem);
-        }
-        catch (CryptographicException)
-        {
-            throw new VaultException($"{origin} contains a damaged certificate");
-        }
-
-        return certificates.Count > 0 ? certificates : throw new VaultException($"{origin} contains no PEM certificate");
+        return CertificateFiles.TryAddAuthorities(pem, certificates)
+            ? certificates
+            : throw new VaultException($"{origin} contains no PEM certificate, or a damaged one");
     }
 }

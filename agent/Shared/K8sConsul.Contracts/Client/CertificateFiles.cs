@@ -83,10 +83,10 @@ public static class CertificateFiles
         {
             return X509Certificate2.CreateFromPem(own.ExportCertificatePem(), key);
         }
-        catch (CryptographicException failure)
+        catch (Exception failure) when (failure is CryptographicException or ArgumentException)
         {
             // The platform tells only the first from the others.
-            error = failure.InnerException is ArgumentException
+            error = failure is ArgumentException || failure.InnerException is ArgumentException
                 ? "tls: private key does not match public key"
                 : "tls: failed to parse private key, or its type does not match public key type";
         }
