@@ -85,6 +85,7 @@ internal sealed class TokenSource(VaultTransport transport, VaultOptions options
         }
 
         DateTimeOffset start = Now;
+        bool isNew = held.Lease is null;
         held.Lease ??= TokenLease.FromLookup((await LookUpAsync(held, cancellationToken).ConfigureAwait(false)).Data, start);
         bool isDue = Now >= held.Lease.DueAt;
         if (isDue && CanExtend(held.Lease))
@@ -100,6 +101,12 @@ internal sealed class TokenSource(VaultTransport transport, VaultOptions options
             {
                 return await AcquireAsync(held, given: null, wasRefused: false, cancellationToken).ConfigureAwait(false);
             }
+        }
+
+        if (isNew)
+        {
+            // The lookup above has shown that Vault accepts the token.
+            return held;
         }
 
         if (!LogsIn && !CanExtend(held.Lease))
