@@ -22,6 +22,9 @@ public sealed class VaultRelay : IAsyncDisposable
     /// <summary>Gets the path. If it returns false, the request fails with status 503 and does not reach Vault.</summary>
     public Func<string, bool> Admits { get; set; } = static _ => true;
 
+    /// <summary>Gets the path and the namespace of each request. The namespace is not passed on: it needs Vault Enterprise.</summary>
+    public Action<string, string?> OnNamespace { get; set; } = static (_, _) => { };
+
     /// <summary>Gets the path when Vault has carried out the request. The client has no response until it completes.</summary>
     public Func<string, Task> AfterVault { get; set; } = static _ => Task.CompletedTask;
 
@@ -58,6 +61,7 @@ public sealed class VaultRelay : IAsyncDisposable
         try
         {
             string path = context.Request.RawUrl!;
+            OnNamespace(path, context.Request.Headers["X-Vault-Namespace"]);
             using var body = new MemoryStream();
             await context.Request.InputStream.CopyToAsync(body);
             if (!Admits(path))

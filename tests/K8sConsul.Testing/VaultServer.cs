@@ -14,11 +14,18 @@ public sealed class VaultServer : IAsyncDisposable
     private readonly BackgroundProcess _process;
     private readonly HttpClient _http;
 
-    private VaultServer(bool tls)
+    private VaultServer(bool tls, string? clientCaFile)
     {
         string listener = $"127.0.0.1:{TakePortAndNext()}";
         Address = $"{(tls ? "https" : "http")}://{listener}";
         string[] mode = tls ? ["-dev-tls", "-dev-tls-cert-dir=" + _folder.FullName] : ["-dev"];
+        if (clientCaFile is not null)
+        {
+            string second = $"127.0.0.1:{TakePortAndNext()}";
+            MutualTlsAddress = "https://" + second;
+            mode = [.. mode, "-config=" + WriteMutualTlsListener(second, clientCaFile)];
+        }
+
         _process = new BackgroundProcess(
             Testbed.Program("vault"),
             ["server", .. mode, "-dev-no-store-token", "-dev-root-token-id=" + RootToken, "-dev-listen-address=" + listener]);
@@ -30,15 +37,18 @@ public sealed class VaultServer : IAsyncDisposable
 
     public string Address { get; }
 
+    /// <summary>A second listener, which requires a client certificate. Null unless Vault was started with a CA for clients.</summary>
+    public string? MutualTlsAddress { get; }
+
     /// <summary>The CA of a Vault that was started with TLS.</summary>
     public string CaFile => Path.Combine(_folder.FullName, "vault-ca.pem");
 
     /// <summary>For signals: <c>STOP</c> makes a Vault that accepts connections and does not respond.</summary>
     public BackgroundProcess Process => _process;
 
-    public static async Task<VaultServer> StartAsync(bool tls = false)
+    public static async Task<VaultServer> StartAsync(bool tls = false, string? clientCaFile = null)
     {
-        var vault = new VaultServer(tls);
+        var vault = new VaultServer(tls, clientCaFile);
         try
         {
             await vault._process.WaitUntilAsync(
@@ -121,5 +131,20 @@ public sealed class VaultServer : IAsyncDisposable
         string text = await response.Content.ReadAsStringAsync();
         Assert.True(response.IsSuccessStatusCode, $"{path}: {text}");
         return JsonNode.Parse(text.Length == 0 ? "{}" : text)!;
+    }
+
+    private string WriteMutualTlsListener(string address, string clientCaFile)
+    {
+        string path = Path.Combine(_folder.FullName, "listener.hcl");
+        File.WriteAllText(path, $$"""
+            listener "tcp" {
+              address = "{{address}}"
+              tls_cert_file = "{{_folder.FullName}}/vault-cert.pem"
+              tls_key_file = "{{_folder.FullName}}/vault-key.pem"
+              tls_client_ca_file = "{{clientCaFile}}"
+              tls_require_and_verify_client_cert = true
+            }
+            """);
+        return path;
     }
 }

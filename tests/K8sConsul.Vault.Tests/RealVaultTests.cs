@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
 
@@ -36,6 +37,38 @@ public sealed class RealVaultTests : IDisposable
             using var refusing = new VaultClient(options with { Tls = wrong }, credentials, TimeProvider.System);
             Assert.Equal(0, (await Assert.ThrowsAsync<VaultException>(() => refusing.ReadAsync(Self, default))).StatusCode);
         }
+    }
+
+    [Fact]
+    public async Task A_client_certificate_is_sent_with_its_chain_and_read_again_for_each_connection()
+    {
+        using X509Certificate2 root = Issue("root", issuer: null, isCa: true);
+        using X509Certificate2 intermediate = Issue("intermediate", root, isCa: true);
+        using X509Certificate2 own = Issue("client", intermediate, isCa: false);
+        using X509Certificate2 stranger = Issue("stranger", issuer: null, isCa: false);
+        await using VaultServer vault = await VaultServer.StartAsync(tls: true, Write("clients.pem", root.ExportCertificatePem()));
+        string chain = own.ExportCertificatePem() + "\n" + intermediate.ExportCertificatePem();
+        var anonymous = new VaultTlsOptions { CaFile = vault.CaFile };
+
+        using VaultClient without = ConnectWith(anonymous);
+        Assert.Equal(0, (await Assert.ThrowsAsync<VaultException>(() => TokenOfAsync(without))).StatusCode);
+
+        using VaultClient client = ConnectWith(
+            anonymous with { CertFile = Write("cert.pem", stranger.ExportCertificatePem()), KeyFile = Write("key.pem", KeyOf(stranger)) });
+        Assert.Equal(0, (await Assert.ThrowsAsync<VaultException>(() => TokenOfAsync(client))).StatusCode);
+        Write("cert.pem", chain);
+        VaultException mismatch = await Assert.ThrowsAsync<VaultException>(() => TokenOfAsync(client));
+        Assert.Contains("cert.pem: tls: private key does not match", mismatch.Message);
+        Write("key.pem", KeyOf(own));
+        Assert.Equal(VaultServer.RootToken, await TokenOfAsync(client));
+
+        using VaultClient oneFile = ConnectWith(anonymous with { CertFile = Write("both.pem", KeyOf(own) + "\n" + chain) });
+        Assert.Equal(VaultServer.RootToken, await TokenOfAsync(oneFile));
+
+        static string KeyOf(X509Certificate2 certificate) => certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem();
+
+        VaultClient ConnectWith(VaultTlsOptions tls) =>
+            new(new() { Address = vault.MutualTlsAddress!, Tls = tls }, VaultCredentials.Token(VaultServer.RootToken), TimeProvider.System);
     }
 
     [Fact]
@@ -95,6 +128,20 @@ public sealed class RealVaultTests : IDisposable
         Assert.Equal(503, (await Assert.ThrowsAsync<VaultException>(() => TokenOfAsync(byJwt))).StatusCode);
         await vault.UnsealAsync();
         Assert.NotEmpty(await TokenOfAsync(byJwt));
+    }
+
+    private static X509Certificate2 Issue(string name, X509Certificate2? issuer, bool isCa)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=" + name, key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(isCa, false, 0, critical: true));
+        if (issuer is null)
+        {
+            return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        }
+
+        using X509Certificate2 signed = request.Create(issuer, issuer.NotBefore, issuer.NotAfter, [1]);
+        return signed.CopyWithPrivateKey(key);
     }
 
     private static string Encode(string json) => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(json));

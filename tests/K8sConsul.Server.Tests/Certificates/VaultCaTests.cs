@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -91,6 +92,29 @@ public sealed class VaultCaTests : IAsyncLifetime
                 string.Concat(SnapshotWriter.Write(dc.Log.Store.Current).Select(piece => Encoding.Latin1.GetString(piece.Span)));
             Assert.Equal(provider == "consul", snapshot.Contains("PRIVATE KEY"));
         }
+    }
+
+    [Theory]
+    [InlineData(""" ,"Namespace":"team" """, "team", "team")]
+    [InlineData(""" ,"Namespace":"team","RootPKINamespace":"roots","IntermediatePKINamespace":"mesh" """, "roots", "mesh")]
+    public async Task Each_request_names_the_namespace_of_its_mount(string settings, string ofRoot, string ofIntermediate)
+    {
+        ConcurrentQueue<(string Path, string? Namespace)> requests = new();
+        _relay.OnNamespace = (path, name) => requests.Enqueue((path, name));
+        CaDatacenter dc = Start();
+
+        await dc.ConfigureAsync(Config("a", settings), provider: "vault");
+        await dc.ReconcileAsync();
+        await dc.LeafAsync();
+        string root = dc.State.Settings.Vault.Root.Path;
+        string intermediate = dc.State.Settings.Vault.Intermediate.Path;
+        await dc.ConfigureAsync("{}");
+
+        Assert.Equal([ofRoot], NamespacesOf(root));
+        Assert.Equal([ofIntermediate], NamespacesOf(intermediate));
+
+        IEnumerable<string?> NamespacesOf(string mount) =>
+            requests.Where(request => (request.Path + "/").Contains($"/{mount}/")).Select(static request => request.Namespace).Distinct();
     }
 
     /// <summary>Each request to Vault is refused in one round, and is the leader's last in another.</summary>
