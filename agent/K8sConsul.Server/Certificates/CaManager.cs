@@ -228,7 +228,8 @@ internal sealed partial class CaManager(
 
         // With Vault, client agents wait for it too: the purpose of that provider is that no key is stored.
         bool waitsForVault = ca.IsInitialized ? ca.UsesVault && ca.Settings.Vault.FindError() is null : StartsWithVault();
-        if (server.Options.SignsForClients && !waitsForVault && ca.AgentOnlySigner?.IsPastHalfLife(Now) != false)
+        bool isDue = ca.AgentOnlySigner is not { } signer || Now >= signer.Lifetime.Middle;
+        if (server.Options.SignsForClients && !waitsForVault && isDue)
         {
             await server.Log.ApplyAsync(new AgentCaCommand(CaTransitions.CreateAgentOnlyKey(Uuid.Create(), Now))).ConfigureAwait(false);
         }

@@ -19,9 +19,7 @@ internal sealed class CaSigner(X509Certificate2 certificate, CaKey key, string c
 
     public X509Certificate2 Certificate => certificate;
 
-    public DateTimeOffset NotBefore { get; } = new DateTimeOffset(certificate.NotBefore.ToUniversalTime());
-
-    public DateTimeOffset NotAfter { get; } = new DateTimeOffset(certificate.NotAfter.ToUniversalTime());
+    public Lifetime Lifetime { get; } = Lifetime.Of(certificate);
 
     public string TrustDomain => TrustDomainOf(clusterId);
 
@@ -57,8 +55,6 @@ internal sealed class CaSigner(X509Certificate2 certificate, CaKey key, string c
         return copy.ExportCertificatePem();
     }
 
-    public bool IsPastHalfLife(DateTimeOffset now) => now - NotBefore >= NotAfter - now;
-
     /// <exception cref="ApiRefusedException">The identity has no URI that verifiers would read back unchanged.</exception>
     public string SignLeaf(LeafProfile leaf, DateTimeOffset now)
     {
@@ -91,7 +87,7 @@ internal sealed class CaSigner(X509Certificate2 certificate, CaKey key, string c
     /// <summary>Whether a leaf of this signer is valid now for a peer that trusts only <paramref name="root"/>.</summary>
     public bool ChainsTo(string root, IEnumerable<string> intermediates, DateTimeOffset now)
     {
-        if (now >= NotAfter)
+        if (now >= Lifetime.NotAfter)
         {
             return false;
         }
@@ -102,7 +98,7 @@ internal sealed class CaSigner(X509Certificate2 certificate, CaKey key, string c
 
     private string Sign(CertificateRequest request, TimeSpan ttl, ulong? serial, DateTimeOffset now)
     {
-        if (now >= NotAfter)
+        if (now >= Lifetime.NotAfter)
         {
             throw ApiRefusedException.Failed("the CA's signing certificate has expired");
         }
@@ -110,7 +106,7 @@ internal sealed class CaSigner(X509Certificate2 certificate, CaKey key, string c
         byte[] issuerKeyId = CaCertificates.KeyId(certificate);
         request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier(issuerKeyId));
         DateTimeOffset start = now - ClockSkew;
-        DateTimeOffset end = start + ttl < NotAfter ? start + ttl : NotAfter;
+        DateTimeOffset end = start + ttl < Lifetime.NotAfter ? start + ttl : Lifetime.NotAfter;
         using X509Certificate2 signed = request.Create(certificate.SubjectName, key.Generator, start, end, SerialBytes(serial));
         return signed.ExportCertificatePem() + "\n";
     }

@@ -42,13 +42,13 @@ internal static class CaTransitions
     /// <summary>Whether a generated root must be replaced. A root that the operator supplied must be replaced by the operator.</summary>
     public static bool IsRootDue(CaState ca, DateTimeOffset now)
     {
-        if (ca is not { Signer: { } signer, Settings.RootCert: "" } || !signer.IsPastHalfLife(now))
+        if (ca is not { Signer.Lifetime: { } root, Settings.RootCert: "" } || now < root.Middle)
         {
             return false;
         }
 
-        TimeSpan left = signer.NotAfter - now;
-        return left < (signer.NotAfter - signer.NotBefore) / 10 || left < 2 * ca.Settings.LeafTtl;
+        TimeSpan left = root.NotAfter - now;
+        return left < (root.NotAfter - root.NotBefore) / 10 || left < 2 * ca.Settings.LeafTtl;
     }
 
     /// <summary>Whether the intermediate is missing, or has lived half of its life and could be replaced by one that ends later.</summary>
