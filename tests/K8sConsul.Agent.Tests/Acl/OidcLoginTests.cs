@@ -28,6 +28,7 @@ public sealed class OidcLoginTests(SecuredAgents agents) : IAsyncLifetime
 
         JsonNode token = JsonNode.Parse((await CompleteAsync(grant)).Body)!;
 
+        Assert.Equal(1, _provider.Discoveries);
         Assert.Equal("web", token["ServiceIdentities"]![0].Text("ServiceName"));
         Assert.Equal("""token created via OIDC login: {"host":"a"}""", token.Text("Description"));
         Assert.Equal(TimeSpan.FromHours(1), (DateTimeOffset)token["ExpirationTime"]! - (DateTimeOffset)token["CreateTime"]!);

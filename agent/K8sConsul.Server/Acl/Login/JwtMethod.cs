@@ -36,11 +36,12 @@ internal sealed class JwtMethod(JwtSettings settings, TimeProvider time) : AuthM
     }
 
     public override async Task<VerifiedIdentity> VerifyAsync(string bearerToken, CancellationToken cancellationToken) =>
-        Identify(await VerifyClaimsAsync(bearerToken, cancellationToken).ConfigureAwait(false));
+        Identify(await VerifyClaimsAsync(bearerToken, provider: null, cancellationToken).ConfigureAwait(false));
 
     /// <summary>Checks the signature, issuer, audience and lifetime of a JWT, and returns its claims.</summary>
+    /// <param name="provider">The discovery document, if the caller has it already.</param>
     /// <exception cref="ApiRefusedException">500: the JWT is invalid, or the keys cannot be fetched.</exception>
-    public async Task<GoJsonValue> VerifyClaimsAsync(string bearerToken, CancellationToken cancellationToken)
+    public async Task<GoJsonValue> VerifyClaimsAsync(string bearerToken, OidcDiscovery? provider, CancellationToken cancellationToken)
     {
         if (bearerToken.Length == 0)
         {
@@ -53,7 +54,7 @@ internal sealed class JwtMethod(JwtSettings settings, TimeProvider time) : AuthM
             throw ApiRefusedException.Failed("error parsing token: square/go-jose: compact JWS format must have three parts");
         }
 
-        (IReadOnlyList<SecurityKey> keys, string? issuer) = await KeysAsync(cancellationToken).ConfigureAwait(false);
+        (IReadOnlyList<SecurityKey> keys, string? issuer) = await KeysAsync(provider, cancellationToken).ConfigureAwait(false);
         TokenValidationResult result = await handler.ValidateTokenAsync(bearerToken, new TokenValidationParameters
         {
             IssuerSigningKeys = keys,
@@ -180,7 +181,8 @@ internal sealed class JwtMethod(JwtSettings settings, TimeProvider time) : AuthM
     }
 
     /// <returns>The signing keys, and the issuer if they were found by OIDC discovery.</returns>
-    private async Task<(IReadOnlyList<SecurityKey> Keys, string? Issuer)> KeysAsync(CancellationToken cancellationToken)
+    private async Task<(IReadOnlyList<SecurityKey> Keys, string? Issuer)> KeysAsync(
+        OidcDiscovery? provider, CancellationToken cancellationToken)
     {
         if (settings.PublicKeys.Count > 0)
         {
@@ -192,7 +194,7 @@ internal sealed class JwtMethod(JwtSettings settings, TimeProvider time) : AuthM
             return (SigningKeys(await GetAsync(settings.KeysUrl, settings.KeysAuthorities).ConfigureAwait(false)), null);
         }
 
-        OidcDiscovery provider = await OidcDiscovery.FetchAsync(settings, cancellationToken).ConfigureAwait(false);
+        provider ??= await OidcDiscovery.FetchAsync(settings, cancellationToken).ConfigureAwait(false);
         return (SigningKeys(await GetAsync(provider.KeysUrl, settings.DiscoveryAuthorities).ConfigureAwait(false)), provider.Issuer);
 
         Task<GoJsonValue> GetAsync(string address, string authorities) =>

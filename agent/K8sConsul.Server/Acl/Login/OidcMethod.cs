@@ -65,7 +65,7 @@ internal sealed class OidcMethod(OidcSettings settings, TimeProvider time) : Aut
             throw ApiRefusedException.Failed("the provider's response has no ID token");
         }
 
-        GoJsonValue claims = await _idTokens.VerifyClaimsAsync(idToken, cancellationToken).ConfigureAwait(false);
+        GoJsonValue claims = await _idTokens.VerifyClaimsAsync(idToken, provider, cancellationToken).ConfigureAwait(false);
         if (FindFault(claims, login) is { } fault)
         {
             throw ApiRefusedException.Failed("error validating claims: " + fault);
