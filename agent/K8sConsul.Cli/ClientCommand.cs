@@ -74,13 +74,6 @@ internal abstract class ClientCommand : Command
         return ConsulClient.TryCreate(Http.ToOptions(Terminal), out _);
     }
 
-    /// <summary>The failure's message with the agent's reason, which the client leaves out for reads of keys.</summary>
-    protected static string Describe(ConsulException failure)
-    {
-        bool lacksReason = failure.Body.Length > 0 && !failure.Message.EndsWith(')');
-        return lacksReason ? $"{failure.Message} ({failure.Body})" : failure.Message;
-    }
-
     /// <summary>Null when the client could not be made; the user then knows why.</summary>
     protected ConsulClient? TryConnect()
     {
@@ -105,7 +98,7 @@ internal abstract class ClientCommand : Command
         }
         catch (ConsulException failure)
         {
-            Terminal.Error($"{failed}: {Describe(failure)}");
+            Terminal.Error($"{failed}: {failure.MessageWithBody}");
             value = default!;
             return false;
         }

@@ -129,8 +129,7 @@ internal sealed class ConsulConfigurationProvider(ConsulConfigurationSource sour
 
     private InvalidOperationException Explain(Exception failure)
     {
-        string reason =
-            failure is ConsulException { Body.Length: > 0 } refusal ? $"status {refusal.StatusCode}, {refusal.Body}" : failure.Message;
+        string reason = (failure as ConsulException)?.MessageWithBody ?? failure.Message;
         return new InvalidOperationException($"Cannot load the configuration {source.Key} from Consul: {reason}", failure);
     }
 }

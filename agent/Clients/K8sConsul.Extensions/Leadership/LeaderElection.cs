@@ -52,7 +52,8 @@ internal sealed partial class LeaderElection(
             {
                 if (!stoppingToken.IsCancellationRequested)
                 {
-                    LogCannotCompete(_failures == 0 ? LogLevel.Warning : LogLevel.Debug, key, session?.Reason ?? failure.Message);
+                    string reason = session?.Reason ?? (failure as ConsulException)?.MessageWithBody ?? failure.Message;
+                    LogCannotCompete(_failures == 0 ? LogLevel.Warning : LogLevel.Debug, key, reason);
                 }
 
                 return false;
@@ -148,7 +149,7 @@ internal sealed partial class LeaderElection(
         }
         catch (ConsulException failure)
         {
-            session.Doubt($"the key cannot be read: {failure.Message}");
+            session.Doubt($"the key cannot be read: {failure.MessageWithBody}");
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {

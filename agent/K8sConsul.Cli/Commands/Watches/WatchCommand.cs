@@ -156,7 +156,7 @@ internal sealed class WatchCommand : ClientCommand
 
     private void Complain(WatchQuery query, ConsulException failure, TimeSpan pause)
     {
-        Terminal.Error($"{GoLogTime.Of(Terminal.Clock)} [ERROR] watch.watch: Watch errored: type={query.Type} error=\"{Describe(failure)}\" retry={GoDuration.Format(pause)}");
+        Terminal.Error($"{GoLogTime.Of(Terminal.Clock)} [ERROR] watch.watch: Watch errored: type={query.Type} error=\"{failure.MessageWithBody}\" retry={GoDuration.Format(pause)}");
     }
 
     /// <summary>Runs the command to its end, or until we are stopped: then it is asked to end too, and not waited for.</summary>

@@ -26,12 +26,15 @@ public sealed class ConsulException : Exception
 
     public string Body { get; } = string.Empty;
 
+    /// <summary>The message, with the body also where Go's client leaves it out, as it does for key/value reads.</summary>
+    public string MessageWithBody => Body.Length > 0 ? Describe(StatusCode, Body) : Message;
+
     /// <summary>Why the agent refused the request. Decide on this, not on the text.</summary>
     public RefusalCode Code => RefusalTexts.CodeOf(StatusCode, Body);
 
     internal static ConsulException UnexpectedCode(int statusCode, string body)
     {
-        return new ConsulException($"Unexpected response code: {statusCode} ({body})", statusCode, body);
+        return new ConsulException(Describe(statusCode, body), statusCode, body);
     }
 
     /// <summary>Key/value reads leave the body out.</summary>
@@ -39,4 +42,6 @@ public sealed class ConsulException : Exception
     {
         return new ConsulException($"Unexpected response code: {statusCode}", statusCode, body);
     }
+
+    private static string Describe(int statusCode, string body) => $"Unexpected response code: {statusCode} ({body})";
 }
