@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using K8sConsul.EndToEnd.Tests.Migration;
 using static K8sConsul.EndToEnd.Tests.Migration.MigrationSite;
@@ -48,6 +49,33 @@ public sealed class VaultStartTests
         JsonNode root = Assert.Single((await GetAsync(client, "connect/ca/roots"))["Roots"]!.AsArray())!;
         Assert.Equal("Vault CA Root Cert", (string?)root["Name"]);
         AssertChainsTo(root, await GetAsync(client, "agent/connect/ca/leaf/web"));
+    }
+
+    [Fact]
+    public async Task The_built_in_key_leaves_the_data_directory_after_a_move_to_Vault()
+    {
+        await using VaultServer vault = await VaultServer.StartAsync();
+        await using var site = new MigrationSite();
+        AgentProcess server = site.Start(AgentProcess.Program, "server", "-server", "-bootstrap", "-hcl=raft_snapshot_interval = \"1s\"");
+        await WaitForLeaderAsync(server);
+        await Eventually.GetAsync<JsonNode>(
+            "the built-in CA signs", async () => await GetAsync(server, "agent/connect/ca/leaf/web"), () => server.Log);
+        Assert.True(await StoresKeyAsync());
+
+        var config = new { vault.Address, Token = VaultServer.RootToken, RootPKIPath = "root", IntermediatePKIPath = "mesh" };
+        using var body = new StringContent(JsonSerializer.Serialize(new { Provider = "vault", Config = config }));
+        using HttpResponseMessage moved = await server.Http.PutAsync("/v1/connect/ca/configuration", body);
+        Assert.True(moved.IsSuccessStatusCode, await moved.Content.ReadAsStringAsync());
+
+        await Eventually.TrueAsync("the key is erased", async () => !await StoresKeyAsync(), () => server.Log);
+        await server.KillAsync();
+        await server.StartWithLeaderAsync();
+        await Eventually.GetAsync<JsonNode>(
+            "the restarted server signs", async () => await GetAsync(server, "agent/connect/ca/leaf/db"), () => server.Log);
+
+        // The status 1 means that there is no match. A file that is deleted during the search gives 2.
+        async Task<bool> StoresKeyAsync() =>
+            (await site.Shell.RunAsync($"grep -rqa 'PRIVATE KEY' '{server.DataDirectory}/raft'")).ExitCode != 1;
     }
 
     [Theory]
