@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using K8sConsul.Controllers.Api;
+using K8sConsul.Entities;
 
 namespace K8sConsul.Chart.Tests;
 
@@ -72,6 +73,19 @@ public sealed partial class MeshResourceTests(MeshInstallation mesh) : IClassFix
         Assert.Matches("False .* does not belong", await mesh.Server.KubectlAsync("get", "service-intentions", "-o", "wide"));
 
         async Task<long> CreateIndexAsync() => (long)(await mesh.ReadAsync("config/service-intentions/cart"))!["CreateIndex"]!;
+    }
+
+    [Fact]
+    public async Task A_gateway_entry_that_its_pods_cannot_serve_is_stored_and_reported()
+    {
+        const string Ingress = "IngressGateway";
+        mesh.Cluster.Spec.Gateways = new GatewaysSpec { Ingress = [new() { Name = "side-door" }] };
+        await mesh.ApplyAsync(Ingress, "side-door", "spec: {listeners: [{port: 9000, services: [{name: till}]}]}");
+        Assert.Contains("9000", await mesh.ExpectAsync(Ingress, "side-door", "GatewayMismatch"), StringComparison.Ordinal);
+        Assert.NotNull(await mesh.ReadAsync("config/ingress-gateway/side-door"));
+
+        mesh.Cluster.Spec.Gateways = null;
+        await mesh.ExpectAsync(Ingress, "side-door");
     }
 
     [Fact]
