@@ -96,7 +96,7 @@ internal sealed class ServicesExportCommand : ClientCommand
         }
         catch (ConsulException failure)
         {
-            Terminal.Error($"Warning: The peer names could not be checked: {Describe(failure)}");
+            Terminal.Error($"Warning: The peer names could not be checked: {failure.MessageWithBody}");
         }
     }
 }
