@@ -72,6 +72,21 @@ public sealed class KubernetesServiceTests : MeshTest
         Assert.Equal(["green"], await NamesAsync(10, () => SendRawAsync(open)));
     }
 
+    [Fact]
+    public async Task A_malformed_request_counts_for_none_of_the_identities_behind_a_Service()
+    {
+        await AddPodAsync("blue", First);
+        await AddPodAsync("green", First, identity: "other-0");
+        Apply(Http);
+        Dialed = IPEndPoint.Parse(First);
+
+        Assert.StartsWith("400", await CallAsync(_outbound, headers: "no colon\r\n"));
+
+        string[] errors = await Eventually.GetAsync("the error is counted", async () =>
+            (await MetricsAsync()).Split('\n').Where(line => line.Contains("errors_total{")).ToArray() is [_, ..] found ? found : null);
+        Assert.All(errors, line => Assert.Contains("destination=''", line));
+    }
+
     [Theory]
     [InlineData("blue", "{'Kind':'service-splitter','Name':'db','Splits':[{'Weight':100},{'Weight':0,'Service':'other-0'}]}")]
     [InlineData("green", "{'Kind':'service-splitter','Name':'db','Splits':[{'Weight':0},{'Weight':100,'Service':'other-0'}]}")]
