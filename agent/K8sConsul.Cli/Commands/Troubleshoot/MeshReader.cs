@@ -55,8 +55,7 @@ internal sealed class MeshReader(ConsulClient client, QueryOptions options, stri
     {
         string place = datacenter.Length > 0 ? datacenter : callerDatacenter;
         var target = new ProxyHealthTarget { Service = ServiceKinds.MeshGateway, Datacenter = place, ListsMeshGateways = true };
-        using var results = JsonDocument.Parse(client.Send(ProxyApi.HealthOf([target], _healthWait)).Value);
-        JsonElement result = results.RootElement.EnumerateArray().FirstOrDefault();
+        JsonElement result = AskAsProxy(ProxyApi.HealthOf([target], _healthWait));
         if (result.ValueKind != JsonValueKind.Object || !result.TryGetProperty("Instances", out JsonElement instances))
         {
             throw new ConsulException($"the mesh gateways cannot be read: {result}");
@@ -146,10 +145,18 @@ internal sealed class MeshReader(ConsulClient client, QueryOptions options, stri
     /// <remarks>The agent's other reasons come from its views, which may not have the latest registration yet.</remarks>
     private bool IsHidden(string service, string datacenter, string filter)
     {
-        ConsulRequest<byte[]> request = ProxyApi.Health([(service, datacenter, filter, 0)], _healthWait);
-        object? results = MeshJson.ParseTree(client.Send(ProxyApi.WithAbsences(request, [InstanceAbsence.None])).Value);
-        return results is IReadOnlyList<object?> and [IReadOnlyDictionary<string, object?> result]
-            && result.GetValueOrDefault("Absence") is InstanceAbsence.NotVisible;
+        var target = new ProxyHealthTarget { Service = service, Datacenter = datacenter, Filter = filter };
+        JsonElement result = AskAsProxy(ProxyApi.WithAbsences(ProxyApi.HealthOf([target], _healthWait), [InstanceAbsence.None]));
+        return result.ValueKind == JsonValueKind.Object
+            && result.TryGetProperty("Absence", out JsonElement absence)
+            && absence.ValueEquals(InstanceAbsence.NotVisible);
+    }
+
+    /// <returns>The result for the one target of a health request; undefined if there is none.</returns>
+    private JsonElement AskAsProxy(ConsulRequest<byte[]> health)
+    {
+        using var results = JsonDocument.Parse(client.Send(health).Value);
+        return results.RootElement.Clone().EnumerateArray().FirstOrDefault();
     }
 
     private List<ServiceEntry> ReadAll(string service, ConsulRequest<List<ServiceEntry>> request)
