@@ -15,6 +15,8 @@ namespace K8sConsul.Operator;
 /// <remarks>A sub-reconciler that fails stops no other one. It can only block changes to the workloads that depend on it.</remarks>
 public sealed partial class ClusterController : IController<ConsulCluster>, IFinalizer<ConsulCluster>
 {
+    internal const string Finalizer = "k8sconsul.io/cleanup";
+
     // Consul's health cannot be watched, so it is polled.
     private static readonly TimeSpan BusyInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(10);
@@ -92,7 +94,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
 
     public Platform Platform { get; init; } = Platform.Default;
 
-    public string Identifier => "k8sconsul.io/cleanup";
+    public string Identifier => Finalizer;
 
     public async Task<TimeSpan?> ReconcileAsync(ConsulCluster entity, CancellationToken cancellation)
     {

@@ -13,7 +13,7 @@ namespace K8sConsul.Operator.Tests;
 public sealed class InstallationTests : NamespaceTest
 {
     /// <summary>The schema allows it, but it is nested too deeply to be decoded.</summary>
-    private static readonly string UnreadableSpec =
+    internal static readonly string UnreadableSpec =
         "{servers: {config: " + string.Concat(Enumerable.Repeat("{a: ", 80)) + "1" + new string('}', 82);
 
     [Fact]

@@ -69,6 +69,22 @@ public sealed class KubeApi : IDisposable
         }
     }
 
+    /// <summary>Reads an object without decoding it, so it also works for an unreadable one.</summary>
+    /// <returns>Null when there is none.</returns>
+    public async Task<JsonNode?> GetJsonAsync<T>(
+        KubeResource<T> resource, string? inNamespace, string name, CancellationToken cancellationToken)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        try
+        {
+            return await GetJsonAsync(resource.Path(inNamespace, name), cancellationToken).ConfigureAwait(false);
+        }
+        catch (KubeApiException refused) when (refused.IsNotFound)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Whether the server has this kind. One that has not answers a list with 404.</summary>
     public async Task<bool> ServesAsync<T>(KubeResource<T> resource, CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta>

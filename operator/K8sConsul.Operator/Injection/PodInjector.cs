@@ -71,7 +71,8 @@ internal sealed class PodInjector
         {
             [var only] => only,
             [] => throw new InjectionException(
-                $"no ConsulCluster{(named is null ? "" : " " + named)} has spec.mesh.enabled for the namespace {pod.Namespace()}"),
+                $"no ConsulCluster{(named is null ? "" : " " + named)} has spec.mesh.enabled for the namespace {pod.Namespace()}, "
+                + "or its spec cannot be decoded"),
             _ => throw new InjectionException(
                 $"several meshes include the namespace {pod.Namespace()}: limit their spec.mesh.namespaces, or set the annotation "
                 + $"{MeshAnnotations.Cluster} to {string.Join(" or ", candidates.Select(cluster => MeshIdentities.Of(cluster).Cluster))}"),

@@ -8,13 +8,15 @@ namespace K8sConsul.Operator.Injection;
 internal static class WatchedObjects
 {
     /// <summary>Lists the readable objects of all namespaces that the operator watches.</summary>
+    /// <param name="unreadable">Receives the metadata of the others.</param>
     public static async Task<List<T>> ListWatchedAsync<T>(
         this KubeApi api,
         KubeResource<T> resource,
         Platform platform,
         Selection selection,
         CancellationToken cancellation,
-        Func<T, T?>? reduce = null)
+        Func<T, T?>? reduce = null,
+        List<V1ObjectMeta>? unreadable = null)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         List<T> found = [];
@@ -22,7 +24,9 @@ internal static class WatchedObjects
         {
             try
             {
-                found.AddRange((await api.ListWithUnreadableAsync(resource, inNamespace, selection, cancellation, reduce)).Items);
+                ResourceList<T> list = await api.ListWithUnreadableAsync(resource, inNamespace, selection, cancellation, reduce);
+                found.AddRange(list.Items);
+                unreadable?.AddRange(list.Unreadable.Select(item => item.Stub.Metadata));
             }
             catch (KubeApiException refused) when (refused.IsForbidden && inNamespace is not null)
             {

@@ -8,7 +8,10 @@ using K8sConsul.Operator.Objects;
 namespace K8sConsul.Operator.Injection;
 
 /// <summary>The one MutatingWebhookConfiguration of an installation. Its name is fixed, so RBAC can be limited to it. Pure.</summary>
-/// <remarks>Its webhooks fail closed, so the API server must call each only for the objects that need it.</remarks>
+/// <remarks>
+/// Its webhooks fail closed, so the API server must call each only for the objects that need it. <see cref="WebhookClusters"/> lists
+/// the fields of a cluster that they may depend on.
+/// </remarks>
 internal sealed class WebhookConfiguration(Platform platform, string operatorNamespace, KubernetesVersion version)
 {
     private const string NameLabel = "kubernetes.io/metadata.name";

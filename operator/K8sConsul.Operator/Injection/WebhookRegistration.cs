@@ -1,7 +1,6 @@
 using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
-using K8sConsul.Controllers.Election;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Objects;
 
@@ -24,7 +23,7 @@ internal sealed class WebhookRegistration(KubeApi api, TimeProvider time)
         await Gate.WaitAsync(cancellation);
         try
         {
-            ConsulCluster[] clusters = await ClustersAsync(platform, cancellation);
+            ConsulCluster[] clusters = await WebhookClusters.ListAsync(api, platform, cancellation);
             KubernetesVersion version = await KubernetesVersion.ReadAsync(api, cancellation);
             string name = WebhookConfiguration.NameOf(api.Namespace);
             V1MutatingWebhookConfiguration? stored = clusters.Any(HasInvalidSelector)
@@ -68,10 +67,4 @@ internal sealed class WebhookRegistration(KubeApi api, TimeProvider time)
         static V1OwnerReference ReferenceTo(IKubernetesObject<V1ObjectMeta> owner) =>
             new() { ApiVersion = owner.ApiVersion, Kind = owner.Kind, Name = owner.Name(), Uid = owner.Uid() };
     }
-
-    private async Task<ConsulCluster[]> ClustersAsync(Platform platform, CancellationToken cancellation) =>
-    [
-        .. (await api.ListWatchedAsync(ConsulCluster.Resource, platform, Selection.All, cancellation))
-            .Where(cluster => EntityClaims.OwnerOf(cluster.Metadata) == api.Namespace),
-    ];
 }

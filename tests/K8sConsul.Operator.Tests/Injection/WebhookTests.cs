@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.RegularExpressions;
+using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Election;
@@ -141,6 +142,36 @@ public sealed class WebhookTests : NamespaceTest
 
         Task SelectAsync(string name, string team) => PatchAsync(
             ConsulCluster.Resource, name, "spec", $$"""{"mesh": {"namespaceSelector": {"matchLabels": {"team": "{{team}}"} } } }""");
+    }
+
+    [Fact]
+    public async Task A_cluster_that_cannot_be_decoded_keeps_its_webhooks_and_a_new_one_gets_none()
+    {
+        ConsulCluster running = await CreateOwnClusterAsync("running", "matchLabels: {team: a}");
+        ConsulCluster neverReconciled = await CreateOwnClusterAsync("never-reconciled", "matchLabels: {team: b}");
+        await PatchAsync(ConsulCluster.Resource, "running", "metadata", $$"""{"finalizers": ["{{ClusterController.Finalizer}}"]}""");
+        await PatchAsync(ConsulCluster.Resource, "running", "spec", """{"registrator": {"readinessGate": true}}""");
+        await GrantConfigurationAsync();
+        using KubeApi operatorApi = KubeApi.Connect(OperatorRun.Name, await NamespacedKubeconfigAsync());
+        var registration = new WebhookRegistration(operatorApi, TimeProvider.System);
+        await Eventually.TrueAsync(
+            "the permissions apply", async () => await registration.TrySyncAsync(Platform, default) && await TeamOfAsync(running) == "a");
+        string[] expected = [.. (await WebhooksAsync()).Where(it => !it.Contains(neverReconciled.Uid(), StringComparison.Ordinal))];
+
+        string patch = "spec: " + InstallationTests.UnreadableSpec;
+        foreach (ConsulCluster cluster in new[] { running, neverReconciled })
+        {
+            await Server.KubectlAsync(
+                "-n", Namespace, "patch", "consulcluster", cluster.Name(), "--type=merge", "-p", patch);
+            await Assert.ThrowsAsync<InvalidDataException>(() => GetAsync(ConsulCluster.Resource, cluster.Name()));
+        }
+
+        Assert.True(await registration.TrySyncAsync(Platform, default));
+        Assert.Equal(expected, await WebhooksAsync());
+
+        async Task<IEnumerable<string>> WebhooksAsync() =>
+            (await Api.GetAsync(WebhookConfiguration.Resource, null, Configuration, default))?.Webhooks
+                .Select(webhook => KubernetesJson.Serialize(webhook)) ?? [];
     }
 
     [Fact]
