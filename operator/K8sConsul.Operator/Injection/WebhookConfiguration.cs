@@ -14,6 +14,9 @@ namespace K8sConsul.Operator.Injection;
 /// </remarks>
 internal sealed class WebhookConfiguration(Platform platform, string operatorNamespace, KubernetesVersion version)
 {
+    /// <summary>A mesh's list appears three times, which takes 200 KB at most. The whole configuration must fit into 1.5 MB.</summary>
+    public const int NamespacesMax = 1000;
+
     private const string NameLabel = "kubernetes.io/metadata.name";
     private const string NameSuffix = ".k8sconsul.io";
     private const string UninstallLabel = "k8sconsul.io/uninstall-check";
@@ -29,7 +32,14 @@ internal sealed class WebhookConfiguration(Platform platform, string operatorNam
         cluster is { Spec: { Agents.Enabled: true, Registrator: { Enabled: true, ReadinessGate: true } } }
         && cluster.Metadata.DeletionTimestamp is null;
 
-    /// <param name="stored">A cluster with an invalid selector keeps the one that it has in this configuration.</param>
+    public static bool HasTooManyNamespaces(MeshSpec mesh) => mesh.Namespaces is { Count: > NamespacesMax };
+
+    /// <summary>Whether the cluster's injectByDefault cannot follow its spec, and keeps the selector that is stored.</summary>
+    public static bool KeepsSelector(ConsulCluster cluster) =>
+        Injects(cluster) && cluster.Spec.Mesh is { InjectByDefault: true } mesh
+        && (HasTooManyNamespaces(mesh) || NamespaceSelector.WhyInvalid(mesh) is not null);
+
+    /// <param name="stored">Needed only for the clusters for which <see cref="KeepsSelector"/> is true.</param>
     /// <returns>Null if none of the clusters needs a webhook.</returns>
     public V1MutatingWebhookConfiguration? Of(IReadOnlyList<ConsulCluster> clusters, V1MutatingWebhookConfiguration? stored)
     {
@@ -79,6 +89,12 @@ internal sealed class WebhookConfiguration(Platform platform, string operatorNam
     /// <returns>Null if there are none.</returns>
     private V1LabelSelectorRequirement? InMesh(ConsulCluster[] clusters)
     {
+        if (platform.Namespaces is null && clusters.Any(cluster => HasTooManyNamespaces(cluster.Spec.Mesh!)))
+        {
+            // The mesh keeps working: PodInjector still applies the list, and refuses a pod outside of it.
+            return In(namespaces: null);
+        }
+
         MeshIdentities[] meshes = [.. clusters.Select(MeshIdentities.Of)];
         IEnumerable<string>? listed = meshes.Any(mesh => mesh.Namespaces is null) ? null : meshes.SelectMany(mesh => mesh.Namespaces!);
         string[]? namespaces = (platform.Namespaces ?? listed)
@@ -87,7 +103,7 @@ internal sealed class WebhookConfiguration(Platform platform, string operatorNam
     }
 
     /// <summary>Implements a cluster's injectByDefault. The UID in its name identifies it while other clusters come and go.</summary>
-    /// <returns>Null if the mesh has no watched namespace, or if its selector is invalid and no valid one is stored.</returns>
+    /// <returns>Null if the mesh has no watched namespace, or if it must keep its selector and none is stored.</returns>
     private V1MutatingWebhook? ForUnlabelledNamespaces(ConsulCluster cluster, V1MutatingWebhookConfiguration? stored)
     {
         if (InMesh([cluster]) is not { } covered)
@@ -97,16 +113,21 @@ internal sealed class WebhookConfiguration(Platform platform, string operatorNam
 
         string name = $"default-{cluster.Uid()}.inject";
         V1LabelSelectorRequirement[] own = [covered, Requirement(DefaultInjection.NamespaceLabel, "NotIn", "true", "false")];
-        if (NamespaceSelector.WhyInvalid(cluster.Spec.Mesh!) is null)
+        if (!KeepsSelector(cluster))
         {
             return ByDefault(name, [.. own, .. NamespaceSelector.RequirementsOf(cluster.Spec.Mesh!)]);
         }
 
-        // Only the user's requirements are kept, so that the rest of the webhook still follows the spec and the operator's version.
         V1MutatingWebhook? former = stored?.Webhooks?.FirstOrDefault(webhook => webhook.Name == name + NameSuffix);
-        return former?.NamespaceSelector?.MatchExpressions is { } requirements
-            ? ByDefault(name, [.. own, .. requirements.Skip(own.Length)])
-            : null;
+        if (former?.NamespaceSelector?.MatchExpressions is not { } requirements)
+        {
+            return null;
+        }
+
+        // With an invalid selector, only the user's requirements are kept, so that the others still follow mesh.namespaces.
+        return HasTooManyNamespaces(cluster.Spec.Mesh!)
+            ? ByDefault(name, [.. requirements])
+            : ByDefault(name, [.. own, .. requirements.Skip(own.Length)]);
     }
 
     /// <summary>For the pods whose annotation or label <paramref name="key"/> is not false.</summary>

@@ -26,7 +26,7 @@ internal sealed class WebhookRegistration(KubeApi api, TimeProvider time)
             ConsulCluster[] clusters = await WebhookClusters.ListAsync(api, platform, cancellation);
             KubernetesVersion version = await KubernetesVersion.ReadAsync(api, cancellation);
             string name = WebhookConfiguration.NameOf(api.Namespace);
-            V1MutatingWebhookConfiguration? stored = clusters.Any(HasInvalidSelector)
+            V1MutatingWebhookConfiguration? stored = clusters.Any(WebhookConfiguration.KeepsSelector)
                 ? await api.GetAsync(WebhookConfiguration.Resource, null, name, cancellation)
                 : null;
             V1MutatingWebhookConfiguration? webhook = new WebhookConfiguration(platform, api.Namespace, version).Of(clusters, stored);
@@ -44,9 +44,6 @@ internal sealed class WebhookRegistration(KubeApi api, TimeProvider time)
             Gate.Release();
         }
     }
-
-    private static bool HasInvalidSelector(ConsulCluster cluster) =>
-        WebhookConfiguration.Injects(cluster) && NamespaceSelector.WhyInvalid(cluster.Spec.Mesh!) is not null;
 
     private async Task ApplyAsync(WebhookEndpoint endpoint, V1MutatingWebhookConfiguration webhook, CancellationToken cancellation)
     {

@@ -22,14 +22,7 @@ internal sealed class MeshStageReconciler(KubeApi api) : ISubReconciler
             }
 
             context.Refusals.AddRange(InvalidNames(mesh).Take(1).Select(message => new Problem("InvalidSpec", message)));
-            if (NamespaceSelector.WhyInvalid(mesh) is { } fault)
-            {
-                context.Mesh = new MeshReport(
-                    "InvalidSpec",
-                    $"mesh.namespaceSelector: {fault}. Until then, injectByDefault uses the last valid selector, or is off without one");
-                context.Refusals.Add(new Problem(context.Mesh.Reason, context.Mesh.Message));
-            }
-
+            ReportSelection(context, mesh);
             context.Layout = context.Layout with { Mesh = MeshIdentities.Of(context.Cluster) };
         }
         else if (context.Layout.Mesh is { } running)
@@ -49,10 +42,37 @@ internal sealed class MeshStageReconciler(KubeApi api) : ISubReconciler
         }
     }
 
+    /// <summary>Reports a selection of namespaces that the webhooks cannot follow.</summary>
+    private static void ReportSelection(ReconcileContext context, MeshSpec mesh)
+    {
+        string fault;
+        if (WebhookConfiguration.HasTooManyNamespaces(mesh))
+        {
+            fault = $"mesh.namespaces: it is too long: list at most {WebhookConfiguration.NamespacesMax} namespaces, or remove the field";
+        }
+        else if (NamespaceSelector.WhyInvalid(mesh) is { } invalid)
+        {
+            fault = "mesh.namespaceSelector: " + invalid;
+        }
+        else
+        {
+            return;
+        }
+
+        if (mesh.InjectByDefault == true)
+        {
+            fault += ". Until then, injectByDefault uses the last valid selector, or is off without one";
+            context.Mesh = new MeshReport("InvalidSpec", fault);
+        }
+
+        context.Refusals.Add(new Problem("InvalidSpec", fault));
+    }
+
     /// <summary><see cref="MeshIdentities.Of"/> skips these.</summary>
     private static IEnumerable<string> InvalidNames(MeshSpec mesh) =>
     [
-        .. (mesh.Namespaces ?? []).Where(name => !MeshIdentities.IsDnsLabel(name) || !mesh.Covers(name))
+        .. (mesh.Namespaces ?? [])
+            .Where(name => !MeshIdentities.IsDnsLabel(name) || MeshSpec.SystemNamespaces.Contains(name, StringComparer.Ordinal))
             .Select(name => $"mesh.namespaces: \"{name}\" is invalid or a system namespace: remove it"),
         .. (mesh.Identities ?? []).SelectMany(identity => identity.Services).Where(name => !MeshIdentities.IsPlainName(name))
             .Select(name => $"mesh.identities: \"{name}\" is not granted: use a DNS label without -- or -sidecar-proxy, other than consul"),

@@ -63,6 +63,18 @@ public sealed class MeshStageTests
         Assert.Equal(("True", "True"), (cluster.Condition("MeshReady").Status, cluster.Condition("SpecApplied").Status));
     }
 
+    [Fact]
+    public async Task Too_many_namespaces_are_reported_and_the_mesh_still_runs()
+    {
+        string names = string.Join(',', Enumerable.Range(0, WebhookConfiguration.NamespacesMax + 1).Select(number => $"n{number}"));
+        using TestCluster cluster =
+            await TestCluster.CreateAsync($"servers: {{replicas: 1}}, mesh: {{enabled: true, namespaces: [{names}]}}");
+        cluster.RestartOperator(platform: new Platform { Webhook = new WebhookEndpoint("webhook") });
+        await cluster.SettleAsync();
+        await cluster.AssertReportsAsync("InvalidSpec", "mesh.namespaces: it is too long");
+        Assert.Equal("True", cluster.Condition("MeshReady").Status);
+    }
+
     [Theory]
     [InlineData("true", 1)]
     [InlineData("false", 0)]
