@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Raft;
 using K8sConsul.Server.Acl.Endpoints;
 using K8sConsul.Server.Acl.Replication;
 using K8sConsul.Server.Authorization;
@@ -57,8 +58,12 @@ internal sealed class AclModule : IServerModule<AclModule>
         }
         else
         {
-            _builtins = new InitialRecords(cluster.Raft, AclReconciler.HasBegun, server.Time);
+            _builtins = new InitialRecords(cluster.Raft, AclReconciler.HasBegun, StoresBuiltins, server.Time);
         }
+
+        // While ACLs are being enabled, the leader may not have them yet. One of release 2.0 does not store the tokens after a restore.
+        bool StoresBuiltins(ServerId leader) => cluster.Directory.Members.Any(
+            member => member is { Acls: "1", Release.Length: > 0, Id.Length: > 0 } && new ServerId(member.Id) == leader);
     }
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<AclModule> bind)

@@ -31,7 +31,8 @@ internal sealed class AutopilotModule : IServerModule<AutopilotModule>
             server.Loggers.CreateLogger<AutopilotLoop>(),
             new AutopilotMetrics(server.Metrics.Registry));
         _autopilot = new AutopilotEndpoints(server.Log, server.Store, () => Loop.Health);
-        _configuration = new InitialRecords(cluster.Raft, static state => state.Autopilot is not null, server.Time);
+        _configuration = new InitialRecords(
+            cluster.Raft, static state => state.Autopilot is not null, areStoredBy: static _ => true, server.Time);
     }
 
     public AutopilotLoop Loop { get; }
