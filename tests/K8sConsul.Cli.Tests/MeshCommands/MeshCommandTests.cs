@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -275,6 +277,26 @@ public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClass
     [InlineData("TERMINATED", "the peering east is TERMINATED")]
     public void Troubleshoot_names_the_state_of_a_peering(string state, string? text) =>
         Assert.Equal(text, GatewayCheck.CheckState(new() { Name = "east", State = state })?.Text);
+
+    [Theory]
+    [InlineData("true", "pretty", 0, "^Ready")]
+    [InlineData("false", "pretty", 2, "draining")]
+    [InlineData("false", "json", 2, "draining")]
+    public async Task The_exit_code_of_a_proxy_status_says_whether_it_is_ready(string ready, string format, int code, string text)
+    {
+        using var admin = new TcpListener(IPAddress.Loopback, 0);
+        admin.Start();
+        Task<string> command =
+            ExpectAsync($"connect proxy status -admin-addr {admin.LocalEndpoint} -interval 0s -format {format}", code, text);
+
+        using TcpClient client = await admin.AcceptTcpClientAsync().InTimeAsync();
+        using var request = new StreamReader(client.GetStream());
+        Assert.StartsWith("GET /status", await request.ReadLineAsync());
+        string body = $$"""{"Ready":{{ready}},"NotReadyReason":"draining"}""";
+        await client.GetStream().WriteAsync(Encoding.UTF8.GetBytes($"HTTP/1.1 200 OK\r\nContent-Length: {body.Length}\r\n\r\n{body}"));
+
+        await command;
+    }
 
     [Theory]
     [InlineData("troubleshoot upstream a", 2, "exactly two service names")]

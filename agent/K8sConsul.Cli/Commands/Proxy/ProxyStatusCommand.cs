@@ -8,6 +8,7 @@ namespace K8sConsul.Cli.Commands.Proxy;
 
 internal sealed class ProxyStatusCommand : Command
 {
+    private const int NotReadyCode = 2;
     private const int ResponseBytesMax = 64 * 1024 * 1024;
 
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(10);
@@ -34,6 +35,8 @@ internal sealed class ProxyStatusCommand : Command
           success rate and latency of its requests. The proxy must have been started
           with -admin-addr.
 
+          The exit code is 0 if the proxy is ready, 2 if it is not, and 1 on an error.
+
               $ consul connect proxy status -admin-addr 127.0.0.1:19000
 
         """;
@@ -57,8 +60,9 @@ internal sealed class ProxyStatusCommand : Command
 
         try
         {
-            Terminal.Print(ReportAsync().GetAwaiter().GetResult());
-            return ExitCode.Success;
+            (string text, bool isReady) = ReportAsync().GetAwaiter().GetResult();
+            Terminal.Print(text);
+            return isReady ? ExitCode.Success : NotReadyCode;
         }
         catch (Exception failure) when (failure
             is HttpRequestException or OperationCanceledException or FormatException or MeshFormatException or CommandFailedException)
@@ -80,7 +84,7 @@ internal sealed class ProxyStatusCommand : Command
         };
     }
 
-    private async Task<string> ReportAsync()
+    private async Task<(string Text, bool IsReady)> ReportAsync()
     {
         // The flag takes the proxy's own value, in which these hosts stand for all addresses.
         (string host, int port) = EndPoints.Split(_address.Value);
@@ -94,11 +98,11 @@ internal sealed class ProxyStatusCommand : Command
         ProxyStatus first = MeshJson.Parse<ProxyStatus>(json);
         if (_format.IsJson)
         {
-            return Encoding.UTF8.GetString(json);
+            return (Encoding.UTF8.GetString(json), first.Ready);
         }
 
         await Task.Delay(_interval.Value, Terminal.Clock);
         ProxyStatus last = _interval.Value == TimeSpan.Zero ? first : MeshJson.Parse<ProxyStatus>(await ReadAsync(client, url));
-        return ProxyStatusText.Format(first, last);
+        return (ProxyStatusText.Format(first, last), last.Ready);
     }
 }
