@@ -150,7 +150,11 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
         callee.Flush();
         if (hasMoved)
         {
-            exchange.NoteProgress();
+            if (IsProgress())
+            {
+                exchange.NoteProgress();
+            }
+
             exchange.Signal.Wake();
         }
 

@@ -44,6 +44,8 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
 
     public TimeProvider Time => runtime.Time;
 
+    public TimeSpan? IdleTimeout => _timeouts.Idle;
+
     public HeaderModifiers[] ResponseHeaders { get; set; } = [];
 
     /// <summary>The final head that went to the caller; null until then.</summary>
