@@ -29,7 +29,7 @@ internal sealed class Listener : IAsyncDisposable
         _handler = handler;
         _runtime = runtime;
         Unused = new UnusedConnections(runtime.UnusedConnectionsMax);
-        Admitted = new AdmittedConnections(runtime.AdmittedConnectionsMax);
+        Admitted = new AdmittedConnections(runtime.Time);
         _socket = ListenSocket.Open(address, mode);
         runtime.OwnPorts.Add(this, address);
         _accepting = Task.Run(AcceptAsync);

@@ -1,15 +1,18 @@
+using K8sConsul.Proxy.Overload;
+
 namespace K8sConsul.Proxy.Listeners;
 
 /// <summary>The connections of outsiders to one listener that have not sent a request yet.</summary>
-/// <remarks>Above the bound the oldest one is closed. Refusing the newest would let silent connections keep all clients out.</remarks>
+/// <remarks>
+/// Above the bound, the source that has the most loses its oldest one. Refusing the newest would let silent connections keep all clients
+/// out.
+/// </remarks>
 internal sealed class UnusedConnections(int countMax)
 {
     private readonly Lock _lock = new();
 
-    /// <summary>The oldest is first.</summary>
-    private readonly LinkedList<Connection> _connections = [];
-
-    public int Count => _connections.Count;
+    /// <summary>The oldest of each source is first.</summary>
+    private readonly SourceQueues<Connection> _connections = new();
 
     /// <summary>Only the code that serves a connection may add or remove it.</summary>
     public void Add(Connection connection)
@@ -17,11 +20,12 @@ internal sealed class UnusedConnections(int countMax)
         Connection? evicted = null;
         lock (_lock)
         {
-            connection.UnusedEntry = _connections.AddLast(connection);
+            connection.UnusedEntry = _connections.Add(ClientSource.Of(connection.Remote), connection);
             if (_connections.Count > countMax)
             {
-                evicted = _connections.First!.Value;
-                _connections.RemoveFirst();
+                LinkedListNode<Connection> oldest = _connections.Longest!.First!;
+                evicted = oldest.Value;
+                _connections.Remove(oldest);
             }
         }
 
@@ -38,10 +42,7 @@ internal sealed class UnusedConnections(int countMax)
         connection.UnusedEntry = null;
         lock (_lock)
         {
-            if (entry.List is not null)
-            {
-                _connections.Remove(entry);
-            }
+            _connections.Remove(entry);
         }
     }
 }

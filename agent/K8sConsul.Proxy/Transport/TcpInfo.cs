@@ -20,6 +20,9 @@ internal readonly record struct TcpInfo(bool IsClosed, int Unanswered, TimeSpan 
     private const int LastDataReceivedAt = 52;
     private const int LastAckReceivedAt = 56;
     private const int BytesAckedAt = 120;
+    private const int BytesReceivedAt = 128;
+
+    public long BytesReceived { get; init; }
 
     /// <returns>Null on other systems, and for a Unix socket or a disposed one.</returns>
     public static TcpInfo? Of(Socket socket)
@@ -29,7 +32,7 @@ internal readonly record struct TcpInfo(bool IsClosed, int Unanswered, TimeSpan 
             return null;
         }
 
-        Span<byte> info = stackalloc byte[BytesAckedAt + sizeof(long)];
+        Span<byte> info = stackalloc byte[BytesReceivedAt + sizeof(long)];
         try
         {
             socket.GetRawSocketOption(LevelTcp, OptionTcpInfo, info);
@@ -45,6 +48,9 @@ internal readonly record struct TcpInfo(bool IsClosed, int Unanswered, TimeSpan 
             info[StateAt] == StateClose,
             Math.Max(info[RetransmitsAt], info[ProbesAt]),
             TimeSpan.FromMilliseconds(silenceMs),
-            MemoryMarshal.Read<long>(info[BytesAckedAt..]));
+            MemoryMarshal.Read<long>(info[BytesAckedAt..]))
+        {
+            BytesReceived = MemoryMarshal.Read<long>(info[BytesReceivedAt..]),
+        };
     }
 }

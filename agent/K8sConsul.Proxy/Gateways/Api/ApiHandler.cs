@@ -17,7 +17,13 @@ internal sealed class ApiHandler(ApiListenerConfig config, CertificateStore cert
 {
     public override async Task ServeAsync(Connection connection)
     {
-        using IDisposable? admission = connection.Listener.Admitted.TryAdd(connection);
+        using IDisposable? admission =
+            connection.Listener.Admitted.TryAddClient(connection, Service.Runtime.AdmittedConnectionsMax, out Connection? displaced);
+        if (displaced is not null)
+        {
+            Service.LogRefusal(displaced, "the port has too many connections, and this one made room", ProxyErrors.ConnectionLimitReached);
+        }
+
         if (admission is null)
         {
             Service.LogRefusal(connection, "the port has too many connections", ProxyErrors.ConnectionLimitReached);

@@ -18,6 +18,12 @@ namespace K8sConsul.Proxy.Gateways.Mesh;
 internal sealed class MeshGatewayHandler(
     MeshListenerConfig config, IReadOnlyDictionary<ClusterConfig, Cluster> clusters, ServiceContext service) : ListenerHandler
 {
+    /// <summary>
+    /// A connection of this age has authenticated. Otherwise its sidecar would have ended the handshake, and the kernel would have given
+    /// up the half-closed connection a minute later.
+    /// </summary>
+    public static readonly TimeSpan EstablishedAfter = TimeSpan.FromMinutes(2);
+
     /// <summary>How many checks of the <see cref="LinkMonitor"/> a caller has to read what its target sent before a reset.</summary>
     private const int ChecksAfterResetMax = 5;
 
@@ -32,6 +38,12 @@ internal sealed class MeshGatewayHandler(
     {
         ReadOnlyMemory<byte> hello = await ReadHelloAsync(connection);
         if (hello.IsEmpty || Admit(connection, hello.Span) is not { } target)
+        {
+            return;
+        }
+
+        using IDisposable? place = TakePlace(connection, clusters[target.Cluster].Metrics);
+        if (place is null)
         {
             return;
         }
@@ -114,13 +126,6 @@ internal sealed class MeshGatewayHandler(
             return null;
         }
 
-        if (connection.Listener.ConnectionCount - connection.Listener.Unused.Count > config.ConnectionsMax)
-        {
-            metrics.Overflows.Inc();
-            service.LogRefusal(connection, metrics, "max_inbound_connections is reached", ProxyErrors.ConnectionLimitReached);
-            return null;
-        }
-
         if (target.IsRevocable)
         {
             // The name may have left the table while this handler waited for the ClientHello.
@@ -132,6 +137,26 @@ internal sealed class MeshGatewayHandler(
         }
 
         return target;
+    }
+
+    /// <returns>Null if the connection is refused.</returns>
+    private IDisposable? TakePlace(Connection connection, TrafficMetrics metrics)
+    {
+        const string Reason = "max_inbound_connections is reached";
+        IDisposable? place =
+            connection.Listener.Admitted.TryAddRelayed(connection, config.ConnectionsMax, EstablishedAfter, out Connection? displaced);
+        if (displaced is not null)
+        {
+            service.LogRefusal(displaced, Unrouted, $"{Reason}, and this connection made room", ProxyErrors.ConnectionLimitReached);
+        }
+
+        if (place is null)
+        {
+            metrics.Overflows.Inc();
+            service.LogRefusal(connection, metrics, Reason, ProxyErrors.ConnectionLimitReached);
+        }
+
+        return place;
     }
 
     private async Task RelayAsync(Connection connection, SniTarget target, string serverName)
