@@ -5,6 +5,7 @@ using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Control;
 using K8sConsul.Proxy.Gateways.Api;
 using K8sConsul.Proxy.Listeners;
+using K8sConsul.Proxy.Overload;
 using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -39,6 +40,7 @@ public sealed class ProxyHost : IAsyncDisposable
             ErrorOutput = options.ErrorOutput,
             TlsDirectories = options.TlsDirectories,
         };
+        _runtime.MemoryGuard = options.Memory is { } memory ? new MemoryGuard(memory, _runtime) : null;
         _session = new AgentSession(options.Agent, options.Login, _runtime, options.AgentIp);
         _probes = new ProbeListeners(options.PodIp, _runtime);
         foreach (ProxySource source in options.Sources)

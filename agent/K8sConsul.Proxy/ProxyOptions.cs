@@ -2,6 +2,7 @@ using System.Net;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Proxy.Control;
 using K8sConsul.Proxy.Gateways.Api;
+using K8sConsul.Proxy.Overload;
 using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Transport;
 
@@ -35,6 +36,9 @@ public sealed record ProxyOptions(ConsulClientOptions Agent, IReadOnlyList<Proxy
 
     /// <summary>Where the certificates and keys that a gateway's config entries name must be.</summary>
     public IReadOnlyList<string> TlsDirectories { get; init; } = [];
+
+    /// <summary>If it is given, a gateway closes connections before this memory runs out.</summary>
+    public IProcessMemory? Memory { get; init; }
 
     public TimeSpan ShutdownDelay { get; init; }
 

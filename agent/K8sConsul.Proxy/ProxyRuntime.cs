@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using K8sConsul.Proxy.Control;
 using K8sConsul.Proxy.Http;
 using K8sConsul.Proxy.Listeners;
+using K8sConsul.Proxy.Overload;
 using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Transport;
 using Microsoft.Extensions.Logging;
@@ -46,6 +47,9 @@ internal sealed class ProxyRuntime : IAsyncDisposable
 
     /// <summary>For each listener: the proxy's own responses that wait for their callers to read.</summary>
     public int WaitingRepliesMax { get; init; } = 4096;
+
+    /// <summary>Set before the first listener opens; null if the proxy does not have the process to itself.</summary>
+    public MemoryGuard? MemoryGuard { get; set; }
 
     public Stream Output { get; init; } = Stream.Null;
 

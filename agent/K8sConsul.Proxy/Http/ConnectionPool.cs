@@ -149,6 +149,8 @@ internal sealed class ConnectionPool(
 
     private Http2ClientConnection StartHttp2(PeerLink peer)
     {
+        // The responses to many stalled streams can fill a gateway's memory as fast as its clients can.
+        peer.Link.Brake = runtime.MemoryGuard is { IsInUse: true } guard ? guard : null;
         Http2ClientConnection connection;
         lock (_lock)
         {

@@ -2,6 +2,7 @@ using System.Net;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Gateways.Terminating;
 using K8sConsul.Proxy.Http;
+using K8sConsul.Proxy.Overload;
 using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Transport;
 
@@ -53,6 +54,9 @@ internal sealed class Connection(Listener listener, Link link)
 
     /// <summary>Its place among the listener's <see cref="UnusedConnections"/>; null if it is not counted there.</summary>
     public LinkedListNode<Connection>? UnusedEntry { get; set; }
+
+    /// <summary>Set once it is served as HTTP. Any thread may call it.</summary>
+    public Func<ConnectionLoad>? EstimateLoad { get; set; }
 
     public CancellationToken Aborted => _abort.Token;
 

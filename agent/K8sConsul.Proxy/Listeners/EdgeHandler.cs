@@ -18,6 +18,7 @@ internal abstract class EdgeHandler(Protocol protocol, bool usesTls, Router rout
 
     public override async Task ServeAsync(Connection connection)
     {
+        using IDisposable? watch = service.Runtime.MemoryGuard?.Watch(connection);
         if (protocol != Protocol.Tcp || usesTls)
         {
             connection.Listener.Unused.Add(connection);

@@ -38,6 +38,9 @@ internal sealed class ProxyMetrics
 
     public Gauge MergeUp => field ??= _factory.CreateGauge(Prefix + "merged_metrics_up", "1 if the application's metrics were read.");
 
+    public Counter ShedConnections =>
+        field ??= _factory.CreateCounter(Prefix + "shed_connections_total", "Connections that a gateway closed for lack of memory.");
+
     public Gauge KubernetesUp =>
         field ??= _factory.CreateGauge(Prefix + "kubernetes_up", "1 if an API gateway has read its current ConfigMap and Secret.");
 

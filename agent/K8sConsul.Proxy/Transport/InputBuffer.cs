@@ -27,6 +27,8 @@ internal sealed class InputBuffer : IDisposable
     private int _lastCount;
     private ConfiguredValueTaskAwaitable<int>.ConfiguredValueTaskAwaiter _read;
     private volatile bool _isReadComplete;
+    private bool _isReading;
+    private bool _isHeld;
 
     public InputBuffer(Stream stream, IWakeable owner)
     {
@@ -35,6 +37,8 @@ internal sealed class InputBuffer : IDisposable
         _bytes = _small;
         _onRead = OnRead;
     }
+
+    public IReadBrake? Brake { get; init; }
 
     /// <summary>Valid until the next <see cref="Fill"/>.</summary>
     public ReadOnlySpan<byte> Data => _bytes.AsSpan(_start, _end - _start);
@@ -46,8 +50,8 @@ internal sealed class InputBuffer : IDisposable
 
     public Exception? Failure { get; private set; }
 
-    /// <summary>A read is pending, so the owner will be woken.</summary>
-    public bool IsReading { get; private set; }
+    /// <summary>A read is pending or held by the <see cref="Brake"/>, so the owner will be woken.</summary>
+    public bool IsReading => _isReading || _isHeld;
 
     /// <summary>The pending read has a result. Any thread may ask.</summary>
     public bool IsReadComplete => _isReadComplete;
@@ -58,12 +62,18 @@ internal sealed class InputBuffer : IDisposable
     /// <returns>Whether more bytes or the end have arrived.</returns>
     public bool Fill(int lengthMax = ReadAheadBytes)
     {
+        _isHeld = Brake?.Holds(_owner) == true;
+        if (_isHeld)
+        {
+            return false;
+        }
+
         bool hasNews = false;
         try
         {
-            while (IsReading ? _isReadComplete : !HasEnded && Length < lengthMax && StartRead())
+            while (_isReading ? _isReadComplete : !HasEnded && Length < lengthMax && StartRead())
             {
-                IsReading = false;
+                _isReading = false;
                 _isReadComplete = false;
                 hasNews = true;
                 _lastCount = _read.GetResult();
@@ -90,7 +100,7 @@ internal sealed class InputBuffer : IDisposable
         _start = _end;
 
         // A pending read may still write to the array, which is then left to the garbage collector.
-        if (!IsReading)
+        if (!_isReading)
         {
             MoveTo(_small);
         }
@@ -108,7 +118,7 @@ internal sealed class InputBuffer : IDisposable
             return true;
         }
 
-        IsReading = true;
+        _isReading = true;
         _read.UnsafeOnCompleted(_onRead);
         return false;
     }

@@ -48,6 +48,9 @@ internal class Link : IDisposable
 
     public LinkMonitor? Monitor { get; set; }
 
+    /// <summary>For a <see cref="Wire"/> that is created afterwards.</summary>
+    public IReadBrake? Brake { get; set; }
+
     /// <summary>Whether the network, the peer or a local abort explains an exception.</summary>
     public static bool IsFailure(Exception failure) =>
         failure is IOException or SocketException or AuthenticationException or OperationCanceledException or ObjectDisposedException;

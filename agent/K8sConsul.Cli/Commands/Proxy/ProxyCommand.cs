@@ -123,7 +123,7 @@ internal sealed class ProxyCommand : ClientCommand
         Task printing = PrintAsync(log, output);
         try
         {
-            await using var host = new ProxyHost(options, hub.CreateLogger("proxy"), Terminal.Clock);
+            await using var host = new ProxyHost(options with { Memory = new ProcessMemory() }, hub.CreateLogger("proxy"), Terminal.Clock);
             await host.RunAsync(stop);
         }
         finally

@@ -36,6 +36,9 @@ internal sealed class MeshGatewayHandler(
 
     public override async Task ServeAsync(Connection connection)
     {
+        long openedAt = _runtime.Time.GetTimestamp();
+        using IDisposable? watch =
+            _runtime.MemoryGuard?.Watch(connection, () => _runtime.Time.GetElapsedTime(openedAt) >= EstablishedAfter);
         ReadOnlyMemory<byte> hello = await ReadHelloAsync(connection);
         if (hello.IsEmpty || Admit(connection, hello.Span) is not { } target)
         {

@@ -33,6 +33,7 @@ internal sealed class TerminatingHandler : HttpListenerHandler, IInboundListener
     {
         // The service's handler removes it from there after the handshake.
         connection.Listener.Unused.Add(connection);
+        using IDisposable? watch = _gateway.Runtime.MemoryGuard?.Watch(connection, () => connection.UnusedEntry is null);
         if (await ReadServerNameAsync(connection) is not { } serverName)
         {
             return;

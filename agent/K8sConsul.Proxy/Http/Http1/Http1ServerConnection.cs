@@ -1,4 +1,5 @@
 using K8sConsul.Proxy.Listeners;
+using K8sConsul.Proxy.Overload;
 using K8sConsul.Proxy.Transport;
 
 namespace K8sConsul.Proxy.Http;
@@ -31,6 +32,7 @@ internal sealed class Http1ServerConnection(Connection connection, Wire wire, Ht
 
     public async Task RunAsync()
     {
+        connection.EstimateLoad = EstimateLoad;
         long idleSince = wire.Time.GetTimestamp();
         bool isFirst = true;
         while (!_closes && !IsSendClosed)
@@ -115,6 +117,19 @@ internal sealed class Http1ServerConnection(Connection connection, Wire wire, Ht
         {
             connection.Abort();
         }
+    }
+
+    /// <summary>It runs on another thread than the loop, so it reads single values that may be out of date.</summary>
+    private ConnectionLoad EstimateLoad()
+    {
+        MessageHead? request = _request;
+        int unread = Math.Max(0, Input.Length);
+        bool isBusy = request is not null && !HasSentEnd;
+        bool isStalled = Output.Length > 0 || (isBusy && unread >= InputBuffer.ReadAheadBytes);
+
+        // The arrays for a head grow by doubling.
+        long headBytes = 2L * (unread + (request?.Headers.Bytes ?? 0));
+        return new ConnectionLoad(isBusy ? 1 : 0, headBytes + (isStalled ? ConnectionLoad.StalledBodyBytes : 0));
     }
 
     private void CompleteIfLast()

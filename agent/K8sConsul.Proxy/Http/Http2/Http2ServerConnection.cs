@@ -45,6 +45,7 @@ internal sealed class Http2ServerConnection : Http2Connection
 
     public Task RunAsync()
     {
+        _connection.EstimateLoad = EstimateLoad;
         WriteSettings((Http2Setting.MaxConcurrentStreams, StreamsMax), (Http2Setting.EnableConnectProtocol, 1));
         return RunAsync(_connection.Aborted);
     }

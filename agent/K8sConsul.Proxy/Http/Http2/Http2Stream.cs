@@ -42,6 +42,9 @@ internal sealed partial class Http2Stream(Http2Connection connection, Signal sig
     /// <summary>Whether it is in the connection's list of streams to wake. Only the connection's loop uses this.</summary>
     public bool IsWakeDue { get; set; }
 
+    /// <summary>Whether a body waits in either direction.</summary>
+    public bool IsStalled => IsBlocked || (HasSentHead && _sendWindow <= 0) || !_received.IsEmpty;
+
     public override bool IsSendClosed => _isReset;
 
     public override bool IsOwnProxy => connection.IsOwnProxy;
