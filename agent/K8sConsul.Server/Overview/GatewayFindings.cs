@@ -1,6 +1,7 @@
 using K8sConsul.Acl;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Peering;
+using K8sConsul.Server.Reports;
 using K8sConsul.State;
 using K8sConsul.State.Records;
 

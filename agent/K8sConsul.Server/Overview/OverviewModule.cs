@@ -7,6 +7,7 @@ using K8sConsul.Server.ConfigEntries;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Peering;
+using K8sConsul.Server.Reports;
 using K8sConsul.State;
 
 namespace K8sConsul.Server.Overview;

@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api.Memory;
+using K8sConsul.Server.Reports;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.Settings;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Server.Modules;
-using K8sConsul.Server.Overview;
+using K8sConsul.Server.Reports;
 using K8sConsul.State;
 using K8sConsul.State.Records;
 using K8sConsul.State.Watching;

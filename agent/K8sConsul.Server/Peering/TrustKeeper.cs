@@ -3,7 +3,7 @@ using K8sConsul.Api;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Certificates;
 using K8sConsul.Server.Modules;
-using K8sConsul.Server.Overview;
+using K8sConsul.Server.Reports;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;

@@ -4,7 +4,7 @@ using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Modules;
-using K8sConsul.Server.Overview;
+using K8sConsul.Server.Reports;
 using K8sConsul.State;
 using K8sConsul.State.Records;
 using K8sConsul.State.Watching;

@@ -3,6 +3,7 @@ using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Membership;
 using K8sConsul.Server.Overview;
+using K8sConsul.Server.Reports;
 using K8sConsul.Server.Settings;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Records;

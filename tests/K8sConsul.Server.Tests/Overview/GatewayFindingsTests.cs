@@ -1,6 +1,7 @@
 using System.Text;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Overview;
+using K8sConsul.Server.Reports;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;

@@ -1,5 +1,5 @@
 using K8sConsul.Cli.Commands.Status.Observing;
-using K8sConsul.Server.Overview;
+using K8sConsul.Server.Reports;
 
 namespace K8sConsul.Cli.Commands.Status.Checks;
 

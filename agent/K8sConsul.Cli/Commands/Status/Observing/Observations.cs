@@ -1,6 +1,6 @@
 using System.Globalization;
 using K8sConsul.Contracts.Model;
-using K8sConsul.Server.Overview;
+using K8sConsul.Server.Reports;
 
 namespace K8sConsul.Cli.Commands.Status.Observing;
 

@@ -2,6 +2,7 @@ using K8sConsul.Api.Memory;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Server.Overview;
+using K8sConsul.Server.Reports;
 using K8sConsul.Server.Settings;
 
 namespace K8sConsul.Cli.Commands.Status.Observing;

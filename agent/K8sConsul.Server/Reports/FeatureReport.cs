@@ -2,7 +2,7 @@ using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Rpc.Wire;
 
-namespace K8sConsul.Server.Overview;
+namespace K8sConsul.Server.Reports;
 
 /// <summary>What the leader knows about the peerings, or about the gateways.</summary>
 /// <param name="Count">The peerings, or the healthy gateway instances.</param>

@@ -1,4 +1,4 @@
-namespace K8sConsul.Server.Overview;
+namespace K8sConsul.Server.Reports;
 
 /// <summary>Something that is wrong with a peering or a gateway. <c>consul status</c> explains each kind.</summary>
 /// <param name="Kind">One of the constants.</param>
