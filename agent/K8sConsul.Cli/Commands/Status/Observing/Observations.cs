@@ -79,7 +79,7 @@ internal sealed record Observations
 
         return select(leader.Value) switch
         {
-            null => new(null, new Gap(GapKind.Failed, "the leader is changing")),
+            null => new(null, Gap.OlderRelease(leader.Value.Name)),
             { IsHidden: true } => new(null, Gap.Denied(permission)),
             var report => new(report),
         };
