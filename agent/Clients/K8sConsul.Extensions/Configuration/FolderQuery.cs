@@ -26,6 +26,13 @@ internal sealed class FolderQuery(AgentConnection agent, string prefix, QueryOpt
             {
                 _keys = keys;
             }
+            else
+            {
+                // The key may have come back with its permission, which does not wake a blocking query. The pause prevents a busy loop
+                // while a server that is behind answers the list.
+                await agent.PauseAsync(failures: 0, cancellationToken).ConfigureAwait(false);
+                _list.Reset();
+            }
         }
         catch (ConsulException)
         {
