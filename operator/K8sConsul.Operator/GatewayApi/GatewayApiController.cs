@@ -214,7 +214,7 @@ public sealed partial class GatewayApiController(
             {
                 await _writer.ApplyAsync(plan, cancellationToken);
             }
-            catch (Exception refused) when (refused is ReconcileException or KubeApiException { Code: < HttpStatusCode.TooManyRequests })
+            catch (Exception refused) when (IsRefusal(refused))
             {
                 await ReportAsync(plan, refused.Message, cancellationToken);
                 throw;
@@ -227,6 +227,10 @@ public sealed partial class GatewayApiController(
             await _writer.DeleteAsync(gateway, cancellationToken);
         }
     }
+
+    /// <summary>Conflicts and outages pass by themselves, so the Gateway's status does not report them.</summary>
+    private static bool IsRefusal(Exception failure) =>
+        failure is ReconcileException or KubeApiException { Code: < HttpStatusCode.TooManyRequests, IsConflict: false };
 
     private Task ReportAsync(GatewayPlan plan, string? writeError, CancellationToken cancellationToken) => _statuses.PatchAsync(
         plan.Gateway, "gateways", plan.Gateway.Status, GatewayApiStatus.OfGateway(plan, writeError, _statuses.Now), cancellationToken);

@@ -101,9 +101,9 @@ internal sealed partial class GatewayWriter(KubeApi api, string image, TimeProvi
                 "NameConflict", $"the {resource.Kind} {plan.Parts} exists and does not belong to this Gateway: rename one of them");
         }
 
-        if (wanted is V1Deployment deployment && IsScaledByOthers(live))
+        if (wanted is V1Deployment deployment)
         {
-            deployment.Spec.Replicas = null;
+            KeepScaleOfOthers(deployment, live);
         }
 
         await api.ApplyAsync(resource, wanted, cancellationToken);
@@ -126,9 +126,19 @@ internal sealed partial class GatewayWriter(KubeApi api, string image, TimeProvi
         }
     }
 
-    /// <summary>Autoscalers and "kubectl scale" write through this subresource, and then own the number of pods.</summary>
-    private static bool IsScaledByOthers(IKubernetesObject<V1ObjectMeta>? live) =>
-        live?.Metadata.ManagedFields?.Any(entry => entry.Subresource == "scale") == true;
+    /// <summary>Autoscalers and "kubectl scale" write through the subresource "scale", and then own the number of pods.</summary>
+    private static void KeepScaleOfOthers(V1Deployment wanted, IKubernetesObject<V1ObjectMeta>? live)
+    {
+        if (live?.Metadata.ManagedFields?.Any(entry => entry.Subresource == "scale") == true)
+        {
+            wanted.Spec.Replicas = null;
+        }
+        else
+        {
+            // If somebody scales after the read, the write is a conflict and is repeated. Otherwise it would undo the scaling.
+            wanted.Metadata.ResourceVersion = live?.Metadata.ResourceVersion;
+        }
+    }
 
     private static string KeyOf(KubeGateway gateway, string kind) => $"{gateway.Uid()}/{kind}";
 

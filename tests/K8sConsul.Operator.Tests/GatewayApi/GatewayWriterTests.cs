@@ -1,3 +1,4 @@
+using k8s;
 using k8s.Models;
 using K8sConsul.Operator.GatewayApi;
 
@@ -36,5 +37,25 @@ public sealed class GatewayWriterTests
             await writer.ApplyAsync(scene.Plan, default);
             return server.Objects.ContainsKey(path);
         }
+    }
+
+    [Fact]
+    public async Task The_number_of_pods_is_written_only_to_the_version_that_nobody_had_scaled()
+    {
+        const string Path = "/apis/apps/v1/namespaces/shop/deployments/edge-gateway";
+        await using ObjectServer server = await ObjectServer.StartAsync();
+        var writer = new GatewayWriter(server.Api, "image", new ManualTime(), new CollectingLogger<GatewayWriterTests>());
+        var scene = new Scene();
+        await writer.ApplyAsync(scene.Plan, default);
+        V1Deployment live = KubernetesJson.Deserialize<V1Deployment>(server.Objects[Path]);
+        int? replicas = live.Spec.Replicas;
+        live.Spec.Replicas += 1;
+        live.Metadata.ResourceVersion = "7";
+        server.Objects[Path] = KubernetesJson.Serialize(live);
+
+        await writer.ApplyAsync(scene.Plan, default);
+
+        V1Deployment written = KubernetesJson.Deserialize<V1Deployment>(server.Objects[Path]);
+        Assert.Equal((replicas, "7"), (written.Spec.Replicas, written.Metadata.ResourceVersion));
     }
 }
