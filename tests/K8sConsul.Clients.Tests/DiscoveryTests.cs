@@ -24,26 +24,30 @@ public class DiscoveryTests : AgentScenario
     {
         HealthStatus health = HealthStatus.Healthy;
         await using WebApplication a = await StartApiAsync("a");
-        await using WebApplication b = await StartApiAsync("b", builder =>
-            builder.Services.AddHealthChecks().AddCheck("db", () => new HealthCheckResult(health, "password=secret")));
+        await using WebApplication b = await StartApiAsync(
+            "b",
+            builder => builder.Services.AddHealthChecks().AddCheck("db", () => new HealthCheckResult(health, "password=secret")),
+            reportsOften: true);
         await using WebApplication caller = Caller();
         HttpClient http = caller.Services.GetRequiredService<IHttpClientFactory>().CreateClient();
         await UntilCallsReachAsync(http, "http://api/", "ab");
 
         health = HealthStatus.Unhealthy;
-        await UntilCallsReachAsync(http, "http://api/", "a");
-        string checks = await Agent.Http.GetStringAsync("/v1/agent/checks");
-        Assert.Contains("db: Unhealthy", checks);
+        string checks = "";
+        await UntilAsync(
+            "the check fails", async () => (checks = await Agent.Http.GetStringAsync("/v1/agent/checks")).Contains("db: Unhealthy"));
         Assert.DoesNotContain("secret", checks);
+        await UntilCallsReachAsync(http, "http://api/", "a");
 
         await Agent.KillAsync();
         Assert.Equal("a", await http.GetStringAsync("http://api/"));
         var unknown = await Assert.ThrowsAsync<HttpRequestException>(() => http.GetStringAsync("http://other/"));
         Assert.Contains("Cannot look up the service other in Consul", unknown.Message);
 
+        // An instance registers again with its next report, which only b makes during the test.
         health = HealthStatus.Degraded;
         await ReplaceAgentAsync();
-        await UntilCallsReachAsync(http, "http://api/", "ab");
+        await UntilCallsReachAsync(http, "http://api/", "b");
     }
 
     [Fact]
@@ -68,8 +72,8 @@ public class DiscoveryTests : AgentScenario
     public async Task A_health_check_that_hangs_is_critical()
     {
         var released = new TaskCompletionSource<HealthCheckResult>();
-        await using WebApplication api =
-            await StartApiAsync("a", builder => builder.Services.AddHealthChecks().AddAsyncCheck("db", () => released.Task));
+        await using WebApplication api = await StartApiAsync(
+            "a", builder => builder.Services.AddHealthChecks().AddAsyncCheck("db", () => released.Task), reportsOften: true);
         await UntilAsync(
             "the check is critical", async () => (await Agent.Http.GetStringAsync("/v1/agent/checks")).Contains("did not finish"));
         released.SetResult(HealthCheckResult.Healthy());
@@ -103,7 +107,8 @@ public class DiscoveryTests : AgentScenario
             kestrel => kestrel.ConfigureEndpointDefaults(listener => listener.Protocols = HttpProtocols.Http2));
         var health = new HealthServiceImpl();
         health.SetStatus("", HealthCheckResponse.Types.ServingStatus.Serving);
-        builder.Services.AddRouting().AddSingleton(health).AddConsulRegistration("api").AddGrpc();
+        builder.Services.AddRouting().AddSingleton(health).AddGrpc();
+        builder.Services.AddConsulRegistration("api", options => options.HealthInterval = TimeSpan.FromHours(1));
         await using WebApplication api = builder.Build();
         api.MapGrpcService<HealthServiceImpl>();
         await api.StartAsync();
@@ -143,15 +148,18 @@ public class DiscoveryTests : AgentScenario
         await UntilCallsReachAsync(http, proxy.Urls.Single(), "ab");
     }
 
+    /// <param name="reportsOften">
+    /// The interval is also the time that the health checks may take, so on a busy machine such an instance can be critical at any moment.
+    /// </param>
     private async Task<WebApplication> StartApiAsync(
-        string name, Action<WebApplicationBuilder>? configure = null, TimeSpan shutdownDelay = default)
+        string name, Action<WebApplicationBuilder>? configure = null, TimeSpan shutdownDelay = default, bool reportsOften = false)
     {
         WebApplicationBuilder builder = NewBuilder();
         configure?.Invoke(builder);
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = Eventually.Timeout);
         builder.Services.AddConsulRegistration("api", (ConsulRegistrationOptions options) =>
         {
-            options.HealthInterval = shutdownDelay == default ? TimeSpan.FromSeconds(1) : TimeSpan.FromHours(1);
+            options.HealthInterval = reportsOften ? TimeSpan.FromSeconds(1) : TimeSpan.FromHours(1);
             options.ShutdownDelay = shutdownDelay;
         });
         WebApplication application = builder.Build();
