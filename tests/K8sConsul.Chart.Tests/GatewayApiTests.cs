@@ -143,6 +143,8 @@ public sealed class GatewayApiTests
     private async Task InstallCrdsAsync()
     {
         await _server.KubectlAsync("apply", "-f", Checkout.File("tests/testbed/gateway-api-crds.yaml"));
+        await Eventually.TrueAsync(
+            "kubectl finds the kinds", async () => (await _server.TryKubectlAsync(["get", "gateways,httproutes"])).ExitCode == 0);
         await UntilAsync("the class is accepted", async () =>
             Reasons((await _api.GetAsync(Classes, null, "k8sconsul", default))?.Status?.Conditions) == "Accepted");
         GatewayClass created = (await _api.GetAsync(Classes, null, "k8sconsul", default))!;

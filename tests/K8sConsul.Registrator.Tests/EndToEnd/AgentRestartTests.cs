@@ -39,7 +39,7 @@ public sealed class AgentRestartTests : IAsyncDisposable
 
     // Waits that are longer than the test's timeouts: no step may pass because one of them ended.
     private static readonly string[] Variables =
-        ["K8SCONSUL_NODE_ID_SEED=test", "K8SCONSUL_SHUTDOWN_DELAY=1s", "K8SCONSUL_RESTART_GRACE=5m", "K8SCONSUL_REGISTRATOR_WAIT=5m"];
+        ["K8SCONSUL_NODE_ID_SEED=test", "K8SCONSUL_SHUTDOWN_DELAY=5s", "K8SCONSUL_RESTART_GRACE=5m", "K8SCONSUL_REGISTRATOR_WAIT=5m"];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("k8sconsul-restart-").FullName;
     private readonly List<AgentProcess> _agents = [];
@@ -63,8 +63,9 @@ public sealed class AgentRestartTests : IAsyncDisposable
         await ReadinessAsync(old, HttpStatusCode.OK);
         string indexes = await IndexesAsync();
 
-        await Task.WhenAll(old.SendSignalAsync("TERM"), oldRegistrator.SignalAsync("TERM"));
-        await ReadinessAsync(old, HttpStatusCode.ServiceUnavailable);
+        // The probe fails only during the shutdown delay, so the polling begins before the signal.
+        Task draining = ReadinessAsync(old, HttpStatusCode.ServiceUnavailable);
+        await Task.WhenAll(draining, old.SendSignalAsync("TERM"), oldRegistrator.SignalAsync("TERM"));
         Assert.Equal((0, 0), (await old.EndAsync(), await oldRegistrator.WaitForExitAsync()));
 
         // The registrator of n2 stands in.
