@@ -183,11 +183,17 @@ public sealed class WebhookTests : NamespaceTest
         await GrantConfigurationAsync();
         await using BackgroundProcess program = await StartOperatorAsync();
         const string Gated = ReadinessGate.Annotation + ": 'true'";
+
+        // The operator registers the webhook first and stores its certificate next. A pod in between is refused.
+        await program.WaitUntilAsync(
+            "the webhook has a certificate",
+            async () => await Api.GetAsync(KubeResources.Secrets, Namespace, WebhookCertificate.SecretName, default) is not null);
         await program.WaitUntilAsync("gates are added", async () => ReadinessGate.IsDeclared(await AdmitAsync(Gated)));
         Assert.Contains("neither true nor false", await RefusalAsync(ReadinessGate.Annotation + ": maybe"));
         await CreateUninstallHookAsync(ownCluster: "");
 
         await PatchAsync(ConsulCluster.Resource, "consul", "spec", """{"mesh": {"enabled": true, "injectByDefault": true}}""");
+        await program.WaitUntilAsync("the mesh has its objects", () => ReportsAsync("WaitingForServers"));
         await program.WaitUntilAsync("pods get a proxy", async () => MeshPod.ClusterOf(await AdmitAsync("")) is not null);
         Assert.Contains("has a mesh", (await Assert.ThrowsAsync<KubeApiException>(() => CreateUninstallHookAsync(""))).Message);
         await CreateUninstallHookAsync(ownCluster: "consul");
