@@ -101,6 +101,13 @@ public sealed class AgentProcess : IAsyncDisposable
         await Eventually.TrueAsync("a leader is known", async () => (await Http.GetStringAsync("/v1/status/leader")).Length > 2, () => Log);
     }
 
+    /// <summary>Waits until the leader has stored this node with its check <c>serfHealth</c>, and for a server its service.</summary>
+    /// <remarks>The agent's own sync can register the node and its services earlier, and a session needs the check.</remarks>
+    public Task WaitUntilRegisteredAsync() => Eventually.TrueAsync(
+        $"the leader has registered {Name}",
+        async () => (await Http.GetStringAsync("/v1/health/node/" + Name)).Contains("serfHealth", StringComparison.Ordinal),
+        () => Log);
+
     public Task PutKeyAsync(string key, string value) => PutAsync("kv/" + key, value);
 
     /// <summary>Throws <see cref="HttpRequestException"/> with the agent's response unless the request succeeds.</summary>

@@ -19,7 +19,8 @@ public sealed class RestartTests : IAsyncDisposable
         AgentProcess agent = isServer ? server : client;
         server.Start();
         client.Start();
-        await Eventually.TrueAsync("the agent is in the catalog", async () => (await agent.Http.GetStringAsync("/v1/health/node/" + agent.Name)).Contains("serfHealth", StringComparison.Ordinal), () => agent.Log);
+        await server.WaitUntilRegisteredAsync();
+        await agent.WaitUntilRegisteredAsync();
 
         await PutAsync(agent, "/v1/agent/service/register", """{"Name":"web","ID":"web-1","Port":80,"Tags":["a"],"Meta":{"k":"v"},"Checks":[{"CheckID":"ttl","Name":"ttl","TTL":"1h"}]}""");
         await PutAsync(agent, "/v1/agent/check/register", """{"Name":"own","TTL":"1h"}""");

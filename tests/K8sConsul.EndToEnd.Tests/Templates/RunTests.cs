@@ -53,6 +53,7 @@ public sealed class RunTests : IAsyncDisposable
     public async Task Every_function_that_asks_Consul_has_an_answer_from_an_agent()
     {
         await _agent.StartWithLeaderAsync();
+        await _agent.WaitUntilRegisteredAsync();
         await _agent.PutKeyAsync("app/a", "A");
         await _agent.PutKeyAsync("app/b/c", "C");
         using (HttpResponseMessage answer = await _agent.Http.PutAsync("/v1/agent/service/register", new StringContent(

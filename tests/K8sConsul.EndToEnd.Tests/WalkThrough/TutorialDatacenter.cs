@@ -41,6 +41,7 @@ internal sealed class TutorialDatacenter : IAsyncDisposable
                 "agent-one is in its own catalog with all that it tells of itself",
                 async () => (await datacenter.One.Http.GetStringAsync("/v1/catalog/node/agent-one")).Contains("consul-network-segment", StringComparison.Ordinal),
                 () => datacenter.One.Log);
+            await datacenter.One.WaitUntilRegisteredAsync();
             await Eventually.TrueAsync(
                 "agent-two answers",
                 async () => (await datacenter.Two.Http.GetStringAsync("/v1/agent/self")).Length > 0,
