@@ -23,6 +23,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
         var failovers = new List<double>();
         for (int round = 1; round <= Rounds; round++)
         {
+            await cluster.WaitForVotersAsync();
             await using var load = new WriteLoad(cluster.Servers, $"round{round}", Connections);
             load.Start();
             await load.NextAcknowledgementAsync();

@@ -62,6 +62,7 @@ public sealed class LeaderLossTests(ITestOutputHelper output) : IDisposable
             await writer;
             leader.Start();
             await cluster.WaitUntilWholeAsync();
+            await cluster.WaitForVotersAsync();
         }
 
         await PutAsync(client, turn + 1);
