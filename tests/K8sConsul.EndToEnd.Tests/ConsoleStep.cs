@@ -12,6 +12,8 @@ internal sealed record ConsoleStep(string Command, string Output)
         Command.StartsWith("dig ", StringComparison.Ordinal)
         || Command.StartsWith("tail ", StringComparison.Ordinal)
         || Command.StartsWith("consul catalog ", StringComparison.Ordinal)
+        || Command.StartsWith("consul config read ", StringComparison.Ordinal)
+        || Command.StartsWith("consul troubleshoot ", StringComparison.Ordinal)
         || (Command.Contains("curl ", StringComparison.Ordinal) && !Command.Contains(" -d ", StringComparison.Ordinal));
 
     public static IReadOnlyList<ConsoleStep> Parse(string transcript) => [.. ("\n" + transcript).Split("\n$ ")[1..].Select(ParseStep)];
@@ -34,7 +36,7 @@ internal sealed record ConsoleStep(string Command, string Output)
         {
             ShellResult result = await shell.RunAsync(Command);
             printed = (result.Output + result.Error).Trim();
-            return Regex.IsMatch(printed, pattern, RegexOptions.None, TimeSpan.FromSeconds(1));
+            return Regex.IsMatch(printed, pattern, RegexOptions.None, Eventually.Timeout);
         }
 
         string Explain() => $"`{Command}` printed:\n{printed}\n{logs()}";

@@ -14,6 +14,9 @@ public sealed class DatacenterTests
         const string Stay = "-e 'CONSUL_LOCAL_CONFIG={\"skip_leave_on_interrupt\": true}'";
         await containers.StartAsync("node1", Stay, "agent -server -bind=0.0.0.0 -bootstrap-expect=3 -node=node1");
         string first = await containers.AddressAsync("node1");
+
+        // An agent exits if its -join fails.
+        await containers.PrintsAsync($"docker exec {containers.Name("node1")} consul members", "alive");
         await containers.StartAsync("node2", Stay, $"agent -server -join={first} -node=node2");
         await containers.StartAsync("node3", Stay, $"agent -server -join={first} -node=node3 -client=0.0.0.0");
         await containers.StartAsync("client", "-e 'CONSUL_LOCAL_CONFIG={\"leave_on_terminate\": true}'", $"agent -retry-join={first} -node=node4 -client=0.0.0.0");
@@ -38,6 +41,8 @@ public sealed class DatacenterTests
         string other = Array.Find(_servers, name => name != was)!;
         await containers.PrintsAsync($"docker exec {containers.Name(other)} consul members | grep node4", "left");
 
-        async Task<string> LeaderAsync() => ((string)JsonNode.Parse(await containers.RunAsync($"curl -s {http}/v1/status/leader"))!).Split(':')[0];
+        // The client responds with an error while it still asks the stopped server.
+        async Task<string> LeaderAsync() =>
+            ((string)JsonNode.Parse(await containers.RunAsync($"curl -sf {http}/v1/status/leader || echo '\"\"'"))!).Split(':')[0];
     }
 }

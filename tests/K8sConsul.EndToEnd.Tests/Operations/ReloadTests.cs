@@ -28,9 +28,12 @@ public sealed class ReloadTests : IAsyncDisposable
 
         // Changed, added and removed, by signal; what the API registered stays, and so does a check's state.
         Write("services.json", """{"services":[{"name":"web","port":81,"check":{"ttl":"1h"}},{"name":"new","port":2}]}""");
+        await Eventually.TrueAsync(() => agent.Log.Contains("Consul agent running!", StringComparison.Ordinal), "the agent takes signals");
         await agent.SendSignalAsync("HUP");
-        await Eventually.TrueAsync("the services are those of the files", async () => await ServicesAsync(agent) == "api:0 new:2 web:81", () => agent.Log);
-        Assert.Equal("service:web=passing", await ChecksAsync(agent));
+        await Eventually.TrueAsync(
+            "the services and checks are those of the files",
+            async () => await ServicesAsync(agent) == "api:0 new:2 web:81" && await ChecksAsync(agent) == "service:web=passing",
+            () => agent.Log);
         await Eventually.TrueAsync(
             "the catalog follows",
             async () => (await agent.Http.GetStringAsync("/v1/catalog/service/gone")).Trim() == "[]",
