@@ -44,13 +44,6 @@ public sealed class GatewayApiTests
             spec: {parentRefs: [{name: edge}], rules: [{backendRefs: [{name: web, port: 80}]}]}
         """;
 
-    private const string RegexRoute = """
-        apiVersion: gateway.networking.k8s.io/v1
-        kind: HTTPRoute
-        metadata: {name: regex}
-        spec: {parentRefs: [{name: edge}], rules: [{matches: [{path: {type: RegularExpression, value: /a+}}]}]}
-        """;
-
     private const string Slice = """
         apiVersion: discovery.k8s.io/v1
         kind: EndpointSlice
@@ -140,6 +133,17 @@ public sealed class GatewayApiTests
 
     private static string Reasons(IList<V1Condition>? conditions) => string.Join(' ', conditions?.Select(it => it.Reason) ?? []);
 
+    /// <summary>It has so many regular expressions that a worker checks them.</summary>
+    private static string RegexRoute() => $$"""
+        apiVersion: gateway.networking.k8s.io/v1
+        kind: HTTPRoute
+        metadata: {name: regex}
+        spec:
+          parentRefs: [{name: edge}]
+          rules:
+            - matches: [{{string.Join(", ", Enumerable.Repeat("{path: {type: RegularExpression, value: /a+}}", 64))}}]
+        """;
+
     private async Task InstallCrdsAsync()
     {
         await _server.KubectlAsync("apply", "-f", Checkout.File("tests/testbed/gateway-api-crds.yaml"));
@@ -187,7 +191,7 @@ public sealed class GatewayApiTests
         await RenewCertificateAsync();
         await _server.ApplyAsync(_namespace, Slice);
         await UntilAsync("the model has the endpoint", async () => (await ModelAsync()).Backends is [{ Endpoints: ["10.0.0.1:8080"] }]);
-        await _server.ApplyAsync(_namespace, RegexRoute);
+        await _server.ApplyAsync(_namespace, RegexRoute());
         await UntilAsync("the model has the regular expression", async () =>
             (await ModelAsync()).Listeners[0].Hosts[0].Rules.Any(rule => rule.Match.PathRegex == "/a+"));
         await _server.ApplyAsync(_namespace, Objects.Replace("port: 443", "port: 8443", StringComparison.Ordinal));
