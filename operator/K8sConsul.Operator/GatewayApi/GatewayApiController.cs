@@ -109,11 +109,18 @@ public sealed partial class GatewayApiController(
         }
     }
 
-    /// <summary>It takes a thread of its own, because it could keep one of the pool for seconds.</summary>
+    /// <summary>It takes a thread of its own, because it could keep one of the pool for seconds. Stopping does not wait for it.</summary>
     private async Task CheckRouteAsync(RouteBacklog backlog, string uid, CancellationToken cancellationToken)
     {
-        await Task.Factory.StartNew(() => backlog.Check(uid), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        Wake();
+        try
+        {
+            await Task.Factory.StartNew(() => backlog.Check(uid), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                .WaitAsync(cancellationToken);
+        }
+        finally
+        {
+            Wake();
+        }
     }
 
     private async Task PlanAsync(
