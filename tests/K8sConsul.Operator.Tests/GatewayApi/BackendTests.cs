@@ -265,6 +265,25 @@ public sealed class BackendTests
         Assert.False(reach.Permits("ledger--bank", ""));
     }
 
+    [Theory]
+    [InlineData("bank", 10, 64)]
+    [InlineData("bank", 1000, 0)]
+    [InlineData("consul", 10, 100)]
+    public void A_namespace_cannot_fill_the_model_of_another_one_with_its_grants(string grantor, int nameLength, int listed)
+    {
+        Scene scene = WithMeshPod();
+        scene.Mesh();
+        scene.Slice(InMesh);
+        const string From = "group: gateway.networking.k8s.io, kind: HTTPRoute, namespace: shop";
+        scene.Add<ReferenceGrant>("ReferenceGrant", grantor + "/grant", $"spec: {{from: [{{{From}}}], to: [{{{MeshService}}}]}}");
+        foreach (int index in Enumerable.Range(0, 100))
+        {
+            scene.Add<MeshResource>("MeshService", $"{grantor}/s{index}", $"spec: {{name: {new string('a', nameLength)}{index}--bank}}");
+        }
+
+        Assert.Equal(listed, Assert.Single(scene.Plan.Model.Backends).Reach!.Services.Count);
+    }
+
     private static Scene WithMeshPod(string inNamespace = "shop", string service = "web--shop", string cluster = "consul/main")
     {
         var scene = new Scene();

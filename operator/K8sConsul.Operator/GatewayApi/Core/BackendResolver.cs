@@ -24,6 +24,12 @@ internal sealed class BackendResolver(GatewayApiInput input, ServiceEndpoints en
     private const string NotPermitted = "RefNotPermitted";
     private const string UnsupportedProtocol = "UnsupportedProtocol";
 
+    /// <summary>The MeshServices of one namespace, other than the cluster's, to which a discovery chain may lead.</summary>
+    private const int GrantedMeshServicesMax = 64;
+
+    /// <summary>Two DNS labels and the separator between them.</summary>
+    private const int GrantedNameLengthMax = 128;
+
     private readonly Dictionary<(ObjectKey Service, int? Port, bool IsGrpc), ResolvedBackend> _services = [];
     private readonly Dictionary<(string Namespace, bool IsGrpc), GatewayReach> _reaches = [];
 
@@ -225,15 +231,19 @@ internal sealed class BackendResolver(GatewayApiInput input, ServiceEndpoints en
     }
 
     /// <summary>The services of the valid MeshServices that the routes of a namespace may use with mutual TLS.</summary>
+    /// <remarks>Any namespace can write a grant, even one that the Gateway does not admit, and must not fill the model with it.</remarks>
     private IEnumerable<ReachableService> MeshServicesFor(string routeKind, string routeNamespace, GatewayMesh joined)
     {
         HashSet<(string Namespace, string? Name)> granted =
             [(routeNamespace, null), .. input.GrantedTo(routeKind, routeNamespace, MeshResource.Group, MeshServiceKind)];
-        foreach ((ObjectKey key, MeshResource resource) in input.MeshServices)
+        IEnumerable<ObjectKey> keys = input.MeshServices.Keys
+            .Where(key => granted.Contains((key.Namespace, null)) || granted.Contains((key.Namespace, key.Name)))
+            .GroupBy(key => key.Namespace, StringComparer.Ordinal)
+            .SelectMany(same => same.Key == joined.Layout.Namespace ? same : same.Order().Take(GrantedMeshServicesMax));
+        foreach (ObjectKey key in keys)
         {
-            if ((granted.Contains((key.Namespace, null)) || granted.Contains((key.Namespace, key.Name)))
-                && Parse(resource.Spec) is { Kind: GatewayBackend.Mesh, Services: [var service], Peer: var peer }
-                && MayName(key, service, peer, joined))
+            if (Parse(input.MeshServices[key].Spec) is { Kind: GatewayBackend.Mesh, Services: [var service], Peer: var peer }
+                && service.Length <= GrantedNameLengthMax && MayName(key, service, peer, joined))
             {
                 yield return new ReachableService { Name = service, Peer = peer };
             }
