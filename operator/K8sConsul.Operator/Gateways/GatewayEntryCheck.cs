@@ -34,12 +34,15 @@ internal static class GatewayEntryCheck
 
     private static string? WhyUnreadable(TerminatingGatewayEntry entry, TerminatingGatewaySpec spec)
     {
-        string[] folders = [.. (spec.Volumes ?? []).Select(volume => GatewayObjects.MountPathOf(volume) + "/")];
-        string? missing = entry.Services
-            .SelectMany(service => new[] { service.CaFile, service.CertFile, service.KeyFile })
-            .FirstOrDefault(path => path.Length > 0 && !Array.Exists(folders, folder => IsWithin(path, folder)));
+        string[] mounts = [.. (spec.Volumes ?? []).Select(GatewayObjects.MountPathOf)];
+        string? missing =
+            FindOutside(entry.Services.Select(service => service.CaFile), [.. mounts, .. LinkedServiceTls.SystemRootFolders])
+            ?? FindOutside(entry.Services.SelectMany(service => new[] { service.CertFile, service.KeyFile }), mounts);
         return missing is null ? null : $"{missing} is in no volume of the gateway: add one to the gateway's volumes in spec.gateways";
     }
+
+    private static string? FindOutside(IEnumerable<string> paths, string[] folders) =>
+        paths.FirstOrDefault(path => path.Length > 0 && !Array.Exists(folders, folder => IsWithin(path, folder + "/")));
 
     private static bool IsWithin(string path, string folder) =>
         !path.Contains('\0', StringComparison.Ordinal) && Path.GetFullPath(path, "/").StartsWith(folder, StringComparison.Ordinal);

@@ -37,6 +37,12 @@ public sealed class DeclarationTests
     [InlineData("TerminatingGateway", "egress", "{'services': [{'name': 'a'}, {'name': 'b', 'caFile': '/consul/userconfig/ca/a'}]}", null)]
     [InlineData("TerminatingGateway", "egress", "{'services': [{'name': 'a', 'caFile': '/consul/userconfig/ca2/a'}]}", "in no volume")]
     [InlineData("TerminatingGateway", "egress", "{'services': [{'name': 'a', 'caFile': '/consul/userconfig/ca/../a'}]}", "in no volume")]
+    [InlineData("TerminatingGateway", "egress", "{'services': [{'name': 'a', 'caFile': '/etc/ssl/certs/ca-certificates.crt'}]}", null)]
+    [InlineData(
+        "TerminatingGateway",
+        "egress",
+        "{'services': [{'name': 'a', 'caFile': '/etc/ssl/certs/a', 'certFile': '/etc/ssl/certs/b', 'keyFile': '/etc/ssl/certs/c'}]}",
+        "/etc/ssl/certs/b is in no volume")]
     [InlineData("ServiceDefaults", "door", "{}", null)]
     public void The_resource_of_a_gateway_must_fit_the_pods_that_the_operator_runs(string kind, string name, string spec, string? cause)
     {

@@ -3,6 +3,9 @@ namespace K8sConsul.Mesh;
 /// <summary>The rules for the TLS fields of a link that a write accepts, as in Consul, but that a terminating gateway enforces.</summary>
 public static class LinkedServiceTls
 {
+    /// <summary>Where systems keep their public roots. A gateway reads a <c>CAFile</c> there, but no other file.</summary>
+    public static IReadOnlyList<string> SystemRootFolders { get; } = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
+
     /// <returns>Why no gateway serves the link; null if its fields fit together.</returns>
     public static string? FindProblem(LinkedService service) => service switch
     {

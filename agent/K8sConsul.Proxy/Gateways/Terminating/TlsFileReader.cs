@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using K8sConsul.Mesh;
 
 namespace K8sConsul.Proxy.Gateways.Terminating;
 
@@ -9,15 +10,12 @@ namespace K8sConsul.Proxy.Gateways.Terminating;
 /// <param name="directories">From <c>-tls-dir</c>.</param>
 internal sealed class TlsFileReader(IReadOnlyList<string> directories, TimeProvider time)
 {
-    /// <summary>Where systems keep their public roots. They count only for a <c>CAFile</c>.</summary>
-    private static readonly string[] _systemRoots = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
-
     /// <summary>Blocks. Files that are missing, invalid or only partly replaced leave the previous content in use.</summary>
     public Loaded<TlsMaterial> Read(TlsFiles files, TlsMaterial? previous)
     {
         try
         {
-            string roots = ReadText("CAFile", files.CaFile, [.. directories, .. _systemRoots]);
+            string roots = ReadText("CAFile", files.CaFile, [.. directories, .. LinkedServiceTls.SystemRootFolders]);
             string certificate = files.CertFile.Length > 0 ? ReadText("CertFile", files.CertFile, directories) : string.Empty;
             string key = files.KeyFile.Length > 0 ? ReadText("KeyFile", files.KeyFile, directories) : string.Empty;
             string digest = Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', roots, certificate, key))));
