@@ -40,10 +40,12 @@ internal sealed class ResourceReconciler(
                 results.TryAdd(pending, new SyncResult(SyncResult.ConsulError, failure.Message));
             }
 
+            MarkMismatches(results, cluster);
             await ReportAsync(results, cancellation);
             throw;
         }
 
+        MarkMismatches(results, cluster);
         await ReportAsync(results, cancellation);
         return results.Values.Count(result => !result.IsSynced);
     }
@@ -54,6 +56,15 @@ internal sealed class ResourceReconciler(
         IEnumerable<Declaration> unassigned =
             cache.Snapshot().Where(one => !SyncStatus.HasFinalizer(one) && ResourceRules.ClusterOf(one, clusters) is null);
         return ReportAsync(unassigned.ToDictionary(one => one, one => ResourceRules.WhyUnassigned(one, clusters)), cancellation);
+    }
+
+    /// <summary>It must follow the stores' work, because <see cref="IsAbandonedAsync"/> asks only whether an entry is stored.</summary>
+    private static void MarkMismatches(Dictionary<Declaration, SyncResult> results, ConsulCluster cluster)
+    {
+        foreach (Declaration stored in results.Keys.Where(one => results[one].IsSynced).ToArray())
+        {
+            results[stored] = GatewayEntryCheck.FindMismatch(stored, cluster) ?? results[stored];
+        }
     }
 
     private async Task SyncAsync(
@@ -79,11 +90,6 @@ internal sealed class ResourceReconciler(
                 string message = $"\"{blocked.Target}\" of the {blocked.Kind.Name} {blocked.Owner} cannot be deleted yet: {reason}";
                 await events.RecordAsync(cluster, "DeletionBlocked", message, isWarning: true, cancellation);
             }
-        }
-
-        foreach (Declaration stored in accepted.Where(one => results.GetValueOrDefault(one) is { IsSynced: true }))
-        {
-            results[stored] = GatewayEntryCheck.FindMismatch(stored, cluster) ?? results[stored];
         }
 
         foreach (Declaration declaration in accepted.Where(one => one.Kind.IsPeering))

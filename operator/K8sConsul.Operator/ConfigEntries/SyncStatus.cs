@@ -24,9 +24,15 @@ internal sealed partial class SyncStatus(KubeApi api, EventRecorder events, Time
     public static SyncResult Success(Declaration declaration, ConsulCluster cluster, bool wasWritten = false) =>
         new(SyncResult.Synced, $"\"{declaration.Target}\" is synced to the ConsulCluster {ObjectKey.Of(cluster)}", wasWritten);
 
-    /// <summary>Whether the last status was a success for the same target in the same cluster.</summary>
+    /// <summary>Consul has stored the entry, which cannot take full effect. It still counts for <see cref="WasSynced"/>.</summary>
+    public static SyncResult StoredWithFault(Declaration declaration, ConsulCluster cluster, string reason, string fault) =>
+        new(reason, FaultPrefix(declaration, cluster) + fault);
+
+    /// <summary>Whether the last status says that the same target was stored in the same cluster.</summary>
     public static bool WasSynced(Declaration declaration, ConsulCluster cluster) =>
-        ConditionOf(declaration)?.Message == Success(declaration, cluster).Message;
+        ConditionOf(declaration)?.Message is { } message
+        && (message == Success(declaration, cluster).Message
+            || message.StartsWith(FaultPrefix(declaration, cluster), StringComparison.Ordinal));
 
     public static bool IsCurrent(Declaration declaration) =>
         ConditionOf(declaration)?.ObservedGeneration == declaration.Resource.Metadata.Generation;
@@ -79,6 +85,9 @@ internal sealed partial class SyncStatus(KubeApi api, EventRecorder events, Time
             await SucceedsAsync(declaration, api.MergeMetadataAsync(declaration.Kind.Api, metadata, patch, cancellation));
         }
     }
+
+    private static string FaultPrefix(Declaration declaration, ConsulCluster cluster) =>
+        $"\"{declaration.Target}\" is stored in the ConsulCluster {ObjectKey.Of(cluster)}, but ";
 
     private static V1Condition? ConditionOf(Declaration declaration, string type = SyncResult.Synced) =>
         declaration.Resource.Status?.Conditions?.FirstOrDefault(condition => condition.Type == type);

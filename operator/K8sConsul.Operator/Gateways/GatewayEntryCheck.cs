@@ -24,7 +24,7 @@ internal static class GatewayEntryCheck
             (TerminatingGatewayEntry entry, TerminatingGatewaySpec spec) => WhyUnreadable(entry, spec),
             _ => $"\"{gateway.Name}\" in spec.gateways is of the kind {gateway.Kind()}",
         };
-        return cause is null ? null : new SyncResult("GatewayMismatch", $"Consul has stored the entry, but {cause}");
+        return cause is null ? null : SyncStatus.StoredWithFault(declaration, cluster, "GatewayMismatch", cause);
     }
 
     private static string? WhyUnreachable(IngressGatewayEntry entry, IngressGatewaySpec spec) =>

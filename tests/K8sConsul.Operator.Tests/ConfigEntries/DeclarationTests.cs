@@ -60,6 +60,20 @@ public sealed class DeclarationTests
     }
 
     [Fact]
+    public void A_gateway_with_a_mismatch_still_owns_its_entry()
+    {
+        ConsulCluster cluster = Cluster("main");
+        cluster.Spec.Gateways = new GatewaysSpec { Ingress = [new() { Name = "door" }] };
+        Declaration door = Declare("IngressGateway", "consul/door", "{'listeners': [{'port': 9000, 'services': [{'name': 'a'}]}]}");
+        string message = GatewayEntryCheck.FindMismatch(door, cluster)!.Message;
+
+        door.Resource.Status = new MeshResourceStatus { Conditions = [new() { Type = SyncResult.Synced, Message = message }] };
+
+        Assert.True(SyncStatus.WasSynced(door, cluster));
+        Assert.False(SyncStatus.WasSynced(door, Cluster("other")));
+    }
+
+    [Fact]
     public void The_oldest_allowed_resource_wins()
     {
         Declaration[] all =
