@@ -126,7 +126,7 @@ internal static class CaTransitions
     /// <param name="signsForAgents">
     /// Whether this server signs certificates for client agents. If not, roots of another trust domain are of no use and are not kept.
     /// </param>
-    /// <returns>Null if the restore has lost nothing.</returns>
+    /// <returns>Null if the restore has lost nothing, and has not replaced a stored key with one in Vault.</returns>
     public static CaRecords? CarryOver(CaState before, CaState restored, bool signsForAgents, DateTimeOffset now)
     {
         if (!restored.IsInitialized)
@@ -134,9 +134,12 @@ internal static class CaTransitions
             return before.IsInitialized ? before.Records with { Roots = Union(before.Records.Roots, Retire(restored, now)) } : null;
         }
 
+        // Servers erase their files only up to the CA's last change, and that of the restored CA may precede the replaced key.
+        bool leavesKey = restored.Key?.VaultIssuerId is not null && before.Records.Keys.Any(static key => key.VaultIssuerId is null);
+        CaRecords? unchanged = leavesKey ? restored.Records : null;
         if (!signsForAgents && before.ClusterId != restored.ClusterId)
         {
-            return null;
+            return unchanged;
         }
 
         List<CaRootRecord> roots =
@@ -151,7 +154,7 @@ internal static class CaTransitions
             }),
         ];
         return CaCertificates.Bundle(roots) == CaCertificates.Bundle(restored.Records.Roots)
-            ? null
+            ? unchanged
             : restored.Records with { Roots = roots };
     }
 

@@ -204,6 +204,26 @@ public sealed class CaLifecycleTests : IDisposable
         Assert.True(other.Verifies(leaf) && _dc1.Admits(agent));
     }
 
+    /// <summary>Servers erase their files up to the CA's last change, so that change must follow the replaced key.</summary>
+    [Fact]
+    public async Task A_CA_in_Vault_is_stored_again_if_its_restore_replaces_a_key()
+    {
+        await _dc1.LeafAsync();
+        CaState builtIn = _dc1.State;
+        var inVault = new CaState(builtIn.Records with
+        {
+            Configuration = builtIn.Records.Configuration! with { Provider = "vault" },
+            Keys = [builtIn.Key! with { Id = AgentCaRecord.VaultPrefix + "1", Key = string.Empty }],
+        });
+
+        Assert.Same(inVault.Records, CarryOver(builtIn, inVault));
+        Assert.Null(CarryOver(inVault, inVault));
+        Assert.Null(CarryOver(builtIn, builtIn));
+
+        CaRecords? CarryOver(CaState before, CaState restored) =>
+            CaTransitions.CarryOver(before, restored, signsForAgents: true, _time.GetUtcNow());
+    }
+
     [Fact]
     public async Task An_imported_external_provider_signs_nothing_until_it_is_replaced()
     {
