@@ -13,6 +13,9 @@ namespace K8sConsul.Extensions.Discovery;
 /// </remarks>
 internal sealed class InstanceQuery(AgentConnection agent, string service, ConsulDiscoveryOptions options)
 {
+    /// <summary>Each client of a large service would otherwise send a request for each of its nodes, all at the same moment.</summary>
+    public const int ProbedNodesMax = 4;
+
     private readonly BlockingQuery<List<ServiceEntry>> _list = new(
         agent,
         next => HealthApi.Service(service, options: next),
@@ -48,7 +51,8 @@ internal sealed class InstanceQuery(AgentConnection agent, string service, Consu
         var read = new QueryOptions { AllowStale = true, Datacenter = options.Datacenter };
         await RequireAsync(ConfigEntryApi.Get("service-defaults", service, read), $"service:read for {service}", cancellationToken)
             .ConfigureAwait(false);
-        foreach (string node in _instances.Select(static instance => instance.Node.Node).Distinct(StringComparer.Ordinal))
+        IEnumerable<string> nodes = _instances.Select(static instance => instance.Node.Node).Distinct(StringComparer.Ordinal);
+        foreach (string node in nodes.Take(ProbedNodesMax))
         {
             await RequireAsync(CoordinateApi.Node(node, read), $"node:read for {node}", cancellationToken).ConfigureAwait(false);
         }
