@@ -1,3 +1,5 @@
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
 using K8sConsul.Extensions;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
@@ -50,6 +52,15 @@ public abstract class AgentScenario : IAsyncLifetime
         WebApplicationBuilder builder = TestApplication.Builder();
         builder.Services.Configure<ConsulOptions>(options => options.Address = AgentAddress);
         return builder;
+    }
+
+    /// <param name="path">Below <c>/v1/</c>.</param>
+    protected async Task<JsonNode> PutAsync(string path, object body)
+    {
+        using HttpResponseMessage response = await Agent.Http.PutAsJsonAsync("/v1/" + path, body);
+        string text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.IsSuccessStatusCode, text);
+        return JsonNode.Parse(text)!;
     }
 
     protected Task UntilAsync(string what, Func<Task<bool>> condition) => Eventually.TrueAsync(what, condition, () => Agent.Log);

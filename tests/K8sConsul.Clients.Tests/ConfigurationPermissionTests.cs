@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.Configuration;
 
@@ -59,14 +58,6 @@ public class ConfigurationPermissionTests : AgentScenario
 
         await Agent.Http.DeleteAsync("/v1/kv/app/?recurse");
         await Eventually.TrueAsync(() => !configuration.GetChildren().Any(), "the deletion of the folder arrives");
-    }
-
-    private async Task<JsonNode> PutAsync(string path, object body)
-    {
-        using HttpResponseMessage response = await Agent.Http.PutAsJsonAsync("/v1/" + path, body);
-        string text = await response.Content.ReadAsStringAsync();
-        Assert.True(response.IsSuccessStatusCode, text);
-        return JsonNode.Parse(text)!;
     }
 }
 

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Extensions;
@@ -63,14 +62,6 @@ public class DiscoveryPermissionTests : AgentScenario
 
     private Task<JsonNode> RegisterAsync(int port) =>
         PutAsync("catalog/register", new { Node = "host", Address = "127.0.0.1", Service = new { Service = "api", Port = port } });
-
-    private async Task<JsonNode> PutAsync(string path, object body)
-    {
-        using HttpResponseMessage response = await Agent.Http.PutAsJsonAsync("/v1/" + path, body);
-        string text = await response.Content.ReadAsStringAsync();
-        Assert.True(response.IsSuccessStatusCode, text);
-        return JsonNode.Parse(text)!;
-    }
 }
 
 [Tier(Tier.Full)]
