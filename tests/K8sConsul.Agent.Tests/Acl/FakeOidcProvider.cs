@@ -40,7 +40,9 @@ internal sealed class FakeOidcProvider : IAsyncDisposable
     {
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(static kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+
+        // The shared agents cache discovery documents by URL, and the kernel could choose the port of an earlier test's provider.
+        builder.WebHost.ConfigureKestrel(static kestrel => kestrel.Listen(IPAddress.Loopback, Ports.Take()));
         var provider = new FakeOidcProvider(builder.Build());
         provider._server.Run(provider.RespondAsync);
         await provider._server.StartAsync();
