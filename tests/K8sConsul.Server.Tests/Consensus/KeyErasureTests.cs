@@ -56,10 +56,14 @@ public sealed class KeyErasureTests : IDisposable
     {
         await using (TestCluster cluster = await TestCluster.StartAsync(configure: CheckOften, disks: _disks))
         {
+            LogIndex stored = await StoreKeyAsync(await cluster.LeaderAsync());
+
+            // A follower whose disk was slow has dropped the entry, and gets it again only with a heartbeat.
+            await cluster.Network.RunUntilAsync(
+                () => cluster.Peers.TrueForAll(peer => peer.Storage.Log.Last.Index >= stored && peer.Host.AppliedIndex >= stored.Value),
+                "every server has the key");
             TestPeer leader = await cluster.LeaderAsync();
             TestPeer away = cluster.Follower(leader);
-            LogIndex stored = await StoreKeyAsync(leader);
-            await Eventually.TrueAsync(() => away.Storage.Log.Last.Index >= stored, "the follower has the key");
             cluster.Network.Cut(away.Id);
             LogIndex moved = await MoveToVaultAsync(leader);
             await cluster.Network.RunUntilAsync(
@@ -70,6 +74,29 @@ public sealed class KeyErasureTests : IDisposable
         }
 
         Assert.Empty(FilesWithKey());
+    }
+
+    [Fact]
+    public async Task A_server_that_cannot_write_a_snapshot_keeps_its_log_and_erases_the_key_later()
+    {
+        await using (TestPeer peer = await TestPeer.AloneAsync(await _disks.OpenAsync("s1"), CheckOften))
+        {
+            await StoreKeyAsync(peer);
+            LogIndex moved = await MoveToVaultAsync(peer);
+            FailingFileSystem disk = _disks[peer.Id];
+            disk.IsFull = true;
+
+            // The second refusal shows that the first attempt has ended.
+            await peer.Network.RunUntilAsync(() => disk.Refused.Count(IsSnapshot) >= 2, "two snapshots fail");
+            Assert.Equal(default, peer.Storage.Log.Start);
+
+            disk.Repair();
+            await peer.Network.RunUntilAsync(() => HasErased(peer, moved), "the old files are deleted");
+        }
+
+        Assert.Empty(FilesWithKey());
+
+        static bool IsSnapshot(string path) => Path.GetFileName(Path.GetDirectoryName(path)) == "snapshots";
     }
 
     private static RaftHostOptions CheckOften(RaftHostOptions options) => options with { SnapshotInterval = 5 * TestNetwork.Tick };

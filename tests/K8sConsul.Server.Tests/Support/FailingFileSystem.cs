@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using K8sConsul.Storage;
 
 namespace K8sConsul.Server.Tests.Support;
@@ -12,6 +13,9 @@ internal sealed class FailingFileSystem : IFileSystem
 
     /// <summary>There is no room for new files.</summary>
     public volatile bool IsFull;
+
+    /// <summary>The files for which there was no room.</summary>
+    public ConcurrentQueue<string> Refused { get; } = new();
 
     /// <summary>The files below a directory may not grow beyond a total size.</summary>
     public (string Directory, long Bytes)? Quota { get; init; }
@@ -30,8 +34,16 @@ internal sealed class FailingFileSystem : IFileSystem
 
     public IReadOnlyList<string> List(string directory) => _files.List(directory);
 
-    public IStorageFile Create(string path) =>
-        IsFull ? throw new StorageFullException("create", path) : new FailingFile(this, _files.Create(path));
+    public IStorageFile Create(string path)
+    {
+        if (IsFull)
+        {
+            Refused.Enqueue(path);
+            throw new StorageFullException("create", path);
+        }
+
+        return new FailingFile(this, _files.Create(path));
+    }
 
     public IStorageFile Open(string path, bool isWritable) => new FailingFile(this, _files.Open(path, isWritable));
 
