@@ -35,7 +35,7 @@ public sealed partial class RaftNode
         Compact(KeepForCatchingUp(LogIndex.Min(meta.Last.Index, trailing), firstRetainable));
     }
 
-    /// <summary>Releases all entries that the newest snapshot covers, including those kept for followers. For a host with a full disk.</summary>
+    /// <summary>Releases all entries that the newest snapshot covers, including those kept for followers.</summary>
     public void ReleaseLog()
     {
         // A received snapshot may not be loaded yet, but then the log starts after it already.

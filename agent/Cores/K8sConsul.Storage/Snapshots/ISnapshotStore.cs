@@ -24,7 +24,7 @@ public interface ISnapshotStore
     /// <exception cref="StorageException">It is not there (any more) or cannot be read.</exception>
     ISnapshotReader Open(SnapshotMeta meta);
 
-    /// <summary>Makes room on a full disk: deletes all published snapshots that end before <paramref name="needed"/>.</summary>
+    /// <summary>Deletes all published snapshots that end before <paramref name="needed"/>.</summary>
     void DropBefore(LogIndex needed);
 }
 
