@@ -84,33 +84,28 @@ internal sealed class UpstreamInputs
             Allows(source, destination, state.IntentionEntriesTo(destination, entryWatches), allowsByDefault);
     }
 
-    /// <summary>The linked destinations that intentions forbid a transparent proxy to call.</summary>
+    /// <summary>The linked destinations whose intentions deny a transparent proxy by its name.</summary>
     /// <remarks>
     /// A proxy passes calls to unknown addresses through, so it must know these to send their calls to the gateway, which refuses them.
-    /// A service's own token can give it any address. So a wildcard link counts only for a destination with intentions of its own;
-    /// otherwise any service could block any address under a default of deny.
+    /// A service's own token can give it any address. If a wildcard source or the default policy counted too, that token could block
+    /// or delay the outside calls of every service.
     /// </remarks>
     public static IEnumerable<ProxyInput> DeniedDestinations(string source, bool allowsByDefault, StateSnapshot state, WatchSet? watches)
     {
-        HashSet<string> linked =
-        [
-            .. state.ConfigEntries(ConfigEntryKinds.TerminatingGateway, watches).Entries
-                .OfType<TerminatingGatewayEntry>()
-                .SelectMany(static gateway => gateway.Services, static (_, link) => link.Name),
-        ];
-        if (linked.Remove(MeshNames.Wildcard))
-        {
-            linked.UnionWith(state.ConfigEntries(ConfigEntryKinds.ServiceDefaults, watches).Entries
-                .Where(entry => IsDestination(entry) && state.ServiceIntentions(entry.Name, watches) is not null)
-                .Select(static entry => entry.Name));
-        }
-
-        return linked
-            .Where(name => IsDestination(state.ConfigEntry(ConfigEntryKinds.ServiceDefaults, name, watches).Entry))
+        return state.DestinationsWithSource(source, watches)
+            .Where(name => IsDestination(name) && NamesSource(name) && IsLinked(name))
             .Where(name => !Allows(source, name, state.IntentionEntriesTo(name, watches), allowsByDefault))
             .Select(name => Of(name, state, watches) with { IsImplicit = true, IsDenied = true, VirtualIps = [], Frontends = [] });
 
-        static bool IsDestination(ConfigEntry? entry) => entry is ServiceDefaultsEntry { Destination: not null };
+        bool IsDestination(string name) =>
+            state.ConfigEntry(ConfigEntryKinds.ServiceDefaults, name, watches).Entry is ServiceDefaultsEntry { Destination: not null };
+
+        bool NamesSource(string name) =>
+            state.ServiceIntentions(name, watches)?.Sources.Any(own => own.Name == source && own.Peer.Length == 0) == true;
+
+        bool IsLinked(string name) => state.ConfigEntries(ConfigEntryKinds.TerminatingGateway, watches).Entries
+            .OfType<TerminatingGatewayEntry>()
+            .Any(gateway => gateway.Services.Any(link => link.Name == name || link.Name == MeshNames.Wildcard));
     }
 
     /// <summary>The services that a caller may call if no intention forbids it.</summary>

@@ -93,23 +93,23 @@ public sealed class ProxyInputTests
     }
 
     [Theory]
-    [InlineData("db", "", "deny", true)]
-    [InlineData("db", "deny", "allow", true)]
-    [InlineData("db", "allow", "deny", false)]
-    [InlineData("other", "deny", "deny", false)]
-    [InlineData("*", "deny", "allow", true)]
-    [InlineData("*", "", "deny", false)]
-    public void A_transparent_proxy_learns_a_denied_destination_unless_only_its_owner_has_named_it(
-        string link, string action, string defaultPolicy, bool isListed)
+    [InlineData("db", "web", "", "deny", true)]
+    [InlineData("*", "web", "", "deny", true)]
+    [InlineData("other", "web", "", "deny", false)]
+    [InlineData("db", "web", "", "allow", false)]
+    [InlineData("db", "*", "", "deny", false)]
+    [InlineData("db", "WEB", "", "deny", false)]
+    [InlineData("db", "web", "east", "deny", false)]
+    [InlineData("db", "billing", "", "allow", false)]
+    [InlineData("*", "billing", "", "allow", false)]
+    public void A_transparent_proxy_learns_a_denied_destination_only_if_an_intention_names_it(
+        string link, string source, string peer, string action, bool isListed)
     {
         Write(new ServiceDefaultsEntry { Name = "db", Destination = new() { Addresses = ["db.example"], Port = 443 } });
         Write(new TerminatingGatewayEntry { Name = "out", Services = [new() { Name = link }] });
-        if (action.Length > 0)
-        {
-            Write(new ServiceIntentionsEntry { Name = "db", Sources = [new() { Name = "web", Action = action }] });
-        }
+        Write(new ServiceIntentionsEntry { Name = "db", Sources = [new() { Name = source, Peer = peer, Action = action }] });
 
-        var query = new ProxyQuery("web") { Mode = "transparent", DefaultPolicy = defaultPolicy };
+        var query = new ProxyQuery("web") { Mode = "transparent", DefaultPolicy = "deny" };
 
         Assert.Equal(isListed, HasDenied(query));
         Assert.False(HasDenied(query with { Mode = "direct" }));
