@@ -22,7 +22,7 @@ internal static class GatewayFindings
             healthy += instances;
             if (instances == 0)
             {
-                findings.Add(new Finding(Finding.EntryWithoutGateway, NameOf(entry)));
+                findings.Add(About(entry, Finding.EntryWithoutGateway));
             }
         }
 
@@ -40,18 +40,23 @@ internal static class GatewayFindings
         // A mode has no effect on calls within one datacenter.
         if (hasOtherDatacenters || trusted.Length > 0)
         {
-            foreach (string user in EntriesWithMode(MeshGatewayModes.Local, state).Concat(state.LocalGatewayUsers()))
+            foreach (ConfigEntry entry in EntriesWithMode(MeshGatewayModes.Local, state))
             {
-                yield return new Finding(Finding.LocalModeWithoutGateway, user);
+                yield return About(entry, Finding.LocalModeWithoutGateway);
+            }
+
+            foreach (string proxy in state.LocalGatewayUsers())
+            {
+                yield return new Finding(Finding.LocalModeWithoutGateway, proxy) { Service = proxy };
             }
         }
 
         // Config entries are the same in all datacenters, so the callers in the others look for a gateway here.
         if (hasOtherDatacenters)
         {
-            foreach (string user in EntriesWithMode(MeshGatewayModes.Remote, state))
+            foreach (ConfigEntry entry in EntriesWithMode(MeshGatewayModes.Remote, state))
             {
-                yield return new Finding(Finding.RemoteModeWithoutGateway, user);
+                yield return About(entry, Finding.RemoteModeWithoutGateway);
             }
         }
     }
@@ -62,11 +67,10 @@ internal static class GatewayFindings
         return state.MeshServices().Any(service => exported.May(AclAccess.Read, AclResource.Service, service));
     }
 
-    private static IEnumerable<string> EntriesWithMode(string mode, StateSnapshot state) =>
+    private static IEnumerable<ConfigEntry> EntriesWithMode(string mode, StateSnapshot state) =>
         state.ConfigEntries(ConfigEntryKinds.ProxyDefaults).Entries
             .Concat(state.ConfigEntries(ConfigEntryKinds.ServiceDefaults).Entries)
-            .Where(entry => SetsMode(entry, mode))
-            .Select(NameOf);
+            .Where(entry => SetsMode(entry, mode));
 
     private static bool SetsMode(ConfigEntry entry, string mode) => entry switch
     {
@@ -77,7 +81,8 @@ internal static class GatewayFindings
         _ => false,
     };
 
-    private static string NameOf(ConfigEntry entry) => $"{entry.Kind}/{entry.Name}";
+    private static Finding About(ConfigEntry entry, string kind) =>
+        new(kind, $"{entry.Kind}/{entry.Name}") { Service = entry is ProxyDefaultsEntry ? string.Empty : entry.Name };
 
     private static bool IsHealthy(HealthRecord instance) =>
         instance.Checks.All(static check => check.Status is CheckStatus.Passing or CheckStatus.Warning);

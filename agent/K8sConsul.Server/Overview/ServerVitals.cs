@@ -24,7 +24,9 @@ public sealed record ServerVitals(
     public ServerVitals VisibleTo(Authorizer authorizer) => this with
     {
         Peerings = Peerings is null || authorizer.May(AclAccess.Read, AclResource.Peering) ? Peerings : FeatureReport.Hidden,
-        Gateways = Gateways is null || authorizer.May(AclAccess.Read, AclResource.Mesh) ? Gateways : FeatureReport.Hidden,
+        Gateways = Gateways is null || authorizer.May(AclAccess.Read, AclResource.Mesh)
+            ? Gateways?.VisibleTo(authorizer)
+            : FeatureReport.Hidden,
     };
 
     /// <summary>Without the figures that change all the time.</summary>

@@ -37,4 +37,7 @@ public sealed record Finding(string Kind, string Subject, string Detail = "")
 
     /// <summary>The subject, the config entry of a terminating or API gateway, has no healthy instance.</summary>
     public const string EntryWithoutGateway = "entry-without-gateway";
+
+    /// <summary>The service that a token must be able to read to see the subject; empty if there is none.</summary>
+    public string Service { get; init; } = string.Empty;
 }

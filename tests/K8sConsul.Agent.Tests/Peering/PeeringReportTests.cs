@@ -67,6 +67,22 @@ public sealed class PeeringReportTests : IAsyncLifetime
         Assert.Equal((hidesPeerings, hidesGateways), ((bool)leader["Peerings"]!["Hidden"]!, (bool)leader["Gateways"]!["Hidden"]!));
     }
 
+    [Fact]
+    public async Task A_finding_names_only_the_services_that_the_token_may_read()
+    {
+        foreach (string name in new[] { "open", "secret-a", "secret-b" })
+        {
+            await _east.JsonAsync("PUT config", new { Kind = "terminating-gateway", Name = name });
+        }
+
+        object request = new { Policies = await _east.LinkAsync("operator = \"read\"\nservice \"open\" { policy = \"read\" }") };
+        JsonNode leader = await LeaderAsync((await _east.JsonAsync("PUT acl/token", request)).Text("SecretID"));
+
+        Assert.Equal(
+            ["terminating-gateway/open", "a service that the token may not read"],
+            leader["Gateways"]!["Findings"]!.AsArray().Select(static found => found.Text("Subject")));
+    }
+
     private async Task ConnectAsync(OurAgent west, string name)
     {
         JsonNode token = await _east.JsonAsync("POST peering/token", new { PeerName = name });

@@ -26,7 +26,8 @@ public sealed class GatewayFindingsTests
         Assert.Empty(Findings(hasOtherDatacenters: false));
 
         Register(ServiceKinds.MeshGateway, "edge", CheckStatus.Critical);
-        Assert.Equal([new Finding(finding, kind + "/global")], Findings(hasOtherDatacenters: true));
+        string service = kind == "proxy-defaults" ? string.Empty : "global";
+        Assert.Equal([new Finding(finding, kind + "/global") { Service = service }], Findings(hasOtherDatacenters: true));
 
         Register(ServiceKinds.MeshGateway, "edge", CheckStatus.Warning);
         Assert.Empty(Findings(hasOtherDatacenters: true));
@@ -38,7 +39,7 @@ public sealed class GatewayFindingsTests
         var upstream = new UpstreamRecord { DestinationName = "db", MeshGateway = new() { Mode = MeshGatewayModes.Local } };
         var proxy = new ProxyRecord { DestinationServiceName = "web", Upstreams = [upstream] };
         Register(ServiceKinds.Sidecar, "web-proxy", CheckStatus.Passing, proxy);
-        Assert.Equal([new Finding(Local, "web-proxy")], Findings(hasOtherDatacenters: true));
+        Assert.Equal([new Finding(Local, "web-proxy") { Service = "web-proxy" }], Findings(hasOtherDatacenters: true));
 
         Register(ServiceKinds.Sidecar, "web-proxy", CheckStatus.Passing, proxy with { Upstreams = [] });
         Assert.Empty(Findings(hasOtherDatacenters: true));
@@ -67,7 +68,8 @@ public sealed class GatewayFindingsTests
         Write($"'Kind':'{kind}','Name':'edge'");
         Register(kind, "other", CheckStatus.Passing);
         Register(string.Empty, "edge", CheckStatus.Passing);
-        Assert.Equal([new Finding(Finding.EntryWithoutGateway, kind + "/edge")], Findings(hasOtherDatacenters: false));
+        var expected = new Finding(Finding.EntryWithoutGateway, kind + "/edge") { Service = "edge" };
+        Assert.Equal([expected], Findings(hasOtherDatacenters: false));
 
         Register(kind, "edge", CheckStatus.Passing);
         Assert.Empty(Findings(hasOtherDatacenters: false));
