@@ -1,6 +1,4 @@
-using K8sConsul.Acl;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Peering;
 using K8sConsul.Server.Reports;
 using K8sConsul.State;
 using K8sConsul.State.Records;
@@ -32,7 +30,8 @@ internal static class GatewayFindings
     private static IEnumerable<Finding> NeedsOfMeshGateway(StateSnapshot state, bool hasOtherDatacenters)
     {
         PeeringRecord[] trusted = [.. state.Peerings().Peerings.Where(static peering => peering.PeerTrustDomain.Length > 0)];
-        foreach (PeeringRecord peering in trusted.Where(peering => peering.MayCallServices && ImportsMeshService(peering, state)))
+        HashSet<string> importers = ImportersOfMeshServices(state);
+        foreach (PeeringRecord peering in trusted.Where(peering => peering.MayCallServices && importers.Contains(peering.Name)))
         {
             yield return new Finding(Finding.ExportWithoutGateway, peering.Name);
         }
@@ -61,11 +60,10 @@ internal static class GatewayFindings
         }
     }
 
-    private static bool ImportsMeshService(PeeringRecord peering, StateSnapshot state)
-    {
-        Authorizer exported = new PeerGrants().Of(peering.Name, state, watches: null).Authorizer;
-        return state.MeshServices().Any(service => exported.May(AclAccess.Read, AclResource.Service, service));
-    }
+    private static HashSet<string> ImportersOfMeshServices(StateSnapshot state) => (state.ExportedServices().Exports?.Services ?? [])
+        .Where(export => export.Name == MeshNames.Wildcard ? state.MeshServices().Any() : state.IsMeshService(export.Name))
+        .SelectMany(static export => export.Consumers, static (_, consumer) => consumer.Peer)
+        .ToHashSet(StringComparer.OrdinalIgnoreCase);
 
     private static IEnumerable<ConfigEntry> EntriesWithMode(string mode, StateSnapshot state) =>
         state.ConfigEntries(ConfigEntryKinds.ProxyDefaults).Entries
