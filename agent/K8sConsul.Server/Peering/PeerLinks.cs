@@ -47,6 +47,12 @@ internal sealed class PeerLinks(ulong seed, TimeProvider time)
                     break;
                 }
             }
+            catch (OperationCanceledException) when (wait == TimeSpan.Zero)
+            {
+                // The caller's deadline can be shorter than the client's, and its next call must not meet the same silent server.
+                link.Order.MoveToEnd(address);
+                throw;
+            }
         }
 
         throw failure;
