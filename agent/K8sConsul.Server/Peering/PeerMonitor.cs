@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.Server.Peering;
 
 /// <summary>The leader duty that queries each peer at intervals, so that a report about the peerings waits for no peer.</summary>
-internal sealed partial class PeerMonitor(ServerContext server, PeerReads reads)
+internal sealed partial class PeerMonitor(ServerContext server, PeerReads reads, PeerLinks links, PeerExchange exchange)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(3);
@@ -92,8 +92,12 @@ internal sealed partial class PeerMonitor(ServerContext server, PeerReads reads)
             return new Finding(Finding.PeerUnchecked, peering.Name);
         }
 
-        return error is null ? null : new Finding(Finding.PeerFailing, peering.Name, error);
+        return error is null ? null : new Finding(IsOneWay(peering) ? Finding.PeerOneWay : Finding.PeerFailing, peering.Name, error);
     }
+
+    /// <summary>The peer's leader queries this cluster at the same interval, and may miss a round or two.</summary>
+    private bool IsOneWay(PeeringRecord peering) =>
+        links.LastAnswerOf(peering.Name) is null && server.Time.GetUtcNow() - exchange.LastAnswerTo(peering.Name) < 4 * Interval;
 
     /// <summary>One of the two changes whenever a peering is established again.</summary>
     private static (string Id, string PeerId) KeyOf(PeeringRecord peering) => (peering.Id, peering.PeerId);

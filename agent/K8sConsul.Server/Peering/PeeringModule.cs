@@ -31,11 +31,11 @@ internal sealed class PeeringModule : IServerModule<PeeringModule>, IDisposable
         cluster.Api.UsePeers(reads.ReadAsync);
         _trust = new TrustKeeper(server);
         _trustSync = new TrustSync(server, _trust, links);
-        _monitor = new PeerMonitor(server, reads);
         _isEnabled = options.HasPeering;
         var instances = new ExportedInstances(server.Reader);
         _exchange = new PeerExchange(
             server.Store, server.Log, grants, _trust, instances, () => cluster.Api.Router, options.Datacenter, server.Time);
+        _monitor = new PeerMonitor(server, reads, links, _exchange);
         _exports = new ExportEndpoints(server.Reader, grants, options.Datacenter);
         _peerings = new PeeringEndpoints(
             server.Store,
@@ -71,9 +71,22 @@ internal sealed class PeeringModule : IServerModule<PeeringModule>, IDisposable
     public void Dispose() => _trust.Dispose();
 
     /// <summary>Only the first cause counts: the roots cannot be exchanged with a peer that does not respond.</summary>
-    private Finding? FindingOf(PeeringRecord peering) => peering.State == PeeringState.Terminated
-        ? new Finding(Finding.PeerTerminated, peering.Name)
-        : _monitor.FindingOf(peering) ?? _trust.FindingOf(peering) ?? _trustSync.FindingOf(peering);
+    private Finding? FindingOf(PeeringRecord peering)
+    {
+        if (peering.State == PeeringState.Terminated)
+        {
+            return new Finding(Finding.PeerTerminated, peering.Name);
+        }
+
+        return _monitor.FindingOf(peering) switch
+        {
+            null => _trust.FindingOf(peering) ?? _trustSync.FindingOf(peering),
+
+            // Such a peer brings its roots itself.
+            { Kind: Finding.PeerOneWay } oneWay => _trust.FindingOf(peering) ?? oneWay,
+            var failure => failure,
+        };
+    }
 
     private static ApiRoute[] UserRoutes(RouteBinder<PeeringModule> bind)
     {

@@ -11,6 +11,9 @@ public sealed record Finding(string Kind, string Subject, string Detail = "")
     /// <summary>The peer cannot be queried. The detail is the error.</summary>
     public const string PeerFailing = "peer-failing";
 
+    /// <summary>The peer queries this cluster, but has never responded to this leader. The detail is the error.</summary>
+    public const string PeerOneWay = "peer-one-way";
+
     /// <summary>The other cluster has deleted the peering.</summary>
     public const string PeerTerminated = "peer-terminated";
 

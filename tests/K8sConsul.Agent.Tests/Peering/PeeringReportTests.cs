@@ -38,6 +38,19 @@ public sealed class PeeringReportTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_peer_that_queries_us_but_cannot_be_reached_is_not_reported_as_failing()
+    {
+        await using OurAgent west = await OurAgent.StartAsync(string.Empty);
+        string token = (await _east.JsonAsync("POST peering/token", new { PeerName = "west" })).Text("PeeringToken");
+        string[] unreachable = [$"127.0.0.1:{Ports.Take()}"];
+
+        await west.JsonAsync(
+            "POST peering/establish", new { PeerName = "east", PeeringToken = token, ServerExternalAddresses = unreachable });
+
+        await ReportsAsync("peer-one-way west");
+    }
+
+    [Fact]
     public async Task A_trust_domain_that_is_taken_is_reported_with_both_peerings()
     {
         await using OurAgent west = await OurAgent.StartAsync(string.Empty);

@@ -103,6 +103,7 @@ public sealed class StatusCommandTests
     [InlineData("Peerings", "peer-untrusted", 1, "The exchange with east fails: north")]
     [InlineData("Peerings", "trust-domain-taken", 1, "east states the trust domain that the peering north has.")]
     [InlineData("Peerings", "peer-unchecked", 1, "peerings unknown 2 peers; the leader has not queried east yet")]
+    [InlineData("Peerings", "peer-one-way", 0, "Notice: The peering with east works in one direction only")]
     [InlineData("Peerings", "peer-outdated", 0, "Notice: The peering with east supports only discovery")]
     [InlineData("Peerings", "unknown-consumer", 0, "Notice: Services are exported to east, but there is no such peering.")]
     [InlineData("Gateways", "export-without-gateway", 1, "the peer east cannot call")]

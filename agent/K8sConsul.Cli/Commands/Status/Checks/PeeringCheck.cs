@@ -41,6 +41,11 @@ internal static class PeeringCheck
             $"The leader cannot query {first.Subject}: {first.Detail}",
             $"Check that the servers can reach the addresses in \"consul peering read -name {first.Subject}\", "
             + "and run \"consul status\" there. If the peer has lost the peering or has other addresses, establish it with a new token."),
+        Finding.PeerOneWay => new Problem(
+            Severity.Notice,
+            $"The peering with {peers} works in one direction only, so its services cannot be found from here.",
+            $"{first.Subject} queries this cluster, but the leader cannot query it: {first.Detail}",
+            $"If you need its services, let the servers reach the addresses in \"consul peering read -name {first.Subject}\"."),
         Finding.PeerTerminated => new Problem(
             Severity.Degraded,
             $"The peering with {peers} has ended, so its services cannot be found.",
