@@ -21,11 +21,13 @@ public sealed class OutsiderTests : MeshTest, IDisposable
     {
         AddSidecar("db", ((IPEndPoint)_application.LocalEndpoint).Port);
         Web.Kind = "ingress-gateway";
-        Apply(Http, $$"""
-            {'Kind':'ingress-gateway','Name':'web',
-            'Listeners':[{'Port':{{_port}},'Protocol':'http','Services':[{'Name':'db','Hosts':['db']}]}]}
-            """);
+        Apply(Http, Ingress);
     }
+
+    private string Ingress => $$"""
+        {'Kind':'ingress-gateway','Name':'web',
+        'Listeners':[{'Port':{{_port}},'Protocol':'http','Services':[{'Name':'db','Hosts':['db']}]}]}
+        """;
 
     public void Dispose() => _application.Dispose();
 
@@ -101,6 +103,27 @@ public sealed class OutsiderTests : MeshTest, IDisposable
         Assert.Equal(3, (await reset).StreamId);
         await client.SendAsync(Http2Type.WindowUpdate, 0, 1, [0, 0, 0, 1]);
         Assert.Equal("b"u8.ToArray(), (await client.ReceiveAsync(Http2Type.Data)).Payload);
+    }
+
+    [Fact]
+    public async Task Each_byte_of_an_upload_restarts_the_idle_timeout()
+    {
+        Apply(Http, Ingress, RouteAll("'IdleTimeout':'1s'"));
+        using RawPeer client = await RawPeer.ConnectAsync(_port);
+        await client.SendAsync("POST / HTTP/1.1\r\nHost: db\r\nContent-Length: 8\r\n\r\n");
+        using RawPeer server = await RawPeer.AcceptAsync(_application);
+        await server.ReadHeadAsync();
+
+        // The gateway notes progress after it has sent a byte, so only a second byte shows that it has noted the first.
+        for (int sent = 1; sent <= 8; sent++)
+        {
+            await client.SendAsync("!");
+            await server.ReadThroughAsync("!");
+            Time.Advance(TimeSpan.FromMilliseconds(sent is 2 or 4 or 6 ? 400 : 0));
+        }
+
+        await server.SendAsync("HTTP/1.1 204 No Content\r\n\r\n");
+        Assert.StartsWith("HTTP/1.1 204", await client.ReadHeadAsync());
     }
 
     [Fact]

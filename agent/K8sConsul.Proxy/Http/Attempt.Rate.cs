@@ -1,8 +1,9 @@
+using K8sConsul.Proxy.Listeners;
 using K8sConsul.Proxy.Transport;
 
 namespace K8sConsul.Proxy.Http;
 
-// The minimum data rate of outsiders. Without it, one byte now and then would restart the idle timeout for ever.
+// The minimum data rate of an API gateway's clients. Without it, one byte now and then would restart the idle timeout for ever.
 internal sealed partial class Attempt
 {
     /// <summary>The bytes of both bodies when the caller's pace last counted as progress; null while the caller keeps up.</summary>
@@ -13,7 +14,7 @@ internal sealed partial class Attempt
     /// </summary>
     private bool WaitsForOutsider =>
         (_waitsForCallerToRead || (_waitsForBody && (exchange.Response is null || exchange.HasResponseEnded)))
-        && exchange.Connection.IsFromOutsider
+        && exchange.Connection.Listener.Handler is HttpListenerHandler { RequiresMinimumDataRate: true }
         && exchange.Response?.Status != 101
         && !_request.IsGrpc;
 

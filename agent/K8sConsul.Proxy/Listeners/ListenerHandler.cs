@@ -22,6 +22,9 @@ internal abstract class HttpListenerHandler : ListenerHandler
     /// <summary>Its clients are outside the mesh, and are not told why a request failed.</summary>
     public virtual bool ServesOutsiders => false;
 
+    /// <summary>A body that waits for the client restarts the idle timeout only at the <see cref="Transport.MinimumDataRate"/>.</summary>
+    public virtual bool RequiresMinimumDataRate => false;
+
     /// <summary>Its client is the proxy's own application, which is not suspected of flooding.</summary>
     public virtual bool ServesLocalApplication => false;
 

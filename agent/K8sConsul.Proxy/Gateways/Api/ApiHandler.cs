@@ -15,6 +15,8 @@ namespace K8sConsul.Proxy.Gateways.Api;
 internal sealed class ApiHandler(ApiListenerConfig config, CertificateStore certificates, Router router, ServiceContext service)
     : EdgeHandler(config.Protocol, config.UsesTls, router, service)
 {
+    public override bool RequiresMinimumDataRate => true;
+
     public override async Task ServeAsync(Connection connection)
     {
         using IDisposable? admission =
