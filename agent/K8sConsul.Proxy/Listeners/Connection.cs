@@ -53,7 +53,7 @@ internal sealed class Connection(Listener listener, Link link)
     public bool IsFromOutsider => listener.Handler is HttpListenerHandler { ServesOutsiders: true };
 
     /// <summary>Its place among the listener's <see cref="UnusedConnections"/>; null if it is not counted there.</summary>
-    public LinkedListNode<Connection>? UnusedEntry { get; set; }
+    public UnusedConnections.Entry? UnusedEntry { get; set; }
 
     /// <summary>Set once it is served as HTTP. Any thread may call it.</summary>
     public Func<ConnectionLoad>? EstimateLoad { get; set; }
