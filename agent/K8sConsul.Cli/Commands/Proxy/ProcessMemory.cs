@@ -37,6 +37,9 @@ internal sealed partial class ProcessMemory : IProcessMemory
     {
         _ownCollection = GC.CollectionCount(0) + 1;
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+
+        // What OpenSSL holds for a certificate that nobody has disposed is freed only by a finalizer.
+        GC.WaitForPendingFinalizers();
         if (_hasMallocInfo)
         {
             _ = MallocTrim(0);
