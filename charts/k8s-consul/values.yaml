@@ -346,8 +346,10 @@ gatewayApi:
   replicas: 2
   # Whether a gateway logs each request, as a line of JSON.
   accessLogs: false
+  # A gateway closes connections to stay within its memory limit, and 1Gi holds several thousand.
   resources:
     requests: {memory: 64Mi, cpu: 50m}
+    limits: {memory: 1Gi}
   nodeSelector: {}
   tolerations: []
 

@@ -92,6 +92,7 @@ public sealed class GatewayApiTests
         var settings = GatewayApiSettings.Parse(chart.Single("Deployment").Text(Setting));
         Assert.Equal((3, "2", "true"), (settings.Replicas, settings.Resources!.Limits["cpu"].ToString(), settings.NodeSelector!["edge"]));
         Assert.Equal(("edge", "pull", true), (settings.Tolerations![0].Key, settings.ImagePullSecrets![0].Name, settings.OpenShift));
+        Assert.Equal("1Gi", settings.Resources.Limits["memory"].ToString());
         Assert.Empty(chart.Warned);
     }
 

@@ -206,6 +206,7 @@ gatewayApi:
   accessLogs: false
   resources:
     requests: {memory: 64Mi, cpu: 50m}
+    limits: {memory: 1Gi}
   nodeSelector: {}
   tolerations: []
 meshGateway:
