@@ -140,7 +140,8 @@ public sealed class RealVaultTests : IDisposable
             return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
         }
 
-        using X509Certificate2 signed = request.Create(issuer, issuer.NotBefore, issuer.NotAfter, [1]);
+        using X509Certificate2 signed = request.Create(
+            issuer, new DateTimeOffset(issuer.NotBefore), new DateTimeOffset(issuer.NotAfter), [1]);
         return signed.CopyWithPrivateKey(key);
     }
 
