@@ -11,7 +11,9 @@ using K8sConsul.Operator.Objects;
 namespace K8sConsul.Operator.GatewayApi;
 
 /// <summary>Runs the Gateways of the Gateway API. After each change it makes a new plan, and workers write what differs from it.</summary>
-/// <remarks>Each kind of work has its own queue, so that new endpoints wait neither for the statuses of routes nor for Secrets.</remarks>
+/// <remarks>
+/// Each kind of work has its own queue, so that new endpoints wait neither for the statuses of routes nor for other Gateways' Secrets.
+/// </remarks>
 /// <param name="clusters">Those of this installation. Null until they are listed.</param>
 public sealed partial class GatewayApiController(
     KubeApi api,

@@ -77,7 +77,7 @@ internal sealed class GatewayPlan
     /// <summary>Pods are started only if there is something to serve.</summary>
     public bool CanServe => Refusal is null && Listeners.Any(one => one.Listener.IsServed);
 
-    /// <summary>A Secret could not be read since the operator started, so the model would take a certificate from the pods.</summary>
+    /// <summary>A Secret has not been read since the operator started, so the model would take a certificate from the pods.</summary>
     public bool IsIncomplete =>
         Gateway.Spec.Listeners.SelectMany(listener => ListenerPlan.SecretsOf(Gateway, listener, Input))
             .Any(key => Input.SecretOf(Gateway, key) is null);
