@@ -1,4 +1,4 @@
 using System.Runtime.CompilerServices;
 
 // One property test follows a pod from its registration to the proxy's choice of an instance.
-[assembly: InternalsVisibleTo("K8sConsul.Registrator.Tests")]
+[assembly: InternalsVisibleTo("K8sConsul.Operator.Tests")]

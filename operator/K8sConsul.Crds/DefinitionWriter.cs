@@ -64,7 +64,7 @@ public static class DefinitionWriter
         }
 
         string yaml = Definition("k8sconsul.io", entity.Name, resource, entity.GetCustomAttributes<PrinterColumnAttribute>(), root);
-        const string Header = "# Made from operator/K8sConsul.Entities: dotnet run --project operator/K8sConsul.Crds\n";
+        const string Header = "# Made from operator/K8sConsul.Controllers/Entities: dotnet run --project operator/K8sConsul.Crds\n";
         return ($"{resource.Plural}.yaml", Header + yaml);
     }
 

@@ -46,7 +46,7 @@ public static class OperatorRun
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop, web.Lifetime.ApplicationStopping);
         IEnumerable<string?> namespaces = options.WatchNamespaces ?? (IEnumerable<string?>)[options.Namespace];
         ScopeControllers[] scopes = [.. namespaces.Select(name => new ScopeControllers(api, name, time, loggers))];
-        BackupMetrics.Register(Metrics.DefaultRegistry, () => scopes.SelectMany(scope => scope.Backups), time);
+        BackupMetrics.Register(Prometheus.Metrics.DefaultRegistry, () => scopes.SelectMany(scope => scope.Backups), time);
         web.MapMetrics();
         web.MapGet("/livez", static context => context.Response.WriteAsync("ok"));
         web.MapGet("/readyz", context =>

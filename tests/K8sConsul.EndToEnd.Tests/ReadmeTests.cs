@@ -20,7 +20,7 @@ public sealed class ReadmeTests
 
     private const string Simulation = "dotnet run --project tests/K8sConsul.Simulation -c Release -- --seeds 20000";
 
-    /// <summary>K8sConsul.Chaos.Tests parses and runs it.</summary>
+    /// <summary>ChaosTests parses and runs it.</summary>
     private const string Chaos = "dotnet run --project tests/K8sConsul.Chaos -c Release -- --servers 3 --minutes 3 --seed 1 --report chaos";
 
     private const string Benchmark = "dotnet run --project tests/K8sConsul.Benchmarks -c Release -- --real /path/to/consul --rounds 2 --markdown figures.md";
@@ -167,7 +167,7 @@ public sealed class ReadmeTests
         }
     }
 
-    /// <summary>Few seeds: K8sConsul.Simulation.Tests runs more, and this is about the command.</summary>
+    /// <summary>Few seeds: SimulationTests runs more, and this is about the command.</summary>
     [Fact]
     [Tier(Tier.Full)]
     public async Task The_simulator_says_what_it_met_and_that_nothing_was_broken()

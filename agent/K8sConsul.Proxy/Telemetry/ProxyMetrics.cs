@@ -8,13 +8,13 @@ internal sealed class ProxyMetrics
 {
     public const string Prefix = "consul_proxy_";
 
-    private readonly CollectorRegistry _registry = Metrics.NewCustomRegistry();
+    private readonly CollectorRegistry _registry = Prometheus.Metrics.NewCustomRegistry();
     private readonly ConcurrentDictionary<(string, string, string), TrafficMetrics> _traffic = new();
     private readonly MetricFactory _factory;
 
     public ProxyMetrics()
     {
-        _factory = Metrics.WithCustomRegistry(_registry);
+        _factory = Prometheus.Metrics.WithCustomRegistry(_registry);
         _factory.ExemplarBehavior = ExemplarBehavior.NoExemplars();
         Denied = _factory.CreateCounter(Prefix + "denied_total", "Connections and requests denied.", "source", "destination", "rule");
         HandshakeFailures = _factory.CreateCounter(Prefix + "handshake_failures_total", "Failed inbound TLS handshakes.", "service");

@@ -23,7 +23,7 @@ public sealed partial class ConfigEntryController(
     private static readonly ObjectKey Unassigned = new("", "");
 
     private static readonly Gauge Unsynced =
-        Metrics.CreateGauge("k8sconsul_mesh_resources_unsynced", "Mesh resources whose Synced condition is False.", "consul_cluster");
+        Prometheus.Metrics.CreateGauge("k8sconsul_mesh_resources_unsynced", "Mesh resources whose Synced condition is False.", "consul_cluster");
 
     private readonly ILogger _logger = loggers.CreateLogger<ConfigEntryController>();
 

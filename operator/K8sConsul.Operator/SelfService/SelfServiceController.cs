@@ -25,7 +25,7 @@ public sealed partial class SelfServiceController(
     /// <summary>The queue's key for finding new clusters, and resources without a cluster.</summary>
     private static readonly ObjectKey Survey = new("", "");
 
-    private static readonly Gauge Unsynced = Metrics.CreateGauge(
+    private static readonly Gauge Unsynced = Prometheus.Metrics.CreateGauge(
         "k8sconsul_resources_unsynced", "Resources for ACLs, keys and queries whose Synced condition is False.", "consul_cluster");
 
     private readonly ILogger _logger = loggers.CreateLogger<SelfServiceController>();

@@ -11,7 +11,7 @@ public static class BackupMetrics
 
     public static void Register(CollectorRegistry registry, Func<IEnumerable<ConsulBackup>> backups, TimeProvider time)
     {
-        MetricFactory factory = Metrics.WithCustomRegistry(registry);
+        MetricFactory factory = Prometheus.Metrics.WithCustomRegistry(registry);
         Gauge age = factory.CreateGauge(
             "k8sconsul_backup_age_seconds", "Time since the last successful snapshot, or since the backup was created.", Labels);
         Gauge overdue = factory.CreateGauge(

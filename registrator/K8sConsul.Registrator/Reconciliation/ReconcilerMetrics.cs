@@ -9,16 +9,16 @@ internal static class ReconcilerMetrics
 
     private static readonly string[] s_writes = [nameof(Register), nameof(Deregister), nameof(Report), nameof(DropCheck)];
 
-    public static Gauge Services { get; } = Metrics.CreateGauge("registrator_services", "Services that the source wants to be registered.");
+    public static Gauge Services { get; } = Prometheus.Metrics.CreateGauge("registrator_services", "Services that the source wants to be registered.");
 
     public static Gauge LastPass { get; } =
-        Metrics.CreateGauge("registrator_last_pass_timestamp_seconds", "When the agent's services were last compared with those wanted.");
+        Prometheus.Metrics.CreateGauge("registrator_last_pass_timestamp_seconds", "When the agent's services were last compared with those wanted.");
 
     public static Counter Writes { get; } =
-        FromZero(Metrics.CreateCounter("registrator_writes_total", "Changes made in the agent.", "kind"), s_writes);
+        FromZero(Prometheus.Metrics.CreateCounter("registrator_writes_total", "Changes made in the agent.", "kind"), s_writes);
 
     public static Counter Failures { get; } =
-        FromZero(Metrics.CreateCounter("registrator_failures_total", "Requests to the agent that failed.", "kind"), [.. s_writes, Read]);
+        FromZero(Prometheus.Metrics.CreateCounter("registrator_failures_total", "Requests to the agent that failed.", "kind"), [.. s_writes, Read]);
 
     /// <summary>Prometheus sees no increase in a series that begins with 1.</summary>
     private static Counter FromZero(Counter counter, string[] kinds)

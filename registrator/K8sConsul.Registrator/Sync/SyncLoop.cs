@@ -22,12 +22,12 @@ internal sealed partial class SyncLoop(SyncContext context, string direction, Ti
     private static readonly TimeSpan BlockingWait = TimeSpan.FromMinutes(1);
 
     private readonly Counter.Child _writes =
-        Metrics.CreateCounter("service_sync_writes_total", "Changes that were written.", "direction").WithLabels(direction);
+        Prometheus.Metrics.CreateCounter("service_sync_writes_total", "Changes that were written.", "direction").WithLabels(direction);
 
     private readonly Counter.Child _failures =
-        Metrics.CreateCounter("service_sync_failures_total", "Requests that failed.", "direction").WithLabels(direction);
+        Prometheus.Metrics.CreateCounter("service_sync_failures_total", "Requests that failed.", "direction").WithLabels(direction);
 
-    private readonly Gauge.Child _lastSuccess = Metrics
+    private readonly Gauge.Child _lastSuccess = Prometheus.Metrics
         .CreateGauge("service_sync_last_success_timestamp_seconds", "When a reconcile last ended without a failure.", "direction")
         .WithLabels(direction);
 

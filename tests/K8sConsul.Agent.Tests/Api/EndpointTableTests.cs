@@ -13,7 +13,7 @@ namespace K8sConsul.Agent.Tests.Api;
 public sealed partial class EndpointTableTests
 {
     private static readonly string _root = Path.Combine(AppContext.BaseDirectory, "../../../..");
-    private static readonly string _scripts = Path.Combine(_root, "tests/K8sConsul.Conformance.Tests/Testdata");
+    private static readonly string _scripts = Path.Combine(_root, "tests/K8sConsul.Cli.Tests/Conformance/Testdata");
 
     [Fact]
     public void The_page_about_endpoints_is_what_the_conformance_scripts_say()

@@ -94,8 +94,8 @@ public sealed class BindingRuleEndpoints(StateReader reader, ICommandLog log, Ti
             _ = method.Compile(rule.Selector);
         }
 
-        _ = Template.Replace(rule.BindName, Known);
-        _ = Template.Replace(rule.BindVariable, Known);
+        _ = Login.Template.Replace(rule.BindName, Known);
+        _ = Login.Template.Replace(rule.BindVariable, Known);
         await AclRequests.StoreAsync(log, rule).ConfigureAwait(false);
         BindingRuleRecord stored = reader.Current.AclBindingRule(rule.Id).Rule ?? rule;
         return ApiResponse.Json(request, json => Write(json, stored));

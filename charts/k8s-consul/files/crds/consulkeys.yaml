@@ -1,4 +1,4 @@
-# Made from operator/K8sConsul.Entities: dotnet run --project operator/K8sConsul.Crds
+# Made from operator/K8sConsul.Controllers/Entities: dotnet run --project operator/K8sConsul.Crds
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
