@@ -27,6 +27,10 @@ public sealed class SecuringTests(ITestOutputHelper output) : IDisposable
 
     [Fact]
     [Tier(Tier.Full)]
+    public Task An_open_cluster_of_the_release_before_gateways_is_upgraded_and_secured() => UpgradeAndSecureAsync(Release.BeforeGateways);
+
+    [Fact]
+    [Tier(Tier.Full)]
     public Task An_open_cluster_of_the_release_before_the_mesh_is_upgraded_and_secured() => UpgradeAndSecureAsync(Release.BeforeMesh);
 
     private async Task UpgradeAndSecureAsync(Release release)

@@ -34,14 +34,24 @@ public sealed class ProbeTests
     [InlineData(false, false)]
     [InlineData(true, true)]
     [InlineData(false, true)]
-    public async Task Liveness_needs_no_leader_and_no_token(bool isServer, bool isPreviousRelease)
+    public Task Liveness_needs_no_leader_and_no_token(bool isServer, bool isPreviousRelease) =>
+        AssertLiveWithoutLeaderAsync(isServer, isPreviousRelease ? Release.Previous.Program : AgentProcess.Program);
+
+    [Theory]
+    [Tier(Tier.Full)]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task Liveness_of_the_release_before_gateways_needs_no_leader_and_no_token(bool isServer) =>
+        AssertLiveWithoutLeaderAsync(isServer, Release.BeforeGateways.Program);
+
+    private static async Task AssertLiveWithoutLeaderAsync(bool isServer, string program)
     {
         using var shell = new Shell(AgentProcess.Program);
         const string Acls = """-hcl=acl { enabled = true, default_policy = "deny", tokens { default = "unknown" } }""";
         string[] role = isServer ? ["-server", "-bootstrap-expect=3"] : [];
         await using var agent = new AgentProcess("agent", shell.Directory, [Acls, .. role])
         {
-            Executable = isPreviousRelease ? Release.Previous.Program : AgentProcess.Program,
+            Executable = program,
         };
         agent.Start();
         await Eventually.TrueAsync("the API responds", async () => (await agent.Http.GetAsync("/")).IsSuccessStatusCode, () => agent.Log);

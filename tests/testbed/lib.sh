@@ -4,8 +4,9 @@ TESTBED=${K8SCONSUL_TESTBED:-/var/cache/k8sconsul-testbed}
 CHECKOUT=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 export CHECKOUT PATH=$TESTBED/bin:$PATH DOCKER_HOST=unix://$TESTBED/docker/docker.sock
 # The commits that upgrade tests start from; Release.cs in K8sConsul.Testing reads these lines.
-# The first is version 2.0.0. The second has no service mesh and no views, and only tier Full uses it.
-export PREVIOUS_RELEASE=a8e50ce
+# They are version 2.1.0, version 2.0.0, and the last release without the service mesh and views. Tier Ci uses only the first.
+export PREVIOUS_RELEASE=c32c598
+export RELEASE_BEFORE_GATEWAYS=a8e50ce
 export RELEASE_BEFORE_MESH=f23f0a2
 mkdir -p "$TESTBED/bin" "$TESTBED/src"
 

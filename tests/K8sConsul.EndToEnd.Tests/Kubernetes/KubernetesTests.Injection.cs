@@ -7,6 +7,14 @@ public sealed partial class KubernetesTests
 {
     private const string InProbed = $"kubectl -n {ProbedPods.Namespace}";
 
+    public static TheoryData<string, bool> MeshUpgrades => new()
+    {
+        { Release.Previous.Commit, false },
+        { Release.Previous.Commit, true },
+        { Release.BeforeGateways.Commit, false },
+        { Release.BeforeGateways.Commit, true },
+    };
+
     [Fact]
     [Tier(Tier.Full)]
     public async Task Probes_hooks_and_quotas_work_the_same_with_and_without_the_sidecar()
@@ -44,12 +52,11 @@ public sealed partial class KubernetesTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
+    [MemberData(nameof(MeshUpgrades))]
     [Tier(Tier.Full)]
-    public async Task An_upgrade_fails_no_request_of_the_mesh_and_old_and_new_sidecars_call_each_other(bool pinsImage)
+    public async Task An_upgrade_fails_no_request_of_the_mesh_and_old_and_new_sidecars_call_each_other(string commit, bool pinsImage)
     {
-        Release release = Release.Previous;
+        var release = new Release(commit);
         _cluster = await kubernetes.EmptyAsync();
         await _cluster.ControlAsync($"load {release.Image}");
         await _cluster.RunAsync($"helm install k8s-consul '{release.Chart}' --set operator.image={release.Image}");
@@ -61,6 +68,9 @@ public sealed partial class KubernetesTests
         await _cluster.RunAsync(
             $"helm upgrade k8s-consul '{Checkout.File("charts/k8s-consul")}' --reuse-values --wait "
             + $"--set operator.image={Containers.ImageUnderTest()}");
+        await _cluster.PrintsAsync(
+            "kubectl get pods -l app.kubernetes.io/component=operator -o jsonpath='{.items[*].spec.containers[0].image}'",
+            $"^({Containers.ImageUnderTest()} ?)+$");
         await _cluster.PrintsAsync("kubectl get mutatingwebhookconfigurations -o yaml", @"uninstall\.k8sconsul\.io");
         await _cluster.PrintsAsync(
             "kubectl get pods -l k8sconsul.io/cluster -o jsonpath='{.items[*].spec.containers[0].image}'", $"^({image} ?){{4}}$");

@@ -11,7 +11,7 @@ namespace K8sConsul.EndToEnd.Tests.MeshCa;
 public sealed class VaultStartTests
 {
     [Fact]
-    public async Task A_new_server_logs_in_over_TLS_and_signs_for_a_client_agent_of_the_previous_release()
+    public async Task A_new_server_logs_in_over_TLS_and_signs_for_a_client_agent_of_a_release_without_Vault()
     {
         await using VaultServer vault = await VaultServer.StartAsync(tls: true);
         await using var site = new MigrationSite();
@@ -41,7 +41,7 @@ public sealed class VaultStartTests
             }
             """);
         await WaitForLeaderAsync(server);
-        AgentProcess client = site.Start(Release.Previous.Program, "client", "-retry-join=" + server.LanAddress, $$"""
+        AgentProcess client = site.Start(Release.BeforeGateways.Program, "client", "-retry-join=" + server.LanAddress, $$"""
             -hcl=ca_file = "{{site.CaFile}}" verify_outgoing = true ports { server = {{server.ServerPort}} } auto_encrypt { tls = true }
             """);
         await WaitForLeaderAsync(client);

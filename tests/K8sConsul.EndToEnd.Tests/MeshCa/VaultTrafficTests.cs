@@ -7,7 +7,7 @@ namespace K8sConsul.EndToEnd.Tests.MeshCa;
 
 /// <summary>
 /// Takes three servers through the life of a CA in Vault, while sidecars call each other. The client agent and one pair of sidecars are of
-/// the previous release. Running proxies keep their connections, so after each change a new one must connect too.
+/// release 2.0, which has no CA in Vault. Running proxies keep their connections, so after each change a new one must connect too.
 /// </summary>
 [Tier(Tier.Full)]
 public sealed class VaultTrafficTests : IAsyncLifetime
@@ -31,7 +31,7 @@ public sealed class VaultTrafficTests : IAsyncLifetime
             clients: 1,
             """-hcl=connect { test_ca_leaf_root_change_spread = "1s" } autopilot { cleanup_dead_servers = false }""");
         await Client.SignalAsync("TERM");
-        Client.Executable = Release.Previous.Program;
+        Client.Executable = Release.BeforeGateways.Program;
         await Client.StartWithLeaderAsync();
         await _cluster.WaitForVotersAsync();
     }
@@ -47,9 +47,9 @@ public sealed class VaultTrafficTests : IAsyncLifetime
     [Fact]
     public async Task No_request_fails_through_rotations_renewals_lapsed_tokens_a_sealed_Vault_and_killed_leaders()
     {
-        await _sidecars.StartAsync(Client, "db-old", program: Release.Previous.Program);
+        await _sidecars.StartAsync(Client, "db-old", program: Release.BeforeGateways.Program);
         await _sidecars.StartAsync(Client, "db-new");
-        int[] ofOld = (await StartCallerAsync(Release.Previous.Program)).Ports;
+        int[] ofOld = (await StartCallerAsync(Release.BeforeGateways.Program)).Ports;
         int[] ports = [.. ofOld, .. (await StartCallerAsync(AgentProcess.Program)).Ports];
         await using var traffic = new MeshTraffic(_sidecars.Http, ports);
         string name = string.Empty;
@@ -65,7 +65,7 @@ public sealed class VaultTrafficTests : IAsyncLifetime
         foreach (Func<Task> phase in phases)
         {
             await phase();
-            await (await StartCallerAsync(Release.Previous.Program)).Proxy.KillAsync();
+            await (await StartCallerAsync(Release.BeforeGateways.Program)).Proxy.KillAsync();
             Assert.Empty(traffic.Failures);
         }
 

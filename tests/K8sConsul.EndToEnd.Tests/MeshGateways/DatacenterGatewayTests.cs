@@ -68,7 +68,7 @@ public sealed class DatacenterGatewayTests(ITestOutputHelper output) : IAsyncLif
 
     private async Task StartServicesAsync()
     {
-        string release = Testbed.Program("consul-a8e50ce");
+        string release = Release.BeforeGateways.Program;
         await Here.WriteConfigAsync("{'Kind':'proxy-defaults','Name':'global','MeshGateway':{'Mode':'local'}}");
         await Here.WriteConfigAsync("{'Kind':'service-defaults','Name':'api','Protocol':'http'}");
         await Here.WriteConfigAsync("{'Kind':'service-resolver','Name':'api','Failover':{'*':{'Datacenters':['dc2']}}}");

@@ -16,7 +16,7 @@ public sealed class EarlierPeerTests : IDisposable
         await using var ours = new AgentProcess("ours", _directory, "-server", "-bootstrap");
         await using var earlier = new AgentProcess("earlier", _directory, "-server", "-bootstrap")
         {
-            Executable = (hasMesh ? Release.Previous : Release.BeforeMesh).Program,
+            Executable = (hasMesh ? Release.BeforeGateways : Release.BeforeMesh).Program,
         };
         await Task.WhenAll(ours.StartWithLeaderAsync(), earlier.StartWithLeaderAsync());
         await ours.Http.GetStringAsync("/v1/connect/ca/roots");

@@ -81,8 +81,8 @@ public sealed class PeerGatewayTests(ITestOutputHelper output) : IAsyncLifetime
         _callers.Add(await West.StartServiceAsync("api", "near", InEast("db", LocalMode, "local")));
         _callees.Add(await East.StartServiceAsync("api", "far"));
         _callees.Add(await East.StartServiceAsync("db", "db"));
-        await East.StartServiceAsync("hidden", "hidden", program: Release.Previous.Program);
-        await East.StartServiceAsync("old", "old", program: Release.Previous.Program);
+        await East.StartServiceAsync("hidden", "hidden", program: Release.BeforeGateways.Program);
+        await East.StartServiceAsync("old", "old", program: Release.BeforeGateways.Program);
 
         string InEast(string name, int port, string mode = "") =>
             West.Upstream(name, port, $"'DestinationPeer':'east','MeshGateway':{{'Mode':'{mode}'}}");

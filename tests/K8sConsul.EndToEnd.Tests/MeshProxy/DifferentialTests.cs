@@ -17,6 +17,14 @@ public sealed class DifferentialTests
     [Fact]
     public Task No_request_fails_to_a_proxy_of_the_previous_release() => RunAsync("load", AgentProcess.Program, Release.Previous.Program);
 
+    [Fact]
+    public Task No_request_fails_from_a_proxy_of_the_release_before_gateways() =>
+        RunAsync("load", Release.BeforeGateways.Program, AgentProcess.Program);
+
+    [Fact]
+    public Task No_request_fails_to_a_proxy_of_the_release_before_gateways() =>
+        RunAsync("load", AgentProcess.Program, Release.BeforeGateways.Program);
+
     private static async Task RunAsync(string mode, string caller, string callee)
     {
         string script = Checkout.File("tests/K8sConsul.EndToEnd.Tests/MeshProxy/Differential/main.mjs");

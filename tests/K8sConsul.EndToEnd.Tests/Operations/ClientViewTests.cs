@@ -37,6 +37,11 @@ public sealed class ClientViewTests
 
     [Fact]
     [Tier(Tier.Full)]
+    public Task A_client_streams_from_a_server_of_the_release_before_gateways() =>
+        FollowEmptyServerAsync(Release.BeforeGateways.Program, isStreamed: true);
+
+    [Fact]
+    [Tier(Tier.Full)]
     public Task A_client_forwards_reads_to_a_server_without_views() =>
         FollowEmptyServerAsync(Release.BeforeMesh.Program, isStreamed: false);
 

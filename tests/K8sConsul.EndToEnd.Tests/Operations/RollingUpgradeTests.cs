@@ -5,7 +5,7 @@ using K8sConsul.EndToEnd.Tests.MeshProxy;
 namespace K8sConsul.EndToEnd.Tests.Operations;
 
 /// <summary>
-/// Follows docs/operate/upgrading.md from the previous release, in a cluster with ACLs that is in use. Each release has one calling and one
+/// Follows docs/operate/upgrading.md from an earlier release, in a cluster with ACLs that is in use. Each release has one calling and one
 /// called sidecar. After every restart the intentions change, and all four pairs of sidecars must obey the change.
 /// </summary>
 public sealed class RollingUpgradeTests
@@ -16,16 +16,24 @@ public sealed class RollingUpgradeTests
     private int _intentionChanges;
 
     [Fact]
-    public async Task Writes_and_intentions_work_through_an_upgrade_from_the_previous_release_and_a_rollback()
+    public Task Writes_and_intentions_work_through_an_upgrade_from_the_previous_release_and_a_rollback() =>
+        UpgradeAndRollBackAsync(Release.Previous);
+
+    [Fact]
+    [Tier(Tier.Full)]
+    public Task Writes_and_intentions_work_through_an_upgrade_from_the_release_before_gateways_and_a_rollback() =>
+        UpgradeAndRollBackAsync(Release.BeforeGateways);
+
+    private async Task UpgradeAndRollBackAsync(Release release)
     {
-        string previous = Release.Previous.Program;
+        string earlier = release.Program;
         await using Cluster cluster = await Cluster.StartWithAclsAsync(
-            previous, servers: 3, clients: 1, "-hcl=leave_on_terminate = false performance { raft_multiplier = 5 }");
+            earlier, servers: 3, clients: 1, "-hcl=leave_on_terminate = false performance { raft_multiplier = 5 }");
         await cluster.WaitForVotersAsync();
         AgentProcess client = cluster.Clients[0];
         await client.PutAsync("config", """{"Kind": "proxy-defaults", "Name": "global", "Config": {"protocol": "http"}}""");
         await using var sidecars = new Sidecars();
-        await StartPairAsync(sidecars, client, "old", previous);
+        await StartPairAsync(sidecars, client, "old", earlier);
         await StartPairAsync(sidecars, client, "new", AgentProcess.Program);
         await AssertIntentionChangeAppliesAsync(cluster, sidecars);
 
@@ -36,8 +44,8 @@ public sealed class RollingUpgradeTests
             await RestartAsync(agent, AgentProcess.Program);
         }
 
-        // The previous release reads what this one has written.
-        await RestartAsync(cluster.Servers[0], previous);
+        // The earlier release reads what this one has written.
+        await RestartAsync(cluster.Servers[0], earlier);
 
         await load.StopAsync();
         Assert.InRange(load.LongestPause, TimeSpan.Zero, WriteLoad.Outage);

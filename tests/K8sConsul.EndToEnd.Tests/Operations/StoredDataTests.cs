@@ -1,3 +1,6 @@
+using System.IO.Compression;
+using System.Security.Cryptography;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 
 namespace K8sConsul.EndToEnd.Tests.Operations;
@@ -9,23 +12,30 @@ public sealed class StoredDataTests
     private readonly Dictionary<string, JsonNode?> _responses = [];
 
     [Fact]
-    public Task The_data_directory_and_snapshot_of_the_previous_release_open() => AssertDataOpensAsync(Release.Previous, hasMesh: true);
+    public Task The_data_directory_and_snapshot_of_the_previous_release_open() =>
+        AssertDataOpensAsync(Release.Previous, hasMesh: true, hasFormat8: true);
+
+    [Fact]
+    [Tier(Tier.Full)]
+    public Task The_data_directory_and_snapshot_of_the_release_before_gateways_open() =>
+        AssertDataOpensAsync(Release.BeforeGateways, hasMesh: true, hasFormat8: false);
 
     [Fact]
     [Tier(Tier.Full)]
     public Task The_data_directory_and_snapshot_of_the_release_before_the_mesh_open() =>
-        AssertDataOpensAsync(Release.BeforeMesh, hasMesh: false);
+        AssertDataOpensAsync(Release.BeforeMesh, hasMesh: false, hasFormat8: false);
 
-    private async Task AssertDataOpensAsync(Release release, bool hasMesh)
+    private async Task AssertDataOpensAsync(Release release, bool hasMesh, bool hasFormat8)
     {
         await using Cluster upgraded = await Cluster.StartWithAclsAsync(release.Program, servers: 1, clients: 0);
         AgentProcess server = upgraded.Servers[0];
 
         // A restore leaves a snapshot in the data directory. The records that follow it are only in the log.
-        await WriteRecordsAsync(server, "snapshotted", hasMesh);
+        await WriteRecordsAsync(server, "snapshotted", hasMesh, hasFormat8);
         await RestoreAsync(server, await server.Http.GetByteArrayAsync("/v1/snapshot"));
-        await WriteRecordsAsync(server, "logged", hasMesh);
+        await WriteRecordsAsync(server, "logged", hasMesh, hasFormat8);
         byte[] snapshot = await server.Http.GetByteArrayAsync("/v1/snapshot");
+        Assert.Equal(hasFormat8, await IsMarkedWithFormat8Async(snapshot));
 
         await server.KillAsync();
         server.Executable = AgentProcess.Program;
@@ -37,7 +47,7 @@ public sealed class StoredDataTests
         await AssertSameResponsesAsync(restored.Servers[0]);
     }
 
-    private async Task WriteRecordsAsync(AgentProcess server, string name, bool hasMesh)
+    private async Task WriteRecordsAsync(AgentProcess server, string name, bool hasMesh, bool hasFormat8)
     {
         await server.PutAsync("catalog/register", $$"""
             {"Node": "{{name}}", "Address": "192.0.2.1", "NodeMeta": {"rack": "a"},
@@ -75,6 +85,11 @@ public sealed class StoredDataTests
             paths.Add("connect/ca/roots");
         }
 
+        if (hasFormat8)
+        {
+            paths.AddRange(await WriteFormat8RecordsAsync(server, name));
+        }
+
         foreach (string path in paths)
         {
             string response = await server.Http.GetStringAsync("/v1/" + path);
@@ -87,6 +102,36 @@ public sealed class StoredDataTests
             using var content = new StringContent(body);
             return await ReadFieldAsync(await server.Http.PutAsync("/v1/" + path, content), field);
         }
+    }
+
+    /// <summary>Writes a config entry, an auth method and a token that each require format version 8.</summary>
+    /// <returns>The paths that return them.</returns>
+    private static async Task<string[]> WriteFormat8RecordsAsync(AgentProcess server, string name)
+    {
+        await server.PutAsync("config", $$"""
+            {"Kind": "service-resolver", "Name": "{{name}}-zoned", "PrioritizeByLocality": {"Mode": "failover"} }
+            """);
+
+        using var key = RSA.Create(2048);
+        string publicKey = JsonSerializer.Serialize(key.ExportSubjectPublicKeyInfoPem());
+        await server.PutAsync("acl/auth-method", $$"""
+            {"Name": "{{name}}", "Type": "jwt", "Config": {"MaxJWTAge": "1h", "JWTValidationPubKeys": [{{publicKey}}]} }
+            """);
+
+        using var body = new StringContent($$"""
+            {"TemplatedPolicies": [{"TemplateName": "builtin/api-gateway", "TemplateVariables": {"Name": "{{name}}"} }]}
+            """);
+        string token = await ReadFieldAsync(await server.Http.PutAsync("/v1/acl/token", body), "AccessorID");
+        return [$"config/service-resolver/{name}-zoned", "acl/auth-method/" + name, "acl/token/" + token];
+    }
+
+    /// <summary>The first record that requires the version adds this row to the table of indexes.</summary>
+    private static async Task<bool> IsMarkedWithFormat8Async(byte[] snapshot)
+    {
+        await using var archive = new GZipStream(new MemoryStream(snapshot), CompressionMode.Decompress);
+        using var content = new MemoryStream();
+        await archive.CopyToAsync(content);
+        return content.ToArray().AsSpan().IndexOf("format-version.8"u8) >= 0;
     }
 
     private static async Task<string> ReadFieldAsync(HttpResponseMessage response, string field)
