@@ -5,7 +5,7 @@ namespace K8sConsul.Chaos.Tests;
 
 /// <summary>
 /// The promises of the command in docs/contributing/testing.md, on real servers whose network and processes are broken. Goal: no violation; method: the same options, for three
-/// minutes or as many as K8SCONSUL_CHAOS_MINUTES says, with the seed that K8SCONSUL_CHAOS_SEED says.
+/// minutes or as many as K8SCONSUL_CHAOS_MINUTES says, with a <see cref="FreshSeed"/>.
 /// </summary>
 [Tier(Tier.Full)]
 public sealed class ChaosTests(ITestOutputHelper output)
@@ -17,9 +17,10 @@ public sealed class ChaosTests(ITestOutputHelper output)
     public async Task Every_promise_is_kept_while_network_and_processes_break()
     {
         ChaosOptions shown = ChaosOptions.TryParse(Documented.Split(" -- ")[1].Split(' '), out _)!;
+        FreshSeed seed = FreshSeed.Take(fallback: shown.Seed);
         ChaosOptions options = shown with
         {
-            Minutes = Setting("K8SCONSUL_CHAOS_MINUTES", shown.Minutes), Seed = (int)Setting("K8SCONSUL_CHAOS_SEED", shown.Seed), ReportPath = null,
+            Minutes = Setting("K8SCONSUL_CHAOS_MINUTES", shown.Minutes), Seed = seed.Value, ReportPath = null,
         };
         if ((Network.WhyAbsent() ?? await Network.WhyRefusedAsync() ?? ProgramFile.WhyAbsent(options)) is { } reason)
         {
@@ -29,7 +30,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
         using var text = new StringWriter(CultureInfo.InvariantCulture);
         bool isKept = await ChaosRun.RunAsync(options, text, TestContext.Current.CancellationToken);
         output.WriteLine(text.ToString());
-        Assert.True(isKept, text.ToString());
+        Assert.True(isKept, $"{seed.Replay}\n{text}");
     }
 
     private static double Setting(string name, double otherwise) =>

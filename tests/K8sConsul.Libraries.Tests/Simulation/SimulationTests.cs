@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using K8sConsul.Simulation.Bugs;
 using K8sConsul.Simulation.Faults;
@@ -60,6 +61,25 @@ public sealed class SimulationTests
         string[] missed = [.. expected.Where(what => runner.Coverage.Hits.GetValueOrDefault(what) == 0)];
         Assert.True(missed.Length == 0, "not met: " + string.Join(", ", missed));
         Assert.True(runner.Coverage.Hits["calls answered"] > seeds * 100L, "too few calls were answered for the reads and writes to mean anything");
+    }
+
+    /// <summary>Runs consecutive seeds for a minute, so a faster machine tries more of them.</summary>
+    [Fact]
+    [Tier(Tier.Full)]
+    public void No_promise_is_broken_with_fresh_seeds()
+    {
+        const int BatchSize = 50;
+        FreshSeed first = FreshSeed.Take(fallback: SeedsDefault + 1);
+        var runner = new SeedRunner(Environment.ProcessorCount);
+        long started = Stopwatch.GetTimestamp();
+        for (ulong next = (ulong)first.Value; Stopwatch.GetElapsedTime(started) < TimeSpan.FromMinutes(1); next += BatchSize)
+        {
+            IReadOnlyList<SeedResult> violations = runner.Run(next, BatchSize, seed => new SimulationOptions(seed), stopAtFirst: true);
+            Assert.True(violations.Count == 0, first.Replay + Told(violations));
+        }
+
+        TestContext.Current.TestOutputHelper?.WriteLine($"{runner.Runs} seeds from {first.Value} on, none with a violation");
+        Assert.True(runner.Coverage.Hits["calls answered"] > runner.Runs * 50L, $"Too few calls were answered. {first.Replay}");
     }
 
     /// <summary>

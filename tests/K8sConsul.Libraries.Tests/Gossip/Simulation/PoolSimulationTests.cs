@@ -122,10 +122,26 @@ public sealed class PoolSimulationTests
     [InlineData(1000, 50)]
     [InlineData(700, 0)]
     [Tier(Tier.Full)]
-    public void An_agent_that_dies_with_a_server_is_seldom_seen_failed_after_more_than_ten_seconds(int probeMilliseconds, int lateMax)
+    public void An_agent_that_dies_with_a_server_is_seldom_seen_failed_after_more_than_ten_seconds(int probeMilliseconds, int lateMax) =>
+        Assert.InRange(CountLateDetections(probeMilliseconds, firstSeed: 1, replay: string.Empty), 0, lateMax);
+
+    /// <summary>The bounds of the test above hold for its seeds. These leave room for the differences between random samples.</summary>
+    [Theory]
+    [InlineData(1000, 60)]
+    [InlineData(700, 10)]
+    [Tier(Tier.Full)]
+    public void An_agent_that_dies_with_a_server_is_seldom_seen_failed_late_with_fresh_seeds(int probeMilliseconds, int lateMax)
+    {
+        FreshSeed first = FreshSeed.Take(fallback: 1);
+        int late = CountLateDetections(probeMilliseconds, (ulong)first.Value, first.Replay);
+        Assert.True(late <= lateMax, $"{late} detections took more than 10 s, and at most {lateMax} may. {first.Replay}");
+    }
+
+    /// <summary>In how many of 1,000 runs the leader takes more than ten seconds to see the agent failed.</summary>
+    private static int CountLateDetections(int probeMilliseconds, ulong firstSeed, string replay)
     {
         List<double> seconds = [];
-        for (ulong seed = 1; seed <= 1000; seed++)
+        for (ulong seed = firstSeed; seed < firstSeed + 1000; seed++)
         {
             var pool = new SimulatedPool(seed);
             pool.AddSettled(6, options => options with { Gossip = options.Gossip with { ProbeInterval = TimeSpan.FromMilliseconds(probeMilliseconds) } });
@@ -135,13 +151,15 @@ public sealed class PoolSimulationTests
             SimulatedPool.Kill(server);
             SimulatedPool.Kill(agent);
 
-            Assert.True(pool.RunUntil(died + TimeSpan.FromSeconds(30), () => leader.StatusOf(agent.Core.Name) == MemberStatus.Failed));
+            Assert.True(
+                pool.RunUntil(died + TimeSpan.FromSeconds(30), () => leader.StatusOf(agent.Core.Name) == MemberStatus.Failed),
+                $"The agent is not seen failed in the run with seed {seed}. {replay}");
             seconds.Add((pool.Now - died).TotalSeconds);
         }
 
         int late = seconds.Count(static time => time > 10);
         TestContext.Current.TestOutputHelper?.WriteLine($"median {seconds.Order().ElementAt(500):0.0} s, longest {seconds.Max():0.0} s, {late} over 10 s");
-        Assert.InRange(late, 0, lateMax);
+        return late;
     }
 
     [Theory]
