@@ -27,7 +27,7 @@ public sealed class InstallationTests : NamespaceTest
             .Any(own => own.Address.Equals(IPAddress.IPv6Loopback));
         string url = $"http://{(hasIPv6 ? "[::1]" : "127.0.0.1")}:{Ports.Take()}";
         await using var program = new BackgroundProcess(
-            Path.Combine(AppContext.BaseDirectory, OperatorRun.Name),
+            TestedProgram.Operator,
             ["--kubeconfig", await NamespacedKubeconfigAsync(), $"--watch-namespaces=forbidden,{Namespace}", "--listen", url]);
         Task HasServersAsync(string cluster) => program.WaitUntilAsync(
             cluster + " has servers",

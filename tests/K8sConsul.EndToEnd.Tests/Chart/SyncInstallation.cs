@@ -54,7 +54,7 @@ internal sealed class SyncInstallation : IAsyncDisposable
 
     public BackgroundProcess Start(params string[] more)
     {
-        string program = Path.Combine(AppContext.BaseDirectory, "consul-registrator");
+        string program = TestedProgram.Registrator;
         var start = new ProcessStartInfo(program, ["sync", "-kubeconfig=" + _kubeconfig, .. _arguments, .. more]);
         start.Environment["CONSUL_HTTP_ADDR"] = $"https://127.0.0.1:{_httpsPort}";
         start.Environment["CONSUL_CACERT"] = Path.Combine(_shell.Directory, "trusted.pem");

@@ -217,7 +217,7 @@ public sealed class WebhookTests : NamespaceTest
             """), default);
     }
 
-    private async Task<BackgroundProcess> StartOperatorAsync() => new(Path.Combine(AppContext.BaseDirectory, OperatorRun.Name),
+    private async Task<BackgroundProcess> StartOperatorAsync() => new(TestedProgram.Operator,
     [
         "--kubeconfig", await NamespacedKubeconfigAsync(), "--watch-namespaces=" + Namespace,
         $"--listen=http://127.0.0.1:{Ports.Take()}", $"--webhook-address={_address}",

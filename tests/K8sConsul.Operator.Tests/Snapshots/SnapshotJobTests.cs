@@ -132,7 +132,7 @@ public sealed class SnapshotJobTests : SnapshotTest
     {
         V1PodSpec pod = (await GetAsync(KubeResources.Jobs, name)).Spec.Template.Spec;
         V1Container container = pod.Containers[0];
-        var start = new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, container.Command[0]),
+        var start = new ProcessStartInfo(Path.Combine(Path.GetDirectoryName(TestedProgram.Operator)!, container.Command[0]),
         [
             .. container.Command.Skip(1).Where(argument => !argument.StartsWith("--address=")),
             $"--address=127.0.0.1:{server.HttpPort}", "--folder=" + Volume,

@@ -8,12 +8,6 @@ internal sealed class MeasuredProgram(KubeApiServer server, string account, Back
 {
     public string Log => process.Log;
 
-    /// <summary>K8SCONSUL_PROGRAMS can name a folder with native programs. Those beside the tests need several times the memory.</summary>
-    public static string Find(string name) =>
-        Environment.GetEnvironmentVariable("K8SCONSUL_PROGRAMS") is { Length: > 0 } folder && File.Exists(Path.Combine(folder, name))
-            ? Path.Combine(folder, name)
-            : Path.Combine(AppContext.BaseDirectory, name);
-
     /// <param name="start">Gets the path of the account's kubeconfig.</param>
     public static async Task<MeasuredProgram> StartAsync(
         KubeApiServer server, string inNamespace, string account, Func<string, ProcessStartInfo> start)

@@ -44,9 +44,9 @@ internal sealed partial class ScaleInstallation : IAsyncDisposable
         await StartConsulAsync();
         await InstallAsync();
         Operator = Started(await MeasuredProgram.StartAsync(_server, Namespace, "consul-operator", kubeconfig => new ProcessStartInfo(
-            MeasuredProgram.Find("consul-operator"), ["--kubeconfig", kubeconfig, "--listen", $"http://127.0.0.1:{Ports.Take()}"])));
+            TestedProgram.Operator, ["--kubeconfig", kubeconfig, "--listen", $"http://127.0.0.1:{Ports.Take()}"])));
         Registrator = Started(await MeasuredProgram.StartAsync(_server, Namespace, "registrator", kubeconfig => new ProcessStartInfo(
-            MeasuredProgram.Find("consul-registrator"), ["pods", "-kubeconfig=" + kubeconfig, "-node=" + Node])
+            TestedProgram.Registrator, ["pods", "-kubeconfig=" + kubeconfig, "-node=" + Node])
         {
             Environment = { ["CONSUL_HTTP_ADDR"] = Consul.Http.BaseAddress!.Authority, ["CONSUL_HTTP_TOKEN"] = _token },
         }));
@@ -112,7 +112,7 @@ internal sealed partial class ScaleInstallation : IAsyncDisposable
     {
         // The operator expects port 8500 at a pod's address.
         int unique = Ports.Take();
-        Consul = Started(AgentProcess.At($"127.77.{unique / 256}.{unique % 256}", MeasuredProgram.Find("consul"), ServerName, _folder,
+        Consul = Started(AgentProcess.At($"127.77.{unique / 256}.{unique % 256}", TestedProgram.Find(), ServerName, _folder,
         [
             "-server", "-bootstrap",
             $$"""-hcl=acl { enabled = true default_policy = "deny" tokens { initial_management = "{{_token}}" agent = "{{_token}}" } }""",

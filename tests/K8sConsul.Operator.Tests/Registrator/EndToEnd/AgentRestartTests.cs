@@ -140,7 +140,7 @@ public sealed class AgentRestartTests : IAsyncDisposable
         _registrators.Add(new BackgroundProcess("env",
         [
             .. Variables, $"CONSUL_HTTP_ADDR={agent.Address}:{agent.HttpPort}", "CONSUL_HTTP_TOKEN=" + RegistratorToken,
-            Path.Combine(AppContext.BaseDirectory, "consul-registrator"), "pods",
+            TestedProgram.Registrator, "pods",
             "-node=" + agent.Name, "-kubeconfig=" + _kubeconfig, "-namespaces=" + _namespace, "-cluster-id=test",
             $$"""-mesh={"cluster": "a/b", "defaultNamespace": "{{_namespace}}", "grants": [], "hasAcls": true}""",
         ]));
