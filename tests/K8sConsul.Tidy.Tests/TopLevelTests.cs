@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.IO.Enumeration;
 using System.Text.RegularExpressions;
 
@@ -33,8 +32,8 @@ public sealed partial class TopLevelTests : IDisposable
     {
         Assert.SkipWhen(Testbed.Find("git") is null, "git is not installed");
         CreateSample();
-        Assert.NotNull(await TryGitAsync(_sample, "init", "--quiet"));
-        Assert.NotNull(await TryGitAsync(_sample, "add", "LICENSE", "docs", "scripts"));
+        Assert.NotNull(await Git.TryRunAsync(_sample, "init", "--quiet"));
+        Assert.NotNull(await Git.TryRunAsync(_sample, "add", "LICENSE", "docs", "scripts"));
         Assert.Equal(["scripts"], await UnexpectedEntriesAsync(_sample));
     }
 
@@ -65,7 +64,7 @@ public sealed partial class TopLevelTests : IDisposable
             return null;
         }
 
-        string? files = await TryGitAsync(root, "ls-files", "-z");
+        string? files = await Git.TryRunAsync(root, "ls-files", "-z");
         return files?.Split('\0', StringSplitOptions.RemoveEmptyEntries).Select(path => path.Split('/')[0]);
     }
 
@@ -76,31 +75,6 @@ public sealed partial class TopLevelTests : IDisposable
         return new DirectoryInfo(root).EnumerateFileSystemInfos()
             .Select(entry => entry.Name)
             .Where(name => !patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, name)));
-    }
-
-    /// <returns>The output, or null if git is absent or fails. For example, git refuses a repository of another user.</returns>
-    private static async Task<string?> TryGitAsync(string folder, params string[] arguments)
-    {
-        if (Testbed.Find("git") is not { } git)
-        {
-            return null;
-        }
-
-        var start = new ProcessStartInfo(git, arguments)
-        {
-            WorkingDirectory = folder,
-            RedirectStandardOutput = true,
-            UseShellExecute = false,
-        };
-
-        // A git hook that runs the tests sets these variables, which would select its repository instead of the folder's.
-        start.Environment.Remove("GIT_DIR");
-        start.Environment.Remove("GIT_INDEX_FILE");
-        start.Environment.Remove("GIT_WORK_TREE");
-        using Process process = Process.Start(start)!;
-        string output = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        return process.ExitCode == 0 ? output : null;
     }
 
     [GeneratedRegex(@"^(LICEN[CS]E|COPYING)(\.md|\.txt)?$", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture)]
