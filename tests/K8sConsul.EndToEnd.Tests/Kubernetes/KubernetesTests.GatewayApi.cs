@@ -8,6 +8,7 @@ public sealed partial class KubernetesTests
 {
     private const string GatewayGuide = "docs/guides/api-gateway.md";
     private const string GatewayAddress = "$(kubectl get gateway edge -o jsonpath={.status.addresses[0].value})";
+    private const string GatewayApiOptions = "--set gatewayApi.enabled=true,gatewayApi.serviceType=ClusterIP,operator.replicas=1";
 
     private const string MeshBackend = """
         apiVersion: v1
@@ -23,11 +24,8 @@ public sealed partial class KubernetesTests
     public async Task An_API_gateway_works_as_its_guide_says_and_loses_no_request()
     {
         _cluster = await kubernetes.EmptyAsync();
-        await InstallAsync(
-            servers: 1,
-            "mesh: {enabled: true}\n  acl: {enabled: true}\n  tls: {mode: auto}",
-            "--set gatewayApi.enabled=true,gatewayApi.serviceType=ClusterIP,operator.replicas=1");
-        await _cluster.RunAsync($"kubectl apply -f '{Checkout.File("tests/testbed/gateway-api-crds.yaml")}' && {CrdsAreServed}");
+        await InstallAsync(servers: 1, "mesh: {enabled: true}\n  acl: {enabled: true}\n  tls: {mode: auto}", GatewayApiOptions);
+        await InstallGatewayApiCrdsAsync();
         await _cluster.RunAsync("kubectl wait consulcluster/consul --for=condition=MeshReady --timeout=60s");
         await _cluster.ApplyAsync(MeshBackend + "\n---\n" + MeshManifests.Api("v1", replicas: 2));
         await TimeAsync("the guide", FollowGatewayGuideAsync);
@@ -58,6 +56,14 @@ public sealed partial class KubernetesTests
             await _cluster.RunAsync($"kubectl scale deployment {Operator} --replicas=1");
         }
 
+        await DeleteGatewayAsync();
+    }
+
+    private Task<string> InstallGatewayApiCrdsAsync() =>
+        _cluster.RunAsync($"kubectl apply -f '{Checkout.File("tests/testbed/gateway-api-crds.yaml")}' && {CrdsAreServed}");
+
+    private async Task DeleteGatewayAsync()
+    {
         await _cluster.RunAsync("kubectl delete gateway edge");
         await _cluster.PrintsAsync("kubectl get deployments,services,secrets -l k8sconsul.io/api-gateway -o name | wc -l", "^0\n$");
     }

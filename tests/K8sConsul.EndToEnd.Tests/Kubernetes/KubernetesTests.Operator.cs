@@ -15,6 +15,13 @@ public sealed partial class KubernetesTests
     private const string CrdsAreServed =
         "timeout 60 sh -c 'until kubectl wait crd --all --for=condition=Established; do sleep 1; done'";
 
+    private const string BackupOnce = """
+        apiVersion: k8sconsul.io/v1alpha1
+        kind: ConsulBackup
+        metadata: {name: once}
+        spec: {cluster: consul, storage: {size: 1Gi}}
+        """;
+
     /// <summary>How long the API server is away: as docs/operate/kubernetes.md says with 120, shorter in CI.</summary>
     private static readonly TimeSpan s_absence =
         TimeSpan.FromSeconds(int.Parse(Environment.GetEnvironmentVariable("K8SCONSUL_API_ABSENCE") ?? "15", CultureInfo.InvariantCulture));
@@ -74,13 +81,8 @@ public sealed partial class KubernetesTests
     {
         await StartAsync(servers: 3);
         await _cluster.RunAsync($"curl -sf -X PUT -d before {_consul}/v1/kv/kept");
-        await _cluster.ApplyAsync("""
-            apiVersion: k8sconsul.io/v1alpha1
-            kind: ConsulBackup
-            metadata: {name: once}
-            spec: {cluster: consul, storage: {size: 1Gi}}
-            """);
-        await TimeAsync("snapshot", () => _cluster.PrintsAsync("kubectl get consulbackup/once -o jsonpath={.status.phase}", "^Succeeded$"));
+        await _cluster.ApplyAsync(BackupOnce);
+        await TimeAsync("snapshot", AssertBackupSucceedsAsync);
         await TimeAsync("all volumes destroyed, new cluster, restored", DestroyAndRestoreAsync);
         await TimeAsync("lost quorum, recovered on request", LoseQuorumAsync);
     }
@@ -170,13 +172,8 @@ public sealed partial class KubernetesTests
         await AnswersHttpsAsync();
         await _cluster.PrintsAsync("kubectl get service consul -o jsonpath={.spec.ports[*].port}", "^8501$");
         await _cluster.PrintsAsync("curl -s http://$(kubectl get pod consul-server-0 -o jsonpath={.status.podIP}):8500/v1/status/leader; echo $?", "^7\n$");
-        await _cluster.ApplyAsync("""
-            apiVersion: k8sconsul.io/v1alpha1
-            kind: ConsulBackup
-            metadata: {name: once}
-            spec: {cluster: consul, storage: {size: 1Gi}}
-            """);
-        await _cluster.PrintsAsync("kubectl get consulbackup/once -o jsonpath={.status.phase}", "^Succeeded$");
+        await _cluster.ApplyAsync(BackupOnce);
+        await AssertBackupSucceedsAsync();
     }
 
     /// <summary>Those who trust the authority get an answer at the Service, and others do not trust it.</summary>
@@ -327,6 +324,15 @@ public sealed partial class KubernetesTests
         await _cluster.RunAsync("kubectl delete persistentvolumeclaim data-consul-server-0 data-consul-server-1 data-consul-server-2 --timeout=60s");
         await CreateAsync(servers: 3);
         await _cluster.PrintsAsync($"curl -s {_consul}/v1/kv/kept?raw", "^$");
+        await RestoreBackupAsync();
+        await _cluster.PrintsAsync($"curl -sf {_consul}/v1/kv/kept?raw", "^before$");
+    }
+
+    private Task AssertBackupSucceedsAsync() =>
+        _cluster.PrintsAsync("kubectl get consulbackup/once -o jsonpath={.status.phase}", "^Succeeded$");
+
+    private async Task RestoreBackupAsync()
+    {
         await _cluster.ApplyAsync("""
             apiVersion: k8sconsul.io/v1alpha1
             kind: ConsulRestore
@@ -334,7 +340,6 @@ public sealed partial class KubernetesTests
             spec: {cluster: consul, backup: once}
             """);
         await _cluster.PrintsAsync("kubectl get consulrestore/back -o jsonpath={.status.phase}", "^Succeeded$");
-        await _cluster.PrintsAsync($"curl -sf {_consul}/v1/kv/kept?raw", "^before$");
     }
 
     /// <summary>Two of three servers lose their data at once.</summary>
