@@ -93,10 +93,11 @@ public sealed class KubernetesCluster : IAsyncDisposable
         await RunAsync("kubectl apply -f manifests.yaml");
     }
 
-    /// <summary>Removes what a test left, as its user would: clusters, the operator, then what outlives it.</summary>
+    /// <summary>Removes what a test left, as its user would: namespaces, clusters, the operator, then what outlives it.</summary>
     public Task EmptyAsync() => RunAsync("""
         set -e
         kubectl get nodes -o name | xargs kubectl uncordon
+        kubectl get namespaces -o name | grep -vE '/(default|kube-.*)$' | xargs -r kubectl delete --ignore-not-found --timeout=120s
         if kubectl get crd consulclusters.k8sconsul.io; then
           kubectl delete consulrestore,consulbackup,consulcluster --all --timeout=120s
         fi
