@@ -1,6 +1,6 @@
 using K8sConsul.Acl;
+using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Local;
-using K8sConsul.Agent.Local.Definitions;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;

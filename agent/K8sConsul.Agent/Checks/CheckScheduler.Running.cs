@@ -1,4 +1,4 @@
-using K8sConsul.Agent.Local.Definitions;
+using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Checks;

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using K8sConsul.Agent.Checks.Probes;
+using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Local;
-using K8sConsul.Agent.Local.Definitions;
 using K8sConsul.State.Records;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;

@@ -1,6 +1,6 @@
 using K8sConsul.Agent.Api;
 using K8sConsul.Agent.Configuration;
-using K8sConsul.Agent.Local.Definitions;
+using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.State.Records;
 using Values = System.Collections.Generic.SortedDictionary<string, object?>;
 

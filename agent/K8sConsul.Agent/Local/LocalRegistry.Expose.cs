@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using K8sConsul.Agent.Local.Definitions;
+using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.State.Records;
 using Microsoft.Extensions.Logging;
 

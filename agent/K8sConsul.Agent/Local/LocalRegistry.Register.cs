@@ -1,5 +1,5 @@
 using K8sConsul.Agent.Checks;
-using K8sConsul.Agent.Local.Definitions;
+using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Proxies;
 using K8sConsul.Go;
 using K8sConsul.State.Records;

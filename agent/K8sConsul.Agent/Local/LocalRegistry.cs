@@ -1,4 +1,4 @@
-using K8sConsul.Agent.Local.Definitions;
+using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Local.Storage;
 using K8sConsul.State.Records;
 using Microsoft.Extensions.Logging;

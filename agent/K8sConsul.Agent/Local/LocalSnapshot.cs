@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
-using K8sConsul.Agent.Local.Definitions;
+using K8sConsul.Agent.Configuration.Definitions;
 
 namespace K8sConsul.Agent.Local;
 

@@ -1,6 +1,6 @@
 using K8sConsul.Agent.Checks;
 using K8sConsul.Agent.Checks.Probes;
-using K8sConsul.Agent.Local.Definitions;
+using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.State.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -2,8 +2,8 @@ using System.Net;
 using K8sConsul.Addresses;
 using K8sConsul.Addresses.Tests;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Lifecycle.Settings;
-using K8sConsul.Agent.Local.Definitions;
 using K8sConsul.Agent.Membership;
 using K8sConsul.State.Records;
 

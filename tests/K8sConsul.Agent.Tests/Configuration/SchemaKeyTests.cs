@@ -5,8 +5,8 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.RegularExpressions;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Configuration.Schema;
-using K8sConsul.Agent.Local.Definitions;
 using K8sConsul.Hcl;
 using K8sConsul.State.Records;
 
@@ -272,7 +272,7 @@ public sealed class SchemaKeyTests
         string agent = Path.Combine(Path.GetDirectoryName(caller)!, "..", "..", "..", "agent");
         return string.Concat(new[] { "K8sConsul.Agent", "K8sConsul.Cli", "K8sConsul.Server/Catalog", "K8sConsul.Server/MeshCatalog" }
             .SelectMany(project => Directory.EnumerateFiles(Path.Combine(agent, project), "*.cs", SearchOption.AllDirectories))
-            .Where(file => !file.Contains("/K8sConsul.Agent/Configuration/", StringComparison.Ordinal)
+            .Where(file => !Regex.IsMatch(file, "/K8sConsul.Agent/Configuration/(?!Definitions/)")
                 && !file.EndsWith("/DebugConfig.cs", StringComparison.Ordinal) && !file.EndsWith("/StartupBanner.cs", StringComparison.Ordinal))
             .Select(File.ReadAllText));
     }

@@ -1,7 +1,6 @@
 using System.Text;
-using K8sConsul.Agent.Api;
+using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Local;
-using K8sConsul.Agent.Local.Definitions;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.State.Records;
 using static K8sConsul.Agent.Tests.Local.Define;

@@ -1,5 +1,5 @@
+using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Local;
-using K8sConsul.Agent.Local.Definitions;
 using K8sConsul.Agent.Local.Storage;
 using K8sConsul.State.Records;
 using static K8sConsul.Agent.Tests.Local.Define;

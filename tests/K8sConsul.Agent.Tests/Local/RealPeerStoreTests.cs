@@ -1,6 +1,6 @@
 using System.Text.Json;
+using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Local;
-using K8sConsul.Agent.Local.Definitions;
 using K8sConsul.Agent.Local.Storage;
 using K8sConsul.Agent.Tests.Checks;
 using K8sConsul.State.Records;

@@ -1,6 +1,6 @@
 using System.Text;
-using K8sConsul.Agent.Api;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Local.Storage;
 using K8sConsul.Agent.Tests.Configuration;

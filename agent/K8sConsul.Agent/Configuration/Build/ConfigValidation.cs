@@ -1,6 +1,6 @@
 using System.Net;
+using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Configuration.Schema;
-using K8sConsul.Agent.Local.Definitions;
 using K8sConsul.Go;
 using K8sConsul.State.Records;
 

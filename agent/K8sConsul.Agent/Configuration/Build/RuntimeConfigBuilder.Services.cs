@@ -1,6 +1,5 @@
-using K8sConsul.Agent.Api;
+using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Configuration.Schema;
-using K8sConsul.Agent.Local.Definitions;
 using K8sConsul.Go;
 using K8sConsul.Hcl;
 using K8sConsul.State.Records;

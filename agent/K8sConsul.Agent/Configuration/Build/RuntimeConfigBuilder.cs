@@ -1,6 +1,6 @@
 using K8sConsul.Addresses;
+using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Configuration.Schema;
-using K8sConsul.Agent.Local.Definitions;
 using K8sConsul.Go;
 
 namespace K8sConsul.Agent.Configuration;

@@ -1,4 +1,4 @@
-using K8sConsul.Agent.Local.Definitions;
+using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;

@@ -1,6 +1,5 @@
 using System.Text.Json;
-using K8sConsul.Agent.Api;
-using K8sConsul.Agent.Local.Definitions;
+using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;

@@ -1,9 +1,8 @@
-using K8sConsul.Agent.Local.Definitions;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Agent.Api;
+namespace K8sConsul.Agent.Configuration.Definitions;
 
 /// <summary>
 /// A service as the agent's API takes it, and in the same way files. Names are compared without case, and some in snake case as well.

@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Agent.Local.Definitions;
+namespace K8sConsul.Agent.Configuration.Definitions;
 
 /// <summary>A service as a file or the API defines it: the catalog's record, and what only the agent has to know.</summary>
 /// <param name="Record">Its node is set at registration. Without an id it has that of its name.</param>
@@ -20,7 +20,7 @@ public sealed record ServiceDefinition(ServiceRecord Record)
     /// <summary><c>connect.sidecar_service</c> as given; <see cref="Sidecars"/> adds its defaults.</summary>
     public ServiceDefinition? Sidecar { get; init; }
 
-    /// <inheritdoc cref="LocalService.IsSidecar"/>
+    /// <summary>It is the <c>sidecar_service</c> of another service, and is removed with that one.</summary>
     public bool IsSidecar { get; init; }
 
     public string Name => Record.Service;

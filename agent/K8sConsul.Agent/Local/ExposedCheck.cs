@@ -1,6 +1,6 @@
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Agent.Local.Definitions;
+namespace K8sConsul.Agent.Local;
 
 /// <summary>How a check runs through a listener of its service's proxy (<c>Expose.Checks</c>).</summary>
 internal static class ExposedCheck

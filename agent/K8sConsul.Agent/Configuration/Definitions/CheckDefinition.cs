@@ -1,6 +1,6 @@
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Agent.Local.Definitions;
+namespace K8sConsul.Agent.Configuration.Definitions;
 
 /// <summary>A check as a file or the API defines it: the catalog's record with the way to run it, and the token to register it with.</summary>
 /// <param name="Record">

@@ -1,9 +1,8 @@
-using K8sConsul.Agent.Local.Definitions;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Agent.Api;
+namespace K8sConsul.Agent.Configuration.Definitions;
 
 /// <summary>
 /// A check as the agent's API takes it. Consul has two structs for it: a check of its own is told by <c>ID</c>, one within a

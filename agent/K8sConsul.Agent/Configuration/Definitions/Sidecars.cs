@@ -1,7 +1,7 @@
 using K8sConsul.Go;
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Agent.Local.Definitions;
+namespace K8sConsul.Agent.Configuration.Definitions;
 
 /// <summary>Derives the registration of a sidecar proxy from the <c>sidecar_service</c> of its parent.</summary>
 internal static class Sidecars

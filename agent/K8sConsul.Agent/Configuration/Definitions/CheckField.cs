@@ -5,7 +5,7 @@ using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Agent.Local.Definitions;
+namespace K8sConsul.Agent.Configuration.Definitions;
 
 /// <summary>
 /// One field of <see cref="CheckDefinitionRecord"/>. Configuration files, the agent's API and saved registrations are read and
