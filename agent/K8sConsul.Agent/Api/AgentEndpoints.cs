@@ -2,6 +2,7 @@ using System.Globalization;
 using K8sConsul.Acl;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Membership;
+using K8sConsul.Agent.Telemetry;
 using K8sConsul.Api;
 using K8sConsul.Api.Filtering;
 using K8sConsul.Api.Json;

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Threading.Channels;
-using K8sConsul.Agent.Telemetry;
 using K8sConsul.Gossip;
 using K8sConsul.Gossip.Wire;
 using K8sConsul.Timing;

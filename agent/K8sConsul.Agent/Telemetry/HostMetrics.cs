@@ -1,5 +1,4 @@
 using System.Globalization;
-using K8sConsul.Agent.Api;
 using K8sConsul.Metrics;
 using Microsoft.Extensions.Logging;
 

@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using K8sConsul.Agent.Membership;
-using K8sConsul.Agent.Telemetry;
 using K8sConsul.Metrics;
 using Microsoft.Extensions.Logging;
 

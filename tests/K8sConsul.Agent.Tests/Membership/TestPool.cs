@@ -1,6 +1,5 @@
 using System.Net;
 using K8sConsul.Agent.Membership;
-using K8sConsul.Agent.Telemetry;
 using K8sConsul.Gossip;
 using K8sConsul.Metrics;
 

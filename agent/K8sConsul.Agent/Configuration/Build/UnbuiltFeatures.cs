@@ -1,6 +1,4 @@
 using K8sConsul.Agent.Configuration.Schema;
-using K8sConsul.Agent.Membership.AutoJoin;
-using K8sConsul.Agent.Tls;
 using K8sConsul.Hcl;
 
 namespace K8sConsul.Agent.Configuration;

@@ -57,7 +57,7 @@ public sealed record TlsEndpointConfig
 
     public required string KeyFile { get; init; }
 
-    /// <summary>As given; <see cref="Tls.TlsVersion"/> understands it.</summary>
+    /// <summary>As given; <see cref="TlsVersion"/> understands it.</summary>
     public required string MinVersion { get; init; }
 
     /// <summary>Empty leaves the choice to the platform. Those of TLS 1.3 are always on.</summary>

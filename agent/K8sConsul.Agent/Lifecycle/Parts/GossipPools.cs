@@ -3,7 +3,6 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Membership;
-using K8sConsul.Agent.Telemetry;
 using K8sConsul.Server.Membership;
 using K8sConsul.Server.Rpc;
 using Microsoft.Extensions.Logging;

@@ -1,3 +1,4 @@
+using K8sConsul.Agent.Configuration;
 using K8sConsul.Kubernetes;
 using Microsoft.Extensions.Logging;
 

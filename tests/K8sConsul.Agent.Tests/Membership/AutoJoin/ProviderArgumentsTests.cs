@@ -1,4 +1,4 @@
-using K8sConsul.Agent.Membership.AutoJoin;
+using K8sConsul.Agent.Configuration;
 
 namespace K8sConsul.Agent.Tests.Membership.AutoJoin;
 

@@ -1,6 +1,6 @@
 using K8sConsul.Hcl;
 
-namespace K8sConsul.Agent.Membership.AutoJoin;
+namespace K8sConsul.Agent.Configuration;
 
 /// <summary>An entry of <c>retry_join</c> that names who knows the addresses: <c>provider=k8s label_selector="app=consul"</c>.</summary>
 /// <remarks>The grammar and the texts of errors are go-discover's.</remarks>

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 
-namespace K8sConsul.Agent.Api;
+namespace K8sConsul.Agent.Telemetry;
 
 /// <summary><c>/v1/agent/host</c>: what the machine says about itself. Read from <c>/proc</c>; what is absent reads as zero.</summary>
 internal static class HostInformation

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace K8sConsul.Agent.Api;
+namespace K8sConsul.Agent.Telemetry;
 
 /// <summary>What <c>statvfs</c> says beyond .NET's DriveInfo.</summary>
 internal static partial class FileSystemStatus

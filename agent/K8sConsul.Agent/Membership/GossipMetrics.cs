@@ -1,8 +1,7 @@
-using K8sConsul.Agent.Membership;
 using K8sConsul.Gossip;
 using K8sConsul.Metrics;
 
-namespace K8sConsul.Agent.Telemetry;
+namespace K8sConsul.Agent.Membership;
 
 /// <summary><c>memberlist.*</c> and <c>serf.*</c>. Both pools of a server count into the same names, as in Consul.</summary>
 public sealed class GossipMetrics(MetricsRegistry registry)

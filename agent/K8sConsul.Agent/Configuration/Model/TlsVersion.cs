@@ -1,6 +1,6 @@
 using System.Security.Authentication;
 
-namespace K8sConsul.Agent.Tls;
+namespace K8sConsul.Agent.Configuration;
 
 /// <summary>The least version of TLS, as <c>tls_min_version</c> says it. Versions before 1.2 are broken and never spoken.</summary>
 internal static class TlsVersion
