@@ -18,9 +18,6 @@ public delegate void CheckResultSink(string checkId, string status, string outpu
 /// </summary>
 public sealed partial class CheckScheduler : ICheckRunner, IAsyncDisposable
 {
-    /// <summary>Shorter intervals are raised to this, with a warning by whoever registers.</summary>
-    public static readonly TimeSpan IntervalMin = TimeSpan.FromSeconds(1);
-
     /// <summary>Due times are met within this, so that many checks share a turn of the loop.</summary>
     private static readonly TimeSpan Granularity = TimeSpan.FromMilliseconds(10);
 

@@ -1,6 +1,4 @@
-using K8sConsul.Agent.Checks;
 using K8sConsul.Agent.Configuration.Definitions;
-using K8sConsul.Agent.Proxies;
 using K8sConsul.Go;
 using K8sConsul.State.Records;
 
@@ -57,7 +55,7 @@ public sealed partial class LocalRegistry
             _gate.Resume();
         }
 
-        if (FeedRecords.FindInboundOverride(service.Record) is { } key)
+        if (OpaqueProxyConfig.FindInboundOverride(service.Record) is { } key)
         {
             LogProxyDeniesCallers(_logger, service.Id, key);
         }
@@ -170,10 +168,10 @@ public sealed partial class LocalRegistry
     private CheckDefinition Effective(CheckDefinition check)
     {
         CheckDefinitionRecord run = check.Run;
-        if (run.Interval > TimeSpan.Zero && run.Interval < CheckScheduler.IntervalMin)
+        if (run.Interval > TimeSpan.Zero && run.Interval < _checkIntervalMin)
         {
-            LogIntervalBelowMinimum(_logger, check.Id, GoDuration.Format(CheckScheduler.IntervalMin));
-            run = run with { Interval = CheckScheduler.IntervalMin };
+            LogIntervalBelowMinimum(_logger, check.Id, GoDuration.Format(_checkIntervalMin));
+            run = run with { Interval = _checkIntervalMin };
         }
 
         TimeSpan min = _options.DeregisterIntervalMin;

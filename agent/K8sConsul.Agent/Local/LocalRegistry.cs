@@ -11,6 +11,9 @@ namespace K8sConsul.Agent.Local;
 /// </summary>
 public sealed partial class LocalRegistry
 {
+    /// <summary>Shorter intervals are raised to this, with a warning.</summary>
+    private static readonly TimeSpan _checkIntervalMin = TimeSpan.FromSeconds(1);
+
     private readonly LocalState _state;
     private readonly ICheckRunner _runner;
     private readonly ISyncGate _gate;

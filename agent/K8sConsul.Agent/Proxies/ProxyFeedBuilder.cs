@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using K8sConsul.Agent.Api;
+using K8sConsul.Agent.Local;
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
@@ -102,7 +103,7 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
 
     private ServiceIntentionsEntry? DenialFor(ServiceRecord service) => service is { Kind: "connect-proxy", Proxy: { } proxy }
         ? UnenforcedSettings.DenialFor(proxy.DestinationServiceName, inputs.Entries)
-            ?? UnenforcedSettings.DenialForProxy(proxy.DestinationServiceName, FeedRecords.ConfigOf(proxy.ConfigJson))
+            ?? UnenforcedSettings.DenialForProxy(proxy.DestinationServiceName, OpaqueProxyConfig.Parse(proxy.ConfigJson))
         : null;
 
     private bool IsLocalService(UpstreamDefinition upstream) =>
