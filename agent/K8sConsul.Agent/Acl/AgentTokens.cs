@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Collections.Immutable;
 using System.Text.Json;
 using K8sConsul.Agent.Configuration;
-using K8sConsul.Agent.Lifecycle;
+using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Local;
 using K8sConsul.Contracts.GoJson;
 

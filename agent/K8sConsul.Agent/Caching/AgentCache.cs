@@ -1,6 +1,6 @@
 using System.Globalization;
 using K8sConsul.Acl;
-using K8sConsul.Agent.Lifecycle.Parts;
+using K8sConsul.Agent.Hosting;
 using K8sConsul.Api;
 using K8sConsul.Api.Tokens;
 using K8sConsul.Server.Subscriptions;

@@ -1,34 +1,40 @@
 using System.Globalization;
 using K8sConsul.Acl;
-using K8sConsul.Agent.Lifecycle;
-using K8sConsul.Agent.Lifecycle.Parts;
+using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Hosting;
 using K8sConsul.Api;
+using K8sConsul.Metrics;
 using K8sConsul.Server.Certificates;
 using K8sConsul.Timing;
+using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Certificates;
 
 /// <summary><c>/v1/agent/connect/ca/roots</c> and <c>/v1/agent/connect/ca/leaf/:service</c>, served from this agent's memory.</summary>
 internal sealed class MeshCertificates : IAgentPart
 {
-    private readonly AgentContext _agent;
     private readonly IClusterApi _cluster;
+    private readonly ApiSource _source;
+    private readonly Func<RuntimeConfig> _config;
+    private readonly TimeProvider _time;
     private readonly CaWatch _watch;
     private readonly LoopPart _watching;
     private readonly LeafCache _leaves;
 
-    /// <param name="rotationSpread">See <see cref="LeafCache.RotationSpread"/>.</param>
-    public MeshCertificates(AgentContext agent, IClusterApi cluster, TimeSpan rotationSpread)
+    public MeshCertificates(
+        IClusterApi cluster, ApiSource source, Func<RuntimeConfig> config, MetricsRegistry metrics, TimeProvider time, ILogger logger)
     {
-        _agent = agent;
         _cluster = cluster;
-        _watch = new CaWatch(cluster.InvokeAsync, agent.Source, agent.Time, Random.Shared.NextDouble, agent.Logger);
+        _source = source;
+        _config = config;
+        _time = time;
+        _watch = new CaWatch(cluster.InvokeAsync, source, time, Random.Shared.NextDouble, logger);
         _watching = new LoopPart(Name, _watch.RunAsync);
-        _leaves = new LeafCache(_watch, cluster.InvokeAsync, agent.Source, agent.Time, Random.Shared.NextDouble, agent.Logger)
+        _leaves = new LeafCache(_watch, cluster.InvokeAsync, source, time, Random.Shared.NextDouble, logger)
         {
-            RotationSpread = rotationSpread,
+            RotationSpread = config().Mesh.RotationSpread,
         };
-        agent.Telemetry.Registry.Gauge("mesh.leaf.expiry", () => (float?)(_leaves.EarliestExpiry - agent.Time.GetUtcNow())?.TotalSeconds);
+        metrics.Gauge("mesh.leaf.expiry", () => (float?)(_leaves.EarliestExpiry - time.GetUtcNow())?.TotalSeconds);
     }
 
     public string Name => "mesh certificates";
@@ -75,7 +81,7 @@ internal sealed class MeshCertificates : IAgentPart
         if (ca.Status.RootsIndex <= options.MinIndex)
         {
             // Any change ends the wait: a restore can lower the index.
-            using var deadline = new Deadline(WaitOf(options), _agent.Time, cancellationToken);
+            using var deadline = new Deadline(WaitOf(options), _time, cancellationToken);
             CaStatus first = ca.Status;
             while ((ca.Status.RootsIndex, ca.Status.ClusterId) == (first.RootsIndex, first.ClusterId)
                 && !deadline.Token.IsCancellationRequested)
@@ -110,10 +116,10 @@ internal sealed class MeshCertificates : IAgentPart
     }
 
     private bool IsForOtherDatacenter(ApiRequest request) =>
-        request.Query["dc"] is { Length: > 0 } name && name != _agent.Source.Datacenter;
+        request.Query["dc"] is { Length: > 0 } name && name != _source.Datacenter;
 
     private TimeSpan WaitOf(ReadOptions options) =>
-        new ReadLimits(_agent.Config.Queries.DefaultQueryTime, _agent.Config.Queries.MaxQueryTime).WaitOf(options);
+        new ReadLimits(_config().Queries.DefaultQueryTime, _config().Queries.MaxQueryTime).WaitOf(options);
 
     private static ApiResponse WithCacheHeaders(ApiResponse response, bool isHit, TimeSpan age) => isHit
         ? response.WithHeader("X-Cache", "HIT").WithHeader("Age", ((long)age.TotalSeconds).ToString(CultureInfo.InvariantCulture))

@@ -1,16 +1,17 @@
 using Grpc.Core;
 using K8sConsul.Agent.Configuration;
-using K8sConsul.Agent.Lifecycle;
-using K8sConsul.Agent.Lifecycle.Parts;
-using K8sConsul.Agent.Lifecycle.Settings;
+using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Membership;
+using K8sConsul.Agent.Tls;
 using K8sConsul.Api;
+using K8sConsul.Api.Memory;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Gossip;
 using K8sConsul.Grpc;
 using K8sConsul.Metrics;
 using K8sConsul.Server;
 using K8sConsul.Server.Rpc;
+using K8sConsul.Server.Settings;
 using K8sConsul.Server.Subscriptions.Wire;
 using K8sConsul.Timing;
 
@@ -41,7 +42,9 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
 
     private readonly RpcPool _pool;
     private readonly ApiForwarder _forwarder;
-    private readonly AgentContext _agent;
+    private readonly ApiSource _source;
+    private readonly Func<RuntimeConfig> _config;
+    private readonly AgentTls _tls;
     private readonly GossipPool _lan;
     private readonly RateLimiter _rateLimiter;
     private readonly TimeProvider _time;
@@ -54,16 +57,25 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     private Task _rebalancing = Task.CompletedTask;
     private volatile ServerList _alive = new(MemberList.Empty, LastForeign: null, []);
 
-    public RpcClusterApi(AgentContext agent, GossipPool lan)
+    public RpcClusterApi(
+        ApiSource source,
+        Func<RuntimeConfig> config,
+        AgentTls tls,
+        GossipPool lan,
+        RouteSettings routes,
+        MemoryBudget memory,
+        MetricsRegistry metrics,
+        TimeProvider time)
     {
-        _agent = agent;
+        _source = source;
+        _config = config;
+        _tls = tls;
         _lan = lan;
-        _time = agent.Time;
-        _pool = new RpcPool(agent.Tls, agent.Source.Datacenter);
-        _forwarder = new ApiForwarder(_pool, agent.Memory, _time);
-        Router = new ApiRouter(ServerModules.RoutesForClients(ServerSettings.Routes(agent)));
+        _time = time;
+        _pool = new RpcPool(tls, source.Datacenter);
+        _forwarder = new ApiForwarder(_pool, memory, _time);
+        Router = new ApiRouter(ServerModules.RoutesForClients(routes));
         _rateLimiter = new RateLimiter(_time);
-        MetricsRegistry metrics = agent.Telemetry.Registry;
         _calls = metrics.Counter("client.rpc", isHot: true);
         _failures = metrics.Counter("client.rpc.failed");
         _exceeded = metrics.Counter("client.rpc.exceeded");
@@ -82,7 +94,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         bool streamed = Router.Find(request.Path, out _) is { StreamsBody: true };
         bool isRead = string.Equals(request.Method, "GET", StringComparison.Ordinal);
         long started = _time.GetTimestamp();
-        RuntimeConfig config = _agent.Config;
+        RuntimeConfig config = _config();
         TimeSpan holdTimeout = config.Server.RpcHoldTimeout;
         var backoff = new ExponentialBackoff(holdTimeout / HoldFraction, holdTimeout);
         int retries = 0;
@@ -95,7 +107,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         while (true)
         {
             // Without a certificate the servers would refuse the connection, and the outcome of a write could be unknown.
-            bool mustWait = _agent.Tls.AwaitsCertificate;
+            bool mustWait = _tls.AwaitsCertificate;
             IReadOnlyList<string> servers = mustWait ? [] : Servers();
             failure = mustWait ? "no server has given this agent a certificate yet (auto_encrypt)" : failure;
             foreach (string server in servers)
@@ -103,7 +115,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
                 try
                 {
                     ApiResponse response = await _forwarder.SendAsync(server, request, toLeader: false, streamed, cancellationToken, TimeoutFor(request, config)).ConfigureAwait(false);
-                    if (ShowsOutdatedServer(request, response, _agent.Source.Datacenter))
+                    if (ShowsOutdatedServer(request, response, _source.Datacenter))
                     {
                         _order.MoveToEnd(server);
                     }
@@ -146,7 +158,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     public bool TryStartCall()
     {
         _calls.Increment();
-        if (_rateLimiter.TryTake(_agent.Config.Limits.RpcRate, _agent.Config.Limits.RpcBurstMax))
+        if (_rateLimiter.TryTake(_config().Limits.RpcRate, _config().Limits.RpcBurstMax))
         {
             return true;
         }
@@ -208,7 +220,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     /// <summary>The test for a server without streaming. If it is behind, it passes the requests that need fresh data on.</summary>
     private async Task<bool> NamesLeaderAsync(string server, CancellationToken cancellationToken)
     {
-        var request = new ApiRequest { Method = "GET", Path = "/v1/status/leader", Query = ApiQuery.Empty, Source = _agent.Source };
+        var request = new ApiRequest { Method = "GET", Path = "/v1/status/leader", Query = ApiQuery.Empty, Source = _source };
         try
         {
             using ApiResponse response = await _forwarder
@@ -272,7 +284,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
             if (member.Status == MemberStatus.Alive
                 && ServerParts.TryParse(member, out ServerParts server)
                 && _lan.ForeignServers?.IsForeign(member) != true
-                && string.Equals(server.Datacenter, _agent.Source.Datacenter, StringComparison.Ordinal))
+                && string.Equals(server.Datacenter, _source.Datacenter, StringComparison.Ordinal))
             {
                 (RestartTags.IsStopping(member) ? stopping : alive).Add(server.RpcAddress.ToString());
             }

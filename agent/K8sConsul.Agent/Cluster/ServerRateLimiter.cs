@@ -1,5 +1,4 @@
 using K8sConsul.Agent.Configuration;
-using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Api;
 using K8sConsul.Metrics;
 using K8sConsul.Timing;
@@ -11,32 +10,33 @@ namespace K8sConsul.Agent.Cluster;
 /// Rate limits of a server: <c>limits.rpc_rate</c> for requests made at this agent, <c>limits.request_limits</c> for requests from
 /// anywhere. Both follow a reload.
 /// </summary>
-internal sealed partial class ServerRateLimiter(AgentContext agent, Func<bool> isLeader)
+internal sealed partial class ServerRateLimiter(
+    ApiSource source, Func<RuntimeConfig> config, Func<bool> isLeader, MetricsRegistry metrics, TimeProvider time, ILogger logger)
 {
     /// <summary>A burst may use the allowance of this many seconds, as in Consul.</summary>
     private const int BurstSeconds = 10;
 
-    private readonly ILogger _logger = agent.Logs.CreateLogger("agent.server.rpc-rate-limit");
-    private readonly RateLimiter _local = new(agent.Time);
-    private readonly RateLimiter _reads = new(agent.Time);
-    private readonly RateLimiter _writes = new(agent.Time);
-    private readonly Counter _localExceeded = agent.Telemetry.Registry.Counter("client.rpc.exceeded");
+    private readonly ILogger _logger = logger;
+    private readonly RateLimiter _local = new(time);
+    private readonly RateLimiter _reads = new(time);
+    private readonly RateLimiter _writes = new(time);
+    private readonly Counter _localExceeded = metrics.Counter("client.rpc.exceeded");
 
     private readonly CounterFamily<(string Limit, string Path, bool Enforced)> _exceeded =
-        agent.Telemetry.Registry.Counters<(string Limit, string Path, bool Enforced)>(
+        metrics.Counters<(string Limit, string Path, bool Enforced)>(
             "rpc.rate_limit.exceeded",
             static key => [new("limit_type", key.Limit), new("op", key.Path), new("mode", key.Enforced ? "enforcing" : "permissive")]);
 
     /// <returns>The response that rejects the request, or null to serve it.</returns>
     public ApiResponse? Throttle(ApiRequest request, ApiRoute route)
     {
-        LimitsConfig limits = agent.Config.Limits;
+        LimitsConfig limits = config().Limits;
         if ((double.IsPositiveInfinity(limits.RpcRate) && limits.Requests.Mode == RequestLimitMode.Disabled) || IsExempt(route))
         {
             return null;
         }
 
-        bool isLocal = request.Source.Node == agent.Source.Node && request.Source.Datacenter == agent.Source.Datacenter;
+        bool isLocal = request.Source.Node == source.Node && request.Source.Datacenter == source.Datacenter;
         if (isLocal && !_local.TryTake(limits.RpcRate, limits.RpcBurstMax))
         {
             _localExceeded.Increment();

@@ -6,15 +6,16 @@ using K8sConsul.Agent.Cluster;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Dns;
 using K8sConsul.Agent.Events;
+using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Lifecycle.Parts;
 using K8sConsul.Agent.Lifecycle.Restarts;
 using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Proxies;
 using K8sConsul.Agent.RemoteJobs;
 using K8sConsul.Agent.Telemetry;
-using K8sConsul.Agent.Views;
 using K8sConsul.Agent.Watches;
 using K8sConsul.Api;
+using K8sConsul.Metrics;
 using K8sConsul.Server;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Storage;
@@ -37,24 +38,29 @@ internal sealed class AgentParts
     private AgentParts(AgentContext agent, GossipPools gossip, ConsulServer? server, DnsConfiguration? dns, AgentRequests requests)
     {
         RuntimeConfig config = agent.Config;
-        IClusterApi cluster = server is null ? new RpcClusterApi(agent, gossip.Lan) : server.Api;
+        Func<RuntimeConfig> currentConfig = () => agent.Config; // For the parts that follow a reload.
+        MetricsRegistry metrics = agent.Telemetry.Registry;
+        IClusterApi cluster = server is null
+            ? new RpcClusterApi(
+                agent.Source, currentConfig, agent.Tls, gossip.Lan, ServerSettings.Routes(agent), agent.Memory, metrics, agent.Time)
+            : server.Api;
         var client = cluster as RpcClusterApi;
         _agent = agent;
         _local = new LocalServices(agent, cluster);
-        var jobs = new JobRunner(agent, cluster);
+        var jobs = new JobRunner(cluster, agent.Source, currentConfig, agent.Tokens, agent.Time, agent.Logger);
         var events = new UserEvents(agent.Source.Node, () => _local.Registry.State.Current, jobs.Receive, agent.Logger);
         var authorizers = new AgentAuthorizers(AclSettings.Of(agent), server, cluster, agent.Source, agent.Tokens, agent.Time);
         _cache = new AgentCache(
             cluster,
             authorizers,
             CacheSettings.Of(config),
-            new CacheMetrics(agent.Telemetry.Registry),
+            new CacheMetrics(metrics),
             agent.Time,
             AgentContext.Stagger,
             agent.Logs.CreateLogger("agent.cache"));
         IClusterApi cached = config.Http.UseCache ? _cache : cluster;
         ClientViews? views = ClientViews.Create(agent, client);
-        var certificates = new MeshCertificates(agent, cluster, config.Mesh.RotationSpread);
+        var certificates = new MeshCertificates(cluster, agent.Source, currentConfig, metrics, agent.Time, agent.Logger);
         _dns = dns is null ? null : new DnsPort(agent, server, views?.Store, _cache, dns);
         Departure = new Departure(agent, gossip, server, _local.Sync);
         RegistratorLink? registrator = agent.Restart.HasRegistrator ? new RegistratorLink(agent, gossip.Lan, _local.Sync) : null;
@@ -64,29 +70,38 @@ internal sealed class AgentParts
         server?.Api.UseAgent(new ApiRouter(ofPools));
         IClusterApi reads = views?.InFrontOf(cached) ?? cached;
         var proxyInputs = new ProxyInputSource(views?.Store, cluster);
+        var meshGateways = new MeshGatewayFeed(cluster, agent.Time);
         ApiRoute[] ofMesh =
         [
             .. certificates.Routes(),
-            .. new ServiceConfigEndpoints(agent, _local.Registry, proxyInputs, certificates, new(cluster, agent.Time)).Routes(),
-            .. new ProxyHealthEndpoint(agent, reads).Routes(),
-            .. new AuthorizeEndpoint(agent, proxyInputs).Routes(),
+            .. new ServiceConfigEndpoints(currentConfig, _local.Registry, proxyInputs, certificates, meshGateways, agent.Time).Routes(),
+            .. new ProxyHealthEndpoint(currentConfig, reads, agent.Time).Routes(),
+            .. new AuthorizeEndpoint(currentConfig, proxyInputs).Routes(),
         ];
         var joins = new ClusterJoin(agent, gossip, requests.End);
+        var status = new AgentStatusEndpoint(agent.Source, agent.Tls, () => joins.LanError, _local.Sync);
         _http = config.Addresses.Http.Count + config.Addresses.Https.Count == 0 ? null : new HttpPort(
             agent,
             control,
             _local,
-            [.. ofPools, .. ofMesh, .. registrator?.Routes() ?? [], new AgentStatusEndpoint(agent, joins, _local.Sync).Route()],
+            [.. ofPools, .. ofMesh, .. registrator?.Routes() ?? [], status.Route()],
             _dns,
             new ReadinessGate(server is null ? reads : new LivenessGate(reads, server.Raft), started, () => Departure.IsDraining),
             (server?.Api.Router ?? client!.Router).Routes,
             authorizers);
-        _watches = new ConfiguredWatches(agent);
+        _watches = new ConfiguredWatches(currentConfig, agent.Time, agent.Logger);
         FloodJoin? flood = gossip.Wan is { } wan ? new FloodJoin(agent, gossip.Lan, wan) : null;
         if (server is not null)
         {
-            server.Api.Throttle = new ServerRateLimiter(agent, () => server.Raft.View.IsLeader).Throttle;
-            ServerGauges.Register(agent.Telemetry.Registry, server, agent.Source.Datacenter);
+            var limiter = new ServerRateLimiter(
+                agent.Source,
+                currentConfig,
+                () => server.Raft.View.IsLeader,
+                metrics,
+                agent.Time,
+                agent.Logs.CreateLogger("agent.server.rpc-rate-limit"));
+            server.Api.Throttle = limiter.Throttle;
+            ServerGauges.Register(metrics, server, agent.Source.Datacenter);
             server.LeaderSeen += (_, _) => _local.Sync.TriggerChanges();
         }
 

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
 using K8sConsul.Agent.Configuration;
-using K8sConsul.Agent.Lifecycle;
+using K8sConsul.Agent.Hosting;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;

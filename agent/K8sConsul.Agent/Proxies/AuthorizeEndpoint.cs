@@ -1,6 +1,5 @@
 using K8sConsul.Acl;
 using K8sConsul.Agent.Configuration;
-using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
@@ -10,7 +9,7 @@ using K8sConsul.Server.MeshCatalog;
 namespace K8sConsul.Agent.Proxies;
 
 /// <summary>Decides one connection for a native service or another proxy, which has verified the caller's certificate itself.</summary>
-internal sealed class AuthorizeEndpoint(AgentContext agent, ProxyInputSource source)
+internal sealed class AuthorizeEndpoint(Func<RuntimeConfig> config, ProxyInputSource source)
 {
     private const int BodyBytesMax = 64 * 1024;
 
@@ -27,7 +26,7 @@ internal sealed class AuthorizeEndpoint(AgentContext agent, ProxyInputSource sou
     {
         (string target, string caller) = Decode(request);
         request.Authorizer.Demand(AclAccess.Write, AclResource.Service, target);
-        var query = new ProxyQuery(target) { DefaultPolicy = agent.Config.Mesh.DefaultIntentionPolicy };
+        var query = new ProxyQuery(target) { DefaultPolicy = config().Mesh.DefaultIntentionPolicy };
         ProxyInput input = (await source.ReadAsync(request, query, known: null, cancellationToken).ConfigureAwait(false)).Intentions;
         IEnumerable<Intention> intentions = input.Entries.Cast<ServiceIntentionsEntry>().SelectMany(static entry => entry.ToIntentions());
         IntentionDecision decision = new IntentionSet(target, intentions, input.AllowsByDefault).For(caller).Connection;
@@ -37,7 +36,7 @@ internal sealed class AuthorizeEndpoint(AgentContext agent, ProxyInputSource sou
             json.Name("Authorized"u8);
             json.Bool(decision.Allowed);
             json.Name("Reason"u8);
-            json.String(ReasonOf(decision, agent.Config.Acl));
+            json.String(ReasonOf(decision, config().Acl));
             json.EndObject();
         });
     }

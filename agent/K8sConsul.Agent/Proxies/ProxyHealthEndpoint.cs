@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using K8sConsul.Acl;
-using K8sConsul.Agent.Lifecycle;
+using K8sConsul.Agent.Configuration;
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
@@ -14,7 +14,7 @@ namespace K8sConsul.Agent.Proxies;
 /// exceed <c>limits.http_max_conns_per_client</c>.
 /// </summary>
 /// <param name="cluster">With views and the cache in front. It filters each read by the caller's token.</param>
-internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluster)
+internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterApi cluster, TimeProvider time)
 {
     private const int TargetsMax = 4096;
     private const string Connect = "/v1/health/connect/";
@@ -38,7 +38,7 @@ internal sealed class ProxyHealthEndpoint(AgentContext agent, IClusterApi cluste
             throw ApiRefusedException.BadRequest("Expected one of the absences for each target");
         }
 
-        using var deadline = new Deadline(LongPoll.WaitOf(request, agent.Config.Queries), agent.Time, cancellationToken);
+        using var deadline = new Deadline(LongPoll.WaitOf(request, config().Queries), time, cancellationToken);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
         Task<Outcome?>[] reads =
             [.. targets.Select((target, position) => WatchAsync(request, target, position, absences?[position], stop.Token))];

@@ -1,7 +1,7 @@
 using K8sConsul.Acl;
 using K8sConsul.Agent.Api;
 using K8sConsul.Agent.Certificates;
-using K8sConsul.Agent.Lifecycle;
+using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Local;
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
@@ -16,7 +16,12 @@ namespace K8sConsul.Agent.Proxies;
 
 /// <summary>The reads of one local service that include central configuration. They block on a hash of their response.</summary>
 internal sealed class ServiceConfigEndpoints(
-    AgentContext agent, LocalRegistry registry, ProxyInputSource source, MeshCertificates certificates, MeshGatewayFeed meshGateways)
+    Func<RuntimeConfig> config,
+    LocalRegistry registry,
+    ProxyInputSource source,
+    MeshCertificates certificates,
+    MeshGatewayFeed meshGateways,
+    TimeProvider time)
 {
     private const int UpstreamsMax = 4096;
 
@@ -38,7 +43,7 @@ internal sealed class ServiceConfigEndpoints(
     private async ValueTask<ApiResponse> PollAsync(
         ApiRequest request, Func<ApiRequest, CancellationToken, Task<Result>> read, CancellationToken cancellationToken)
     {
-        using var deadline = new Deadline(LongPoll.WaitOf(request, agent.Config.Queries), agent.Time, cancellationToken);
+        using var deadline = new Deadline(LongPoll.WaitOf(request, config().Queries), time, cancellationToken);
         while (true)
         {
             Task[] registration = request.Argument.Length > 0 ? [registry.State.NextServiceChange(request.Argument)] : [];
@@ -63,13 +68,13 @@ internal sealed class ServiceConfigEndpoints(
     {
         ServiceRecord registered = Registered(request.Argument);
         request.Authorizer.Demand(AclAccess.Read, AclResource.Service, registered.Service);
-        if (!agent.Config.Mesh.MergesCentralConfig || CentralConfig.SubjectOf(registered) is not { } service)
+        if (!config().Mesh.MergesCentralConfig || CentralConfig.SubjectOf(registered) is not { } service)
         {
-            return Show(registered, stop => Task.Delay(Timeout.InfiniteTimeSpan, agent.Time, stop));
+            return Show(registered, stop => Task.Delay(Timeout.InfiniteTimeSpan, time, stop));
         }
 
         ProxyQuery query = QueryOf(service, registered);
-        using var deadline = new Deadline(CentralTimeout, agent.Time, cancellationToken);
+        using var deadline = new Deadline(CentralTimeout, time, cancellationToken);
         try
         {
             ProxyInputs inputs = await source.ReadAsync(request, query, known: null, deadline.Token).ConfigureAwait(false);
@@ -78,7 +83,7 @@ internal sealed class ServiceConfigEndpoints(
         catch (Exception e) when (e is ApiRefusedException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
             // This endpoint must work without servers, and no access decision depends on it.
-            return Show(registered, stop => Task.Delay(CentralTimeout, agent.Time, stop));
+            return Show(registered, stop => Task.Delay(CentralTimeout, time, stop));
         }
 
         Result Show(ServiceRecord record, Func<CancellationToken, Task> wait)
@@ -102,7 +107,7 @@ internal sealed class ServiceConfigEndpoints(
         FormatVersion format = FormatVersions.Negotiate(request.Query[FormatVersions.Parameter]);
         ProxyQuery query = QueryOf(service, registered) with { Format = format };
         ProxyInputs inputs = await source.ReadAsync(request, query, known: null, cancellationToken).ConfigureAwait(false);
-        CentralConfig? central = agent.Config.Mesh.MergesCentralConfig ? new CentralConfig(inputs.Entries) : null;
+        CentralConfig? central = config().Mesh.MergesCentralConfig ? new CentralConfig(inputs.Entries) : null;
         var builder = new ProxyFeedBuilder(inputs, request.Source.Datacenter, trustDomain)
         {
             InheritsMutualTlsMode = string.IsNullOrEmpty(registered.Proxy?.MutualTlsMode),
@@ -120,13 +125,13 @@ internal sealed class ServiceConfigEndpoints(
 
     private ProxyQuery QueryOf(string service, ServiceRecord registered)
     {
-        ProxyQuery query = ProxyQuery.Of(service, registered) with { DefaultPolicy = agent.Config.Mesh.DefaultIntentionPolicy };
-        return query.Mode.Length == 0 && !agent.Config.Mesh.MergesCentralConfig ? query with { Mode = "direct" } : query;
+        ProxyQuery query = ProxyQuery.Of(service, registered) with { DefaultPolicy = config().Mesh.DefaultIntentionPolicy };
+        return query.Mode.Length == 0 && !config().Mesh.MergesCentralConfig ? query with { Mode = "direct" } : query;
     }
 
     private ServiceRecord WithLocality(ServiceRecord service)
     {
-        (string region, string zone) = (agent.Config.Identity.Region, agent.Config.Identity.Zone);
+        (string region, string zone) = (config().Identity.Region, config().Identity.Zone);
         bool inherits = service.Locality is null or { Region: "", Zone: "" } && (region.Length > 0 || zone.Length > 0);
         return inherits ? service with { Locality = new LocalityRecord { Region = region, Zone = zone } } : service;
     }

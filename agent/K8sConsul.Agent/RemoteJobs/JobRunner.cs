@@ -1,6 +1,7 @@
 using System.Text.Json;
-using K8sConsul.Agent.Lifecycle;
-using K8sConsul.Agent.Lifecycle.Parts;
+using K8sConsul.Agent.Acl;
+using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Hosting;
 using K8sConsul.Api;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Posix;
@@ -10,7 +11,8 @@ using UserEvent = K8sConsul.Agent.Events.UserEvent;
 namespace K8sConsul.Agent.RemoteJobs;
 
 /// <summary>Runs what <c>consul exec</c> asks for, where the configuration allows it.</summary>
-internal sealed partial class JobRunner(AgentContext agent, IClusterApi cluster) : IAgentPart
+internal sealed partial class JobRunner(
+    IClusterApi cluster, ApiSource source, Func<RuntimeConfig> config, AgentTokens tokens, TimeProvider time, ILogger logger) : IAgentPart
 {
     /// <summary>At the same time. Further jobs are left to the other agents.</summary>
     public const int RunningMax = 64;
@@ -26,7 +28,7 @@ internal sealed partial class JobRunner(AgentContext agent, IClusterApi cluster)
 
     private static readonly TimeSpan LifeSignMax = TimeSpan.FromHours(1);
 
-    private readonly ILogger _logger = agent.Logger;
+    private readonly ILogger _logger = logger;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Lock _gate = new();
     private readonly HashSet<Task> _running = [];
@@ -38,7 +40,7 @@ internal sealed partial class JobRunner(AgentContext agent, IClusterApi cluster)
     /// <summary>Begins the job of an event, and does not wait for it.</summary>
     public void Receive(UserEvent fired)
     {
-        if (!agent.Config.RunsRemoteJobs)
+        if (!config().RunsRemoteJobs)
         {
             LogDisabled(fired.Name, fired.Id);
             return;
@@ -78,7 +80,7 @@ internal sealed partial class JobRunner(AgentContext agent, IClusterApi cluster)
     {
         try
         {
-            var keys = new JobKeys(PlaceOf(fired), cluster, agent.Source, agent.Tokens.Agent);
+            var keys = new JobKeys(PlaceOf(fired), cluster, source, tokens.Agent);
             RemoteJob job = await keys.ReadJobAsync(stop).ConfigureAwait(false);
             await keys.AcknowledgeAsync(stop).ConfigureAwait(false);
             int exitCode = await RunAsync(fired.Id, job, keys, stop).ConfigureAwait(false);
@@ -106,7 +108,7 @@ internal sealed partial class JobRunner(AgentContext agent, IClusterApi cluster)
             var program = SpawnedProgram.Start(
                 new SpawnRequest(arguments) { Environment = SpawnRequest.OwnEnvironment(), EmptyInput = true, Output = output.WritingEnd });
             output.CloseWritingEnd();
-            await foreach (ReadOnlyMemory<byte> piece in new OutputPieces(output.Reader, LifeSignOf(job), agent.Time).ReadAllAsync(stop).ConfigureAwait(false))
+            await foreach (ReadOnlyMemory<byte> piece in new OutputPieces(output.Reader, LifeSignOf(job), time).ReadAllAsync(stop).ConfigureAwait(false))
             {
                 await keys.WriteOutputAsync(piece, stop).ConfigureAwait(false);
             }

@@ -1,5 +1,5 @@
 using K8sConsul.Agent.Configuration;
-using K8sConsul.Agent.Lifecycle.Parts;
+using K8sConsul.Agent.Hosting;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.Tracing;
 

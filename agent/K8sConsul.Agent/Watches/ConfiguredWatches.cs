@@ -1,5 +1,5 @@
-using K8sConsul.Agent.Lifecycle;
-using K8sConsul.Agent.Lifecycle.Parts;
+using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Hosting;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Watches;
 using K8sConsul.Go;
@@ -9,9 +9,9 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.Agent.Watches;
 
 /// <summary>Runs the watches of the configuration. They ask the agent's own HTTP API, as any client would.</summary>
-internal sealed partial class ConfiguredWatches(AgentContext agent) : IAgentPart
+internal sealed partial class ConfiguredWatches(Func<RuntimeConfig> config, TimeProvider time, ILogger logger) : IAgentPart
 {
-    private readonly ILogger _logger = agent.Logger;
+    private readonly ILogger _logger = logger;
     private readonly CancellationTokenSource _stopping = new();
 
     // A reload may come while the agent stops.
@@ -43,7 +43,7 @@ internal sealed partial class ConfiguredWatches(AgentContext agent) : IAgentPart
             if (!_stopping.IsCancellationRequested)
             {
                 CancellationToken replaced = _replaced.Token;
-                _running.AddRange(WatchDefinition.ReadAll(agent.Config).Select(watch => Task.Run(() => FollowAsync(watch, replaced), CancellationToken.None)));
+                _running.AddRange(WatchDefinition.ReadAll(config()).Select(watch => Task.Run(() => FollowAsync(watch, replaced), CancellationToken.None)));
             }
         }
     }
@@ -64,7 +64,7 @@ internal sealed partial class ConfiguredWatches(AgentContext agent) : IAgentPart
 
     private async Task FollowAsync(WatchDefinition definition, CancellationToken replaced)
     {
-        ConsulClientOptions options = OwnApi.Options(agent.Config) with { Token = definition.Token, Datacenter = definition.Datacenter };
+        ConsulClientOptions options = OwnApi.Options(config()) with { Token = definition.Token, Datacenter = definition.Datacenter };
         using ConsulClient? client = ConsulClient.TryCreate(options, out string error);
         if (client is null)
         {
@@ -73,7 +73,7 @@ internal sealed partial class ConfiguredWatches(AgentContext agent) : IAgentPart
         }
 
         IWatchHandler handler = HandlerOf(definition);
-        var watch = new Watch(definition.Query, new PatientClient(client, agent.Time), agent.Time);
+        var watch = new Watch(definition.Query, new PatientClient(client, time), time);
         try
         {
             await foreach (WatchChange change in watch.ChangesAsync(
@@ -97,7 +97,7 @@ internal sealed partial class ConfiguredWatches(AgentContext agent) : IAgentPart
     {
         if (definition.Http is { } http)
         {
-            return new HttpWatchHandler(http, agent.Time, _logger);
+            return new HttpWatchHandler(http, time, _logger);
         }
 
         if (definition.Script.Length == 0)

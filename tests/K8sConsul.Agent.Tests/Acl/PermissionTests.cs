@@ -98,10 +98,10 @@ public sealed class PermissionTests
             .Concat(new MetricsEndpoint(null!, null!, "n1").Routes())
             .Concat(new AgentTokenEndpoints(null!, "n1", null!).Routes())
             .Concat(new LocalServiceEndpoints(null!, null!, "n1").Routes())
-            .Concat(new ServiceConfigEndpoints(null!, null!, null!, null!, null!).Routes())
-            .Concat(new ProxyHealthEndpoint(null!, null!).Routes())
+            .Concat(new ServiceConfigEndpoints(null!, null!, null!, null!, null!, null!).Routes())
+            .Concat(new ProxyHealthEndpoint(null!, null!, null!).Routes())
             .Concat(new AuthorizeEndpoint(null!, null!).Routes())
-            .Append(new AgentStatusEndpoint(null!, null!, null!).Route())
+            .Append(new AgentStatusEndpoint(null!, null!, null!, null!).Route())
             .SelectMany(route => route.Operations.Select(operation => (route, operation)));
 
     private static async Task PrepareAsync(HttpClient http)

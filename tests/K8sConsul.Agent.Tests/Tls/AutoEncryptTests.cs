@@ -7,6 +7,7 @@ using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Agent.Lifecycle.Parts;
 using K8sConsul.Agent.Logging;

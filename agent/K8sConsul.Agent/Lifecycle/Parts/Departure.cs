@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Membership;
 using K8sConsul.Raft;

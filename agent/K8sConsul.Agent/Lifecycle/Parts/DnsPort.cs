@@ -2,6 +2,7 @@ using System.Net;
 using K8sConsul.Agent.Caching;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Dns;
+using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Telemetry;

@@ -1,5 +1,6 @@
 using System.Text;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Membership;

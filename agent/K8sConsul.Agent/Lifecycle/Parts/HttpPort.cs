@@ -1,6 +1,7 @@
 using K8sConsul.Agent.Acl;
 using K8sConsul.Agent.Api;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Http;
 using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Telemetry;

@@ -2,6 +2,7 @@ using K8sConsul.Agent.Api;
 using K8sConsul.Agent.Checks;
 using K8sConsul.Agent.Checks.Probes;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Local.Storage;

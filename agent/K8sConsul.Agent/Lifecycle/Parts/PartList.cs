@@ -1,3 +1,4 @@
+using K8sConsul.Agent.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle.Parts;

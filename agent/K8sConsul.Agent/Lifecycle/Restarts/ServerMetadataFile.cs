@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Hosting;
 using K8sConsul.Go;
 using K8sConsul.Storage;
 using Microsoft.Extensions.Logging;

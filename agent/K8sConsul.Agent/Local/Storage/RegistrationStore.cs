@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using K8sConsul.Agent.Configuration.Definitions;
-using K8sConsul.Agent.Lifecycle;
+using K8sConsul.Agent.Hosting;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Storage;
 using Microsoft.Extensions.Logging;

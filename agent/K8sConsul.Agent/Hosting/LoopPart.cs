@@ -1,4 +1,4 @@
-namespace K8sConsul.Agent.Lifecycle.Parts;
+namespace K8sConsul.Agent.Hosting;
 
 /// <summary>Work that goes on beside the rest of the agent until it stops.</summary>
 /// <param name="name">For the log.</param>

@@ -1,11 +1,11 @@
 using K8sConsul.Agent.Cluster;
 using K8sConsul.Agent.Configuration;
-using K8sConsul.Agent.Lifecycle;
-using K8sConsul.Agent.Lifecycle.Parts;
+using K8sConsul.Agent.Hosting;
+using K8sConsul.Agent.Views;
 using K8sConsul.Api;
 using K8sConsul.Server.Subscriptions.Wire;
 
-namespace K8sConsul.Agent.Views;
+namespace K8sConsul.Agent.Lifecycle.Parts;
 
 /// <summary>Sets up the views of a client agent from its configuration.</summary>
 internal sealed class ClientViews

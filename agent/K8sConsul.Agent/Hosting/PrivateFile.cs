@@ -1,6 +1,6 @@
 using K8sConsul.Storage;
 
-namespace K8sConsul.Agent.Lifecycle;
+namespace K8sConsul.Agent.Hosting;
 
 /// <summary>Files of the data directory that only their owner reads, because they hold secrets.</summary>
 internal static class PrivateFile

@@ -1,6 +1,6 @@
 using K8sConsul.Agent.Configuration;
 
-namespace K8sConsul.Agent.Lifecycle.Parts;
+namespace K8sConsul.Agent.Hosting;
 
 /// <summary>A part of an agent with a life of its own. It is started at most once and stopped at most once.</summary>
 internal interface IAgentPart
