@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
 using K8sConsul.Acl;
-using K8sConsul.Agent.Tests.Telemetry;
+using K8sConsul.Agent.Tests.Support;
 using static K8sConsul.Agent.Tests.Acl.AclHttp;
 
 namespace K8sConsul.Agent.Tests.Acl;

@@ -1,5 +1,5 @@
 using K8sConsul.Agent.Caching;
-using K8sConsul.Agent.Tests.Telemetry;
+using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Api;
 
 namespace K8sConsul.Agent.Tests.Acl;

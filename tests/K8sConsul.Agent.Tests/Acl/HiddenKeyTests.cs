@@ -1,5 +1,5 @@
 using System.Globalization;
-using K8sConsul.Agent.Tests.Telemetry;
+using K8sConsul.Agent.Tests.Support;
 
 namespace K8sConsul.Agent.Tests.Acl;
 

@@ -6,7 +6,7 @@ using K8sConsul.Agent.Api;
 using K8sConsul.Agent.Certificates;
 using K8sConsul.Agent.Proxies;
 using K8sConsul.Agent.Telemetry;
-using K8sConsul.Agent.Tests.Telemetry;
+using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Api;
 using K8sConsul.Server;
 using K8sConsul.Server.Settings;

@@ -8,7 +8,7 @@ using System.Text.Json.Nodes;
 using K8sConsul.Agent.Checks.External;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Tests.Configuration;
-using K8sConsul.Agent.Tests.Telemetry;
+using K8sConsul.Agent.Tests.Support;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Tests.Checks;

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using K8sConsul.Agent.Tests.Acl;
-using K8sConsul.Agent.Tests.Telemetry;
+using K8sConsul.Agent.Tests.Support;
 using static K8sConsul.Agent.Tests.Acl.AclHttp;
 
 namespace K8sConsul.Agent.Tests.ConfigEntries;

@@ -3,7 +3,7 @@ using System.Net;
 using System.Text;
 using K8sConsul.Agent.Dns;
 using K8sConsul.Agent.Tests.Caching;
-using K8sConsul.Agent.Tests.Telemetry;
+using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Api;
 using K8sConsul.Dns;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Agent.Configuration;
-using K8sConsul.Agent.Tests.Telemetry;
+using K8sConsul.Agent.Tests.Support;
 
 namespace K8sConsul.Agent.Tests.Lifecycle;
 

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using K8sConsul.Agent.Tests.Acl;
 using K8sConsul.Agent.Tests.Proxies;
-using K8sConsul.Agent.Tests.Telemetry;
+using K8sConsul.Agent.Tests.Support;
 
 namespace K8sConsul.Agent.Tests.Peering;
 

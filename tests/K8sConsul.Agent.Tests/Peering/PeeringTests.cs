@@ -3,7 +3,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using K8sConsul.Agent.Tests.Dns;
-using K8sConsul.Agent.Tests.Telemetry;
+using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Agent.Tests.Tls;
 using K8sConsul.Dns;
 

@@ -1,5 +1,5 @@
 using K8sConsul.Agent.Tests.Acl;
-using K8sConsul.Agent.Tests.Telemetry;
+using K8sConsul.Agent.Tests.Support;
 
 namespace K8sConsul.Agent.Tests.Proxies;
 

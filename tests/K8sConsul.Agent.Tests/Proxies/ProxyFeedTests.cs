@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using K8sConsul.Agent.Tests.Acl;
 using K8sConsul.Agent.Tests.Dns;
-using K8sConsul.Agent.Tests.Telemetry;
+using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Dns;
 using K8sConsul.Mesh;
 

@@ -5,7 +5,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Agent.Configuration;
-using K8sConsul.Agent.Tests.Telemetry;
+using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;

@@ -11,7 +11,7 @@ using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Agent.Lifecycle.Parts;
 using K8sConsul.Agent.Logging;
-using K8sConsul.Agent.Tests.Telemetry;
+using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Grpc.Net;
 using K8sConsul.Logging;

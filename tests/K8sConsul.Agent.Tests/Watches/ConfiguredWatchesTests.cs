@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text;
-using K8sConsul.Agent.Tests.Telemetry;
+using K8sConsul.Agent.Tests.Support;
 
 namespace K8sConsul.Agent.Tests.Watches;
 

@@ -6,7 +6,7 @@ using K8sConsul.Agent.Logging;
 using K8sConsul.Logging;
 using Microsoft.Extensions.Logging;
 
-namespace K8sConsul.Agent.Tests.Telemetry;
+namespace K8sConsul.Agent.Tests.Support;
 
 /// <summary>An agent of ours in development mode, in this process, on free ports of the loopback address.</summary>
 internal sealed class OurAgent : IAsyncDisposable
