@@ -5,7 +5,6 @@ using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Forwarding;
-using K8sConsul.Operator.Gateways;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Reconcilers;
 
@@ -15,8 +14,6 @@ namespace K8sConsul.Operator;
 /// <remarks>A sub-reconciler that fails stops no other one. It can only block changes to the workloads that depend on it.</remarks>
 public sealed partial class ClusterController : IController<ConsulCluster>, IFinalizer<ConsulCluster>
 {
-    internal const string Finalizer = "k8sconsul.io/cleanup";
-
     // Consul's health cannot be watched, so it is polled.
     private static readonly TimeSpan BusyInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(10);
@@ -94,7 +91,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
 
     public Platform Platform { get; init; } = Platform.Default;
 
-    public string Identifier => Finalizer;
+    public string Identifier => OperatorIdentity.Finalizer;
 
     public async Task<TimeSpan?> ReconcileAsync(ConsulCluster entity, CancellationToken cancellation)
     {

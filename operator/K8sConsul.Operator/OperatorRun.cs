@@ -30,13 +30,11 @@ public sealed record OperatorOptions(
 /// <summary>The operator's process: one of its copies works, all answer probes.</summary>
 public static class OperatorRun
 {
-    public const string Name = "consul-operator";
-
     public static async Task<int> RunAsync(OperatorOptions options, CancellationToken stop)
     {
         TimeProvider time = TimeProvider.System;
-        using IDisposable? traces = TraceExport.Start(Name, Environment.MachineName, ReconcileTrace.SourceName);
-        using KubeApi api = KubeApi.Connect(Name, options.Kubeconfig);
+        using IDisposable? traces = TraceExport.Start(OperatorIdentity.Name, Environment.MachineName, ReconcileTrace.SourceName);
+        using KubeApi api = KubeApi.Connect(OperatorIdentity.Name, options.Kubeconfig);
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
         builder.Logging.AddSimpleConsole(console => console.SingleLine = true);
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning);
@@ -64,7 +62,7 @@ public static class OperatorRun
 
         Task caching = Task.WhenAll(scopes.Select(scope => scope.Clusters.RunAsync(ending.Token)));
         string identity = $"{Environment.MachineName}-{Guid.NewGuid().ToString("N")[..8]}";
-        var election = new LeaderElection(api, api.Namespace, Name, identity, time, loggers.CreateLogger("election"));
+        var election = new LeaderElection(api, api.Namespace, OperatorIdentity.Name, identity, time, loggers.CreateLogger("election"));
         var entries = new ConfigEntryController(
             api, [.. namespaces], () => scopes.SelectMany(scope => scope.Clusters.Objects.Values), time, loggers);
         var selfService = new SelfServiceController(

@@ -5,7 +5,7 @@ using System.Text.Json;
 using K8sConsul.Entities;
 using K8sConsul.Entities.GatewayApi;
 using K8sConsul.Operator;
-using K8sConsul.Operator.Injection;
+using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Snapshots;
 
 EntityJson.Register();

@@ -26,8 +26,8 @@ public sealed class ScopeControllers
     public ScopeControllers(KubeApi api, string? inNamespace, TimeProvider time, ILoggerFactory loggers)
     {
         (_api, _namespace, _time, _loggers) = (api, inNamespace, time, loggers);
-        _events = new EventRecorder(api, OperatorRun.Name, time, loggers.CreateLogger("events"));
-        _claims = new EntityClaims(api, OperatorRun.Name, time);
+        _events = new EventRecorder(api, OperatorIdentity.Name, time, loggers.CreateLogger("events"));
+        _claims = new EntityClaims(api, OperatorIdentity.Name, time);
         _backups = InformerOf(ConsulBackup.Resource);
         Clusters = InformerOf(ConsulCluster.Resource);
     }

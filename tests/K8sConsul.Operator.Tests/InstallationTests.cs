@@ -5,6 +5,7 @@ using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Election;
 using K8sConsul.Entities;
+using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Tests;
 
@@ -52,10 +53,10 @@ public sealed class InstallationTests : NamespaceTest
     {
         var configuration = KubernetesClientConfiguration.BuildConfigFromConfigFile(Server.Kubeconfig);
         configuration.Namespace = Namespace;
-        using var firstApi = new KubeApi(configuration, OperatorRun.Name);
+        using var firstApi = new KubeApi(configuration, OperatorIdentity.Name);
         var time = new FakeTimeProvider();
-        var first = new EntityClaims(firstApi, OperatorRun.Name, time);
-        var second = new EntityClaims(Api, OperatorRun.Name, time);
+        var first = new EntityClaims(firstApi, OperatorIdentity.Name, time);
+        var second = new EntityClaims(Api, OperatorIdentity.Name, time);
         V1ObjectMeta cluster = (await Api.CreateAsync(ConsulCluster.Resource, new() { Metadata = Named("consul") }, default)).Metadata;
         Task<bool> ClaimAsync(EntityClaims claims) => claims.TryClaimAsync(ConsulCluster.Resource, cluster, default);
 
@@ -66,7 +67,7 @@ public sealed class InstallationTests : NamespaceTest
         for (int renewal = 0; renewal < 2; renewal++)
         {
             time.Advance(EntityClaims.TakeoverDelay);
-            var lease = new V1Lease { Metadata = Named(OperatorRun.Name), Spec = new() { LeaseTransitions = renewal } };
+            var lease = new V1Lease { Metadata = Named(OperatorIdentity.Name), Spec = new() { LeaseTransitions = renewal } };
             await Api.ApplyAsync(KubeResources.Leases, lease, default);
             Assert.False(await ClaimAsync(second));
         }

@@ -3,6 +3,7 @@ using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
+using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Tests;
 
@@ -19,7 +20,7 @@ public abstract class NamespaceTest : IAsyncLifetime
     {
         EntityJson.Register();
         Server = await KubeApiServer.SharedAsync();
-        Api = KubeApi.Connect(OperatorRun.Name, Server.Kubeconfig);
+        Api = KubeApi.Connect(OperatorIdentity.Name, Server.Kubeconfig);
         await Api.CreateAsync(KubeResources.Namespaces, new V1Namespace { Metadata = new() { Name = Namespace } }, default);
     }
 

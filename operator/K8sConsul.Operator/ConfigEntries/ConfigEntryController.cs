@@ -4,6 +4,7 @@ using K8sConsul.Controllers.Queueing;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Objects;
 using Prometheus;
 
 namespace K8sConsul.Operator.ConfigEntries;
@@ -33,7 +34,8 @@ public sealed partial class ConfigEntryController(
         using var queue = new WorkQueue<ObjectKey>(time);
         using var consul = new ConsulGateway(loggers.CreateLogger<ConsulGateway>());
         var cache = new ResourceCache(api, namespaces, changed => QueueClusterOf(queue, changed), time, loggers);
-        var reconciler = new ResourceReconciler(api, consul, cache, new EventRecorder(api, OperatorRun.Name, time, _logger), time, _logger);
+        var events = new EventRecorder(api, OperatorIdentity.Name, time, _logger);
+        var reconciler = new ResourceReconciler(api, consul, cache, events, time, _logger);
         Task caching = cache.RunAsync(stop);
         try
         {

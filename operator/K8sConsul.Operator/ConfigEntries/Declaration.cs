@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
+using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.ConfigEntries;
 

@@ -1,4 +1,5 @@
 using K8sConsul.Controllers.Api;
+using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.ConfigEntries;
 

@@ -3,9 +3,7 @@ using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Execution;
-using K8sConsul.Operator.Gateways;
 using K8sConsul.Operator.Objects;
-using K8sConsul.Operator.Peerings;
 
 namespace K8sConsul.Operator.ConfigEntries;
 

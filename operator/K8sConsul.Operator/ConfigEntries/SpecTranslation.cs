@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Mesh;
+using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.ConfigEntries;
 

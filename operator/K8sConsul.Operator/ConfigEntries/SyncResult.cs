@@ -1,5 +1,3 @@
-using K8sConsul.Operator.Peerings;
-
 namespace K8sConsul.Operator.ConfigEntries;
 
 /// <summary>The reason and message of a resource's Synced condition.</summary>

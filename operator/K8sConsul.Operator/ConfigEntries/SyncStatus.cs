@@ -4,7 +4,6 @@ using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
-using K8sConsul.Operator.Peerings;
 
 namespace K8sConsul.Operator.ConfigEntries;
 

@@ -169,8 +169,8 @@ internal sealed record GatewayPod(string Kind, string Service, string Account, s
     {
         List<string> flags =
         [
-            .. Arguments?.Select(ProxyContainers.Literal) ?? [AgentConnection.ProxyIdFlag(Service)],
-            .. ExtraArguments.Select(ProxyContainers.Literal),
+            .. Arguments?.Select(PodParts.Literal) ?? [AgentConnection.ProxyIdFlag(Service)],
+            .. ExtraArguments.Select(PodParts.Literal),
             "-wait-for-registration",
             .. Agent?.LoginFlags ?? [],
             $"-admin-addr=:{MeshPod.AdminPort}",

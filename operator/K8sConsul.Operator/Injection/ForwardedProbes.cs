@@ -101,7 +101,7 @@ internal sealed class ForwardedProbes(V1Pod pod, PodPatch patch, IEnumerable<int
             ["headers"] = new JsonArray([.. (http.HttpHeaders ?? []).Select(header => new JsonArray(header.Name, header.Value ?? ""))]),
             ["hook"] = isHook,
         };
-        Variables.Add(PodParts.Variable($"K8SCONSUL_PROBE_{port}", ProxyContainers.Literal(request.ToJsonString())));
+        Variables.Add(PodParts.Variable($"K8SCONSUL_PROBE_{port}", PodParts.Literal(request.ToJsonString())));
     }
 
     private int Forward(string kind, int applicationPort, string suffix = "")
@@ -113,7 +113,7 @@ internal sealed class ForwardedProbes(V1Pod pod, PodPatch patch, IEnumerable<int
         }
 
         Ports.Add(port);
-        Flags.Add(ProxyContainers.Literal($"{FlagPrefix}{kind}:{port}:{applicationPort}{suffix}"));
+        Flags.Add(PodParts.Literal($"{FlagPrefix}{kind}:{port}:{applicationPort}{suffix}"));
         return port;
     }
 }

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Entities;
 using K8sConsul.Entities.Injection;
+using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Injection;
 

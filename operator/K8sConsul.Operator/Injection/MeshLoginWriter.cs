@@ -5,6 +5,7 @@ using K8sConsul.Contracts.Model;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities.Injection;
 using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Injection;
 

@@ -23,9 +23,6 @@ internal sealed class ProxyContainers(InjectionContext context, MeshPod mesh, Si
 
     private ConsulClusterSpec Spec => context.Layout.Cluster.Spec;
 
-    /// <summary>Kubernetes expands $(NAME) in commands and variables.</summary>
-    public static string Literal(string text) => text.Replace("$", "$$", StringComparison.Ordinal);
-
     public static string ExcludeInbound(int port) => $"-exclude-inbound-port={port}";
 
     public static V1Probe ReadinessProbe() =>
@@ -133,12 +130,12 @@ internal sealed class ProxyContainers(InjectionContext context, MeshPod mesh, Si
 
         if (options.Metrics is { } metrics)
         {
-            flags.AddRange($"-metrics-addr=:{metrics.Port}", Literal("-metrics-path=" + metrics.Path));
+            flags.AddRange($"-metrics-addr=:{metrics.Port}", PodParts.Literal("-metrics-path=" + metrics.Path));
         }
 
         if (options.MergedMetricsUrl is { } url)
         {
-            flags.Add(Literal("-merge-metrics-url=" + url));
+            flags.Add(PodParts.Literal("-merge-metrics-url=" + url));
         }
 
         if (Spec.LogJson)

@@ -34,8 +34,8 @@ internal sealed record WebhookCertificate(IssuedCertificate Pair, string Ca, str
         var from = new DateTimeOffset(now - CertificateStore.ClockSkew);
         IssuedCertificate root = CertificateAuthority.Create(Days, [], from);
         CertificateWish wish = endpoint.Address is { } direct
-            ? new(OperatorRun.Name, [], [direct.Address], [], Days)
-            : new(OperatorRun.Name, [host], [], [], Days);
+            ? new(OperatorIdentity.Name, [], [direct.Address], [], Days)
+            : new(OperatorIdentity.Name, [host], [], [], Days);
         using CertificateAuthority? ca = CertificateAuthority.TryOpen(root.Certificate, root.Key, out string error);
         return new WebhookCertificate(ca?.TryIssue(wish, from, out error) ?? throw new CryptographicException(error), root.Certificate, Ca);
     }

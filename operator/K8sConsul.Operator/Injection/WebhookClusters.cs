@@ -27,7 +27,7 @@ internal static class WebhookClusters
             await api.ListWatchedAsync(ConsulCluster.Resource, platform, Selection.All, cancellationToken, unreadable: unreadable);
 
         // A cluster without the finalizer has never been reconciled. It has no mesh yet, and its webhooks would only refuse pods.
-        foreach (V1ObjectMeta metadata in unreadable.Where(it => it.Finalizers?.Contains(ClusterController.Finalizer) == true))
+        foreach (V1ObjectMeta metadata in unreadable.Where(it => it.Finalizers?.Contains(OperatorIdentity.Finalizer) == true))
         {
             if (await api.GetJsonAsync(ConsulCluster.Resource, metadata.NamespaceProperty, metadata.Name, cancellationToken) is { } json)
             {

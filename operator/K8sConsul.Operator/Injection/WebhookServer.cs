@@ -8,6 +8,7 @@ using k8s.Models;
 using K8sConsul.Contracts.Certificates;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities.Injection;
+using K8sConsul.Operator.Objects;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 

@@ -1,5 +1,3 @@
-using K8sConsul.Operator.Peerings;
-
 namespace K8sConsul.Operator.Objects;
 
 /// <summary>Groups of objects that need no staging, each with whether the spec asks for it.</summary>

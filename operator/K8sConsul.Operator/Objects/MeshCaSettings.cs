@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using k8s.Models;
 using K8sConsul.Entities;
-using K8sConsul.Operator.Injection;
 
 namespace K8sConsul.Operator.Objects;
 
@@ -50,7 +49,7 @@ internal static class MeshCaSettings
             connect["ca_config"] = ConfigOf(vault);
         }
 
-        return [PodParts.Variable(Variable, ProxyContainers.Literal(connect.ToJsonString()))];
+        return [PodParts.Variable(Variable, PodParts.Literal(connect.ToJsonString()))];
     }
 
     public static V1VolumeMount[] Mounts(MeshCaSpec? spec) =>

@@ -1,5 +1,3 @@
-using K8sConsul.Operator.Injection;
-
 namespace K8sConsul.Operator.Objects;
 
 /// <summary>Properties of the Kubernetes cluster and of the operator's installation that affect the rendered objects.</summary>

@@ -158,6 +158,9 @@ internal static class PodParts
     public static IEnumerable<V1EnvVar> Tracing(ClusterLayout layout) =>
         layout.Cluster.Spec.Tracing is { Endpoint: { Length: > 0 } endpoint } ? [new V1EnvVar { Name = "OTEL_EXPORTER_OTLP_ENDPOINT", Value = endpoint }] : [];
 
+    /// <summary>Kubernetes expands $(NAME) in commands and variables.</summary>
+    public static string Literal(string text) => text.Replace("$", "$$", StringComparison.Ordinal);
+
     public static V1EnvVar Variable(string name, string value) => new() { Name = name, Value = value };
 
     public static V1EnvVar FromField(string name, string field) =>

@@ -3,6 +3,7 @@ using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
 using K8sConsul.Entities.Injection;
 using K8sConsul.Operator.Injection;
+using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Reconcilers;
 

@@ -1,5 +1,6 @@
 using K8sConsul.Contracts.Client;
 using K8sConsul.Controllers.Api;
+using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Reconcilers;
 

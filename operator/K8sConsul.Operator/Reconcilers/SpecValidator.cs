@@ -2,7 +2,6 @@ using System.Text.RegularExpressions;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
-using K8sConsul.Operator.Peerings;
 using K8sConsul.Operator.Planning;
 
 namespace K8sConsul.Operator.Reconcilers;

@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Entities;
+using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.SelfService;
 

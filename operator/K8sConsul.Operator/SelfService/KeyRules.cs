@@ -2,6 +2,7 @@ using System.Text;
 using K8sConsul.Acl;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Entities;
+using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.SelfService;
 

@@ -1,6 +1,7 @@
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Operator.ConfigEntries;
+using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.SelfService;
 

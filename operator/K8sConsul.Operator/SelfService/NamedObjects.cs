@@ -2,6 +2,7 @@ using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
+using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.SelfService;
 
@@ -24,7 +25,7 @@ internal sealed class NamedObjects(KubeApi api, TimeProvider time)
     {
         Name = name,
         NamespaceProperty = owner.Metadata.NamespaceProperty,
-        Labels = new Dictionary<string, string>(StringComparer.Ordinal) { ["app.kubernetes.io/managed-by"] = OperatorRun.Name },
+        Labels = new Dictionary<string, string>(StringComparer.Ordinal) { ["app.kubernetes.io/managed-by"] = OperatorIdentity.Name },
         OwnerReferences =
         [
             new V1OwnerReference

@@ -5,6 +5,7 @@ using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
+using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.SelfService;
 

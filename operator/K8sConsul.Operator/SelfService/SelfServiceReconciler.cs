@@ -16,7 +16,7 @@ internal sealed class SelfServiceReconciler(
 {
     private readonly ClusterReader _reader = new(api, consul, time);
     private readonly ConcurrentDictionary<ObjectKey, ClusterMemory> _memories = [];
-    private readonly EventRecorder _events = new(api, OperatorRun.Name, time, logger);
+    private readonly EventRecorder _events = new(api, OperatorIdentity.Name, time, logger);
 
     private StatusReporter Status => field ??= new StatusReporter(_events, time, logger);
 

@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
-using K8sConsul.Operator;
 using K8sConsul.Operator.Objects;
 using Microsoft.Extensions.Logging;
 
@@ -123,7 +122,7 @@ public abstract class ControllerInstallation : IAsyncLifetime
     protected async Task ConnectClusterAsync(string name)
     {
         Cluster = (await Api.GetAsync(ConsulCluster.Resource, Namespace, name, default))!;
-        _operator = KubeApi.Connect(OperatorRun.Name, await Server.KubeconfigOfAsync(Namespace, "consul-operator"));
+        _operator = KubeApi.Connect(OperatorIdentity.Name, await Server.KubeconfigOfAsync(Namespace, "consul-operator"));
         await CreateServerPodAsync(new ClusterLayout(Cluster, name));
     }
 

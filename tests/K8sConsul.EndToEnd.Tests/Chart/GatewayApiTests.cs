@@ -7,8 +7,8 @@ using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
 using K8sConsul.Entities.GatewayApi;
 using K8sConsul.Mesh;
-using K8sConsul.Operator;
 using K8sConsul.Operator.GatewayApi;
+using K8sConsul.Operator.Objects;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Chart.Tests;
@@ -105,7 +105,7 @@ public sealed class GatewayApiTests
         var chart = Charts.Deploy(
             _server, _namespace, "--set", "crds.install=false,gatewayApi.enabled=true,gatewayApi.serviceType=ClusterIP");
         var settings = GatewayApiSettings.Parse(chart.Single("Deployment").Text(Setting));
-        using KubeApi limited = KubeApi.Connect(OperatorRun.Name, await _server.KubeconfigOfAsync(_namespace, "consul-operator"));
+        using KubeApi limited = KubeApi.Connect(OperatorIdentity.Name, await _server.KubeconfigOfAsync(_namespace, "consul-operator"));
         using var loggers = new LoggerFactory([new LogProvider(_log)]);
         using var stop = new CancellationTokenSource();
         var started = new TaskCompletionSource();

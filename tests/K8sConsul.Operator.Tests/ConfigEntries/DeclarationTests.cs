@@ -2,8 +2,7 @@ using System.Text.Json;
 using K8sConsul.Entities;
 using K8sConsul.Mesh;
 using K8sConsul.Operator.ConfigEntries;
-using K8sConsul.Operator.Gateways;
-using K8sConsul.Operator.Peerings;
+using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Tests.ConfigEntries;
 

@@ -49,7 +49,7 @@ public sealed class DnsForwarderTests : NamespaceTest
     [Fact]
     public async Task Only_managing_needs_access_to_kube_system()
     {
-        using KubeApi limited = KubeApi.Connect(OperatorRun.Name, await NamespacedKubeconfigAsync());
+        using KubeApi limited = KubeApi.Connect(OperatorIdentity.Name, await NamespacedKubeconfigAsync());
         Assert.Null(await EnsureAsync(limited, "off"));
         Assert.Equal("LeftToYou", await EnsureAsync(limited, "instructions"));
         Assert.Equal("Forbidden", await EnsureAsync(limited, "manage"));

@@ -1,7 +1,6 @@
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities.Injection;
-using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Tests.Reconciliation;
 

@@ -1,7 +1,6 @@
 using k8s.Models;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Objects;
-using K8sConsul.Operator.Peerings;
 using K8sConsul.Operator.Planning;
 using K8sConsul.Operator.Tests.Reconciliation;
 

@@ -1,5 +1,6 @@
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Injection;
+using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Tests.Injection;
 

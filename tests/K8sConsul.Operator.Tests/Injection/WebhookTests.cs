@@ -119,7 +119,7 @@ public sealed class WebhookTests : NamespaceTest
         ConsulCluster first = await CreateOwnClusterAsync("first", "matchLabels: {team: a}");
         ConsulCluster second = await CreateOwnClusterAsync("second", "matchLabels: {team: b}");
         await GrantConfigurationAsync();
-        using KubeApi operatorApi = KubeApi.Connect(OperatorRun.Name, await NamespacedKubeconfigAsync());
+        using KubeApi operatorApi = KubeApi.Connect(OperatorIdentity.Name, await NamespacedKubeconfigAsync());
         var registration = new WebhookRegistration(operatorApi, TimeProvider.System);
         await Eventually.TrueAsync(
             "the permissions apply", async () => await registration.TrySyncAsync(Platform, default) && await TeamOfAsync(second) == "b");
@@ -149,10 +149,10 @@ public sealed class WebhookTests : NamespaceTest
     {
         ConsulCluster running = await CreateOwnClusterAsync("running", "matchLabels: {team: a}");
         ConsulCluster neverReconciled = await CreateOwnClusterAsync("never-reconciled", "matchLabels: {team: b}");
-        await PatchAsync(ConsulCluster.Resource, "running", "metadata", $$"""{"finalizers": ["{{ClusterController.Finalizer}}"]}""");
+        await PatchAsync(ConsulCluster.Resource, "running", "metadata", $$"""{"finalizers": ["{{OperatorIdentity.Finalizer}}"]}""");
         await PatchAsync(ConsulCluster.Resource, "running", "spec", """{"registrator": {"readinessGate": true}}""");
         await GrantConfigurationAsync();
-        using KubeApi operatorApi = KubeApi.Connect(OperatorRun.Name, await NamespacedKubeconfigAsync());
+        using KubeApi operatorApi = KubeApi.Connect(OperatorIdentity.Name, await NamespacedKubeconfigAsync());
         var registration = new WebhookRegistration(operatorApi, TimeProvider.System);
         await Eventually.TrueAsync(
             "the permissions apply", async () => await registration.TrySyncAsync(Platform, default) && await TeamOfAsync(running) == "a");

@@ -1,6 +1,5 @@
 using k8s.Models;
 using K8sConsul.Controllers.Api;
-using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
 

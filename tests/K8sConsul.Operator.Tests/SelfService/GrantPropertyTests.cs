@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using K8sConsul.Acl;
 using K8sConsul.Entities;
+using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.SelfService;
 
 namespace K8sConsul.Operator.Tests.SelfService;

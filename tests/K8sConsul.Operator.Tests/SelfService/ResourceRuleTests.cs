@@ -1,5 +1,6 @@
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
+using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.SelfService;
 
 namespace K8sConsul.Operator.Tests.SelfService;

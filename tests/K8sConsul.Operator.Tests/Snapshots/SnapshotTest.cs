@@ -2,6 +2,7 @@ using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
+using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Snapshots;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -12,7 +13,7 @@ public abstract class SnapshotTest : NamespaceTest
 {
     protected FakeTimeProvider Time { get; private set; } = null!;
 
-    private EventRecorder Events => new(Api, OperatorRun.Name, Time, NullLogger.Instance);
+    private EventRecorder Events => new(Api, OperatorIdentity.Name, Time, NullLogger.Instance);
 
     public override async ValueTask InitializeAsync()
     {

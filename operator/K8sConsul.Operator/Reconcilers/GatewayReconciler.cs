@@ -3,10 +3,10 @@ using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
 using K8sConsul.Entities.Injection;
 using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Gateways;
 using K8sConsul.Operator.Objects;
-using K8sConsul.Operator.Reconcilers;
 
-namespace K8sConsul.Operator.Gateways;
+namespace K8sConsul.Operator.Reconcilers;
 
 /// <summary>Runs the gateways of spec.gateways, and removes those that it no longer lists. An invalid one stays as it was.</summary>
 internal sealed class GatewayReconciler(KubeApi api, IConsulGateway consul, ObjectApplier objects) : ISubReconciler

@@ -2,10 +2,9 @@ using System.Globalization;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
-using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
 
-namespace K8sConsul.Operator.Peerings;
+namespace K8sConsul.Operator.Objects;
 
 /// <summary>How peers reach the HTTP API of the servers. Any server can answer them, so one Service is enough. Pure.</summary>
 internal static class PeeringObjects

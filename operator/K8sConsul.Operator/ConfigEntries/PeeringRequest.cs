@@ -1,9 +1,8 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using K8sConsul.Operator.ConfigEntries;
 using K8sConsul.Operator.Objects;
 
-namespace K8sConsul.Operator.Peerings;
+namespace K8sConsul.Operator.ConfigEntries;
 
 /// <summary>What a PeeringAcceptor or a PeeringDialer asks for. Pure.</summary>
 /// <param name="Version">The value of <see cref="VersionAnnotation"/>; 0 without it.</param>

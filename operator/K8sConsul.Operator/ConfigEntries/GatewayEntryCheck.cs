@@ -1,8 +1,8 @@
 using K8sConsul.Entities;
 using K8sConsul.Mesh;
-using K8sConsul.Operator.ConfigEntries;
+using K8sConsul.Operator.Gateways;
 
-namespace K8sConsul.Operator.Gateways;
+namespace K8sConsul.Operator.ConfigEntries;
 
 /// <summary>Compares an IngressGateway or a TerminatingGateway resource with the gateway of its name in spec.gateways. Pure.</summary>
 /// <remarks>Consul stores an entry that the gateway's pods cannot serve, because it knows neither their ports nor their volumes.</remarks>

@@ -1,6 +1,6 @@
 using K8sConsul.Contracts.Model;
 
-namespace K8sConsul.Operator.Peerings;
+namespace K8sConsul.Operator.ConfigEntries;
 
 /// <summary>The condition Active of a PeeringAcceptor or a PeeringDialer: the state of its peering in Consul. Pure.</summary>
 public sealed record PeeringCondition(string Reason, string Message)

@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace K8sConsul.Operator.Injection;
+namespace K8sConsul.Operator.Objects;
 
 /// <summary>How the API server reaches the webhook.</summary>
 /// <param name="Service">A Service of the operator's namespace, whose port 443 leads to <see cref="Port"/> of every replica.</param>

@@ -7,10 +7,10 @@ using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
-using K8sConsul.Operator.ConfigEntries;
 using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Objects;
 
-namespace K8sConsul.Operator.Peerings;
+namespace K8sConsul.Operator.ConfigEntries;
 
 /// <summary>The peerings of PeeringAcceptors and PeeringDialers.</summary>
 /// <remarks>

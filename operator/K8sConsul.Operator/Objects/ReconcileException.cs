@@ -1,6 +1,6 @@
 using K8sConsul.Go;
 
-namespace K8sConsul.Operator;
+namespace K8sConsul.Operator.Objects;
 
 /// <summary>A problem that the user has to fix. The message names the cause and the remedy.</summary>
 /// <param name="reason">The reason of the condition and of the Event, in CamelCase.</param>
