@@ -5,6 +5,7 @@ using K8sConsul.Server.Catalog;
 using K8sConsul.Server.Certificates;
 using K8sConsul.Server.ConfigEntries;
 using K8sConsul.Server.Coordinates;
+using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.ExternalChecks;
 using K8sConsul.Server.Kv;
 using K8sConsul.Server.MeshCatalog;
@@ -51,13 +52,14 @@ public static class ServerModules
         modules.Add((server, cluster) => new CatalogModule(server, cluster.WideArea, modules.Get<ExternalCheckModule>()));
         modules.Add((server, cluster) => new TxnModule(server, cluster, modules.Get<KvModule>(), modules.Get<CatalogModule>()));
         modules.Add((server, cluster) => new CoordinateModule(server, cluster.WideArea));
-        modules.Add((server, cluster) => new PreparedQueryModule(server, cluster));
         modules.Add((server, cluster) => new AutopilotModule(server, cluster));
         modules.Add((server, cluster) => new RaftPeerModule(cluster, modules.Get<AutopilotModule>()));
-        modules.Add((server, cluster) => new UsageModule(server, cluster));
+        modules.Add((server, cluster) => new UsageModule(server, cluster, RemoteApi(server, cluster, peerRead: null)));
         modules.Add((server, cluster) => new SnapshotModule(server, cluster));
-        modules.Add((server, cluster) => new PeeringModule(server, cluster));
-        modules.Add((server, cluster) => new CaModule(server, cluster.Api.InvokeAsync, cluster.Api.FindAuthorizerAsync));
+        modules.Add((server, cluster) => new PeeringModule(server, cluster, RouterOf(server, modules.Get<CatalogModule>())));
+        modules.Add((server, cluster) => new PreparedQueryModule(
+            server, cluster, RemoteApi(server, cluster, modules.Get<PeeringModule>().Read)));
+        modules.Add((server, cluster) => new CaModule(server, cluster.Dispatcher.InvokeAsync, cluster.Gate.FindAuthorizerAsync));
         modules.Add((server, cluster) => new ConfigEntryModule(server, modules.Get<CaModule>().Endpoints.EnsureInitializedAsync));
         modules.Add((server, cluster) => new OverviewModule(
             server,
@@ -70,4 +72,11 @@ public static class ServerModules
         modules.Add((server, cluster) => new SummaryModule(server));
         modules.Add((server, cluster) => new SubscriptionModule(server, cluster, modules.Get<MeshCatalogModule>().ProxyInputs));
     }
+
+    /// <summary>For a module that sends requests to other datacenters or to peers. Those need the routes, but no local handlers.</summary>
+    private static ServerApi RemoteApi(ServerContext server, ClusterParts cluster, ApiOperation? peerRead) =>
+        new(cluster.Dispatcher, new ApiRouter(RoutesForClients(server.Options.Routes)), peerRead);
+
+    private static ApiRouter RouterOf(ServerContext server, CatalogModule catalog) =>
+        new(CatalogModule.Routes(new RouteBinder<CatalogModule>(catalog, server.Options.Routes)));
 }

@@ -51,7 +51,7 @@ internal sealed class AgentAuthorizers(
         !options.IsEnabled ? new(Authorizer.Unlimited)
         : Secrets.Match(secret, tokens.Recovery) ? new(_recovery)
         : server is null || server.Raft.IsBehind ? _remembered.ResolveAsync(secret, cancellationToken)
-        : server.Api.FindAuthorizerAsync(secret, cancellationToken);
+        : server.Gate.FindAuthorizerAsync(secret, cancellationToken);
 
     public async Task WaitForChangeAsync(string secret, Authorizer? known, CancellationToken cancellationToken)
     {

@@ -20,12 +20,17 @@ internal sealed class EventEndpoints(IAgentControl agent, IClusterApi cluster, U
 
     public IEnumerable<ApiRoute> Routes()
     {
+        yield return FireRoute();
+        yield return new ApiRoute("/v1/event/list", new ApiOperation("GET", ApiScope.Agent, Permission.Filtered(AclResource.Event), ListAsync));
+    }
+
+    private ApiRoute FireRoute()
+    {
         var fires = Permission.To(AclAccess.Write, AclResource.Event, static request => request.Argument);
-        yield return new ApiRoute("/v1/event/fire/", new ApiOperation("PUT", ApiScope.Agent, fires, FireAsync))
+        return new ApiRoute("/v1/event/fire/", new ApiOperation("PUT", ApiScope.Agent, fires, FireAsync))
         {
             BodyBytesMax = PayloadBytesMax,
         };
-        yield return new ApiRoute("/v1/event/list", new ApiOperation("GET", ApiScope.Agent, Permission.Filtered(AclResource.Event), ListAsync));
     }
 
     private async ValueTask<ApiResponse> FireAsync(ApiRequest request, CancellationToken cancellationToken)
@@ -38,7 +43,7 @@ internal sealed class EventEndpoints(IAgentControl agent, IClusterApi cluster, U
         // Only servers fire events: a client agent may have no ACL settings, or a token cache that is out of date.
         if (!agent.Self.IsServer || (request.Query["dc"] is { Length: > 0 } datacenter && datacenter != agent.Self.Datacenter))
         {
-            return await cluster.InvokeAsync(request, cancellationToken).ConfigureAwait(false);
+            return await cluster.InvokeAgentRouteAsync(request, FireRoute(), cancellationToken).ConfigureAwait(false);
         }
 
         var fired = new UserEvent

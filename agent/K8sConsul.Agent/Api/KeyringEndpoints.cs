@@ -22,10 +22,12 @@ internal sealed class KeyringEndpoints(IAgentControl agent, IClusterApi cluster)
     /// <summary>Before each of several errors that an answer tells.</summary>
     private const string ErrorMark = "\t* ";
 
-    public IEnumerable<ApiRoute> Routes()
+    public IEnumerable<ApiRoute> Routes() => [Route()];
+
+    private ApiRoute Route()
     {
         var writes = Permission.To(AclAccess.Write, AclResource.Keyring);
-        yield return new ApiRoute(
+        return new ApiRoute(
             "/v1/operator/keyring",
             new ApiOperation("GET", ApiScope.Agent, Permission.To(AclAccess.Read, AclResource.Keyring), ListAsync),
             new ApiOperation("POST", ApiScope.Agent, writes, (request, stop) => WriteAsync(request, static (pool, key, relay, stop) => pool.InstallKeyAsync(key, relay, stop), stop)),
@@ -109,7 +111,8 @@ internal sealed class KeyringEndpoints(IAgentControl agent, IClusterApi cluster)
         foreach (string datacenter in GoJsonParser.Parse(known.Body.Span).Items.Select(item => item.Text).Where(name => name != agent.Self.Datacenter).Order(StringComparer.Ordinal))
         {
             ApiQuery query = ApiQuery.Of(request.Query.Parameters.Where(parameter => parameter.Key != "dc").Append(new("dc", datacenter)));
-            using ApiResponse answer = await cluster.InvokeAsync(Call(request, request.Method, request.Path, query), cancellationToken).ConfigureAwait(false);
+            ApiRequest call = Call(request, request.Method, request.Path, query);
+            using ApiResponse answer = await cluster.InvokeAgentRouteAsync(call, Route(), cancellationToken).ConfigureAwait(false);
             if (answer.Status != 200)
             {
                 string told = Encoding.UTF8.GetString(answer.Body.Span);

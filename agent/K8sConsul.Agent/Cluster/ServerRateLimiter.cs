@@ -11,7 +11,7 @@ namespace K8sConsul.Agent.Cluster;
 /// anywhere. Both follow a reload.
 /// </summary>
 internal sealed partial class ServerRateLimiter(
-    ApiSource source, Func<RuntimeConfig> config, Func<bool> isLeader, MetricsRegistry metrics, TimeProvider time, ILogger logger)
+    ApiSource source, Func<RuntimeConfig> config, MetricsRegistry metrics, TimeProvider time, ILogger logger)
 {
     /// <summary>A burst may use the allowance of this many seconds, as in Consul.</summary>
     private const int BurstSeconds = 10;
@@ -28,7 +28,7 @@ internal sealed partial class ServerRateLimiter(
             static key => [new("limit_type", key.Limit), new("op", key.Path), new("mode", key.Enforced ? "enforcing" : "permissive")]);
 
     /// <returns>The response that rejects the request, or null to serve it.</returns>
-    public ApiResponse? Throttle(ApiRequest request, ApiRoute route)
+    public ApiResponse? Throttle(ApiRequest request, ApiRoute route, bool isLeader)
     {
         LimitsConfig limits = config().Limits;
         if ((double.IsPositiveInfinity(limits.RpcRate) && limits.Requests.Mode == RequestLimitMode.Disabled) || IsExempt(route))
@@ -43,10 +43,12 @@ internal sealed partial class ServerRateLimiter(
             return ApiResponse.EmptyWithStatus(429);
         }
 
-        return limits.Requests.Mode == RequestLimitMode.Disabled ? null : ThrottleGlobal(limits.Requests, route, request.Method == "GET");
+        return limits.Requests.Mode == RequestLimitMode.Disabled
+            ? null
+            : ThrottleGlobal(limits.Requests, route, request.Method == "GET", isLeader);
     }
 
-    private ApiResponse? ThrottleGlobal(RequestLimits limits, ApiRoute route, bool isRead)
+    private ApiResponse? ThrottleGlobal(RequestLimits limits, ApiRoute route, bool isRead, bool isLeader)
     {
         (RateLimiter bucket, double rate, string limit) =
             isRead ? (_reads, limits.ReadRate, "global/read") : (_writes, limits.WriteRate, "global/write");
@@ -59,7 +61,7 @@ internal sealed partial class ServerRateLimiter(
         _exceeded.Increment((limit, route.Path, enforced));
         LogExceeded(route.Path, limit, enforced);
         return !enforced ? null
-            : !isRead && isLeader() ? ApiResponse.Text(503, "rate limit exceeded, try again later")
+            : !isRead && isLeader ? ApiResponse.Text(503, "rate limit exceeded, try again later")
             : ApiResponse.Text(429, "rate limit exceeded, try a different server");
     }
 

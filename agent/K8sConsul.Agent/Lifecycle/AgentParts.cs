@@ -67,7 +67,6 @@ internal sealed class AgentParts
         Task started = server is null ? _local.Sync.FirstFullSync : Task.CompletedTask;
         var control = new AgentControl(agent, gossip, server, client, _local.Registry.State, Departure, requests);
         ApiRoute[] ofPools = [.. new KeyringEndpoints(control, cluster).Routes(), .. new EventEndpoints(control, cluster, events, agent.Time).Routes()];
-        server?.Api.UseAgent(new ApiRouter(ofPools));
         IClusterApi reads = views?.InFrontOf(cached) ?? cached;
         var proxyInputs = new ProxyInputSource(views?.Store, cluster);
         var meshGateways = new MeshGatewayFeed(cluster, agent.Time);
@@ -93,14 +92,6 @@ internal sealed class AgentParts
         FloodJoin? flood = gossip.Wan is { } wan ? new FloodJoin(agent, gossip.Lan, wan) : null;
         if (server is not null)
         {
-            var limiter = new ServerRateLimiter(
-                agent.Source,
-                currentConfig,
-                () => server.Raft.View.IsLeader,
-                metrics,
-                agent.Time,
-                agent.Logs.CreateLogger("agent.server.rpc-rate-limit"));
-            server.Api.Throttle = limiter.Throttle;
             ServerGauges.Register(metrics, server, agent.Source.Datacenter);
             server.LeaderSeen += (_, _) => _local.Sync.TriggerChanges();
         }
@@ -110,7 +101,7 @@ internal sealed class AgentParts
                 agent.Telemetry,
                 new TracePart(agent.Source.Node),
                 client,
-                server is null ? null : new RpcPort(server), // Gossip tells the others where it is.
+                server is null ? null : new RpcPort(server, new ApiRouter(ofPools)), // Gossip tells the others where it is.
                 gossip,
                 server is null ? null : new Consensus(server, requests.End),
                 ServerMetadata(agent) is { } metadata ? new LoopPart("server metadata", metadata.RunAsync) : null,
@@ -188,7 +179,10 @@ internal sealed class AgentParts
     {
         try
         {
-            return await ConsulServer.OpenAsync(ServerSettings.Of(agent), gossip.ForServer(), agent.Time, agent.Logs, agent.Telemetry.Registry)
+            var logger = agent.Logs.CreateLogger("agent.server.rpc-rate-limit");
+            var limiter = new ServerRateLimiter(agent.Source, () => agent.Config, agent.Telemetry.Registry, agent.Time, logger);
+            var options = ServerSettings.Of(agent) with { Throttle = limiter.Throttle };
+            return await ConsulServer.OpenAsync(options, gossip.ForServer(), agent.Time, agent.Logs, agent.Telemetry.Registry)
                 .ConfigureAwait(false);
         }
         catch (StorageException failure)

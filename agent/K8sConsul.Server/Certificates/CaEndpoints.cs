@@ -52,13 +52,6 @@ internal sealed class CaEndpoints(
         }
     }
 
-    public async ValueTask<ApiResponse> InitializeAsync(ApiRequest request, CancellationToken cancellationToken)
-    {
-        RequireEnabled(server);
-        await manager.InitializeAsync(cancellationToken).ConfigureAwait(false);
-        return ApiResponse.Empty();
-    }
-
     public async ValueTask<ApiResponse> RootsAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         bool asPem = false;

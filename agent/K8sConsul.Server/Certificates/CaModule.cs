@@ -13,15 +13,20 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
     /// <summary>Several times an RSA key of 8192 bits with its certificate.</summary>
     private const long BodyBytesMax = 32 * 1024;
 
+    private readonly ServerContext _server;
     private readonly ConsulServerOptions _options;
     private readonly SigningEndpoints _signing;
     private readonly VaultClients _vaultClients;
     private readonly VaultMonitor _vaultMonitor;
 
-    /// <param name="sendToLeader">Sends this server's own requests to the leader of its datacenter.</param>
+    /// <param name="dispatch">Dispatches this server's own request for a route, which takes it to the leader.</param>
     /// <param name="findAuthorizer">Resolves a token; returns null for an unknown one.</param>
-    public CaModule(ServerContext server, ApiHandler sendToLeader, Func<string, CancellationToken, ValueTask<Authorizer?>> findAuthorizer)
+    public CaModule(
+        ServerContext server,
+        Func<ApiRequest, ApiRoute, CancellationToken, ValueTask<ApiResponse>> dispatch,
+        Func<string, CancellationToken, ValueTask<Authorizer?>> findAuthorizer)
     {
+        _server = server;
         _options = server.Options;
         var ingressNames = new IngressDnsNames(server.Options.Mesh.Domains, server.Options.Datacenter);
         States = new CaStateCache(server.Store);
@@ -31,7 +36,9 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
         var vault = new VaultProvider(_vaultClients, _vaultMonitor, server.Time, server.Loggers.CreateLogger<VaultProvider>());
         PrimaryCaClient? primary = server.Options.Acl.HasPrimaryElsewhere ? new(server) : null;
         Manager = new CaManager(server, States, new CaPlanner(server, Signers, vault, primary), vault, primary);
-        Endpoints = new CaEndpoints(server, States, Manager, ingressNames, sendToLeader);
+        ApiRoute initialize = InitializeRoute(new RouteBinder<CaModule>(this, _options.Routes));
+        Endpoints = new CaEndpoints(
+            server, States, Manager, ingressNames, (request, cancellationToken) => dispatch(request, initialize, cancellationToken));
         _signing = new SigningEndpoints(server, States, Manager, Signers, ingressNames);
         Manager.CheckInitialConfiguration();
         server.Metrics.Registry.Gauge("mesh.active-root-ca.expiry", () => SecondsUntil(States.Current.ActiveRoot?.NotAfter));
@@ -86,13 +93,10 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
             // Agents serve this path themselves, and forward what their cache cannot answer. Earlier releases always forward it.
             Internal("/v1/agent/connect/ca/roots", bind.Get(ApiScope.Read, Permission.Open, static m => m.Endpoints.RootsAsync)),
             Internal(CaRpc.StatusPath, bind.Get(ApiScope.Read, Permission.Open, static m => m.Endpoints.StatusAsync)),
-            Internal(CaRpc.InitializePath, bind.Put(ApiScope.Leader, Permission.Open, static m => m.Endpoints.InitializeAsync)),
+            InitializeRoute(bind),
             Internal(CaRpc.LeafPath, bind.Put(ApiScope.Leader, writesService, static m => m._signing.SignLeafAsync)),
             Internal(CaRpc.IntermediatePath, bind.Put(ApiScope.Leader, operates, static m => m._signing.SignIntermediateAsync)),
         ];
-
-        static ApiRoute Internal(string path, ApiOperation operation) =>
-            new(path, operation) { IsInternal = true, BodyBytesMax = BodyBytesMax };
     }
 
     public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() =>
@@ -103,5 +107,18 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
         AgentSigner?.Dispose();
         Manager.Dispose();
         _vaultClients.Dispose();
+    }
+
+    private static ApiRoute InitializeRoute(RouteBinder<CaModule> bind) =>
+        Internal(CaRpc.InitializePath, bind.Put(ApiScope.Leader, Permission.Open, static m => m.InitializeAsync));
+
+    private static ApiRoute Internal(string path, ApiOperation operation) =>
+        new(path, operation) { IsInternal = true, BodyBytesMax = BodyBytesMax };
+
+    private async ValueTask<ApiResponse> InitializeAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        CaEndpoints.RequireEnabled(_server);
+        await Manager.InitializeAsync(cancellationToken).ConfigureAwait(false);
+        return ApiResponse.Empty();
     }
 }

@@ -53,8 +53,13 @@ internal sealed class ClusterParts : IAsyncDisposable
             metrics.Rpc,
             loggers.CreateLogger<DatacenterCalls>());
         var forwarder = new ApiForwarder(Pool, options.Memory, time);
-        var apiOptions = new ServerApiOptions(options.Datacenter, options.RpcHoldTimeout, RpcAddressOf) { HasPeering = options.HasPeering };
-        Api = new ServerApi(Raft, forwarder, _datacenters, Authorizers, apiOptions, time, random.NextDouble, metrics.Rpc);
+        var apiOptions = new ServerApiOptions(options.Datacenter, options.RpcHoldTimeout, RpcAddressOf)
+        {
+            HasPeering = options.HasPeering,
+            Throttle = options.Throttle,
+        };
+        Gate = new ConsistencyGate(Raft, forwarder, Authorizers, apiOptions, time, random.NextDouble, metrics.Rpc);
+        Dispatcher = new RouteDispatcher(Raft, Gate, _datacenters, Authorizers, apiOptions, metrics.Rpc);
 
         var budgeted = new BudgetedLog(Raft.ApplyAsync, store, options.Memory.Data);
         Context = new ServerContext(
@@ -76,7 +81,9 @@ internal sealed class ClusterParts : IAsyncDisposable
     /// <summary>Modules propose commands through <see cref="ServerContext.Log"/>, which checks that all servers can read them.</summary>
     public RaftHost Raft { get; }
 
-    public ServerApi Api { get; }
+    public ConsistencyGate Gate { get; }
+
+    public RouteDispatcher Dispatcher { get; }
 
     public TokenAuthorizers Authorizers { get; }
 

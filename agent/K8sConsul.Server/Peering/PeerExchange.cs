@@ -21,7 +21,7 @@ internal sealed class PeerExchange(
     PeerGrants grants,
     TrustKeeper trust,
     ExportedInstances instances,
-    Func<ApiRouter> router,
+    ApiRouter catalog,
     string datacenter,
     TimeProvider time)
 {
@@ -102,7 +102,7 @@ internal sealed class PeerExchange(
     {
         string peer = FindActive(request).Name;
         string path = "/v1/" + request.Argument;
-        if (!PeerReads.IsRead(path) || router().Find(path, out string argument)?.Find("GET") is not { } operation)
+        if (!PeerReads.IsRead(path) || catalog.Find(path, out string argument)?.Find("GET") is not { } operation)
         {
             throw new ApiRefusedException(404, "Peers can ask for services and their checks only");
         }

@@ -22,19 +22,19 @@ internal sealed class PeeringModule : IServerModule<PeeringModule>, IDisposable
     private readonly PeerMonitor _monitor;
     private readonly bool _isEnabled;
 
-    public PeeringModule(ServerContext server, ClusterParts cluster)
+    /// <param name="catalog">The routes of the catalog, some of which peers may read.</param>
+    public PeeringModule(ServerContext server, ClusterParts cluster, ApiRouter catalog)
     {
         ConsulServerOptions options = server.Options;
         var grants = new PeerGrants();
         var links = new PeerLinks((ulong)Random.Shared.NextInt64(), server.Time);
         var reads = new PeerReads(server.Reader, links, options.ReadLimits);
-        cluster.Api.UsePeers(reads.ReadAsync);
+        Read = new ApiOperation("GET", ApiScope.Server, Permission.CheckedByHandler(AclAccess.Read, AclResource.Service), reads.ReadAsync);
         _trust = new TrustKeeper(server);
         _trustSync = new TrustSync(server, _trust, links);
         _isEnabled = options.HasPeering;
         var instances = new ExportedInstances(server.Reader);
-        _exchange = new PeerExchange(
-            server.Store, server.Log, grants, _trust, instances, () => cluster.Api.Router, options.Datacenter, server.Time);
+        _exchange = new PeerExchange(server.Store, server.Log, grants, _trust, instances, catalog, options.Datacenter, server.Time);
         _monitor = new PeerMonitor(server, reads, links, _exchange);
         _exports = new ExportEndpoints(server.Reader, grants, options.Datacenter);
         _peerings = new PeeringEndpoints(
@@ -51,6 +51,9 @@ internal sealed class PeeringModule : IServerModule<PeeringModule>, IDisposable
         PeeringInvitation? Invite() => PeeringBody.Invite(
             options.PublicApi(), cluster.WideArea.ServersOf(options.Datacenter) ?? [options.RpcAdvertise.ToString()], options.Datacenter);
     }
+
+    /// <summary>Handles the reads with <c>?peer</c>.</summary>
+    public ApiOperation Read { get; }
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<PeeringModule> bind) => [.. UserRoutes(bind), .. PeerRoutes(bind)];
 

@@ -13,12 +13,13 @@ internal sealed class PreparedQueryModule : IServerModule<PreparedQueryModule>
 
     private readonly PreparedQueryEndpoints _queries;
 
-    public PreparedQueryModule(ServerContext server, ClusterParts cluster)
+    /// <param name="remote">Sends requests to other datacenters and to peers.</param>
+    public PreparedQueryModule(ServerContext server, ClusterParts cluster, IClusterApi remote)
     {
         var executor = new QueryExecutor(
             server.Reader,
             cluster.Authorizers.ResolveAsync,
-            cluster.Api,
+            remote,
             cluster.WideArea,
             server.Options.Datacenter,
             Random.Shared.Shuffle,

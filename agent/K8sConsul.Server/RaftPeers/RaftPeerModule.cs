@@ -9,7 +9,7 @@ namespace K8sConsul.Server.RaftPeers;
 internal sealed class RaftPeerModule(ClusterParts cluster, AutopilotModule autopilot) : IServerModule<RaftPeerModule>
 {
     private readonly StatusEndpoints _status = new(cluster.Raft, cluster.Directory);
-    private readonly OperatorEndpoints _peers = new(cluster.Raft, cluster.Directory, cluster.Api) { Health = () => autopilot.Loop.Health };
+    private readonly OperatorEndpoints _peers = new(cluster.Raft, cluster.Directory, cluster.Gate) { Health = () => autopilot.Loop.Health };
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<RaftPeerModule> bind)
     {

@@ -6,7 +6,6 @@ using K8sConsul.Api.Memory;
 using K8sConsul.Mesh;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
-using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.Overview;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
@@ -18,7 +17,7 @@ namespace K8sConsul.Server.RpcServer;
 
 /// <summary>The receiving side of a server's RPC port.</summary>
 public sealed partial class RpcEndpoints(
-    RaftHost raft, ServerReporter reporter, ServerApi api, MemoryBudget budget, ILogger<RpcEndpoints> logger, RpcMetrics metrics)
+    RaftHost raft, ServerReporter reporter, IClusterApi api, MemoryBudget budget, ILogger<RpcEndpoints> logger, RpcMetrics metrics)
     : Internal.InternalBase
 {
     private readonly RpcResponses _responses = new(budget);

@@ -5,6 +5,7 @@ using K8sConsul.Go;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.Rpc;
 using K8sConsul.State.Records;
 
@@ -76,6 +77,9 @@ public sealed record ConsulServerOptions
     public ReadLimits ReadLimits { get; init; } = new(TimeSpan.FromSeconds(300), TimeSpan.FromSeconds(600));
 
     public GoDuration SessionTtlMin { get; init; } = new(10_000_000_000);
+
+    /// <summary>When this is null, requests have no rate limit.</summary>
+    public RequestThrottle? Throttle { get; init; }
 
     public RouteSettings Routes { get; init; } = new();
 

@@ -12,7 +12,7 @@ internal sealed class SnapshotModule(ServerContext server, ClusterParts cluster)
         cluster.Raft,
         server.Log,
         new(server.Loggers.CreateLogger<ArchiveImport>()),
-        cluster.Api,
+        cluster.Gate,
         server.Options.Memory.Data,
         server.Time,
         server.Metrics.Raft);

@@ -11,7 +11,7 @@ internal sealed class SubscriptionModule : IServerModule<SubscriptionModule>
     {
         var hub = new SubscriptionHub(
             server.Store, [.. Topics.All, .. topics], cluster.Authorizers, () => cluster.Raft.Freshness, server.Time);
-        Service = server.Options.EnableStreaming ? new SubscriptionService(hub, cluster.Api.TryBecomeFreshAsync, server.Time) : null;
+        Service = server.Options.EnableStreaming ? new SubscriptionService(hub, cluster.Gate.TryBecomeFreshAsync, server.Time) : null;
     }
 
     /// <summary>Null where <c>rpc.enable_streaming</c> is off.</summary>

@@ -12,7 +12,7 @@ internal sealed class TxnModule(ServerContext server, ClusterParts cluster, KvMo
     private readonly TxnEndpoints _transactions = new(
         server.Store,
         catalog.Writer,
-        cluster.Api,
+        cluster.Gate,
         () => cluster.Raft.Freshness,
         keys.LockDelays,
         server.Options.Datacenter,

@@ -5,9 +5,10 @@ using K8sConsul.Server.Modules;
 namespace K8sConsul.Server.Usage;
 
 /// <summary>The counts of nodes and service instances.</summary>
-internal sealed class UsageModule(ServerContext server, ClusterParts cluster) : IServerModule<UsageModule>
+/// <param name="remote">Sends requests to other datacenters.</param>
+internal sealed class UsageModule(ServerContext server, ClusterParts cluster, IClusterApi remote) : IServerModule<UsageModule>
 {
-    private readonly UsageEndpoints _usage = new(server.Reader, cluster.Api, cluster.WideArea, server.Options.Datacenter);
+    private readonly UsageEndpoints _usage = new(server.Reader, remote, cluster.WideArea, server.Options.Datacenter);
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<UsageModule> bind)
     {

@@ -102,7 +102,7 @@ internal sealed partial class DnsPort : IAgentPart
             new StoreDnsCatalog(server.Store, rights, () => server.Raft.Freshness, datacenter, remote),
             remote,
             () => server.Raft.IsBehind,
-            server.Api.TryEnterReadAsync);
+            server.Gate.TryEnterReadAsync);
 
         string Token() => _agent.Tokens.Dns;
     }

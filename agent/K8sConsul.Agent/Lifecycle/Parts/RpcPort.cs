@@ -1,12 +1,13 @@
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Hosting;
+using K8sConsul.Api;
 using K8sConsul.Grpc.Net;
 using K8sConsul.Server;
 
 namespace K8sConsul.Agent.Lifecycle.Parts;
 
 /// <summary>The port at which a server is asked by other servers and by clients.</summary>
-internal sealed class RpcPort(ConsulServer server) : IAgentPart
+internal sealed class RpcPort(ConsulServer server, ApiRouter agentRouter) : IAgentPart
 {
     public string Name => "RPC port";
 
@@ -14,7 +15,7 @@ internal sealed class RpcPort(ConsulServer server) : IAgentPart
     {
         try
         {
-            await server.ListenAsync(cancellationToken).ConfigureAwait(false);
+            await server.ListenAsync(agentRouter, cancellationToken).ConfigureAwait(false);
         }
         catch (TcpListenException failure)
         {

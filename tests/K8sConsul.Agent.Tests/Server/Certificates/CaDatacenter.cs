@@ -51,7 +51,7 @@ internal sealed class CaDatacenter : IDisposable
         var context = new ServerContext(
             options, Log.Store, Log.NewReader(), readable, (primary ?? this).InvokeAsync, time, NullLoggerFactory.Instance, new(_metrics));
         _source = context.Source;
-        Module = new CaModule(context, InvokeAsync, static (_, _) => default);
+        Module = new CaModule(context, (request, _, stop) => InvokeAsync(request, stop), static (_, _) => default);
         _router = new ApiRouter(CaModule.Routes(new(Module, options.Routes)));
     }
 

@@ -20,7 +20,7 @@ public sealed class LaggingTokenTests
         {
             TestServer leader = await TestServer.LeaderAsync(cluster);
             TestServer full = cluster.First(server => server != leader);
-            cluster.ForEach(server => server.Api.Use(new([Naming(server, "POST", Authorize), Naming(server, "GET", Replication)])));
+            cluster.ForEach(server => server.Serve(new([Naming(server, "POST", Authorize), Naming(server, "GET", Replication)])));
             Assert.Equal((200, full.Address), await full.CallAsync("POST", Authorize));
 
             disks[full.Id].IsFull = true;

@@ -19,14 +19,14 @@ public sealed class SurvivorTests
         await using TestServer survivor = await TestServer.StartAsync(id, acl: acl, disks: disks);
         var read = new ApiOperation("GET", ApiScope.Read, Permission.AnyToken, (request, _) =>
             new(ApiResponse.Text(200, $"{request.Authorizer.AccessorId} {survivor.Store.Current.KvGet("key").Entry?.Key}")));
-        survivor.Api.Use(new ApiRouter([new ApiRoute("/v1/read", read)]));
+        survivor.Serve(new ApiRouter([new ApiRoute("/v1/read", read)]));
 
         Assert.Equal((200, "reader key"), await ReadAsync("secret"));
         Assert.Equal(403, (await ReadAsync("unknown")).Status);
 
         // DNS and the agent's own endpoints use these two.
-        Assert.True(await survivor.Api.TryEnterReadAsync(Consistency.Stale, stop).InTimeAsync());
-        Assert.Equal("reader", (await survivor.Api.FindAuthorizerAsync("secret", stop).InTimeAsync())?.AccessorId);
+        Assert.True(await survivor.Gate.TryEnterReadAsync(Consistency.Stale, stop).InTimeAsync());
+        Assert.Equal("reader", (await survivor.Gate.FindAuthorizerAsync("secret", stop).InTimeAsync())?.AccessorId);
 
         async Task<(int Status, string Text)> ReadAsync(string token)
         {

@@ -118,7 +118,7 @@ public sealed class DatacenterCallsTests
         there.OnEcho = static _ => ApiResponse.Text(200, "from dc2");
         var permission = Permission.CheckedByHandler(AclAccess.Read, AclResource.Service);
         var operation = new ApiOperation("GET", ApiScope.Leader, permission, (request, _) => new(here.OnEcho(request)));
-        here.Api.Use(new ApiRouter([new ApiRoute("/v1/leader", operation)]));
+        here.Serve(new ApiRouter([new ApiRoute("/v1/leader", operation)]));
 
         here.OnEcho = static _ => ApiResponse.ForwardTo("dc2");
         Assert.Equal((200, "from dc2"), await here.CallAsync("GET", "/v1/leader"));

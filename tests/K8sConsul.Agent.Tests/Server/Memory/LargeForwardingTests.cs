@@ -139,7 +139,7 @@ public sealed class LargeForwardingTests
         await using TestServer server = await TestServer.AloneAsync("dc1");
         var echo = new ApiOperation(
             "PUT", ApiScope.Leader, Permission.Open, static (request, _) => new(ApiResponse.Bytes(200, null, request.Body.Span)));
-        server.Api.Use(new ApiRouter([new ApiRoute("/v1/catalog/register", echo)]));
+        server.Serve(new ApiRouter([new ApiRoute("/v1/catalog/register", echo)]));
         ApiCall result = ApiWire.ToCall(TestServer.Request("PUT", "/v1/catalog/register", body: _item), toLeader: false);
         ApiCall longKey = ApiWire.ToCall(TestServer.Request("PUT", "/v1/kv/" + new string('k', 200), body: _item), toLeader: false);
         using (server.Memory.Writes.Acquire(server.Memory.Writes.CapacityBytes))

@@ -30,7 +30,7 @@ public sealed class RefusalCodeTests
         await using TestServer there = await TestServer.AloneAsync("dc2");
         here.OtherDatacenters["dc2"] = [there.Address];
         var operation = new ApiOperation("GET", ApiScope.Server, Permission.Open, (_, _) => RefuseAsync(code));
-        there.Api.Use(new ApiRouter([new ApiRoute("/v1/leader", operation)]));
+        there.Serve(new ApiRouter([new ApiRoute("/v1/leader", operation)]));
 
         using ApiResponse response = await here.Api.InvokeAsync(TestServer.Request("GET", "/v1/leader", "dc=dc2"), CancellationToken.None);
 

@@ -19,10 +19,11 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace K8sConsul.Server.Tests.Support;
 
 /// <summary>A server's Raft, API and RPC port over real loopback connections, without gossip.</summary>
-internal sealed class TestServer : IAsyncDisposable
+internal sealed class TestServer : IClusterApi, IAsyncDisposable
 {
     private readonly RaftTransport _transport;
     private readonly DatacenterCalls _datacenters;
+    private readonly RouteDispatcher _dispatcher;
     private readonly ConcurrentDictionary<string, string> _addresses;
     private RpcHost? _host;
 
@@ -52,19 +53,14 @@ internal sealed class TestServer : IAsyncDisposable
         Raft.OnStateChange = Roles.Add;
         _datacenters = new DatacenterCalls(
             name => OtherDatacenters.GetValueOrDefault(name), tls: null, seed: 1, Memory, TimeProvider.System, TestMetrics.New().Rpc, NullLogger<DatacenterCalls>.Instance);
-        Api = new ServerApi(
-            Raft,
-            Forwarder,
-            _datacenters,
-            new TokenAuthorizers(acl, Store, datacenter, TimeProvider.System),
-            new ServerApiOptions(datacenter, hold, (peer, _) => AddressOf(peer)),
-            TimeProvider.System,
-            static () => 0.5,
-            TestMetrics.New().Rpc);
+        var authorizers = new TokenAuthorizers(acl, Store, datacenter, TimeProvider.System);
+        var apiOptions = new ServerApiOptions(datacenter, hold, (peer, _) => AddressOf(peer));
+        Gate = new ConsistencyGate(Raft, Forwarder, authorizers, apiOptions, TimeProvider.System, static () => 0.5, TestMetrics.New().Rpc);
+        _dispatcher = new RouteDispatcher(Raft, Gate, _datacenters, authorizers, apiOptions, TestMetrics.New().Rpc);
         var reader = new StateReader(
             Store, new ReadLimits(TimeSpan.FromSeconds(300), TimeSpan.FromSeconds(600)), TimeProvider.System, static longest => longest, () => Raft.Freshness, TestMetrics.New().Rpc);
         var kv = new KvEndpoints(reader, Raft, new LockDelayTable(TimeProvider.System), requiresListPermission: false);
-        Api.Use(new ApiRouter(
+        Api = new ServerApi(_dispatcher, new ApiRouter(
         [
             new ApiRoute(
                 "/v1/kv/",
@@ -87,7 +83,9 @@ internal sealed class TestServer : IAsyncDisposable
 
     public RoleHistory Roles { get; }
 
-    public ServerApi Api { get; }
+    public ServerApi Api { get; private set; }
+
+    public ConsistencyGate Gate { get; }
 
     public RpcPool Pool { get; } = new();
 
@@ -116,7 +114,7 @@ internal sealed class TestServer : IAsyncDisposable
         server._host = await RpcHost.StartAsync(
             new RpcHostOptions { EndPoint = new IPEndPoint(IPAddress.Loopback, 0), Memory = server.Memory },
             new RpcEndpoints(
-                server.Raft, new ServerReporter(server.Raft, server.Roles, static () => null), server.Api,
+                server.Raft, new ServerReporter(server.Raft, server.Roles, static () => null), server,
                 server.Memory, NullLogger<RpcEndpoints>.Instance, TestMetrics.New().Rpc),
             NullLoggerFactory.Instance,
             TestContext.Current.CancellationToken);
@@ -160,6 +158,12 @@ internal sealed class TestServer : IAsyncDisposable
             () => (leader = cluster.Find(s => s.Raft.HoldsLease(out _) && cluster.TrueForAll(t => t.Raft.View.Leader == s.Id))) is not null, "all follow one leader");
         return leader!;
     }
+
+    /// <summary>Replaces all routes, also at the RPC port.</summary>
+    public void Serve(ApiRouter router) => Api = new ServerApi(_dispatcher, router);
+
+    ValueTask<ApiResponse> IClusterApi.InvokeAsync(ApiRequest request, CancellationToken cancellationToken) =>
+        Api.InvokeAsync(request, cancellationToken);
 
     public async Task<(int Status, string Text)> CallAsync(string method, string path, string query = "", string body = "")
     {

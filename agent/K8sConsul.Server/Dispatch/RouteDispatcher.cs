@@ -1,0 +1,166 @@
+using K8sConsul.Api;
+using K8sConsul.Server.Authorization;
+using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Datacenters;
+using K8sConsul.Server.Telemetry;
+
+namespace K8sConsul.Server.Dispatch;
+
+/// <summary>
+/// Dispatches a request whose route is known. It applies the rate limits, decides whether this datacenter, another one or a peer handles
+/// the request, and turns refusals into responses.
+/// </summary>
+public sealed class RouteDispatcher(
+    RaftHost raft,
+    ConsistencyGate gate,
+    DatacenterCalls datacenters,
+    TokenAuthorizers authorizers,
+    ServerApiOptions options,
+    RpcMetrics metrics)
+{
+    /// <summary>One hop to the datacenter that the caller names, and one from there to the primary datacenter.</summary>
+    private const int HopsMax = 2;
+
+    private static ReadMeta FailedReadMeta => new(0, KnownLeader: false, TimeSpan.Zero, Consistency: null);
+
+    /// <summary>For a route that does not support <c>?peer</c>.</summary>
+    public ValueTask<ApiResponse> InvokeAsync(ApiRequest request, ApiRoute route, CancellationToken cancellationToken) =>
+        InvokeAsync(request, route, peerRead: null, cancellationToken);
+
+    /// <param name="peerRead">Replaces the route's operation in a read with <c>?peer</c>.</param>
+    public async ValueTask<ApiResponse> InvokeAsync(
+        ApiRequest request, ApiRoute route, ApiOperation? peerRead, CancellationToken cancellationToken)
+    {
+        if (route.Find(request.Method) is not { } operation)
+        {
+            return ApiResponse.EmptyWithStatus(404);
+        }
+
+        if (route.NeedsAcls && !authorizers.IsEnabled)
+        {
+            return ApiResponse.Text(401, "ACL support disabled");
+        }
+
+        if (!options.HasPeering && (route.NeedsPeering || IsForPeer(request)))
+        {
+            return ApiResponse.Text(400, "Peering is disabled: set peering.enabled on the servers");
+        }
+
+        metrics.Call.Increment();
+        if (options.Throttle?.Invoke(request, route, raft.View.IsLeader) is { } rejected)
+        {
+            return rejected;
+        }
+
+        try
+        {
+            if (IsForPeer(request) && peerRead is not null)
+            {
+                return gate.MustLeaderServe(request, peerRead)
+                    ? await gate.AtLeaderAsync(request, peerRead, cancellationToken, route: null).ConfigureAwait(false)
+                    : await gate.RunAsync(request, peerRead, cancellationToken).ConfigureAwait(false);
+            }
+
+            if (DatacenterOf(request, route) is { } elsewhere)
+            {
+                return await CallDatacenterAsync(elsewhere, request, route, cancellationToken).ConfigureAwait(false);
+            }
+
+            request.IsFromRemoteDatacenter = !IsOwn(request.Source.Datacenter);
+            ApiResponse response;
+            try
+            {
+                response = operation.Scope switch
+                {
+                    ApiScope.Leader => await gate.AtLeaderAsync(request, operation, cancellationToken, route).ConfigureAwait(false),
+                    _ when gate.MustLeaderServe(request, operation) =>
+                        await gate.AtLeaderAsync(request, operation, cancellationToken, route).ConfigureAwait(false),
+                    ApiScope.Read when request.MayBlock =>
+                        await gate.BlockAsync(request, operation, cancellationToken).ConfigureAwait(false),
+                    ApiScope.Read => await gate.ReadAsync(request, operation, cancellationToken).ConfigureAwait(false),
+                    _ => await gate.RunAsync(request, operation, cancellationToken).ConfigureAwait(false),
+                };
+            }
+            catch (ConsensusException failure) when (failure.Failure == ConsensusFailure.Behind)
+            {
+                response = await gate.AtLeaderAsync(request, operation, cancellationToken, route).ConfigureAwait(false);
+            }
+
+            if (response.ForwardDatacenter is not { } datacenter)
+            {
+                return response;
+            }
+
+            response.Dispose();
+            return await CallDatacenterAsync(datacenter, request, route, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ApiRefusedException refused)
+        {
+            ApiResponse response = refused.ToResponse();
+            bool isDeniedAclRead = refused.Status == 403
+                && route is { NeedsAcls: true, HasMetaOnFailure: true }
+                && operation.Scope == ApiScope.Read;
+            return refused.WithReadMeta || isDeniedAclRead ? response.WithMeta(FailedReadMeta) : response;
+        }
+        catch (ConsensusException failure)
+        {
+            ApiResponse response = ApiResponse.Refusal(500, failure.Message, failure.Code);
+            return HasMetaOnFailure(route, operation.Scope) ? response.WithMeta(FailedReadMeta) : response;
+        }
+    }
+
+    /// <summary>Only catalog and health reads support <c>?peer</c>. Other requests ignore it.</summary>
+    private static bool IsForPeer(ApiRequest request) =>
+        request.Query["peer"].Length > 0
+        && request.Method == "GET"
+        && (request.Path.StartsWith("/v1/catalog/", StringComparison.Ordinal)
+            || request.Path.StartsWith("/v1/health/", StringComparison.Ordinal)
+            || request.Path == MeshCatalogPaths.MeshGateways);
+
+    /// <returns>The other datacenter that must handle the request, or null for this one.</returns>
+    private string? DatacenterOf(ApiRequest request, ApiRoute route)
+    {
+        // The datacenter that the caller named may have passed the request on to the primary, which must not send it back.
+        if (request.Hops == 0 && request.Query["dc"] is { Length: > 0 } asked && !route.IgnoresDatacenter && !IsOwn(asked))
+        {
+            return asked;
+        }
+
+        AclOptions acl = authorizers.Options;
+        bool isRead = request.Method == "GET";
+        bool isOfPrimary = route.Primary switch
+        {
+            PrimaryForwarding.Writes => !isRead,
+            PrimaryForwarding.TokenReads => isRead && !acl.ReplicatesTokens,
+            _ => false,
+        };
+        return isOfPrimary && acl.HasPrimaryElsewhere ? acl.PrimaryDatacenter : null;
+    }
+
+    private bool IsOwn(string datacenter) => string.Equals(datacenter, options.Datacenter, StringComparison.Ordinal);
+
+    private async ValueTask<ApiResponse> CallDatacenterAsync(
+        string datacenter, ApiRequest request, ApiRoute route, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (request.Hops == HopsMax)
+            {
+                throw ApiRefusedException.Failed(
+                    $"datacenters pass this call on to each other, {options.Datacenter} to {datacenter}: check their primary_datacenter");
+            }
+
+            ApiRequest remote = request.ForRemoteDatacenter(keepsToken: !authorizers.IsLocal(request.Token));
+            return await datacenters.InvokeAsync(datacenter, remote, route.StreamsBody, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ApiRefusedException refused)
+        {
+            ApiResponse response = refused.ToResponse();
+            return route.Find(request.Method) is { } operation && HasMetaOnFailure(route, operation.Scope)
+                ? response.WithMeta(FailedReadMeta)
+                : response;
+        }
+    }
+
+    private static bool HasMetaOnFailure(ApiRoute route, ApiScope scope) => scope == ApiScope.Read && route.HasMetaOnFailure;
+}
