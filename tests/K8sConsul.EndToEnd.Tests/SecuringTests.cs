@@ -3,7 +3,6 @@ using System.Net.Http.Json;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
-using K8sConsul.Agent.Tests.Tls;
 
 namespace K8sConsul.EndToEnd.Tests;
 

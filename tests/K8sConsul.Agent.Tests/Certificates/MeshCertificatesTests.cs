@@ -5,7 +5,6 @@ using Grpc.Core;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Tests.Acl;
 using K8sConsul.Agent.Tests.Support;
-using K8sConsul.Agent.Tests.Tls;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;

@@ -4,7 +4,6 @@ using System.Text;
 using System.Text.Json;
 using K8sConsul.Agent.Tests.Dns;
 using K8sConsul.Agent.Tests.Support;
-using K8sConsul.Agent.Tests.Tls;
 using K8sConsul.Dns;
 
 namespace K8sConsul.Agent.Tests.Peering;

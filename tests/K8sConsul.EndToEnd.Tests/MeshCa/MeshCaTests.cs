@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
-using K8sConsul.Agent.Tests.Tls;
 using K8sConsul.Server.Certificates;
 
 namespace K8sConsul.EndToEnd.Tests.MeshCa;

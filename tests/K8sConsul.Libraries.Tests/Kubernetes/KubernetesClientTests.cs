@@ -15,7 +15,7 @@ public sealed class KubernetesClientTests : IDisposable
     [Fact]
     public async Task Pods_are_listed_page_by_page()
     {
-        await using FakeApiServer server = await FakeApiServer.StartAsync(request => (200, request.Query.ContainsKey("continue")
+        await using ScriptedKubeApi server = await ScriptedKubeApi.StartAsync(request => (200, request.Query.ContainsKey("continue")
             ? """{"metadata": {}, "items": [{"metadata": {"name": "b"}, "status": {"phase": "Pending"}}]}"""
             : """
               {"metadata": {"continue": "a/b=", "resourceVersion": "7"}, "items": [{
@@ -36,7 +36,7 @@ public sealed class KubernetesClientTests : IDisposable
     [Fact]
     public async Task A_server_below_a_path_is_asked_there()
     {
-        await using FakeApiServer server = await FakeApiServer.StartAsync(_ => (200, """{"items": []}"""));
+        await using ScriptedKubeApi server = await ScriptedKubeApi.StartAsync(_ => (200, """{"items": []}"""));
         using var client = new KubernetesClient(Access(server) with { Server = new Uri(server.Address, "k8s/clusters/c-1") });
         Assert.Empty(await client.ListPodsAsync("n", "", "", CancellationToken.None));
         Assert.StartsWith("/k8s/clusters/c-1/api/v1/namespaces/n/pods?", Assert.Single(server.Requests));
@@ -47,7 +47,7 @@ public sealed class KubernetesClientTests : IDisposable
     public async Task A_token_file_is_read_for_every_request()
     {
         string file = Path.Combine(_folder, "token");
-        await using FakeApiServer server = await FakeApiServer.StartAsync(_ => (200, """{"items": []}"""));
+        await using ScriptedKubeApi server = await ScriptedKubeApi.StartAsync(_ => (200, """{"items": []}"""));
         using var client = new KubernetesClient(Access(server) with { TokenFile = file });
         foreach (string token in (string[])["first", "second"])
         {
@@ -64,7 +64,7 @@ public sealed class KubernetesClientTests : IDisposable
     [InlineData(200, "<html>", "'<' is an invalid start of a value")]
     public async Task A_refusal_says_which_call_and_why(int status, string body, string expected)
     {
-        await using FakeApiServer server = await FakeApiServer.StartAsync(_ => (status, body));
+        await using ScriptedKubeApi server = await ScriptedKubeApi.StartAsync(_ => (status, body));
         using var client = new KubernetesClient(Access(server));
         KubernetesException refusal = await Assert.ThrowsAsync<KubernetesException>(() => client.ListPodsAsync("n", "", "", CancellationToken.None));
         Assert.StartsWith($"GET {server.Address}api/v1/namespaces/n/pods: {expected}", refusal.Message);
@@ -73,8 +73,8 @@ public sealed class KubernetesClientTests : IDisposable
     [Fact]
     public async Task Only_the_cluster_s_own_authority_is_trusted()
     {
-        await using FakeApiServer server = await FakeApiServer.StartAsync(_ => (200, """{"items": []}"""));
-        await using FakeApiServer other = await FakeApiServer.StartAsync(_ => (200, """{"items": []}"""));
+        await using ScriptedKubeApi server = await ScriptedKubeApi.StartAsync(_ => (200, """{"items": []}"""));
+        await using ScriptedKubeApi other = await ScriptedKubeApi.StartAsync(_ => (200, """{"items": []}"""));
         await AssertRefusedAsync(Access(server) with { Authorities = [other.Certificate] });
         await AssertRefusedAsync(Access(server) with { Authorities = null });
         await AssertRefusedAsync(Access(server) with { ServerName = "elsewhere" });
@@ -88,7 +88,7 @@ public sealed class KubernetesClientTests : IDisposable
     [Fact]
     public async Task A_watch_reports_each_version_of_one_ConfigMap()
     {
-        await using FakeApiServer server = await FakeApiServer.StartAsync(request => IsList(request) ? (200, EmptyList) : (200, """
+        await using ScriptedKubeApi server = await ScriptedKubeApi.StartAsync(request => IsList(request) ? (200, EmptyList) : (200, """
             {"type": "ADDED", "object": {"metadata": {"name": "m"}, "binaryData": {"k": "AQ=="}}}
             {"type": "BOOKMARK", "object": {"metadata": {"resourceVersion": "8"}}}
             {"type": "MODIFIED", "object": {"metadata": {"name": "m"}, "binaryData": {"k": "Ag=="}}}
@@ -110,7 +110,7 @@ public sealed class KubernetesClientTests : IDisposable
     [InlineData(200, "{", 9_000_000, "an event has more than")]
     public async Task A_watch_that_is_refused_or_malformed_fails(int status, string line, int padding, string expected)
     {
-        await using FakeApiServer server = await FakeApiServer.StartAsync(
+        await using ScriptedKubeApi server = await ScriptedKubeApi.StartAsync(
             request => IsList(request) ? (200, EmptyList) : (status, line + new string(' ', padding) + "\n"));
         using var client = new KubernetesClient(Access(server));
         bool wasAccepted = false;
@@ -123,7 +123,7 @@ public sealed class KubernetesClientTests : IDisposable
     [Fact]
     public async Task A_Secret_is_decoded()
     {
-        await using FakeApiServer server = await FakeApiServer.StartAsync(_ => (200, """{"data": {"a.key": "AQI="}, "type": "Opaque"}"""));
+        await using ScriptedKubeApi server = await ScriptedKubeApi.StartAsync(_ => (200, """{"data": {"a.key": "AQI="}, "type": "Opaque"}"""));
         using var client = new KubernetesClient(Access(server));
         Assert.Equal([1, 2], (await client.GetSecretAsync("n", "s", CancellationToken.None)).Data!["a.key"]);
         Assert.Equal(["/api/v1/namespaces/n/secrets/s"], server.Requests);
@@ -138,5 +138,5 @@ public sealed class KubernetesClientTests : IDisposable
 
     private static bool IsList(HttpRequest request) => !request.Query.ContainsKey("watch");
 
-    private static ClusterAccess Access(FakeApiServer server) => new() { Server = server.Address, Authorities = [server.Certificate] };
+    private static ClusterAccess Access(ScriptedKubeApi server) => new() { Server = server.Address, Authorities = [server.Certificate] };
 }

@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using K8sConsul.Api;
-using K8sConsul.Kubernetes.Tests;
 using K8sConsul.Server.Acl.Login;
 using K8sConsul.State.Acl;
 
@@ -86,7 +85,7 @@ public sealed class JwtMethodTests
     public async Task Discovery_binds_tokens_to_the_issuer(string documentIssuer, string tokenIssuer, string? error)
     {
         RSAParameters key = _key.ExportParameters(includePrivateParameters: false);
-        await using FakeApiServer provider = await FakeApiServer.StartAsync(request => (200, request.Path == "/keys"
+        await using ScriptedKubeApi provider = await ScriptedKubeApi.StartAsync(request => (200, request.Path == "/keys"
             ? $$"""{"keys":[{"kty":"RSA","n":"{{Encode(key.Modulus!)}}","e":"{{Encode(key.Exponent!)}}"}]}"""
             : $$"""{"issuer":"https://{{request.Host}}{{documentIssuer}}","jwks_uri":"https://{{request.Host}}/keys"}"""));
         string origin = "https://" + provider.Address.Authority;

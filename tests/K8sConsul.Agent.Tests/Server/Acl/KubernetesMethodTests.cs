@@ -1,5 +1,4 @@
 using System.Text.Json;
-using K8sConsul.Kubernetes.Tests;
 using K8sConsul.Server.Acl.Login;
 using K8sConsul.State.Acl;
 
@@ -13,7 +12,7 @@ public sealed class KubernetesMethodTests
     [InlineData("https://", """{"consul.hashicorp.com/service-name":"web","consul.hashicorp.com/service-account-name":"api"}""", "api")]
     public async Task The_host_defaults_to_https_and_annotations_rename_the_account(string scheme, string annotations, string name)
     {
-        await using FakeApiServer kubernetes = await FakeApiServer.StartAsync(request => (200, request.Method == "POST"
+        await using ScriptedKubeApi kubernetes = await ScriptedKubeApi.StartAsync(request => (200, request.Method == "POST"
             ? """{"status":{"authenticated":true,"user":{"username":"system:serviceaccount:shop:account","uid":"1"}}}"""
             : $$"""{"metadata":{"annotations":{{annotations}} } }"""));
         string config = JsonSerializer.Serialize(new

@@ -1,7 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
-using K8sConsul.Agent.Tests.Tls;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.RpcServer;

@@ -6,14 +6,14 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
-namespace K8sConsul.Kubernetes.Tests;
+namespace K8sConsul.Testing;
 
 /// <summary>An API server over TLS that answers what a test tells it, and remembers what it was asked.</summary>
-internal sealed class FakeApiServer : IAsyncDisposable
+public sealed class ScriptedKubeApi : IAsyncDisposable
 {
     private readonly WebApplication _server;
 
-    private FakeApiServer(WebApplication server, X509Certificate2 certificate)
+    private ScriptedKubeApi(WebApplication server, X509Certificate2 certificate)
     {
         _server = server;
         Certificate = certificate;
@@ -26,14 +26,14 @@ internal sealed class FakeApiServer : IAsyncDisposable
 
     public List<string> Requests { get; } = [];
 
-    public static async Task<FakeApiServer> StartAsync(Func<HttpRequest, (int Status, string Body)> answer)
+    public static async Task<ScriptedKubeApi> StartAsync(Func<HttpRequest, (int Status, string Body)> answer)
     {
         X509Certificate2 certificate = SelfSigned();
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.UseKestrelHttpsConfiguration().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen => listen.UseHttps(certificate)));
         WebApplication application = builder.Build();
-        var server = new FakeApiServer(application, certificate);
+        var server = new ScriptedKubeApi(application, certificate);
         application.Run(async context =>
         {
             server.Requests.Add($"{context.Request.Headers.Authorization} {context.Request.Path}{Uri.UnescapeDataString(context.Request.QueryString.Value!)}".TrimStart());

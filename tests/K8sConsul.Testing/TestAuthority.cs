@@ -2,10 +2,10 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace K8sConsul.Agent.Tests.Tls;
+namespace K8sConsul.Testing;
 
 /// <summary>An authority with a folder of its own: <c>ca.pem</c>, and <c>NAME.pem</c> with <c>NAME-key.pem</c> for each certificate.</summary>
-internal sealed class TestAuthority : IDisposable
+public sealed class TestAuthority : IDisposable
 {
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
     private readonly X509Certificate2 _certificate;
