@@ -128,6 +128,7 @@ public abstract class TransportTests
         Assert.Equal("No cluster leader", failure.Body);
 
         // The server has closed the first connection without saying so, and a client may still want to use it.
+        client.Dispose(); // The server serves one connection at a time.
         using ConsulClient second = ClientOf(server);
         failure = await Assert.ThrowsAsync<ConsulException>(async () => await SendAsync(second, KvApi.Get("foo")));
         Assert.Equal("Unexpected response code: 500", failure.Message);
