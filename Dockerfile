@@ -1,17 +1,29 @@
 # One image with the programs of the project: consul, and on Kubernetes consul-operator and consul-registrator.
+
+# The project files alone, so that a change of the sources does not download the packages again.
+FROM mcr.microsoft.com/dotnet/sdk:10.0 AS projects
+WORKDIR /src
+COPY . .
+RUN find . -type f ! -name '*.csproj' ! -name '*.props' ! -name '*.targets' ! -name global.json -delete && find . -type d -empty -delete
+
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS programs
 # The native compiler needs a linker, and the SBOM needs jq.
 RUN apt-get update && apt-get install -y --no-install-recommends gcc jq libc6-dev zlib1g-dev && rm -rf /var/lib/apt/lists/*
+# Compilers allocate much and exit soon. They are faster with a young generation of 256 MiB, and without instrumented code.
+ENV DOTNET_GCgen0size=10000000 DOTNET_TieredPGO=0
 WORKDIR /src
-COPY .editorconfig Directory.* global.json ./
+COPY --from=projects /src .
+RUN dotnet restore agent/K8sConsul.Cli && dotnet restore operator/K8sConsul.Operator
+COPY .editorconfig ./
 COPY agent agent
 # The commit that `consul version` reports.
 ARG REVISION=
-RUN dotnet publish agent/K8sConsul.Cli -c Release -o /out -p:SourceRevisionId=$REVISION
+# The image has no debug symbols, and they take long to write.
+RUN dotnet publish agent/K8sConsul.Cli -c Release -o /out -p:NativeDebugSymbols=false -p:SourceRevisionId=$REVISION
 COPY operator operator
-RUN dotnet publish operator/K8sConsul.Operator -c Release -o /out
 COPY registrator registrator
-RUN dotnet publish registrator/K8sConsul.Registrator -c Release -o /out
+# This program is also the registrator.
+RUN dotnet publish operator/K8sConsul.Operator -c Release -o /out -p:NativeDebugSymbols=false
 RUN agent/Packaging/notices /out/doc artifacts/bin/*/release*/consul*.deps.json
 
 # A system of busybox, curl, jq, iptables, and the libraries that they and .NET load: a tenth of the one that they are taken from. tini is process 1: it reaps the
@@ -48,9 +60,9 @@ RUN cp --parents /usr/lib/os-release . && ln -s ../usr/lib/os-release etc/ && mk
 FROM scratch
 COPY --from=system /system /
 COPY agent/docker-entrypoint.sh /usr/local/bin/
-COPY --from=programs /out/consul /out/consul-operator /out/consul-registrator /bin/
+COPY --from=programs /out/consul /out/consul-operator /bin/
 COPY --from=programs /out/doc /usr/share/doc/k8s-consul
-RUN ln -s consul /bin/consul-template
+RUN ln -s consul /bin/consul-template && ln -s consul-operator /bin/consul-registrator
 ENV PATH=/usr/local/bin:/usr/bin:/bin CONSUL_DATA_DIR=/consul/data CONSUL_CONFIG_DIR=/consul/config
 VOLUME /consul/data
 EXPOSE 8300 8301 8301/udp 8302 8302/udp 8500 8600 8600/udp

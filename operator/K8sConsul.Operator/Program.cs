@@ -8,6 +8,12 @@ using K8sConsul.Operator;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Snapshots;
 
+// Both programs use the same Kubernetes libraries, which take minutes to compile. So the image has one file under two names.
+if (Path.GetFileName(Environment.GetCommandLineArgs()[0]).Contains("registrator", StringComparison.Ordinal))
+{
+    return await K8sConsul.Registrator.EntryPoint.Main(args);
+}
+
 EntityJson.Register();
 var listen = new Option<string>("--listen")
 {

@@ -30,7 +30,7 @@ public sealed class ProjectArrowsTests
         ["Cli"] = ["Agent", "Contracts", "Formats", "Proxy", "Telemetry", "TemplateRunner"],
         ["Controllers"] = ["Go", "Timing"],
         ["Registrator"] = ["Contracts", "Controllers", "Formats", "Go", "Mesh", "Telemetry", "Timing"],
-        ["Operator"] = ["Acl", "Contracts", "Controllers", "Mesh", "Telemetry"],
+        ["Operator"] = ["Acl", "Contracts", "Controllers", "Mesh", "Registrator", "Telemetry"],
         ["Crds"] = ["Controllers", "Operator"],
         ["Extensions"] = ["Contracts", "Timing"],
         ["AspNetCore"] = ["Contracts", "Extensions", "Timing"],
