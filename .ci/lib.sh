@@ -1,37 +1,36 @@
 # shellcheck shell=bash
-# Shared by .ci/run and .ci/full.
+# Shared by the checks that use the test bed.
 # shellcheck source=tests/testbed/lib.sh
 . tests/testbed/lib.sh
+# shellcheck source=.ci/report.sh
+. .ci/report.sh
 export CI=${CI:-true} K8SCONSUL_TESTBED=$TESTBED K8SCONSUL_IMAGE=k8s-consul
-export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
-# Compilers and test hosts exit too soon to gain from instrumented code.
-export DOTNET_TieredPGO=0
 
-results=$CHECKOUT/artifacts/test-results
-rm -rf "$results"
-mkdir -p "$results"
-status=0
+# Where `dotnet publish` puts the programs, below artifacts/publish. Tests start the programs from there.
+# shellcheck disable=SC2034 # The checks use it.
+programs=(K8sConsul.Cli/release/consul K8sConsul.Operator/release/consul-operator K8sConsul.Registrator/release/consul-registrator)
 
-stage() { printf '== %d:%02d %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$1" | tee -a "$results/stages"; }
-
-# record COMMAND…: runs `dotnet test`. A failure fails the run at its end, so that later stages still report theirs.
-record() { "$@" --logger trx --results-directory "$results" 2>&1 | tee -a "$results/log" || status=1; }
-
-# run_tier TIER FILTER: one project at a time, because these tests depend on real time.
-run_tier() {
-  local project
+# run_tests FILTER: one project at a time, because tests above the first tier depend on real time. Some test must match.
+run_tests() {
+  local project before
+  before=$(finished_runs)
   for project in tests/*.Tests; do
-    if grep -rq --include='*.cs' "Tier\.$1" "$project"; then
-      record dotnet test "artifacts/bin/${project#*/}/debug/${project#*/}.dll" --filter "$2"
+    project=${project#*/}
+    if [ "$project" = K8sConsul.EndToEnd.Tests ]; then
+      # Tests with a browser or with a kube-apiserver of their own need the processors. The project's other tests mostly wait.
+      run_project "$project" "($1)&FullyQualifiedName~K8sConsul.Chart." -- "xUnit.MaxParallelThreads=$(nproc)"
+      run_project "$project" "($1)&FullyQualifiedName~K8sConsul.Ui." -- "xUnit.MaxParallelThreads=$(nproc)"
+      run_project "$project" "($1)&FullyQualifiedName!~K8sConsul.Chart.&FullyQualifiedName!~K8sConsul.Ui."
+    else
+      run_project "$project" "$1"
     fi
   done
+  if [ "$(finished_runs)" = "$before" ]; then
+    echo "No test ran with the filter $1" >&2
+    status=1
+  fi
 }
 
-finish() {
-  stage finished >/dev/null
-  cat "$results/stages"
-  grep -E '^ +Failed [A-Za-z0-9_.]+' "$results/log" || true
-  awk '/^(Passed|Failed|Skipped)! / { failed += $4; passed += $6; skipped += $8 }
-    END { printf "%d passed, %d failed, %d skipped\n", passed, failed, skipped }' "$results/log"
-  exit "$status"
-}
+run_project() { record dotnet test "artifacts/bin/$1/debug/$1.dll" --filter "${@:2}"; }
+
+finished_runs() { grep -cE '^(Passed|Failed)! ' "$results/log" || true; }

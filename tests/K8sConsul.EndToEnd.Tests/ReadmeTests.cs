@@ -94,7 +94,7 @@ public sealed class ReadmeTests
     {
         string[] ci = await File.ReadAllLinesAsync(Checkout.File(".ci/run"));
         Assert.Contains(ci, line => line.StartsWith("record " + Tests, StringComparison.Ordinal));
-        Assert.Contains(ci, line => line.StartsWith(Publish, StringComparison.Ordinal));
+        Assert.Contains(ci, line => line.StartsWith("compile " + Publish, StringComparison.Ordinal));
         Assert.Contains(typeof(ReadmeTests).Assembly.GetName().Name + ".csproj", await File.ReadAllTextAsync(Checkout.File("K8sConsul.sln")), StringComparison.Ordinal);
     }
 

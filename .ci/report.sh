@@ -1,0 +1,54 @@
+# shellcheck shell=bash
+# Stages, test results and the final report of a check. The check sets $check, which names its folder of results.
+export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
+# Compilers and test hosts exit too soon to gain from instrumented code.
+export DOTNET_TieredPGO=0
+
+results=$PWD/artifacts/test-results/${check:?}
+rm -rf "$results"
+mkdir -p "$results"
+touch "$results/log" "$results/stages"
+status=0
+stage_name=
+stage_start=0
+trap report EXIT
+
+clock() { printf '%d:%02d' $(($1 / 60)) $(($1 % 60)); }
+
+end_stage() {
+  [ -z "$stage_name" ] || printf '%7s  %s\n' "$(clock $((SECONDS - stage_start)))" "$stage_name" >>"$results/stages"
+}
+
+stage() {
+  end_stage
+  stage_name=$1
+  stage_start=$SECONDS
+  echo "== $(clock $SECONDS) $1"
+}
+
+# compile COMMAND…: compilers allocate much, and collect less often with a young generation of 256 MiB. Tests run without this setting.
+compile() { DOTNET_GCgen0size=10000000 "$@"; }
+
+# record dotnet test ARGUMENT…: a failure fails the check at its end, so that later stages still report theirs.
+record() { "${@:1:3}" --logger trx --results-directory "$results" "${@:4}" 2>&1 | tee -a "$results/log" || status=1; }
+
+slowest_tests() {
+  find "$results" -name '*.trx' -exec sed -nE 's/.*<UnitTestResult .*testName="([^"]*)".* duration="([0-9:]+\.?[0-9]?).*/\2  \1/p' {} + |
+    sort -r | sed -n '1,20{s/&quot;/"/g;s/K8sConsul\.//;p}' | cut -c 1-180
+}
+
+# report: runs at every exit, also when a build fails.
+report() {
+  local code=$?
+  end_stage
+  printf '\nThe slowest tests:\n%s\n\nThe stages:\n' "$(slowest_tests)"
+  cat "$results/stages"
+  printf '%7s  in all\n\n' "$(clock $SECONDS)"
+  grep -E '^ +Failed [A-Za-z0-9_.]+' "$results/log" || true
+  awk '/^(Passed|Failed|Skipped)! / { failed += $4; passed += $6; skipped += $8 }
+    END { printf "%d passed, %d failed, %d skipped\n", passed, failed, skipped }' "$results/log"
+  if [ $code -ne 0 ] || [ "$status" -ne 0 ]; then
+    echo "The check failed."
+    exit 1
+  fi
+}
