@@ -16,14 +16,12 @@ COPY --from=projects /src .
 RUN dotnet restore agent/K8sConsul.Cli && dotnet restore operator/K8sConsul.Operator
 COPY .editorconfig ./
 COPY agent agent
-# The commit that `consul version` reports.
-ARG REVISION=
-# The image has no debug symbols, and they take long to write.
-RUN dotnet publish agent/K8sConsul.Cli -c Release -o /out -p:NativeDebugSymbols=false -p:SourceRevisionId=$REVISION
 COPY operator operator
 COPY registrator registrator
-# This program is also the registrator.
-RUN dotnet publish operator/K8sConsul.Operator -c Release -o /out -p:NativeDebugSymbols=false
+# The commit that `consul version` reports.
+ARG REVISION=
+RUN agent/Packaging/publish -p:SourceRevisionId=$REVISION
+RUN install -D -t /out artifacts/publish/K8sConsul.Cli/release/consul artifacts/publish/K8sConsul.Operator/release/consul-operator
 RUN agent/Packaging/notices /out/doc artifacts/bin/*/release*/consul*.deps.json
 
 # A system of busybox, curl, jq, iptables, and the libraries that they and .NET load: a tenth of the one that they are taken from. tini is process 1: it reaps the
