@@ -13,8 +13,6 @@ public sealed class ClusterCertificatesTests
 {
     private static readonly IssuedCertificate s_authority = CertificateAuthority.Create(10, [], DateTimeOffset.UtcNow.AddMinutes(-1));
 
-    public ClusterCertificatesTests() => EntityJson.Register();
-
     [Theory]
     [InlineData("server.dc1.consul", true, false)]
     [InlineData("client.dc1.consul", false, true)]

@@ -1,12 +1,9 @@
 using K8sConsul.Crds;
-using K8sConsul.Entities;
 
 namespace K8sConsul.Operator.Tests;
 
 public sealed class DefinitionTests
 {
-    public DefinitionTests() => EntityJson.Register();
-
     [Fact]
     public void Definitions_below_crds_are_those_of_the_types() => Assert.All(DefinitionWriter.Files(), file => Assert.True(
         File.ReadAllText(Checkout.File("crds/" + file.Name)) == file.Yaml,

@@ -8,8 +8,6 @@ namespace K8sConsul.Operator.Tests;
 
 public sealed class FederationTests
 {
-    public FederationTests() => EntityJson.Register();
-
     [Fact]
     public void Servers_start_anew_only_when_one_of_them_is_reached_elsewhere()
     {

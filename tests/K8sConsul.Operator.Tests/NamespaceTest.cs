@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
-using K8sConsul.Entities;
 using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Tests;
@@ -18,7 +17,6 @@ public abstract class NamespaceTest : IAsyncLifetime
 
     public virtual async ValueTask InitializeAsync()
     {
-        EntityJson.Register();
         Server = await KubeApiServer.SharedAsync();
         Api = KubeApi.Connect(OperatorIdentity.Name, Server.Kubeconfig);
         await Api.CreateAsync(KubeResources.Namespaces, new V1Namespace { Metadata = new() { Name = Namespace } }, default);

@@ -12,8 +12,6 @@ public sealed class ProbeTests
     private static readonly ClusterLayout Layout = new(
         new ConsulCluster { Metadata = new V1ObjectMeta { Name = "consul", NamespaceProperty = "default", Uid = "uid" } }, "consul");
 
-    public ProbeTests() => EntityJson.Register();
-
     [Theory]
     [InlineData("""{"tcpSocket": {"port": 1}}""", "tcpSocket")]
     [InlineData("""{"tcpSocket": null, "httpGet": {"port": 1}}""", "httpGet")]

@@ -6,8 +6,6 @@ namespace K8sConsul.Operator.Tests;
 
 public sealed class WebPageTests
 {
-    public WebPageTests() => EntityJson.Register();
-
     /// <summary>Without it the configuration is that of earlier operators, so that an upgrade restarts no server for it.</summary>
     [Theory]
     [InlineData(true)]

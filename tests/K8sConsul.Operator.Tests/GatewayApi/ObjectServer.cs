@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Net;
 using k8s;
 using K8sConsul.Controllers.Api;
-using K8sConsul.Entities;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -31,7 +30,6 @@ internal sealed class ObjectServer : IAsyncDisposable
 
     public static async Task<ObjectServer> StartAsync()
     {
-        EntityJson.Register();
         var started = new ObjectServer();
         await started._server.StartAsync();
         started.Api = new KubeApi(new KubernetesClientConfiguration { Host = started._server.Urls.Single() }, "test");

@@ -73,7 +73,6 @@ public sealed class NamespaceSelectorTests
 
     internal static MeshSpec MeshWith(string selector)
     {
-        EntityJson.Register();
         string mesh = $"enabled: true, injectByDefault: true, namespaceSelector: {{{selector}}}";
         return Yaml.To<ConsulCluster>($"spec: {{mesh: {{{mesh}}}}}").Spec.Mesh!;
     }

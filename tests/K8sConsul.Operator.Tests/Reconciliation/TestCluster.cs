@@ -20,7 +20,6 @@ internal sealed class TestCluster : IDisposable
 
     private TestCluster(KubeApiServer server, string inNamespace, string name)
     {
-        EntityJson.Register();
         (Server, Namespace, Name) = (server, inNamespace, name);
         Api = KubeApi.Connect("test", server.Kubeconfig);
         _operatorApi = KubeApi.Connect("consul-operator", server.Kubeconfig);

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using k8s;
-using K8sConsul.Entities;
 using YamlDotNet.Serialization;
 
 namespace K8sConsul.Operator.Tests.Reconciliation;
@@ -11,9 +10,5 @@ internal static class Yaml
     public static JsonObject ToJson(string yaml) => JsonSerializer
         .SerializeToNode(new DeserializerBuilder().WithAttemptingUnquotedStringTypeDeserialization().Build().Deserialize(yaml))!.AsObject();
 
-    public static T To<T>(string yaml)
-    {
-        EntityJson.Register();
-        return KubernetesJson.Deserialize<T>(ToJson(yaml).ToJsonString());
-    }
+    public static T To<T>(string yaml) => KubernetesJson.Deserialize<T>(ToJson(yaml).ToJsonString());
 }

@@ -40,7 +40,6 @@ public sealed class FailedWriteTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        EntityJson.Register();
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
