@@ -7,7 +7,7 @@ namespace K8sConsul.Cli.Tests;
 /// <summary>The program as a process: its entry, its descriptors, and the quick way of <c>kv get</c>.</summary>
 public sealed class ProcessTests
 {
-    private static string Program => Path.Combine(AppContext.BaseDirectory, "consul");
+    private static string Program => TestedProgram.Find();
 
     [Fact]
     public async Task A_value_is_read_the_quick_way_and_a_missing_one_explained_the_long_way()

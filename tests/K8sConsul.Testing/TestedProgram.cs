@@ -7,25 +7,40 @@ namespace K8sConsul.Testing;
 public static class TestedProgram
 {
     private static readonly string[] _sources = ["*.cs", "*.csproj", "*.targets", "*.props", "page.*"];
+    private static readonly Lazy<string> _consul = new(() => Choose("K8sConsul.Cli", "consul", "agent"));
+    private static readonly Lazy<string> _operator = new(() => ChooseController("K8sConsul.Operator", "consul-operator"));
+    private static readonly Lazy<string> _registrator = new(() => ChooseController("K8sConsul.Registrator", "consul-registrator"));
 
     public static string Built { get; } = Path.Combine(AppContext.BaseDirectory, "consul");
 
-    public static string Published { get; } = Checkout.File("artifacts/publish/K8sConsul.Cli/release/consul");
+    public static string Published { get; } = PublishedPath("K8sConsul.Cli", "consul");
 
-    public static string Operator => FindController("K8sConsul.Operator", "consul-operator");
+    public static string Operator => _operator.Value;
 
-    public static string Registrator => FindController("K8sConsul.Registrator", "consul-registrator");
+    public static string Registrator => _registrator.Value;
 
-    public static string Find() => IsCurrent(Published, "agent") ? Published : Built;
+    public static string Find() => _consul.Value;
 
-    private static string FindController(string project, string name)
+    private static string PublishedPath(string project, string name) => Checkout.File($"artifacts/publish/{project}/release/{name}");
+
+    private static string ChooseController(string project, string name) => Choose(project, name, "agent", "operator", "registrator");
+
+    private static string Choose(string project, string name, params string[] folders)
     {
-        string published = Checkout.File($"artifacts/publish/{project}/release/{name}");
-        return IsCurrent(published, "agent", "operator", "registrator") ? published : Path.Combine(AppContext.BaseDirectory, name);
-    }
+        string published = PublishedPath(project, name);
+        if (File.Exists(published))
+        {
+            if (PublishedAt(published) > folders.Max(ChangedAt))
+            {
+                return published;
+            }
 
-    private static bool IsCurrent(string published, params string[] folders) =>
-        File.Exists(published) && PublishedAt(published) > folders.Max(ChangedAt);
+            // CI publishes the programs in order to test them, so it must not pass on others.
+            Assert.False(Environment.GetEnvironmentVariable("CI") == "true", $"{published} is older than its sources");
+        }
+
+        return Path.Combine(AppContext.BaseDirectory, name);
+    }
 
     /// <summary>Published as native code it is one file; for the shared runtime the newest counts, since a project whose sources stayed keeps its time.</summary>
     private static DateTime PublishedAt(string program) => Newest(Path.GetDirectoryName(program)!, "*", SearchOption.TopDirectoryOnly);

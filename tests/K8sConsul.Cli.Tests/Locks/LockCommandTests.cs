@@ -172,7 +172,7 @@ public sealed partial class LockCommandTests : IAsyncLifetime
 
     private static string Program(string whose)
     {
-        return whose == Ours ? Path.Combine(AppContext.BaseDirectory, "consul") : RealConsulProgram.Locate();
+        return whose == Ours ? TestedProgram.Find() : RealConsulProgram.Locate();
     }
 
     /// <summary>The holder watches its lock once the job and its watchdog are set up.</summary>

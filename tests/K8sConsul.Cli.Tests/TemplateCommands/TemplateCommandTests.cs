@@ -135,7 +135,7 @@ public sealed class TemplateCommandTests : IAsyncLifetime
     private Started Start(IEnumerable<string> arguments, string before = "exec ")
     {
         string words = string.Join(' ', arguments.Select(static word => $"'{word}'"));
-        return new Started($"{before}{Path.Combine(AppContext.BaseDirectory, "consul")} template {words}", _agent.Address);
+        return new Started($"{before}{TestedProgram.Find()} template {words}", _agent.Address);
     }
 
     private sealed class Started : IDisposable

@@ -8,8 +8,7 @@ internal sealed record RunResult(string Output, string Error, int ExitCode);
 /// <summary>Runs one invocation with either program.</summary>
 internal static class Runs
 {
-    /// <summary>Built with this project, beside it.</summary>
-    public static readonly string OurProgram = Path.Combine(AppContext.BaseDirectory, OperatingSystem.IsWindows() ? "consul.exe" : "consul");
+    public static string OurProgram => TestedProgram.Find();
 
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
