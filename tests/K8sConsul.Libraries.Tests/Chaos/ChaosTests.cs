@@ -8,6 +8,8 @@ namespace K8sConsul.Chaos.Tests;
 /// minutes or as many as K8SCONSUL_CHAOS_MINUTES says, with a <see cref="FreshSeed"/>.
 /// </summary>
 [Tier(Tier.Full)]
+[CollectionDefinition(nameof(ChaosTests), DisableParallelization = true)]
+[Collection(nameof(ChaosTests))]
 public sealed class ChaosTests(ITestOutputHelper output)
 {
     /// <summary>As docs/contributing/testing.md has it.</summary>
