@@ -57,9 +57,9 @@ internal static class MeshManifests
     public static string Web => Pod(
         "web",
         $"{Upstreams}, {Transparent}",
-        Container("requests", "for _ in `seq 3000`; do curl -fsS -m 10 127.0.0.1:9001 http://api 2>&1; sleep 0.1; done"),
-        Container("admin", "for _ in `seq 3000`; do curl -fsS 127.0.0.1:9001/admin 2>&1; sleep 0.1; done"),
-        Container("held", "(echo open; sleep 600) | (nc 127.0.0.1 9002; echo closed)"));
+        Container("requests", "for _ in `seq 9000`; do curl -fsS -m 10 127.0.0.1:9001 http://api 2>&1; sleep 0.1; done"),
+        Container("admin", "for _ in `seq 9000`; do curl -fsS 127.0.0.1:9001/admin 2>&1; sleep 0.1; done"),
+        Container("held", "(echo open; sleep 1800) | (nc 127.0.0.1 9002; echo closed)"));
 
     /// <summary>Responds with its version.</summary>
     public static string Api(string version, int replicas, string annotations = "")
