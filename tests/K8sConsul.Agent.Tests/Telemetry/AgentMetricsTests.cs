@@ -79,8 +79,9 @@ public sealed class AgentMetricsTests
             Assert.Fail($"{failure.Message}; missing:\n{missing}");
         }
 
-        // What we have besides must be a name that Consul has as well, at another time.
-        string[] others = [.. found.Except(await FamiliesAsync(real.Http)).Order(StringComparer.Ordinal)];
+        // What we have besides must be a name that Consul has as well, at another time. Only the memory budget is our own.
+        string[] ofBudget = ["consul_memory_capacity_bytes gauge", "consul_memory_heap_limit_bytes gauge", "consul_memory_used_bytes gauge"];
+        string[] others = [.. found.Except(await FamiliesAsync(real.Http)).Except(ofBudget).Order(StringComparer.Ordinal)];
         Assert.All(others, name => Assert.Matches(
             "^consul_(api_http|version|server_isLeader|state_|autopilot_|leader_|memberlist_|serf_|raft_|rpc_|http_GET_v1_agent_metrics|client_rpc|runtime_(alloc_bytes|sys_bytes|total_gc_|gc_pause_ns)|dns_|fsm_|session|catalog_|health_)", name));
     }
