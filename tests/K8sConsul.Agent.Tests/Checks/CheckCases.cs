@@ -48,7 +48,10 @@ internal static class CheckCases
     {
         foreach (string target in new[] { t.Grpc, t.Grpc + "/", t.Grpc + "/down", t.Grpc + "/unknown", t.Grpc + "/odd", t.Grpc + "/nope", t.Grpc + "/a/b", t.GrpcWithoutHealth, t.Http, t.Silent, t.Closing, t.Garbage, t.Refusing })
         {
-            yield return new CheckCase($"grpc {target}", new() { Grpc = target, Interval = TimeSpan.FromSeconds(1), Timeout = TimeSpan.FromSeconds(1) });
+            // The first call to a gRPC server of this process compiles its code, which can take seconds on a busy machine.
+            bool responds = target.Split('/')[0] == t.Grpc || target == t.GrpcWithoutHealth;
+            TimeSpan timeout = TimeSpan.FromSeconds(responds ? 30 : 1);
+            yield return new CheckCase($"grpc {target}", new() { Grpc = target, Interval = TimeSpan.FromSeconds(1), Timeout = timeout });
         }
 
         yield return new CheckCase("grpc tls on plain", new() { Grpc = t.Grpc, GrpcUseTls = true, Interval = TimeSpan.FromSeconds(1), Timeout = TimeSpan.FromSeconds(1) });
