@@ -5,8 +5,9 @@ using Microsoft.Playwright;
 
 namespace K8sConsul.Ui.Tests;
 
+/// <summary>Has an agent of its own, because an auth method changes the pages that other tests expect.</summary>
 [Tier(Tier.Full)]
-public sealed class SingleSignOnTests(Browser browser, DemoAgent agent)
+public sealed class SingleSignOnTests(Browser browser, DemoAgent agent) : IClassFixture<DemoAgent>
 {
     [Fact]
     public async Task A_user_logs_in_with_Vault_returns_to_their_page_and_logs_out()
