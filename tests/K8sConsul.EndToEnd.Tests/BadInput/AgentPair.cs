@@ -47,6 +47,18 @@ public sealed class AgentPair : IAsyncLifetime
         AssertNoStackFrames(Ours.Log);
     }
 
+    /// <summary>After a request that only one program accepts: later requests need the same keys in both, whatever their order.</summary>
+    internal async Task ResetKeysAsync()
+    {
+        foreach (AgentProcess agent in new[] { Ours, Real! })
+        {
+            using HttpResponseMessage deleted = await agent.Http.DeleteAsync("/v1/kv/?recurse");
+            deleted.EnsureSuccessStatusCode();
+            using HttpResponseMessage written = await agent.Http.PutAsync(KeptKey, new StringContent(KeptValue));
+            written.EnsureSuccessStatusCode();
+        }
+    }
+
     internal static void AssertNoStackFrames(string text)
     {
         Assert.DoesNotContain("   at ", text, StringComparison.Ordinal);

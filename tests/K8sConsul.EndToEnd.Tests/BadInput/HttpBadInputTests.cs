@@ -38,6 +38,7 @@ public sealed partial class HttpBadInputTests(AgentPair pair, ITestOutputHelper 
         Assert.Equal(await RegisteredAsync(pair.Real), await RegisteredAsync(pair.Ours));
         if (one.Differs is not null)
         {
+            await pair.ResetKeysAsync();
             Assert.Equal((one.Ours, one.Theirs), (ours.Status, theirs.Status));
             return;
         }
