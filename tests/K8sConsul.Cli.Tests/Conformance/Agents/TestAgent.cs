@@ -57,6 +57,11 @@ internal sealed class TestAgent : IAsyncDisposable
 
                 // Until its ACLs are up, a secondary of 1.8.7 denies its own agent's sync, which is then not repeated for a minute or more.
                 await other.WaitUntilSyncedAsync("n2", agentHasSynced: !script.HasAclsElsewhere);
+                if (script.HasAclsElsewhere)
+                {
+                    await agent.WaitForAclApiAsync();
+                    await other.WaitForAclApiAsync();
+                }
             }
             else
             {
@@ -115,6 +120,10 @@ internal sealed class TestAgent : IAsyncDisposable
         return (!agentHasSynced || Encoding.UTF8.GetString(node.Body).Contains("lan_ipv4", StringComparison.Ordinal))
             && Encoding.UTF8.GetString(checks.Body).Contains("serfHealth", StringComparison.Ordinal);
     });
+
+    /// <summary>A server of 1.8.7 starts with legacy ACLs, and replicates those. Until it changes over, it refuses the ACL API.</summary>
+    private Task WaitForAclApiAsync() => _process.WaitUntilAsync("the ACLs have left legacy mode", async () =>
+        !Encoding.UTF8.GetString((await GetAsync("/v1/acl/policies")).Body).Contains("legacy mode", StringComparison.Ordinal));
 
     /// <summary>
     /// The leader and the agent race to register the node. In transcripts the leader is first: the node is created with its check, and then
