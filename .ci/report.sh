@@ -8,10 +8,12 @@ results=$PWD/artifacts/test-results/${check:?}
 rm -rf "$results"
 mkdir -p "$results"
 touch "$results/log" "$results/stages"
-status=0
+failures=()
 stage_name=
 stage_start=0
 trap report EXIT
+trap 'exit 130' INT
+trap 'exit 143' TERM
 
 clock() { printf '%d:%02d' $(($1 / 60)) $(($1 % 60)); }
 
@@ -29,8 +31,23 @@ stage() {
 # compile COMMAND…: compilers allocate much, and collect less often with a young generation of 256 MiB. Tests run without this setting.
 compile() { DOTNET_GCgen0size=10000000 "$@"; }
 
-# record dotnet test ARGUMENT…: a failure fails the check at its end, so that later stages still report theirs.
-record() { "${@:1:3}" --logger trx --results-directory "$results" "${@:4}" 2>&1 | tee -a "$results/log" || status=1; }
+# fail REASON: fails the check at its end, so that later stages still report their failures.
+fail() { failures+=("$stage_name: $1"); }
+
+# record dotnet test TARGET ARGUMENT…
+record() {
+  "${@:1:3}" --logger trx --results-directory "$results" "${@:4}" 2>&1 | tee -a "$results/log" || fail "dotnet test ${3##*/} failed"
+}
+
+finished_runs() { grep -cE '^(Passed|Failed)! ' "$results/log" || true; }
+
+# expect_tests COMMAND…: `dotnet test` succeeds when it finds no test, and a check must not.
+expect_tests() {
+  local before
+  before=$(finished_runs)
+  "$@"
+  [ "$(finished_runs)" != "$before" ] || fail "no test ran"
+}
 
 slowest_tests() {
   find "$results" -name '*.trx' -exec sed -nE 's/.*<UnitTestResult .*testName="([^"]*)".* duration="([0-9:]+\.?[0-9]?).*/\2  \1/p' {} + |
@@ -40,6 +57,10 @@ slowest_tests() {
 # report: runs at every exit, also when a build fails.
 report() {
   local code=$?
+  [ $code -eq 0 ] || fail "stopped with status $code"
+  # A job that outlived the check would get in the way of the next one, and an installation must not be killed halfway.
+  [ -z "$(jobs -pr)" ] || echo "Waiting for the jobs in the background."
+  wait
   end_stage
   printf '\nThe slowest tests:\n%s\n\nThe stages:\n' "$(slowest_tests)"
   cat "$results/stages"
@@ -47,8 +68,9 @@ report() {
   grep -E '^ +Failed [A-Za-z0-9_.]+' "$results/log" || true
   awk '/^(Passed|Failed|Skipped)! / { failed += $4; passed += $6; skipped += $8 }
     END { printf "%d passed, %d failed, %d skipped\n", passed, failed, skipped }' "$results/log"
-  if [ $code -ne 0 ] || [ "$status" -ne 0 ]; then
+  if [ ${#failures[@]} -gt 0 ]; then
     echo "The check failed."
+    printf '  %s\n' "${failures[@]}"
     exit 1
   fi
 }
