@@ -1,6 +1,8 @@
 # shellcheck shell=bash
 # Stages, test results and the final report of a check. The check sets $check, which names its folder of results.
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
+# The report reads the output of `dotnet test`, which is translated otherwise.
+export DOTNET_CLI_UI_LANGUAGE=en
 # Compilers and test hosts exit too soon to gain from instrumented code.
 export DOTNET_TieredPGO=0
 
