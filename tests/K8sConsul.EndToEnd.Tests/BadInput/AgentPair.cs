@@ -32,10 +32,7 @@ public sealed class AgentPair : IAsyncLifetime
                 () => agent.Log);
 
             // The node is in the catalog: what registers against it is answered alike from now on.
-            await Eventually.TrueAsync(
-                "the node is registered",
-                async () => (await agent.Http.GetStringAsync("/v1/catalog/node/node1")).Contains("node1", StringComparison.Ordinal),
-                () => agent.Log);
+            await agent.WaitUntilRegisteredAsync();
         }
     }
 

@@ -104,7 +104,7 @@ public sealed class MigrationGuideTests(ITestOutputHelper output) : IAsyncDispos
         }));
         TimeSpan pause = Stopwatch.GetElapsedTime(paused);
 
-        await Task.WhenAll(clients.Select(WaitForSerfHealthAsync));
+        await Task.WhenAll(clients.Select(client => client.WaitUntilRegisteredAsync()));
         await WaitForAclsAsync(clients[0]);
         await RunAsync(_guide.Dequeue());
         Assert.DoesNotContain("_migration", (await GetAsync(clients[0], "health/state/any")).ToJsonString(), StringComparison.Ordinal);
@@ -161,15 +161,9 @@ public sealed class MigrationGuideTests(ITestOutputHelper output) : IAsyncDispos
         await Eventually.TrueAsync(
             "the check is in the catalog",
             async () => (await GetAsync(client, "health/node/" + name)).ToJsonString().Contains("slow", StringComparison.Ordinal));
-        await WaitForSerfHealthAsync(client);
+        await client.WaitUntilRegisteredAsync();
         return client;
     }
-
-    /// <summary>A session needs this check, which the leader registers independently of the agent's sync.</summary>
-    private static Task WaitForSerfHealthAsync(AgentProcess client) => Eventually.TrueAsync(
-        "the leader has seen the client",
-        async () => (await GetAsync(client, "health/node/" + client.Name)).AsArray().Any(c => (string?)c!["CheckID"] == "serfHealth"),
-        () => client.Log);
 
     private static Task WaitForAclsAsync(AgentProcess agent) => Eventually.TrueAsync(
         $"{agent.Name} has ACLs", async () => (await GetAsync(agent, "acl/tokens")).AsArray().Count > 1, () => agent.Log);
