@@ -137,7 +137,8 @@ public sealed partial class RealPeerCheckTests
     }
 
     [GeneratedRegex(
-        "(read|write) tcp [^ ]+: ((read|write): (broken pipe|connection reset by peer)|use of closed network connection)|transport is closing",
+        "(read|write) tcp [^ ]+: ((read|write): (broken pipe|connection reset by peer)|use of closed network connection)|transport is closing"
+            + "|connection error: desc = \"transport: failed to write client preface: [^\"]*\"",
         RegexOptions.ExplicitCapture,
         matchTimeoutMilliseconds: 1000)]
     private static partial Regex Broken();
