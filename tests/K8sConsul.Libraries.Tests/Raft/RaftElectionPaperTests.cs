@@ -14,8 +14,7 @@ public sealed class RaftElectionPaperTests
     {
         Lone node = new(hardState: new HardState(new Term(5), default, default));
         node.Step(node.Append(term: 4, Id(1, 1), commit: 0));
-        AppendEntriesReply reply = Assert.Single(node.Take<AppendEntriesReply>());
-        Assert.Equal((5UL, false), (reply.Term.Value, reply.IsSuccess));
+        Assert.Equal(ReadIndexReply.TermOnly(Self, A, new Term(5)), Assert.Single(node.Take<RaftMessage>()));
     }
 
     /// <summary>§5.1: whoever sees a higher term adopts it and follows, whatever it was.</summary>
@@ -446,14 +445,16 @@ public sealed class RaftElectionPaperTests
         Assert.False(node.TryTakeReady(out _));
     }
 
-    /// <summary>§5.2: election safety. Two leaders of one term cannot be; if they seem to be, this peer stops.</summary>
+    /// <summary>§5.2: election safety. Two leaders of one term cannot be; the second one is rejected.</summary>
     [Fact]
-    public void A_second_leader_of_the_term_stops_the_peer()
+    public void A_second_leader_of_the_term_is_rejected()
     {
         Lone node = new();
         node.Step(node.Append(term: 2, Id(1, 1), commit: 0));
-        Assert.Throws<RaftInvariantException>(() => node.Node.Step(new Heartbeat(B, Self, new Term(2), default, 0, 0)));
+        Assert.Equal(RejectionKind.SecondLeader, node.Node.Step(new Heartbeat(B, Self, new Term(2), default, 0, 0))?.Kind);
+        Assert.Equal(A, node.Node.Leader);
         Lone leader = new Lone().Lead();
-        Assert.Throws<RaftInvariantException>(() => leader.Node.Step(new Heartbeat(B, Self, leader.Node.Term, default, 0, 0)));
+        Assert.Equal(RejectionKind.SecondLeader, leader.Node.Step(new Heartbeat(B, Self, leader.Node.Term, default, 0, 0))?.Kind);
+        Assert.Equal(RaftRole.Leader, leader.Node.Role);
     }
 }

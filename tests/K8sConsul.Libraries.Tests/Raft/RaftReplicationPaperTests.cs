@@ -182,14 +182,15 @@ public sealed class RaftReplicationPaperTests
         Assert.Equal(Id(3, 2), node.Node.LastEntry);
     }
 
-    /// <summary>§5.4.3: what is committed is never replaced. A leader that tries stops the peer.</summary>
+    /// <summary>§5.4.3: what is committed is never replaced. A leader that tries is rejected.</summary>
     [Fact]
     public void Committed_entries_are_never_replaced()
     {
         Lone node = new();
         node.Step(node.Append(term: 2, Id(1, 1), commit: 2, Entry(2, 2)));
         Assert.Equal(2UL, node.Node.CommitIndex.Value);
-        Assert.Throws<RaftInvariantException>(() => node.Node.Step(node.Append(term: 3, Id(1, 1), commit: 2, Entry(3, 2))));
+        Assert.Equal(RejectionKind.ConflictingLog, node.Node.Step(node.Append(term: 3, Id(1, 1), commit: 2, Entry(3, 2)))?.Kind);
+        node.Settle();
         Assert.Equal(Id(2, 2), node.Peer.Disk.Entries[^1].Id);
     }
 

@@ -1,5 +1,6 @@
 using K8sConsul.Raft;
 using K8sConsul.Simulation.Bugs;
+using K8sConsul.Simulation.Checking;
 using K8sConsul.State;
 using K8sConsul.Storage;
 
@@ -157,8 +158,17 @@ internal sealed partial class SimulatedServer
             return;
         }
 
-        Node!.Step(message);
+        Step(message);
         Work();
+    }
+
+    /// <summary>All servers are correct and of one cluster, so an impossible message shows a bug in its sender or its receiver.</summary>
+    private void Step(RaftMessage message)
+    {
+        if (Node!.Step(message) is { } rejection)
+        {
+            throw new SimulationViolationException($"{Id} rejects {message.GetType().Name} from {message.From}: {rejection.Detail}");
+        }
     }
 
     /// <summary>A peer's connection ended, or seems so.</summary>
@@ -188,7 +198,7 @@ internal sealed partial class SimulatedServer
 
             foreach (RaftMessage message in waiting.OfType<RaftMessage>())
             {
-                Node!.Step(message);
+                Step(message);
             }
         }
 

@@ -45,6 +45,17 @@ internal sealed partial class RaftLog
     /// <summary>Never falls.</summary>
     public LogIndex Committed { get; private set; }
 
+    /// <summary>The entry at <see cref="Committed"/>.</summary>
+    public EntryId LastCommitted
+    {
+        get
+        {
+            bool hasTerm = TryTermAt(Committed, out Term term);
+            Invariant.Require(hasTerm, $"the committed entry {Committed} is not in the log");
+            return new EntryId(term, Committed);
+        }
+    }
+
     /// <summary>Given to the host to be applied.</summary>
     public LogIndex Applying { get; private set; }
 
@@ -74,6 +85,18 @@ internal sealed partial class RaftLog
     }
 
     public bool Contains(EntryId id) => TryTermAt(id.Index, out Term term) && term == id.Term;
+
+    /// <summary>Whether one log can hold both <paramref name="other"/> and our entries up to <paramref name="own"/>.</summary>
+    public bool CanShareLog(EntryId other, EntryId own)
+    {
+        // Where we cannot compare the entry itself, it is still true that terms never fall along a log.
+        if (other.Index > own.Index)
+        {
+            return other.Term >= own.Term;
+        }
+
+        return TryTermAt(other.Index, out Term term) ? other.Term == term : other.Term <= Start.Term;
+    }
 
     /// <summary>Precondition: follows <see cref="Last"/>.</summary>
     public void Append(RaftEntry entry)

@@ -123,4 +123,11 @@ public sealed record ReadIndexRequest(ServerId From, ServerId To, Term Term, ulo
 /// <param name="Index">To wait for before reading.</param>
 /// <param name="IsRefused">The sender does not lead (any more).</param>
 public sealed record ReadIndexReply(ServerId From, ServerId To, Term Term, ulong Batch, LogIndex Index, bool IsRefused)
-    : RaftMessage(From, To, Term);
+    : RaftMessage(From, To, Term)
+{
+    /// <summary>
+    /// The reply to a leader of an older term. It must tell the term and nothing else, because its receiver may lead the newer term by the
+    /// time that it arrives. No request has batch 0, so every release reads only the term of this message.
+    /// </summary>
+    public static ReadIndexReply TermOnly(ServerId from, ServerId to, Term term) => new(from, to, term, Batch: 0, default, IsRefused: true);
+}

@@ -135,7 +135,7 @@ public sealed partial class RaftNode
             BecomeFollower(request.Term, ServerId.None, new RoleReason(RoleReasonKind.VoteRequested, request.From), isOnlyAsked: true);
         }
 
-        bool isGranted = _rules.GrantsVote(_hard, _log.Last, isLeaderFresh, request);
+        bool isGranted = !_isLogDisputed && _rules.GrantsVote(_hard, _log.Last, isLeaderFresh, request);
         if (isGranted && !request.IsPreVote)
         {
             ChangeState(_role, _hard with { Vote = request.From }, _leader, new RoleReason(RoleReasonKind.Voted, request.From));
@@ -149,6 +149,7 @@ public sealed partial class RaftNode
         }
 
         string why = isGranted ? "its log is up to date"
+            : _isLogDisputed ? "our log may have lost entries"
             : isLeaderFresh && !request.IsTransfer ? "a leader is known and fresh"
             : !request.LastEntry.IsAtLeastAsUpToDateAs(_log.Last) ? $"its log ends with {request.LastEntry}, ours with {_log.Last}"
             : $"the vote of the term went to {_hard.Vote}";
@@ -220,7 +221,7 @@ public sealed partial class RaftNode
 
     private void CountVote(ServerId voter, Vote vote)
     {
-        if (!_votes.TryAdd(voter, vote))
+        if (_isLogDisputed || !_votes.TryAdd(voter, vote))
         {
             return;
         }
@@ -265,9 +266,9 @@ public sealed partial class RaftNode
 
     private void OnTimeoutNow(ServerId leader)
     {
-        if (_role == RaftRole.Leader || !MayCampaign)
+        if (!MayCampaign)
         {
-            Trace(TraceLevel.Warning, $"ignored TimeoutNow from {leader}: {(_role == RaftRole.Leader ? "already leading" : "not a voter")}");
+            Trace(TraceLevel.Warning, $"ignored TimeoutNow from {leader}: {(_isLogDisputed ? "our log may have lost entries" : "not a voter")}");
             return;
         }
 

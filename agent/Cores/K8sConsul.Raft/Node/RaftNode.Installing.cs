@@ -79,7 +79,13 @@ public sealed partial class RaftNode
     {
         if (snapshot.Last.Index > _log.Committed && !_log.Contains(snapshot.Last))
         {
-            Invariant.Require(_role != RaftRole.Leader, $"the leader's log would be replaced by {snapshot}");
+            // While it was written, an election or a commit may have shown that it is not of this cluster's log.
+            if (_role == RaftRole.Leader || !_log.CanShareLog(snapshot.Last, _log.LastCommitted))
+            {
+                Trace(TraceLevel.Warning, $"{snapshot} is not installed: it contradicts the log, which ends with {_log.Last}");
+                return;
+            }
+
             Trace(TraceLevel.Information, $"{snapshot} replaces the log {_log.Start}..{_log.Last}");
             TruncateSaves(default);
             _log.Restore(snapshot.Last);

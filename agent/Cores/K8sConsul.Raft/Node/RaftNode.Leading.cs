@@ -81,12 +81,6 @@ public sealed partial class RaftNode
 
     private void OnHeartbeatReply(PeerProgress peer, HeartbeatReply reply)
     {
-        if (reply.Round > _readRound || reply.SentTick > _now)
-        {
-            Trace(TraceLevel.Warning, $"dropped HeartbeatReply from {peer.Id}: it answers a heartbeat that was not sent");
-            return;
-        }
-
         peer.AckedSentTick = Math.Max(peer.AckedSentTick, reply.SentTick);
         if (reply.Round > peer.AckedRound)
         {

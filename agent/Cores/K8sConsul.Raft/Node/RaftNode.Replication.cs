@@ -64,9 +64,7 @@ public sealed partial class RaftNode
 
     private void SendCommit(PeerProgress peer)
     {
-        bool hasTerm = _log.TryTermAt(_log.Committed, out Term term);
-        Invariant.Require(hasTerm, $"the committed entry {_log.Committed} is not in the log");
-        Send(new CommitNotice(_self, peer.Id, _hard.Term, new EntryId(term, _log.Committed)));
+        Send(new CommitNotice(_self, peer.Id, _hard.Term, _log.LastCommitted));
         peer.CommitSent = _log.Committed;
     }
 
@@ -78,18 +76,17 @@ public sealed partial class RaftNode
             return;
         }
 
-        if (reply.Index > _log.Last.Index)
-        {
-            Trace(TraceLevel.Warning, $"dropped AppendEntriesReply from {peer.Id}: it has {reply.Index}, our log ends with {_log.Last}");
-            return;
-        }
-
         OnMatch(peer, reply.Index);
     }
 
     /// <summary>The follower holds our log up to <paramref name="match"/>, durably.</summary>
     private void OnMatch(PeerProgress peer, LogIndex match)
     {
+        if (match >= peer.Match)
+        {
+            peer.MayHaveLostLog = false;
+        }
+
         bool isNews = peer.MatchTo(match);
         if (isNews)
         {
@@ -121,15 +118,16 @@ public sealed partial class RaftNode
 
     private void OnAppendRefused(PeerProgress peer, AppendEntriesReply reply)
     {
-        // Nothing comes before the first entry, so that nobody refuses to append there: it is what a follower says that has lost its log.
-        if (reply.Index.Value == 0)
+        if (reply.Index == default)
         {
-            if (peer.Match.Value > 0)
-            {
-                Trace(TraceLevel.Warning, $"{peer.Id} had our log up to {peer.Match} and has lost it: it gets it anew");
-                peer.Forget();
-            }
+            AskWhetherLogIsLost(peer);
+            return;
+        }
 
+        if (ProvesLostLog(peer, reply))
+        {
+            Trace(TraceLevel.Warning, $"{peer.Id} had our log up to {peer.Match} and has lost it: it gets it anew");
+            peer.Forget();
             return;
         }
 

@@ -160,11 +160,7 @@ public sealed partial class RaftNode
     {
         if (reply.IsInstalled)
         {
-            if (reply.Snapshot.Index <= _log.Last.Index)
-            {
-                OnMatch(peer, reply.Snapshot.Index);
-            }
-
+            OnMatch(peer, reply.Snapshot.Index);
             return;
         }
 

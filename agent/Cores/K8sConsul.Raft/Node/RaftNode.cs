@@ -58,6 +58,7 @@ public sealed partial class RaftNode
         _log = new RaftLog(log, options, state);
         _hard = state.HardState;
         _snapshot = state.Snapshot;
+        _isLogConfirmed = _log.Last == default;
         Invariant.Require(_hard.Term >= _log.Last.Term, $"the log ends with {_log.Last} but the term is {_hard.Term}");
         LoadConfigurations(log.ConfigurationIndexes);
         _handedHard = _hard with { Commit = _log.Committed };
@@ -102,8 +103,10 @@ public sealed partial class RaftNode
     /// A voter; or one that is losing its vote by a change that is not known to be committed: until then it may be the only one whose log lets it
     /// win, and with nobody else able to, the cluster would stand still (thesis §4.2.2).
     /// </summary>
-    private bool MayCampaign =>
+    private bool IsOrMayBeVoter =>
         IsVoter || (_configurations.LatestIndex > _log.Committed && _configurations.At(_log.Committed).Configuration.IsVoter(_self));
+
+    private bool MayCampaign => IsOrMayBeVoter && !_isLogDisputed;
 
     /// <summary>The configuration for the meta of a snapshot that ends at <paramref name="index"/>; not below <see cref="AppliedIndex"/>.</summary>
     public (RaftConfiguration Configuration, LogIndex Index) ConfigurationAt(LogIndex index)
@@ -112,21 +115,27 @@ public sealed partial class RaftNode
         return (configuration, at);
     }
 
-    /// <summary>A message from a peer. Wrong or untimely ones are refused by an answer or dropped.</summary>
-    public void Step(RaftMessage message)
+    /// <summary>A message from a peer. One that is late or repeated is refused by a reply, or dropped.</summary>
+    /// <returns>Null, or why no correct peer of this cluster can have sent it. It then changes neither term, vote, role nor log.</returns>
+    /// <exception cref="RaftInvariantException">This peer's own state is wrong, as when its data directory was put back.</exception>
+    public Rejection? Step(RaftMessage message)
     {
         ArgumentNullException.ThrowIfNull(message);
-        if (message.To != _self || message.From == _self || message.From.IsNone)
+        Rejection? rejection = Screen(message);
+        if (rejection is null)
         {
-            Trace(TraceLevel.Warning, $"dropped {message.GetType().Name} from {message.From} to {message.To}: not for this peer");
-            return;
+            Handle(message);
+        }
+        else if (rejection.Kind == RejectionKind.NeverAcknowledged)
+        {
+            OnUnacknowledgedCommit((Heartbeat)message);
         }
 
-        if (IsFromLeaderOfAnotherCluster(message))
-        {
-            return;
-        }
+        return rejection;
+    }
 
+    private void Handle(RaftMessage message)
+    {
         // A vote request does not raise our term unless we are ready to consider it.
         if (message is RequestVote request)
         {
@@ -231,7 +240,7 @@ public sealed partial class RaftNode
     {
         if (message is AppendEntries or CommitNotice or Heartbeat or InstallSnapshot)
         {
-            Send(new AppendEntriesReply(_self, message.From, _hard.Term, IsSuccess: false, default, default));
+            Send(ReadIndexReply.TermOnly(_self, message.From, _hard.Term));
         }
         else if (message is ReadIndexRequest read)
         {

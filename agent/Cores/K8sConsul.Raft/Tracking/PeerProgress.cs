@@ -18,6 +18,9 @@ internal sealed class PeerProgress(RaftServer server, LogIndex next, long now, R
     /// <summary>In state Probe: a message is on the way; nothing more until it is answered or a heartbeat is.</summary>
     public bool IsProbeSent { get; set; }
 
+    /// <summary>It seems to have said that its log is empty, and has not replied to the append that checks this.</summary>
+    public bool MayHaveLostLog { get; set; }
+
     public Inflights Inflights { get; } = new(options.InflightMessagesMax, options.InflightBytesMax);
 
     /// <summary>The commit index it can have learnt from what was sent.</summary>
@@ -66,6 +69,7 @@ internal sealed class PeerProgress(RaftServer server, LogIndex next, long now, R
     {
         Match = default;
         CommitSent = default;
+        MayHaveLostLog = false;
         if (State != ProgressState.Snapshot)
         {
             BecomeProbe(Match.Next);

@@ -104,7 +104,7 @@ internal sealed class SimulatedCluster
             }
             else if (peer is { IsUp: true })
             {
-                peer.Node!.Step(message);
+                Assert.Null(peer.Node!.Step(message));
                 if (_random.Next(2) == 0)
                 {
                     peer.TakeReadys();

@@ -164,7 +164,7 @@ internal sealed class TranscriptRunner
             if (_peers.TryGetValue(message.To.Value!, out SimulatedPeer? peer) && peer.IsUp)
             {
                 Line($"{message.From}->{message.To} {Describe(message)}");
-                peer.Node!.Step(message);
+                Assert.Null(peer.Node!.Step(message));
                 TakeReadys(message.To.Value!);
             }
             else
@@ -307,6 +307,7 @@ internal sealed class TranscriptRunner
         InstallSnapshotReply m => $"InstallSnapshotReply t{m.Term} {m.Snapshot} {(m.IsInstalled ? "installed" : $"next {m.NextOffset}")}",
         TimeoutNow m => $"TimeoutNow t{m.Term}",
         ReadIndexRequest m => $"ReadIndexRequest t{m.Term} batch {Relative(m.Batch)}",
+        ReadIndexReply { Batch: 0 } m => $"TermOnly t{m.Term}",
         ReadIndexReply m => $"ReadIndexReply t{m.Term} batch {Relative(m.Batch)} {(m.IsRefused ? "refused" : $"index {m.Index}")}",
         _ => throw new System.Diagnostics.UnreachableException(),
     };
