@@ -1,4 +1,5 @@
 using K8sConsul.Raft;
+using K8sConsul.State;
 using K8sConsul.State.Snapshots;
 using K8sConsul.Storage;
 
@@ -17,6 +18,9 @@ public sealed partial class RaftHost
     private IIncomingSnapshot? _incoming;
     private SnapshotMeta? _incomingMeta;
     private ulong _lastSnapshotIndex;
+
+    /// <summary>The state of a received snapshot, from its check until the applier takes it, so that it is decoded only once.</summary>
+    private ReceivedState? _received;
 
     /// <summary>Where the last snapshot was taken or loaded, and its size.</summary>
     private volatile SnapshotPoint _lastSnapshot = new(LogBytes: 0, Restores: 0, SizeBytes: 0);
@@ -79,7 +83,9 @@ public sealed partial class RaftHost
     private void LoadSnapshot(SnapshotMeta meta)
     {
         long started = _time.GetTimestamp();
-        _store.Replace(SnapshotLoading.Load(_storage.Snapshots, meta), meta.Last.Index.Value);
+        ReceivedState? received = Interlocked.Exchange(ref _received, null);
+        StateSnapshot state = received is not null && received.Meta == meta ? received.State : SnapshotLoading.Load(_storage.Snapshots, meta);
+        _store.Replace(state, meta.Last.Index.Value);
         _metrics.FsmRestore.Since(started);
         _applied = new AppliedPoint(_store.Current, meta.Last, meta.Configuration, meta.ConfigurationIndex, IsRestoring: false) { LogBytes = _applied.LogBytes };
         _lastSnapshot = new SnapshotPoint(_applied.LogBytes, _store.Current.Restores, meta.SizeBytes);
@@ -148,16 +154,26 @@ public sealed partial class RaftHost
             _incoming.Write(request.Offset, request.Data.Span);
             if (request.IsLast)
             {
-                _incoming.Publish();
+                // A published snapshot that cannot be loaded would stop this server now, and at each later start.
+                _incoming.Publish(file => Volatile.Write(ref _received, new ReceivedState(file.Meta, SnapshotLoading.Load(file))));
                 _incoming.Dispose();
                 _incoming = null;
                 _incomingMeta = null;
             }
 
-            Report(node => node.SnapshotChunkWritten(request));
+            Report(node =>
+            {
+                node.SnapshotChunkWritten(request);
+                if (request.IsLast && node.Stats().LastSnapshot != request.Snapshot.Last)
+                {
+                    // The core did not install it, so the applier will not take it.
+                    Volatile.Write(ref _received, null);
+                }
+            });
         }
-        catch (StorageException failure)
+        catch (Exception failure) when (failure is StorageException or StateInvariantException)
         {
+            Volatile.Write(ref _received, null);
             LogSnapshotReceiveFailed(failure.Message);
             _incoming?.Dispose();
             _incoming = null;
@@ -216,6 +232,8 @@ public sealed partial class RaftHost
             Stop(failure);
         }
     }
+
+    private sealed record ReceivedState(SnapshotMeta Meta, StateSnapshot State);
 
     private sealed record SnapshotPoint(long LogBytes, int Restores, long SizeBytes);
 }

@@ -17,6 +17,12 @@ internal static class SnapshotLoading
     public static StateSnapshot Load(ISnapshotStore snapshots, SnapshotMeta meta)
     {
         using ISnapshotReader file = snapshots.Open(meta);
+        return Load(file);
+    }
+
+    /// <inheritdoc cref="Load(ISnapshotStore, SnapshotMeta)"/>
+    public static StateSnapshot Load(ISnapshotReader file)
+    {
         var reader = new SnapshotReader();
         byte[] buffer = ArrayPool<byte>.Shared.Rent(ReadBufferBytes);
         try
@@ -32,7 +38,7 @@ internal static class SnapshotLoading
         }
         catch (MsgPackFormatException damage)
         {
-            throw new StateInvariantException($"snapshot {meta.Last} passed its checksum and cannot be read: {damage.Message}");
+            throw new StateInvariantException($"snapshot {file.Meta.Last} passed its checksum and cannot be read: {damage.Message}");
         }
         finally
         {

@@ -41,14 +41,18 @@ public interface IIncomingSnapshot : IDisposable
     /// <summary>How much is there.</summary>
     long NextOffset { get; }
 
-    /// <summary>Not durable before <see cref="Publish"/>.</summary>
+    /// <summary>Not durable before <see cref="Publish()"/>.</summary>
     /// <param name="offset">Equal to <see cref="NextOffset"/>.</param>
     /// <param name="data">Not beyond the snapshot's size.</param>
     void Write(long offset, ReadOnlySpan<byte> data);
 
     /// <summary>Checks size and CRC, makes it durable and the newest.</summary>
     /// <exception cref="StorageDamagedException">The CRC differs; what was received is dropped, to be sent again.</exception>
-    void Publish();
+    void Publish() => Publish(static _ => { });
+
+    /// <inheritdoc cref="Publish()"/>
+    /// <param name="inspect">Reads the data after the CRC has matched. If it throws, nothing is published.</param>
+    void Publish(Action<ISnapshotReader> inspect);
 }
 
 public interface ISnapshotReader : IDisposable

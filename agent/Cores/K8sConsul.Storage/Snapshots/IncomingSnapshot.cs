@@ -20,7 +20,7 @@ internal sealed class IncomingSnapshot(SnapshotStore store, IStorageFile file, S
         NextOffset = offset + data.Length;
     }
 
-    public void Publish()
+    public void Publish(Action<ISnapshotReader> inspect)
     {
         if (NextOffset != meta.SizeBytes)
         {
@@ -35,6 +35,7 @@ internal sealed class IncomingSnapshot(SnapshotStore store, IStorageFile file, S
             throw new StorageDamagedException(file.Path, 0, $"the received {meta} does not match its checksum");
         }
 
+        inspect(new SnapshotReader(file, meta));
         file.Write(meta.SizeBytes, SnapshotFormat.EncodeFooter(meta));
         file.Flush();
         file.Dispose();

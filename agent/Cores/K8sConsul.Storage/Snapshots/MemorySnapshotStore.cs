@@ -111,7 +111,7 @@ public sealed class MemorySnapshotStore : ISnapshotStore
             _data.Write(data);
         }
 
-        public void Publish()
+        public void Publish(Action<ISnapshotReader> inspect)
         {
             if (NextOffset != meta.SizeBytes)
             {
@@ -125,6 +125,7 @@ public sealed class MemorySnapshotStore : ISnapshotStore
                 throw new StorageDamagedException(meta.ToString(), 0, "what was received does not match its checksum");
             }
 
+            inspect(new Reader(meta, data));
             store.Publish(meta, data);
         }
 
