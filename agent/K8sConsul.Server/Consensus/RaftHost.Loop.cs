@@ -129,14 +129,7 @@ public sealed partial class RaftHost
             case null:
                 break;
             case RaftMessage message:
-                long arrived = _time.GetTimestamp();
-                if (!MustDrop(message))
-                {
-                    _node.Step(message);
-                    _metrics.Receive(message)?.Since(arrived);
-                }
-
-                NoteAnnouncement(message, arrived);
+                Receive(message);
                 break;
             case ServerId peer:
                 _node.ConnectionLost(peer);

@@ -89,6 +89,22 @@ public sealed class RaftMetrics(MetricsRegistry registry)
 
     public Counter LeaderLeaseTimeout { get; } = registry.Counter("raft.transition.leader_lease_timeout");
 
+    /// <summary>Counts messages that no correct server of this cluster can have sent. Not in Consul.</summary>
+    public CounterFamily<RejectionKind> Rejected { get; } =
+        registry.Counters<RejectionKind>("raft.rpc.rejected", static kind => [new MetricLabel("reason", ReasonOf(kind))]);
+
+    /// <summary>The name of a kind in labels and log lines.</summary>
+    public static string ReasonOf(RejectionKind kind) => kind switch
+    {
+        RejectionKind.Misaddressed => "misaddressed",
+        RejectionKind.Malformed => "malformed",
+        RejectionKind.SecondLeader => "second_leader",
+        RejectionKind.ConflictingLog => "conflicting_log",
+        RejectionKind.NeverSent => "never_sent",
+        RejectionKind.NeverAcknowledged => "never_acknowledged",
+        _ => throw new System.Diagnostics.UnreachableException(),
+    };
+
     /// <summary>The timer for handling this kind of Raft message; null if Consul has no such metric.</summary>
     public Sample? Receive(RaftMessage message) => message switch
     {

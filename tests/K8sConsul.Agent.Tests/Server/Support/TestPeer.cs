@@ -4,6 +4,7 @@ using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 using K8sConsul.Storage;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Server.Tests.Support;
@@ -11,7 +12,12 @@ namespace K8sConsul.Server.Tests.Support;
 /// <summary>One Raft host with its state.</summary>
 internal sealed class TestPeer : IAsyncDisposable
 {
-    public TestPeer(string id, TestNetwork network, RaftStorage? storage = null, Func<RaftHostOptions, RaftHostOptions>? configure = null)
+    public TestPeer(
+        string id,
+        TestNetwork network,
+        RaftStorage? storage = null,
+        Func<RaftHostOptions, RaftHostOptions>? configure = null,
+        ILogger<RaftHost>? logger = null)
     {
         Id = new ServerId(id);
         Network = network;
@@ -32,7 +38,7 @@ internal sealed class TestPeer : IAsyncDisposable
         };
         Host = new RaftHost(
             configure?.Invoke(options) ?? options, Storage, Store, network.Transport, network.Time,
-            NullLogger<RaftHost>.Instance, TestMetrics.New());
+            logger ?? NullLogger<RaftHost>.Instance, TestMetrics.New());
         network.Attach(Id, Host);
     }
 
