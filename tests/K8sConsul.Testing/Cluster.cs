@@ -67,7 +67,7 @@ public sealed class Cluster : IAsyncDisposable
     }
 
     /// <summary>
-    /// All servers may vote. One that was away for long (ten seconds on a busy machine) was removed, and votes again only when it has been stable for
+    /// All servers may vote. One that left, or that autopilot removed, votes again only when it has been stable for
     /// ten seconds: to stop the next before that could end the quorum.
     /// </summary>
     public Task WaitForVotersAsync() => Eventually.TrueAsync(

@@ -34,6 +34,7 @@ public sealed partial class AutopilotLoop(
 
     private volatile ClusterHealth _health = ClusterHealth.Unknown;
     private int _serverAdded;
+    private string? _lastDenial;
 
     /// <summary>The result of the last health check; unknown on servers that are not the leader.</summary>
     public ClusterHealth Health => _health;
@@ -45,6 +46,7 @@ public sealed partial class AutopilotLoop(
     {
         long began = time.GetTimestamp();
         TimeSpan cleanedUp = TimeSpan.Zero;
+        _lastDenial = null;
         try
         {
             while (true)
@@ -58,6 +60,7 @@ public sealed partial class AutopilotLoop(
                 {
                     LogPromoting(server.Id.ToString(), server.Address);
                     await ChangeAsync(ConfigurationChangeKind.Promote, server.Id, cancellationToken).ConfigureAwait(false);
+                    NoteServerAdded();
                 }
 
                 if (isAdded || view.Elapsed - cleanedUp >= CleanUpInterval)
@@ -107,11 +110,12 @@ public sealed partial class AutopilotLoop(
 
     private async Task CleanUpAsync(AutopilotRemovals removals, CancellationToken cancellationToken)
     {
-        if (removals.Denied is { } reason)
+        if (removals.Denied is { } reason && !string.Equals(reason, _lastDenial, StringComparison.Ordinal))
         {
             LogNotRemoved(reason);
         }
 
+        _lastDenial = removals.Denied;
         foreach (string name in removals.ForceLeaves)
         {
             LogRemovingFailed(name);
@@ -149,7 +153,7 @@ public sealed partial class AutopilotLoop(
     [LoggerMessage(1223, LogLevel.Information, "Attempting removal of stale server: id={Id}")]
     private partial void LogRemovingStale(string id);
 
-    [LoggerMessage(1224, LogLevel.Debug, "Failed to remove dead servers: error={Error}")]
+    [LoggerMessage(1224, LogLevel.Warning, "Failed to remove dead servers: error={Error}")]
     private partial void LogNotRemoved(string error);
 
     [LoggerMessage(1225, LogLevel.Warning, "Raft refused a change of the configuration: id={Id} error={Error}")]

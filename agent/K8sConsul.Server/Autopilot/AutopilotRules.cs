@@ -7,8 +7,12 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Server.Autopilot;
 
 /// <summary>The autopilot rules of Consul 1.8: which servers are healthy, which become voters, and which are removed.</summary>
+/// <remarks>Unlike Consul, it keeps three voters unless <c>min_quorum</c> is set.</remarks>
 public static class AutopilotRules
 {
+    /// <summary>Two voters tolerate no failure, just like three with a failed one. But the third helps as soon as it is back.</summary>
+    private const ulong DefaultVotersMin = 3;
+
     /// <param name="previous">The last result since this server became leader; <see cref="ClusterHealth.Unknown"/> at first.</param>
     public static AutopilotDecision Decide(AutopilotView view, ClusterHealth previous)
     {
@@ -72,7 +76,7 @@ public static class AutopilotRules
     ];
 
     /// <summary>
-    /// Failed non-voters are removed at once, since the quorum does not depend on them. All other dead servers are removed together or not
+    /// Dead non-voters are removed at once, since the quorum does not depend on them. All other dead servers are removed together or not
     /// at all, and only if they are a minority of the voters, so that the remaining servers already formed a quorum.
     /// </summary>
     private static AutopilotRemovals Removals(AutopilotView view)
@@ -82,20 +86,30 @@ public static class AutopilotRules
             return AutopilotRemovals.None;
         }
 
-        List<ServerId> stale = [.. view.Configuration.Servers.Select(server => server.Id).Where(id => id != view.Leader && !MembersWithId(view, id).Any())];
-        var nonVoters = new List<string>();
-        var failed = new List<string>();
-        foreach (ServerParts member in view.Gossip.Where(member => member.Status == MemberStatus.Failed && !IsRenamed(view, member)))
+        RaftConfiguration peers = view.Configuration;
+        List<RaftServer> stale = [.. peers.Servers.Where(server => server.Id != view.Leader && !MembersWithId(view, server.Id).Any())];
+        List<ServerParts> failed = [.. view.Gossip.Where(member => member.Status == MemberStatus.Failed && !IsRenamed(view, member))];
+        int deadVoters = stale.Count(server => server.IsVoter) + failed.Count(member => PeerOf(member) is { IsVoter: true });
+        int dead = deadVoters + failed.Count(member => PeerOf(member) is null);
+        string? denied = dead > 0 ? FindDenial(peers.VoterCount, dead, view.Config.MinQuorum) : null;
+        if (denied is null && deadVoters > 0 && !LeavesEnoughVoters(peers.VoterCount - deadVoters, view.Config))
         {
-            bool isNonVoter = member.Id.Length > 0 && view.Configuration.Find(new ServerId(member.Id)) is { IsVoter: false };
-            (isNonVoter ? nonVoters : failed).Add(member.Name);
+            denied = $"denied, because fewer than {DefaultVotersMin} voters would remain; "
+                + "start the server again, add a replacement, or run \"consul force-leave\"";
         }
 
-        int dead = failed.Count + stale.Count;
-        return dead > 0 && FindDenial(view.Configuration.VoterCount, dead, view.Config.MinQuorum) is { } denied
-            ? new AutopilotRemovals(nonVoters, [], denied)
-            : new AutopilotRemovals([.. nonVoters, .. failed], stale, Denied: null);
+        return new AutopilotRemovals(
+            [.. failed.Where(member => denied is null || PeerOf(member) is { IsVoter: false }).Select(member => member.Name)],
+            [.. stale.Where(server => denied is null || !server.IsVoter).Select(server => server.Id)],
+            denied);
+
+        RaftServer? PeerOf(ServerParts member) => member.Id.Length > 0 ? peers.Find(new ServerId(member.Id)) : null;
     }
+
+    /// <summary>Whether a removal that nobody asked for may leave only this many voters.</summary>
+    /// <param name="config">Null before the first leader has stored it.</param>
+    public static bool LeavesEnoughVoters(int remaining, AutopilotRecord? config) =>
+        (ulong)Math.Max(0, remaining) >= (config is { MinQuorum: > 0 } ? config.MinQuorum : DefaultVotersMin);
 
     private static string? FindDenial(int voters, int dead, ulong minQuorum) =>
         (ulong)Math.Max(0, voters - dead) < minQuorum

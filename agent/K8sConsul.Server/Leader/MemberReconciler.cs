@@ -255,7 +255,7 @@ public sealed partial class MemberReconciler(
             return;
         }
 
-        if (isServer)
+        if (isServer && !MustKeepVote(member))
         {
             await RemovePeerAsync(member, cancellationToken).ConfigureAwait(false);
         }
@@ -356,6 +356,13 @@ public sealed partial class MemberReconciler(
         LogRemovingServer(id);
         await raft.ChangeAsync(new ConfigurationChange(ConfigurationChangeKind.Remove, new ServerId(id)), cancellationToken).ConfigureAwait(false);
     }
+
+    /// <summary>Gossip forgets a failed server after <c>reconnect_timeout</c>. That is not a request to remove it.</summary>
+    private bool MustKeepVote(Member gone) =>
+        gone.Status == MemberStatus.Failed
+        && gone.Tag("id") is { Length: > 0 } id
+        && raft.Configuration.IsVoter(new ServerId(id))
+        && !AutopilotRules.LeavesEnoughVoters(raft.Configuration.VoterCount - 1, store.Current.Autopilot);
 
     /// <summary>A server that came back under another name is the same peer: its old name's end is not its own.</summary>
     private bool LivesElsewhere(Member gone, string id) => members().All.Any(member =>

@@ -4,7 +4,7 @@ using System.Text.Json;
 namespace K8sConsul.EndToEnd.Tests.Operations;
 
 /// <summary>
-/// What an operator does when servers are gone for good. Goal: dead servers leave by themselves while a majority lives, and a lone
+/// What an operator does when servers are gone for good. Goal: a dead server of three keeps its vote until it is replaced, and a lone
 /// survivor goes on with all data by peers.json. Method: real processes, SIGKILL.
 /// </summary>
 public sealed class RecoveryTests
@@ -19,7 +19,6 @@ public sealed class RecoveryTests
         await PutAsync(survivor, "before");
         await Eventually.TrueAsync("the survivor has the key", async () => (await GetAsync(survivor, "before?raw&stale")) == "before", () => survivor.Log);
 
-        // Both at once: one after the other, the first would be cleaned up and the second leave a cluster of two.
         await Task.WhenAll(cluster.Servers.Skip(1).Select(server => server.KillAsync()));
         await survivor.KillAsync();
         string raft = Path.Combine(survivor.DataDirectory, "raft");
@@ -50,19 +49,26 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public async Task A_dead_server_of_three_is_cleaned_up_and_comes_back_with_a_vote()
+    [Tier(Tier.Ci)]
+    public async Task A_dead_server_of_three_keeps_its_vote_until_a_replacement_has_one()
     {
         await using Cluster cluster = await Cluster.StartAsync(servers: 3, clients: 0);
-        AgentProcess dead = cluster.Servers[2];
         AgentProcess alive = cluster.Servers[0];
-        await Eventually.TrueAsync("all are healthy", () => IsHealthyAsync(alive, servers: 3), () => alive.Log);
-        await dead.KillAsync();
-        await Eventually.TrueAsync("the dead server has left", () => IsHealthyAsync(alive, servers: 2), () => alive.Log);
-        dead.Start();
+        await cluster.Servers[2].KillAsync();
         await Eventually.TrueAsync(
-            "it is back with a vote",
-            async () => await IsHealthyAsync(alive, servers: 3) && (await HealthAsync(alive))?.GetProperty("Servers").EnumerateArray().All(server => server.GetProperty("Voter").GetBoolean()) == true,
-            () => alive.Log + dead.Log);
+            "autopilot keeps the dead server",
+            () => Task.FromResult(cluster.Servers.Exists(server => server.Log.Contains("fewer than 3 voters", StringComparison.Ordinal))),
+            () => alive.Log);
+        Assert.Equal(3, (await PeersAsync(alive)).Count());
+
+        string directory = Path.GetDirectoryName(alive.DataDirectory)!;
+        var replacement = new AgentProcess("server4", directory, "-server", "-retry-join=" + alive.LanAddress);
+        cluster.Servers.Add(replacement);
+        replacement.Start();
+
+        await Eventually.TrueAsync("the dead server is replaced", () => IsHealthyAsync(alive, servers: 3), () => alive.Log);
+        JsonElement servers = (await HealthAsync(alive))!.Value.GetProperty("Servers");
+        Assert.All(servers.EnumerateArray(), server => Assert.True(server.GetProperty("Voter").GetBoolean()));
     }
 
     private static async Task<bool> IsHealthyAsync(AgentProcess agent, int servers)

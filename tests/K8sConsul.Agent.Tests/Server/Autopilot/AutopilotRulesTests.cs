@@ -11,6 +11,9 @@ namespace K8sConsul.Server.Tests.Autopilot;
 /// <summary>spec/cluster.md, section 5, with 1.8's clean-up: from what the leader sees to what it does, without clock or network.</summary>
 public sealed class AutopilotRulesTests
 {
+    private const string KeepsThree =
+        "denied, because fewer than 3 voters would remain; start the server again, add a replacement, or run \"consul force-leave\"";
+
     private static readonly DateTimeOffset _epoch = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     /// <summary>Servers as "name status", with a * for a non-voter, a - before the name where gossip does not know it, a + where Raft does not.</summary>
@@ -157,8 +160,14 @@ public sealed class AutopilotRulesTests
 
     [Theory]
     [InlineData("a, b, c", 0, "", "")]
-    [InlineData("a, b, c Failed", 0, "c", "")]
-    [InlineData("a, b, -c", 0, "", "c")]
+    [InlineData("a, b, c Failed", 0, "", "", KeepsThree)]
+    [InlineData("a, b, -c", 0, "", "", KeepsThree)]
+    [InlineData("a, b, c Failed, d*", 0, "", "", KeepsThree)]
+    [InlineData("a, b, c Failed, -d*", 0, "", "d", KeepsThree)]
+    [InlineData("a, b, c Failed, d", 0, "c", "")]
+    [InlineData("a, b, -c, d", 0, "", "c")]
+    [InlineData("a, b, c Failed, d, -e*", 0, "c", "e")]
+    [InlineData("a, b, -c", 1, "", "c")]
     [InlineData("a, b, c Left", 0, "", "")]
     [InlineData("a, b, c, d, e Failed", 0, "e", "")]
     [InlineData("a, b, c, d Failed, e Failed", 0, "d e", "")]
@@ -197,7 +206,7 @@ public sealed class AutopilotRulesTests
         Assert.Equal(("c", true), (decision.Health.Servers[2].Name, decision.Health.IsHealthy));
     }
 
-    /// <summary>Over every cluster of up to seven voters: those who stay are a majority of those who were.</summary>
+    /// <summary>Over every cluster of up to seven voters: those who stay are a majority of those who were, and at least three.</summary>
     [Fact]
     public void A_majority_is_never_removed()
     {
@@ -212,7 +221,7 @@ public sealed class AutopilotRulesTests
                     AutopilotRemovals removals = AutopilotRules.Decide(View(servers), ClusterHealth.Unknown).Removals;
                     int gone = removals.ForceLeaves.Count + removals.Peers.Count;
                     Assert.True(gone == 0 || 2 * (voters - gone) > voters, servers);
-                    Assert.Equal(2 * (failed + stale) < voters ? failed + stale : 0, gone);
+                    Assert.Equal(2 * (failed + stale) < voters && voters - failed - stale >= 3 ? failed + stale : 0, gone);
                 }
             }
         }

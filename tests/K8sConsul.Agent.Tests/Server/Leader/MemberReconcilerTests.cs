@@ -281,6 +281,26 @@ public sealed class MemberReconcilerTests
         Assert.Null(_raft.Configuration.Find(new ServerId("id-s3")));
     }
 
+    /// <summary>The status is Failed after <c>reconnect_timeout</c>, and Left after <c>force-leave -prune</c>.</summary>
+    [Theory]
+    [InlineData(MemberStatus.Failed, 0, true)]
+    [InlineData(MemberStatus.Failed, 3, true)]
+    [InlineData(MemberStatus.Failed, 2, false)]
+    [InlineData(MemberStatus.Left, 0, false)]
+    [InlineData(MemberStatus.Left, 3, false)]
+    public async Task A_third_voter_that_gossip_forgets_stays_unless_its_removal_was_asked_for(
+        MemberStatus status, ulong minQuorum, bool stays)
+    {
+        _log.Apply(new AutopilotCommand(new AutopilotRecord { MinQuorum = minQuorum }, IsConditional: false));
+        await ReconcileAsync(_self, Members.Server("s3", "10.0.0.3"));
+        _members = Members.List(_self);
+
+        await Reconciler.ReconcileAsync(new MemberChange(Members.Server("s3", "10.0.0.3", status), IsGone: true), Token);
+
+        Assert.Equal(stays, _raft.Configuration.IsVoter(new ServerId("id-s3")));
+        Assert.Null(State.Node("s3"));
+    }
+
     [Fact]
     public async Task A_server_that_takes_the_address_of_another_takes_its_place()
     {
