@@ -79,7 +79,7 @@ internal sealed class AclModule : IServerModule<AclModule>
     {
         AclOptions options = _server.Options.Acl;
         var reconciler = new AclReconciler(
-            options, _server.Store, _server.Log, _server.Time, _server.Loggers.CreateLogger<AclReconciler>());
+            options, _server.Store, _server.Log, _server.Time, _server.Clock, _server.Loggers.CreateLogger<AclReconciler>());
         var replicator = new AclReplicator(
             options,
             _server.SendToPrimary.Invoke,

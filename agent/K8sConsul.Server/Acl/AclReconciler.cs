@@ -1,5 +1,6 @@
 using K8sConsul.Api;
 using K8sConsul.Server.Authorization;
+using K8sConsul.Server.Clocks;
 using K8sConsul.Server.Consensus;
 using K8sConsul.State;
 using K8sConsul.State.Acl;
@@ -9,7 +10,8 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.Server.Acl;
 
 /// <summary>The leader's duty for access control: what must exist from the beginning, and the end of tokens that have expired.</summary>
-public sealed partial class AclReconciler(AclOptions options, StateStore store, ICommandLog log, TimeProvider time, ILogger<AclReconciler> logger)
+public sealed partial class AclReconciler(
+    AclOptions options, StateStore store, ICommandLog log, TimeProvider time, ClockGuard clock, ILogger<AclReconciler> logger)
 {
     private const int DeletedAtOnceMax = 4096;
 
@@ -41,14 +43,27 @@ public sealed partial class AclReconciler(AclOptions options, StateStore store, 
                 await (HasBegun(store.Current) ? StoreBuiltinPoliciesAsync() : BeginAsync()).ConfigureAwait(false);
             }
 
-            DateTimeOffset now = time.GetUtcNow();
-            string[] expired = [.. store.Current.AclTokens().Tokens.Where(token => token.IsExpiredAt(now) && (token.Local || !options.HasPrimaryElsewhere)).Take(DeletedAtOnceMax).Select(token => token.AccessorId)];
-            if (expired.Length > 0)
-            {
-                await log.ApplyAsync(new AclDeleteCommand(CommandType.AclTokenDelete, expired)).ConfigureAwait(false);
-            }
+            await DeleteExpiredAsync(cancellationToken).ConfigureAwait(false);
         }
     }
+
+    private async Task DeleteExpiredAsync(CancellationToken cancellationToken)
+    {
+        if (!ExpiredAt(time.GetUtcNow()).Any())
+        {
+            return;
+        }
+
+        DateTimeOffset confirmed = await clock.ConfirmedTimeAsync(cancellationToken).ConfigureAwait(false);
+        string[] expired = [.. ExpiredAt(confirmed).Take(DeletedAtOnceMax).Select(token => token.AccessorId)];
+        if (expired.Length > 0)
+        {
+            await log.ApplyAsync(new AclDeleteCommand(CommandType.AclTokenDelete, expired)).ConfigureAwait(false);
+        }
+    }
+
+    private IEnumerable<TokenRecord> ExpiredAt(DateTimeOffset now) =>
+        store.Current.AclTokens().Tokens.Where(token => token.IsExpiredAt(now) && (token.Local || !options.HasPrimaryElsewhere));
 
     private async Task BeginAsync()
     {

@@ -110,7 +110,7 @@ internal sealed partial class CaManager(
         finally
         {
             // Client agents must not wait for an upgrade, a valid configuration or the primary datacenter.
-            await ChangeAsync(ReconcileAgentOnlyKeyAsync, cancellationToken).ConfigureAwait(false);
+            await ChangeAsync(ca => ReconcileAgentOnlyKeyAsync(ca, cancellationToken), cancellationToken).ConfigureAwait(false);
         }
 
         CaStatus? primary = null;
@@ -123,15 +123,11 @@ internal sealed partial class CaManager(
         {
             bool isNeeded = states.Current.IsInitialized || StartsWithVault();
             primary = await primaryCa.GetStatusAsync(isNeeded, cancellationToken).ConfigureAwait(false);
-            Task following = ChangeAsync(
-                ca => primary.ActiveRoot is not null && CaTransitions.NeedsIntermediate(ca, primary, Now)
-                    ? planner.FollowAsync(ca, ca.Records.Configuration ?? InitialConfiguration(), cancellationToken)
-                    : default,
-                cancellationToken);
+            Task following = ChangeAsync(ca => FollowIfDueAsync(ca, primary, cancellationToken), cancellationToken);
             await RecordFailureAsync(following).ConfigureAwait(false);
         }
 
-        await ChangeAsync(ca => new(CaTransitions.Prune(ca, primary?.Roots ?? [], Now)), cancellationToken).ConfigureAwait(false);
+        await ChangeAsync(ca => PruneAsync(ca, primary?.Roots ?? [], cancellationToken), cancellationToken).ConfigureAwait(false);
         await RecordFailureAsync(ReconcileVaultAsync(cancellationToken)).ConfigureAwait(false);
         return primary;
     }
@@ -170,6 +166,21 @@ internal sealed partial class CaManager(
         }
     }
 
+    private async ValueTask<CaRecords?> FollowIfDueAsync(CaState ca, CaStatus primary, CancellationToken cancellationToken)
+    {
+        bool isDue = primary.ActiveRoot is not null
+            && await server.Clock.IsDueAsync(now => CaTransitions.NeedsIntermediate(ca, primary, now), cancellationToken)
+                .ConfigureAwait(false);
+        return isDue
+            ? await planner.FollowAsync(ca, ca.Records.Configuration ?? InitialConfiguration(), cancellationToken).ConfigureAwait(false)
+            : null;
+    }
+
+    private async ValueTask<CaRecords?> PruneAsync(CaState ca, IReadOnlyList<CaRootRecord> kept, CancellationToken cancellationToken) =>
+        CaTransitions.Prune(ca, kept, Now) is null
+            ? null
+            : CaTransitions.Prune(ca, kept, await server.Clock.ConfirmedTimeAsync(cancellationToken).ConfigureAwait(false));
+
     private bool StartsWithVault() =>
         Mesh is { IsEnabled: true, CaProvider: CaSettings.VaultProvider }
         && InitialCaSettings.FindWarning(Mesh, isSecondary: primaryCa is not null, Now) is null;
@@ -199,7 +210,7 @@ internal sealed partial class CaManager(
 
         if (await vault.TryIssuerAsync(seen.Settings, seen.ClusterId, key, cancellationToken).ConfigureAwait(false))
         {
-            await vault.CleanUpAsync(seen.Settings, issuerId, cancellationToken).ConfigureAwait(false);
+            await vault.CleanUpAsync(seen.Settings, issuerId, server.Clock, cancellationToken).ConfigureAwait(false);
         }
         else
         {
@@ -217,7 +228,7 @@ internal sealed partial class CaManager(
     }
 
     /// <summary>Ensures that an agent-only key exists while client agents need one, and removes it once the mesh CA can sign.</summary>
-    private async ValueTask<CaRecords?> ReconcileAgentOnlyKeyAsync(CaState ca)
+    private async ValueTask<CaRecords?> ReconcileAgentOnlyKeyAsync(CaState ca, CancellationToken cancellationToken)
     {
         if (ca.CanSign(Now))
         {
@@ -228,7 +239,8 @@ internal sealed partial class CaManager(
 
         // With Vault, client agents wait for it too: the purpose of that provider is that no key is stored.
         bool waitsForVault = ca.IsInitialized ? ca.UsesVault && ca.Settings.Vault.FindError() is null : StartsWithVault();
-        bool isDue = ca.AgentOnlySigner is not { } signer || Now >= signer.Lifetime.Middle;
+        bool isDue = ca.AgentOnlySigner is not { } signer
+            || await server.Clock.IsDueAsync(now => now >= signer.Lifetime.Middle, cancellationToken).ConfigureAwait(false);
         if (server.Options.SignsForClients && !waitsForVault && isDue)
         {
             await server.Log.ApplyAsync(new AgentCaCommand(CaTransitions.CreateAgentOnlyKey(Uuid.Create(), Now))).ConfigureAwait(false);

@@ -46,12 +46,14 @@ internal sealed class CaPlanner(ServerContext server, CaSigners signers, VaultPr
     /// <returns>Null if no renewal is due.</returns>
     public async ValueTask<CaRecords?> RenewIfDueAsync(CaState ca, CancellationToken cancellationToken)
     {
-        if (ca.UsesVault && CaTransitions.IsIntermediateDue(ca, Now))
+        if (ca.UsesVault
+            && await server.Clock.IsDueAsync(now => CaTransitions.IsIntermediateDue(ca, now), cancellationToken).ConfigureAwait(false))
         {
             return await ReplaceIntermediateAsync(ca, cancellationToken).ConfigureAwait(false);
         }
 
-        return ca.Records.Configuration is { } config && CaTransitions.IsRootDue(ca, Now)
+        return ca.Records.Configuration is { } config
+            && await server.Clock.IsDueAsync(now => CaTransitions.IsRootDue(ca, now), cancellationToken).ConfigureAwait(false)
             ? await RotateToBuiltInAsync(ca, config, mustCrossSign: false, cancellationToken).ConfigureAwait(false)
             : null;
     }

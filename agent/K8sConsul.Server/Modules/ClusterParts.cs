@@ -1,5 +1,6 @@
 using K8sConsul.Raft;
 using K8sConsul.Server.Authorization;
+using K8sConsul.Server.Clocks;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Datacenters;
 using K8sConsul.Server.Dispatch;
@@ -62,6 +63,7 @@ internal sealed class ClusterParts : IAsyncDisposable
         Dispatcher = new RouteDispatcher(Raft, Gate, _datacenters, Authorizers, apiOptions, metrics.Rpc);
 
         var budgeted = new BudgetedLog(Raft.ApplyAsync, store, options.Memory.Data);
+        var clocks = new ClockFetcher(Raft, options.Raft.Self, Pool, RpcAddressOf);
         Context = new ServerContext(
             options,
             store,
@@ -69,6 +71,7 @@ internal sealed class ClusterParts : IAsyncDisposable
             new ReadableLog(budgeted, store, new EntryReaders(Raft, options.Raft.Self, Pool, RpcAddressOf, time).FindObstacleAsync),
             (request, cancellationToken) => _datacenters.AskAsync(options.Acl.PrimaryDatacenter, request, cancellationToken),
             time,
+            new ClockGuard(clocks.FetchAsync, time, loggers.CreateLogger<ClockGuard>()),
             loggers,
             metrics);
 

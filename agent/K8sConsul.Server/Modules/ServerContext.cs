@@ -1,4 +1,5 @@
 using K8sConsul.Api;
+using K8sConsul.Server.Clocks;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Reading;
 using K8sConsul.Server.Settings;
@@ -10,6 +11,7 @@ namespace K8sConsul.Server.Modules;
 
 /// <summary>The parts of a server from which a module builds its endpoints and leader duties.</summary>
 /// <param name="SendToPrimary">Sends a request to the primary datacenter. A transport failure becomes a response with status 500.</param>
+/// <param name="Clock">Confirms the wall clock for whatever is deleted or replaced because of its age.</param>
 internal sealed record ServerContext(
     ConsulServerOptions Options,
     StateStore Store,
@@ -17,6 +19,7 @@ internal sealed record ServerContext(
     ReadableLog Log,
     ApiHandler SendToPrimary,
     TimeProvider Time,
+    ClockGuard Clock,
     ILoggerFactory Loggers,
     ServerMetrics Metrics)
 {

@@ -22,6 +22,9 @@ public sealed partial class RpcEndpoints(
 {
     private readonly RpcResponses _responses = new(budget);
 
+    /// <summary>The clock that this server reports to its leader.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     public override async Task RaftBatches(IAsyncStreamReader<RaftBatch> requestStream, IServerStreamWriter<RaftAccepted> responseStream, ServerCallContext context)
     {
         ServerId peer = PeerOf(context);
@@ -165,6 +168,7 @@ public sealed partial class RpcEndpoints(
         StatsReply reply = StatsFetcher.ToWire(await RaftStatsAsync().ConfigureAwait(false));
         reply.Commands.AddRange(Enum.GetValues<CommandType>().Select(static type => (uint)type));
         reply.FormatVersion = (int)FormatVersions.Current;
+        reply.UnixMs = Time.GetUtcNow().ToUnixTimeMilliseconds();
         return reply;
     }
 

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Api;
+using K8sConsul.Server.Clocks;
 using K8sConsul.State.Records;
 using K8sConsul.Vault;
 using Microsoft.Extensions.Logging;
@@ -141,7 +142,7 @@ internal sealed partial class VaultProvider(VaultClients clients, VaultMonitor m
 
     /// <summary>Deletes our expired and abandoned keys. If an earlier issuer of ours is the default, the stored one replaces it.</summary>
     /// <remarks>A replaced issuer stays until it expires, because a restored snapshot may name it. A failure is only logged.</remarks>
-    public async Task CleanUpAsync(CaSettings settings, string currentIssuerId, CancellationToken cancellationToken)
+    public async Task CleanUpAsync(CaSettings settings, string currentIssuerId, ClockGuard clock, CancellationToken cancellationToken)
     {
         var pki = new VaultPki(clients.For(settings.Vault), settings.Vault.Intermediate);
         try
@@ -149,10 +150,7 @@ internal sealed partial class VaultProvider(VaultClients clients, VaultMonitor m
             Dictionary<string, string> keys = await pki.ListKeysAsync(cancellationToken).ConfigureAwait(false);
             IReadOnlyList<string> issuers = await pki.ListIssuersAsync(cancellationToken).ConfigureAwait(false);
             string defaultId = await pki.ReadDefaultIssuerAsync(cancellationToken).ConfigureAwait(false);
-            var unused = keys
-                .Where(key => Now - VaultKeyName.CreationTimeOf(key.Value) > AbandonedKeyAge)
-                .Select(static key => key.Key)
-                .ToHashSet(StringComparer.Ordinal);
+            var unused = keys.Keys.ToHashSet(StringComparer.Ordinal);
             foreach (string issuerId in issuers.Take(IssuersMax))
             {
                 (string keyId, Lifetime lifetime) = await pki.ReadIssuerAsync(issuerId, cancellationToken).ConfigureAwait(false);
@@ -167,15 +165,18 @@ internal sealed partial class VaultProvider(VaultClients clients, VaultMonitor m
                     await pki.SetDefaultIssuerAsync(currentIssuerId, cancellationToken).ConfigureAwait(false);
                 }
 
-                if (Now > lifetime.NotAfter)
+                if (await clock.IsDueAsync(now => now > lifetime.NotAfter, cancellationToken).ConfigureAwait(false))
                 {
                     await DiscardAsync(pki, issuerId, keyId, cancellationToken).ConfigureAwait(false);
                 }
             }
 
-            foreach (string keyId in unused.Take(IssuersMax))
+            foreach (string keyId in unused.Where(id => IsAbandoned(keys[id], Now)).Take(IssuersMax))
             {
-                await DiscardAsync(pki, issuerId: null, keyId, cancellationToken).ConfigureAwait(false);
+                if (await clock.IsDueAsync(now => IsAbandoned(keys[keyId], now), cancellationToken).ConfigureAwait(false))
+                {
+                    await DiscardAsync(pki, issuerId: null, keyId, cancellationToken).ConfigureAwait(false);
+                }
             }
         }
         catch (ApiRefusedException refused)
@@ -195,6 +196,8 @@ internal sealed partial class VaultProvider(VaultClients clients, VaultMonitor m
             throw ApiRefusedException.Failed("Vault returned a damaged signing request");
         }
     }
+
+    private static bool IsAbandoned(string keyName, DateTimeOffset now) => now - VaultKeyName.CreationTimeOf(keyName) > AbandonedKeyAge;
 
     /// <summary>An intermediate that is due from the start would be renewed in a loop.</summary>
     private void RequireUsefulLifetime(string intermediate)

@@ -132,7 +132,8 @@ public sealed class TokenAuthorizersTests
         Set(Token with { Policies = [AclReconciler.ToEverything, new("p", "p")] });
         using var stop = new CancellationTokenSource();
 
-        var keeper = new AclReconciler(_authorizers.Options, _log.Store, _log, _time, new CollectingLogger<AclReconciler>());
+        var keeper = new AclReconciler(
+            _authorizers.Options, _log.Store, _log, _time, TestClocks.Guard(_time, others: []), new CollectingLogger<AclReconciler>());
         await stop.EndAsync(keeper.RunAsync(stop.Token));
 
         Assert.True(_authorizers.Find("s")!.May(AclAccess.Write, AclResource.Peering));
@@ -143,7 +144,8 @@ public sealed class TokenAuthorizersTests
     public async Task A_leader_stores_the_builtin_tokens_again_after_a_restore_without_them()
     {
         using var stop = new CancellationTokenSource();
-        var reconciler = new AclReconciler(_authorizers.Options, _log.Store, _log, _time, new CollectingLogger<AclReconciler>());
+        var reconciler = new AclReconciler(
+            _authorizers.Options, _log.Store, _log, _time, TestClocks.Guard(_time, others: []), new CollectingLogger<AclReconciler>());
         Task running = reconciler.RunAsync(stop.Token);
         await Eventually.TrueAsync(() => _time.Armed == 1, "the reconciler waits");
 

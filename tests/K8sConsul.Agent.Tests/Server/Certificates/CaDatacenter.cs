@@ -31,7 +31,8 @@ internal sealed class CaDatacenter : IDisposable
     private readonly ApiRouter _router;
     private readonly ApiSource _source;
 
-    public CaDatacenter(TimeProvider time, CaDatacenter? primary = null, MeshOptions? mesh = null)
+    /// <param name="followers">The clock of the two other servers; by default the leader's.</param>
+    public CaDatacenter(TimeProvider time, CaDatacenter? primary = null, MeshOptions? mesh = null, TimeProvider? followers = null)
     {
         _time = time;
         var address = new IPEndPoint(IPAddress.Loopback, 0);
@@ -49,7 +50,15 @@ internal sealed class CaDatacenter : IDisposable
         };
         var readable = new ReadableLog(Log, Log.Store, (version, _) => new(ObstacleTo(version)));
         var context = new ServerContext(
-            options, Log.Store, Log.NewReader(), readable, (primary ?? this).InvokeAsync, time, NullLoggerFactory.Instance, new(_metrics));
+            options,
+            Log.Store,
+            Log.NewReader(),
+            readable,
+            (primary ?? this).InvokeAsync,
+            time,
+            TestClocks.Guard(time, [followers ?? time, followers ?? time]),
+            NullLoggerFactory.Instance,
+            new(_metrics));
         _source = context.Source;
         Module = new CaModule(context, (request, _, stop) => InvokeAsync(request, stop), static (_, _) => default);
         _router = new ApiRouter(CaModule.Routes(new(Module, options.Routes)));

@@ -6,6 +6,7 @@ using K8sConsul.Api;
 using K8sConsul.Server.Certificates;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Settings;
+using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Records;
 using K8sConsul.State.Snapshots;
 
@@ -16,7 +17,9 @@ namespace K8sConsul.Server.Tests.Certificates;
 public sealed class VaultCaTests : IAsyncLifetime
 {
     private readonly List<CaDatacenter> _datacenters = [];
-    private readonly ShiftedTime _time = new();
+
+    /// <summary>Vault uses the real clock, so the servers' clock may differ from it only by less than the lifetime of a leaf.</summary>
+    private readonly ShiftedTime _time = new(TimeProvider.System);
     private VaultServer _vault = null!;
     private VaultRelay _relay = null!;
 
@@ -357,13 +360,5 @@ public sealed class VaultCaTests : IAsyncLifetime
             ? new() { Provider = "consul" }
             : new() { Provider = "vault", Config = Config(name) };
         return (leader, cancellationToken) => leader.Module.Manager.ConfigureAsync(_ => config, cancellationToken);
-    }
-
-    /// <summary>Vault uses the real clock, so the servers' clock may differ from it only by less than the lifetime of a leaf.</summary>
-    private sealed class ShiftedTime : TimeProvider
-    {
-        public TimeSpan Shift { get; set; }
-
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Shift;
     }
 }
