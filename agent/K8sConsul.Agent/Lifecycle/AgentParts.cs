@@ -77,7 +77,7 @@ internal sealed class AgentParts
             .. new ProxyHealthEndpoint(currentConfig, reads, agent.Time).Routes(),
             .. new AuthorizeEndpoint(currentConfig, proxyInputs).Routes(),
         ];
-        var joins = new ClusterJoin(agent, gossip, requests.End);
+        var joins = new ClusterJoin(agent, gossip, server, client, requests.End);
         var status = new AgentStatusEndpoint(agent.Source, agent.Tls, () => joins.LanError, _local.Sync);
         _http = config.Addresses.Http.Count + config.Addresses.Https.Count == 0 ? null : new HttpPort(
             agent,

@@ -1,16 +1,26 @@
 using System.Globalization;
+using K8sConsul.Agent.Cluster;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Membership;
 using K8sConsul.Agent.Membership.AutoJoin;
+using K8sConsul.Gossip;
+using K8sConsul.Server;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle.Parts;
 
-/// <summary>Joins the members that the configuration names.</summary>
+/// <summary>Joins the members that the configuration names, at the start and whenever the agent has lost its servers.</summary>
+/// <param name="server">Null on clients.</param>
+/// <param name="client">Null on servers.</param>
 /// <param name="end">Ends the agent, where it may not run alone.</param>
-internal sealed partial class ClusterJoin(AgentContext agent, GossipPools gossip, Action<AgentEnd> end)
+internal sealed partial class ClusterJoin(
+    AgentContext agent, GossipPools gossip, ConsulServer? server, RpcClusterApi? client, Action<AgentEnd> end)
 {
+    private static readonly TimeSpan _rejoinIntervalMin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan _rejoinIntervalMax = TimeSpan.FromDays(1);
+
     private readonly ILogger _logger = agent.Logger;
+    private readonly JoinTargets _targets = new(agent.Logger);
 
     /// <summary>Why the last attempt to join the LAN pool failed; empty if it succeeded, or none was made.</summary>
     public string LanError { get; private set; } = string.Empty;
@@ -18,54 +28,97 @@ internal sealed partial class ClusterJoin(AgentContext agent, GossipPools gossip
     public Task RunAsync(CancellationToken cancellationToken)
     {
         JoinConfig join = agent.Config.Join;
-        List<Task> joins =
+        List<JoinPlan> plans =
         [
-            JoinAsync(gossip.Lan, "LAN", join.StartLan, join.RetryIntervalLan, join.RetryMaxLan, cancellationToken),
-            JoinAsync(gossip.Lan, "LAN", join.RetryLan, join.RetryIntervalLan, join.RetryMaxLan, cancellationToken),
+            new(gossip.Lan, "LAN", join.StartLan, join.RetryIntervalLan, join.RetryMaxLan),
+            new(gossip.Lan, "LAN", join.RetryLan, join.RetryIntervalLan, join.RetryMaxLan),
         ];
         if (gossip.Wan is { } wan)
         {
-            joins.Add(JoinAsync(wan, "WAN", join.StartWan, join.RetryIntervalWan, join.RetryMaxWan, cancellationToken));
-            joins.Add(JoinAsync(wan, "WAN", join.RetryWan, join.RetryIntervalWan, join.RetryMaxWan, cancellationToken));
+            plans.Add(new(wan, "WAN", join.StartWan, join.RetryIntervalWan, join.RetryMaxWan));
+            plans.Add(new(wan, "WAN", join.RetryWan, join.RetryIntervalWan, join.RetryMaxWan));
         }
 
-        return Task.WhenAll(joins);
+        return Task.WhenAll(plans.Where(static plan => plan.Addresses.Count > 0).Select(plan => FollowAsync(plan, cancellationToken)));
     }
 
-    /// <param name="retriesMax">0 is no limit.</param>
-    private async Task JoinAsync(
-        GossipPool pool, string cluster, IReadOnlyList<string> addresses, TimeSpan interval, int retriesMax, CancellationToken cancellationToken)
+    private async Task FollowAsync(JoinPlan plan, CancellationToken cancellationToken)
     {
-        if (addresses.Count == 0)
+        string self = plan.Pool.LocalMember.Name;
+        for (int attempt = 1; await AttemptAsync(plan, cancellationToken).ConfigureAwait(false) is { } reason; attempt++)
         {
-            return;
-        }
-
-        var known = new JoinTargets(_logger);
-        for (int attempt = 1; ; attempt++)
-        {
-            LogJoining(cluster);
-            IReadOnlyList<string> targets = await known.FindAsync(cluster, addresses, cancellationToken).ConfigureAwait(false);
-            string? reason = await JoinOnceAsync(pool, cluster, targets, cancellationToken).ConfigureAwait(false);
-            if (pool == gossip.Lan)
+            if (plan.RetriesMax > 0 && attempt > plan.RetriesMax)
             {
-                LanError = reason ?? string.Empty;
-            }
-
-            if (reason is null)
-            {
-                return;
-            }
-
-            if (retriesMax > 0 && attempt > retriesMax)
-            {
-                LogRetriesExhausted($"agent: max join {cluster} retry exhausted, exiting");
+                LogRetriesExhausted($"agent: max join {plan.Cluster} retry exhausted, exiting");
                 end(AgentEnd.Failed);
                 return;
             }
 
-            LogFailed(cluster, interval.TotalSeconds.ToString(CultureInfo.InvariantCulture) + "s", reason);
-            await Task.Delay(interval, agent.Time, cancellationToken).ConfigureAwait(false);
+            LogFailed(plan.Cluster, plan.Interval.TotalSeconds.ToString(CultureInfo.InvariantCulture) + "s", reason);
+            await Task.Delay(plan.Interval, agent.Time, cancellationToken).ConfigureAwait(false);
+        }
+
+        await RejoinAsync(plan, self, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary><c>retry_max</c> does not apply here, because an outage of the servers would then end every agent.</summary>
+    private async Task RejoinAsync(JoinPlan plan, string self, CancellationToken cancellationToken)
+    {
+        var interval = TimeSpan.FromTicks(Math.Clamp(plan.Interval.Ticks, _rejoinIntervalMin.Ticks, _rejoinIntervalMax.Ticks));
+        var loss = new ServerLoss(self, agent.Source.Datacenter);
+        long attempted = agent.Time.GetTimestamp();
+        while (true)
+        {
+            Task changed = plan.Pool.NextMembersAsync();
+            TimeSpan wait = interval;
+
+            // An agent that is leaving must not announce itself again.
+            if (!HasLostServers(plan.Pool, loss) || plan.Pool.Members.Find(self) is not { Status: MemberStatus.Alive })
+            {
+                NoteOutcome(plan, failure: null);
+            }
+            else if (agent.Time.GetElapsedTime(attempted) is var since && since < interval)
+            {
+                wait = interval - since + TimeSpan.FromMilliseconds(1); // Timers round down to milliseconds.
+            }
+            else
+            {
+                LogLost(plan.Cluster);
+                await AttemptAsync(plan, cancellationToken).ConfigureAwait(false);
+                attempted = agent.Time.GetTimestamp();
+            }
+
+            await changed.WaitAsync(wait, agent.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+    }
+
+    private bool HasLostServers(GossipPool pool, ServerLoss loss)
+    {
+        if (server is null)
+        {
+            return client is { KnownServers: 0 };
+        }
+
+        return pool == gossip.Lan ? loss.HasLostLan(pool.Members, server.Raft.Configuration) : loss.HasLostWan(pool.Members);
+    }
+
+    /// <summary>Queries the providers and resolves the names anew, and joins what they give.</summary>
+    /// <returns>Why the attempt failed, or null.</returns>
+    private async Task<string?> AttemptAsync(JoinPlan plan, CancellationToken cancellationToken)
+    {
+        LogJoining(plan.Cluster);
+        IReadOnlyList<string> targets = await _targets.FindAsync(plan.Cluster, plan.Addresses, cancellationToken).ConfigureAwait(false);
+        string? failure = await JoinOnceAsync(plan.Pool, plan.Cluster, targets, cancellationToken).ConfigureAwait(false);
+        NoteOutcome(plan, failure);
+        return failure;
+    }
+
+    private void NoteOutcome(JoinPlan plan, string? failure)
+    {
+        if (plan.Pool == gossip.Lan)
+        {
+            LanError = failure ?? string.Empty;
         }
     }
 
@@ -103,4 +156,10 @@ internal sealed partial class ClusterJoin(AgentContext agent, GossipPools gossip
 
     [LoggerMessage(3032, LogLevel.Warning, "({Cluster}) couldn't join: number_of_nodes={Count} error={Error}")]
     private partial void LogCannotJoin(string cluster, int count, string error);
+
+    [LoggerMessage(3045, LogLevel.Warning, "Lost contact with the servers, joining again: cluster={Cluster}")]
+    private partial void LogLost(string cluster);
+
+    /// <param name="RetriesMax">0 is no limit.</param>
+    private sealed record JoinPlan(GossipPool Pool, string Cluster, IReadOnlyList<string> Addresses, TimeSpan Interval, int RetriesMax);
 }
