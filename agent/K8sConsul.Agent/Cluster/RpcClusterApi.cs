@@ -41,7 +41,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromMilliseconds(400);
 
     private readonly RpcPool _pool;
-    private readonly ApiForwarder _forwarder;
+    private readonly WatchedForwarder _forwarder;
     private readonly ApiSource _source;
     private readonly Func<RuntimeConfig> _config;
     private readonly AgentTls _tls;
@@ -73,7 +73,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         _lan = lan;
         _time = time;
         _pool = new RpcPool(tls, source.Datacenter);
-        _forwarder = new ApiForwarder(_pool, memory, _time);
+        _forwarder = new WatchedForwarder(new ApiForwarder(_pool, memory, _time), source);
         Router = new ApiRouter(ServerModules.RoutesForClients(routes));
         _rateLimiter = new RateLimiter(_time);
         _calls = metrics.Counter("client.rpc", isHot: true);
@@ -165,6 +165,19 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
 
         _exceeded.Increment();
         return false;
+    }
+
+    /// <summary>Probes a server. If it is silent, its requests fail or move on, and it goes to the end of the list.</summary>
+    /// <returns>Whether the server is silent.</returns>
+    public async Task<bool> AbandonIfSilentAsync(string server, CancellationToken cancellationToken)
+    {
+        bool isSilent = await _forwarder.AbandonIfSilentAsync(server, cancellationToken).ConfigureAwait(false);
+        if (isSilent)
+        {
+            _order.MoveToEnd(server);
+        }
+
+        return isSilent;
     }
 
     /// <summary>The connection to one of <see cref="Servers"/>.</summary>

@@ -89,6 +89,7 @@ internal sealed class AgentParts
             (server?.Api.Router ?? client!.Router).Routes,
             authorizers);
         _watches = new ConfiguredWatches(currentConfig, agent.Time, agent.Logger);
+        SilentServerWatch? silent = client is null ? null : new SilentServerWatch(client, gossip.Lan, agent.Logger);
         FloodJoin? flood = gossip.Wan is { } wan ? new FloodJoin(agent, gossip.Lan, wan) : null;
         if (server is not null)
         {
@@ -113,7 +114,7 @@ internal sealed class AgentParts
                 _dns,
                 _http,
                 jobs,
-                new LoopPart("gossip events", new GossipEvents(gossip, _local.Sync, events, server, flood, agent.Logger).RunAsync),
+                new LoopPart("gossip events", new GossipEvents(gossip, _local.Sync, events, server, silent, flood, agent.Logger).RunAsync),
                 client is null || !config.Tls.AutoEncrypt.Tls
                     ? null
                     : new LoopPart("certificate", new CertificateRenewal(agent, client.Servers, _local.Sync.ServerJoined).RunAsync),

@@ -17,7 +17,7 @@ namespace K8sConsul.Server.Dispatch;
 /// </summary>
 public sealed class ConsistencyGate(
     RaftHost raft,
-    ApiForwarder forwarder,
+    WatchedForwarder forwarder,
     TokenAuthorizers authorizers,
     ServerApiOptions options,
     TimeProvider time,

@@ -1,3 +1,4 @@
+using K8sConsul.Api;
 using K8sConsul.Raft;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Clocks;
@@ -53,7 +54,9 @@ internal sealed class ClusterParts : IAsyncDisposable
             time,
             metrics.Rpc,
             loggers.CreateLogger<DatacenterCalls>());
-        var forwarder = new ApiForwarder(Pool, options.Memory, time);
+        var forwarder = new WatchedForwarder(
+            new ApiForwarder(Pool, options.Memory, time), new ApiSource(options.NodeName, options.Datacenter, string.Empty));
+        FormerLeaders = new FormerLeaderWatch(Raft, forwarder, RpcAddressOf, loggers.CreateLogger<FormerLeaderWatch>());
         var apiOptions = new ServerApiOptions(options.Datacenter, options.RpcHoldTimeout, RpcAddressOf)
         {
             HasPeering = options.HasPeering,
@@ -85,6 +88,8 @@ internal sealed class ClusterParts : IAsyncDisposable
     public RaftHost Raft { get; }
 
     public ConsistencyGate Gate { get; }
+
+    public FormerLeaderWatch FormerLeaders { get; }
 
     public RouteDispatcher Dispatcher { get; }
 

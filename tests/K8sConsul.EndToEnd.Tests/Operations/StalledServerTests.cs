@@ -21,4 +21,40 @@ public sealed class StalledServerTests
             (HttpStatusCode.InternalServerError, "rpc error making call: context deadline exceeded"),
             (answer.StatusCode, await answer.Content.ReadAsStringAsync()));
     }
+
+    /// <summary>The first server leads, and the client stays with it, because the others join later.</summary>
+    [Fact]
+    [Tier(Tier.Ci)]
+    public async Task Writes_to_a_frozen_leader_fail_once_another_is_elected_and_are_not_sent_again()
+    {
+        await using Cluster cluster =
+            await Cluster.StartAsync(servers: 1, clients: 1, "-hcl=autopilot { server_stabilization_time = \"1s\" }");
+        (AgentProcess leader, AgentProcess client) = (cluster.Servers[0], cluster.Clients[0]);
+        foreach (string name in new[] { "server2", "server3" })
+        {
+            string directory = Path.GetDirectoryName(leader.DataDirectory)!;
+            cluster.Servers.Add(new AgentProcess(name, directory, "-server", "-retry-join=" + leader.LanAddress));
+            cluster.Servers[^1].Start();
+        }
+
+        await cluster.WaitUntilWholeAsync();
+        await cluster.WaitForVotersAsync();
+        AgentProcess follower = cluster.Servers[1];
+        await follower.PutKeyAsync("before", "x");
+        await leader.SendSignalAsync("STOP");
+        string status = $"/proc/{leader.ProcessId}/status";
+        await Eventually.TrueAsync(() => File.ReadAllText(status).Contains("T (stopped)", StringComparison.Ordinal), "it is halted");
+
+        string[] errors = await Task.WhenAll(WriteAsync(follower), WriteAsync(client));
+
+        Assert.All(errors, error => Assert.Contains("the server stopped responding", error, StringComparison.Ordinal));
+        await client.PutKeyAsync("after", "x");
+        Assert.Equal("""["after","before"]""", (await client.Http.GetStringAsync("/v1/kv/?keys")).Trim());
+
+        static async Task<string> WriteAsync(AgentProcess agent)
+        {
+            using HttpResponseMessage response = await agent.Http.PutAsync("/v1/kv/meanwhile", new StringContent("x"));
+            return await response.Content.ReadAsStringAsync();
+        }
+    }
 }

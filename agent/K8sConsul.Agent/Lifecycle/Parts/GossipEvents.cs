@@ -1,4 +1,5 @@
 using System.Text;
+using K8sConsul.Agent.Cluster;
 using K8sConsul.Agent.Events;
 using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Membership;
@@ -11,13 +12,21 @@ namespace K8sConsul.Agent.Lifecycle.Parts;
 
 /// <summary>Passes what gossip learns on to whom it concerns.</summary>
 /// <param name="server">Null on clients.</param>
+/// <param name="silent">Null on servers.</param>
 /// <param name="flood">Null where there is no WAN pool.</param>
 internal sealed partial class GossipEvents(
-    GossipPools gossip, AntiEntropy sync, UserEvents events, ConsulServer? server, FloodJoin? flood, ILogger logger)
+    GossipPools gossip,
+    AntiEntropy sync,
+    UserEvents events,
+    ConsulServer? server,
+    SilentServerWatch? silent,
+    FloodJoin? flood,
+    ILogger logger)
 {
     public Task RunAsync(CancellationToken cancellationToken) => Task.WhenAll(
         FollowAsync(gossip.Lan, cancellationToken),
         gossip.Foreign.WatchAsync(gossip.Lan, cancellationToken),
+        silent?.RunAsync(cancellationToken) ?? Task.CompletedTask,
         gossip.Wan is { } wan
             ? Task.WhenAll(DrainAsync(wan, cancellationToken), gossip.Foreign.WatchAsync(wan, cancellationToken))
             : Task.CompletedTask);
@@ -36,10 +45,16 @@ internal sealed partial class GossipEvents(
                         sync.ServerJoined();
                         flood?.ServerJoined();
                     }
+                    else if (kind == MemberEventKind.Failed)
+                    {
+                        silent?.NoteFailed(member);
+                    }
 
                     break;
                 case UserEventReceived { Name: GossipPools.NewLeaderEvent } leader:
-                    LogNewLeader(Encoding.UTF8.GetString(leader.Payload.AsSpan()));
+                    string name = Encoding.UTF8.GetString(leader.Payload.AsSpan());
+                    LogNewLeader(name);
+                    silent?.NoteLeader(name);
 
                     // A leader also announces itself after it has restored a snapshot.
                     sync.Resync();

@@ -55,7 +55,8 @@ internal sealed class TestServer : IClusterApi, IAsyncDisposable
             name => OtherDatacenters.GetValueOrDefault(name), tls: null, seed: 1, Memory, TimeProvider.System, TestMetrics.New().Rpc, NullLogger<DatacenterCalls>.Instance);
         var authorizers = new TokenAuthorizers(acl, Store, datacenter, TimeProvider.System);
         var apiOptions = new ServerApiOptions(datacenter, hold, (peer, _) => AddressOf(peer));
-        Gate = new ConsistencyGate(Raft, Forwarder, authorizers, apiOptions, TimeProvider.System, static () => 0.5, TestMetrics.New().Rpc);
+        Watched = new WatchedForwarder(Forwarder, new ApiSource(id, datacenter, string.Empty));
+        Gate = new ConsistencyGate(Raft, Watched, authorizers, apiOptions, TimeProvider.System, static () => 0.5, TestMetrics.New().Rpc);
         _dispatcher = new RouteDispatcher(Raft, Gate, _datacenters, authorizers, apiOptions, TestMetrics.New().Rpc);
         var reader = new StateReader(
             Store, new ReadLimits(TimeSpan.FromSeconds(300), TimeSpan.FromSeconds(600)), TimeProvider.System, static longest => longest, () => Raft.Freshness, TestMetrics.New().Rpc);
@@ -93,6 +94,8 @@ internal sealed class TestServer : IClusterApi, IAsyncDisposable
     public MemoryBudget Memory { get; } = new(new FakeHeap(192 * 1024 * 1024), TimeProvider.System);
 
     public ApiForwarder Forwarder { get; }
+
+    public WatchedForwarder Watched { get; }
 
     public string Address => _host!.EndPoint.ToString();
 
