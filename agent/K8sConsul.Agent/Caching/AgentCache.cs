@@ -265,6 +265,7 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
             {
                 Rights = rights,
                 Contact = _contact,
+                IsKeptFresh = isKept,
             };
             _entries.Add(key, entry);
             _metrics.Entries.Set(_entries.Count);
@@ -297,6 +298,21 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
         entry.End();
     }
 
+    private void DropSpareEntries(CacheEntry fetched)
+    {
+        KeyValuePair<string, CacheEntry>[] surplus;
+        lock (_gate)
+        {
+            surplus = SpareEntries.Surplus(fetched, _entries, _options, _time);
+        }
+
+        foreach ((string key, CacheEntry entry) in surplus)
+        {
+            _metrics.Evicted.Increment();
+            Forget(key, entry);
+        }
+    }
+
     /// <summary>Asks the cluster until nobody asks for it any more, it has no answer at all, or the agent stops.</summary>
     private async Task KeepFreshAsync(string key, CacheEntry entry)
     {
@@ -318,6 +334,10 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
                 if (answer.IsGood)
                 {
                     entry.Set(answer);
+                    if (!answer.IsFromServerWithoutLeader)
+                    {
+                        DropSpareEntries(entry);
+                    }
 
                     // Back off only from a server that returns the same result without blocking: no ACL change is seen during a pause.
                     bool isNews = index == 0 || answer.Index > index || !answer.HasSameBody(last);

@@ -16,6 +16,7 @@ internal sealed class CacheEntry
     private long _fetched;
     private long? _contactLost;
     private long _read;
+    private int _readers;
     private bool _isFetching;
     private bool _hasEnded;
 
@@ -48,6 +49,14 @@ internal sealed class CacheEntry
 
     /// <summary>When it was last asked for.</summary>
     public long LastRead => Interlocked.Read(ref _read);
+
+    /// <summary>Whether a blocking query at a server keeps it fresh.</summary>
+    public bool IsKeptFresh { get; init; }
+
+    /// <summary>Whether a caller is in <see cref="ReadAsync"/>.</summary>
+    public bool HasReaders => Volatile.Read(ref _readers) > 0;
+
+    public bool IsEmpty => Volatile.Read(ref _value) is { IsEmpty: true };
 
     /// <summary>A good answer; whoever waits for a newer one than it had gets it.</summary>
     public void Set(CachedAnswer answer)
@@ -132,6 +141,20 @@ internal sealed class CacheEntry
     /// <param name="cancellationToken">The caller has gone.</param>
     /// <returns>Null when the entry has ended: the question is to be asked anew.</returns>
     public async ValueTask<CachedRead?> ReadAsync(bool isNew, ulong minIndex, TimeSpan wait, CancellationToken cancellationToken)
+    {
+        Interlocked.Increment(ref _readers);
+        try
+        {
+            return await AwaitAnswerAsync(isNew, minIndex, wait, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Exchange(ref _read, _time.GetTimestamp());
+            Interlocked.Decrement(ref _readers);
+        }
+    }
+
+    private async ValueTask<CachedRead?> AwaitAnswerAsync(bool isNew, ulong minIndex, TimeSpan wait, CancellationToken cancellationToken)
     {
         long started = _time.GetTimestamp();
         Interlocked.Exchange(ref _read, started);

@@ -18,4 +18,10 @@ internal sealed record CacheOptions
 
     /// <summary>Of different questions; a further one takes the place of the one that was not asked for the longest.</summary>
     public int EntriesMax { get; init; } = 4096;
+
+    /// <summary>Of entries with an empty result, and separately of unread ones. See <see cref="SpareEntries"/>.</summary>
+    public int SpareEntriesMax { get; init; } = 256;
+
+    /// <summary>An entry counts as unread when nobody has read it for so long.</summary>
+    public TimeSpan UnreadTime { get; init; } = TimeSpan.FromMinutes(10);
 }

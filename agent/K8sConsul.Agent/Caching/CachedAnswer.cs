@@ -43,6 +43,9 @@ internal sealed class CachedAnswer
 
     public bool IsGood => Status == 200;
 
+    /// <summary>Whether the body is an empty list or object, as it is for a name that does not exist.</summary>
+    public bool IsEmpty => _body.AsSpan().TrimEnd((byte)'\n') is [(byte)'[', (byte)']'] or [(byte)'{', (byte)'}'];
+
     /// <summary>Takes the bytes; the answer itself is disposed.</summary>
     public static CachedAnswer Take(ApiResponse answer)
     {

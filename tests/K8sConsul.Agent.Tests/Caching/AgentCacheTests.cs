@@ -365,6 +365,49 @@ public sealed class AgentCacheTests : IAsyncDisposable
         Assert.Equal("200 b MISS index=9 leader", await waits);
     }
 
+    [Theory]
+    [InlineData("[]")]
+    [InlineData("{}\n")]
+    public async Task Few_empty_results_hold_a_query_at_a_server(string empty)
+    {
+        _options = _options with { SpareEntriesMax = 2 };
+        await WatchAsync("web", "[1]");
+        ScriptedCluster.Call shortLived = await WatchAsync("job", "[1]");
+        ScriptedCluster.Call awaited = await WatchAsync("awaited", empty);
+        Task<string> waits = Ask("/v1/health/service/awaited?cached&index=7");
+        for (int i = 0; i < 10; i++)
+        {
+            await WatchAsync($"missing{i}", empty);
+        }
+
+        // Besides the three above, two empty results stay, and the newest if its first reader had not left yet.
+        Assert.InRange(_cache!.Count, 5, 6);
+        shortLived.Reply(8, empty);
+        await Eventually.TrueAsync(() => shortLived.Stop.IsCancellationRequested, "the query for the name that is gone has ended");
+
+        Assert.Equal(4, _cache.Count);
+        Assert.StartsWith("200 [1] HIT", await Ask("/v1/health/service/web?cached"), StringComparison.Ordinal);
+        Assert.Contains(" HIT ", await Ask("/v1/health/service/missing9?cached"), StringComparison.Ordinal);
+        awaited.Reply(8, "[2]");
+        Assert.StartsWith("200 [2] MISS index=8", await waits, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Few_unread_results_hold_a_query_at_a_server()
+    {
+        _options = _options with { SpareEntriesMax = 1 };
+        ScriptedCluster.Call oldest = await WatchAsync("a", "[1]");
+        ScriptedCluster.Call unread = await WatchAsync("b", "[1]");
+        ScriptedCluster.Call read = await WatchAsync("c", "[1]");
+        _time.Advance(_options.UnreadTime);
+        await Ask("/v1/health/service/c?cached");
+
+        unread.Reply(8, "[2]");
+        await _cluster.NextAsync();
+
+        Assert.Equal((true, false, 2), (oldest.Stop.IsCancellationRequested, read.Stop.IsCancellationRequested, _cache!.Count));
+    }
+
     [Fact]
     public async Task The_rate_of_fetches_has_a_limit()
     {
@@ -464,6 +507,16 @@ public sealed class AgentCacheTests : IAsyncDisposable
         Task<string> first = Ask("/v1/health/service/web?cached");
         (await _cluster.NextAsync()).Reply(index, body);
         Assert.StartsWith($"200 {body} MISS", await first, StringComparison.Ordinal);
+    }
+
+    /// <returns>The blocking query that keeps the service's entry fresh.</returns>
+    private async Task<ScriptedCluster.Call> WatchAsync(string service, string body)
+    {
+        Task<string> first = Ask($"/v1/health/service/{service}?cached");
+        (await _cluster.NextAsync()).Reply(7, body);
+        await first;
+        _time.Advance(TimeSpan.FromMilliseconds(1));
+        return await _cluster.NextAsync();
     }
 
     private async Task ArmedAsync()

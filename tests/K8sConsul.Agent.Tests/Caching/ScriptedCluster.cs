@@ -14,7 +14,7 @@ internal sealed class ScriptedCluster : IClusterApi
     public async ValueTask<ApiResponse> InvokeAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         Asked++;
-        var call = new Call(request);
+        var call = new Call(request) { Stop = cancellationToken };
         _calls.Writer.TryWrite(call);
         return await call.Answer.Task.WaitAsync(cancellationToken);
     }
@@ -29,6 +29,9 @@ internal sealed class ScriptedCluster : IClusterApi
     public sealed class Call(ApiRequest request)
     {
         public ApiRequest Request => request;
+
+        /// <summary>Cancelled when the caller no longer waits.</summary>
+        public CancellationToken Stop { get; init; }
 
         public TaskCompletionSource<ApiResponse> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
