@@ -52,6 +52,11 @@ internal sealed class BudgetedLog(Func<StateCommand, byte[], ValueTask<ApplyOutc
             return ApplyWhenAdmittedAsync(data.ReplaceAsync(bytes), command, entry);
         }
 
+        if (!_isLeaderWork.Value && GrowthRule.AddsEssentialData(command, store.Current))
+        {
+            return ApplyWhenAdmittedAsync(data.GrowEssentialAsync(bytes), command, entry);
+        }
+
         data.Grow(bytes);
         return propose(command, entry ?? command.Encode());
     }

@@ -8,7 +8,7 @@ namespace K8sConsul.Server.Consensus;
 
 /// <summary>
 /// Says which commands may be refused for lack of memory. A full cluster must keep working with the data that it has, so deletes, check
-/// results, sessions, logins and certificates never are.
+/// results and certificates never are, and sessions, logins and locks only when the heap itself is nearly full.
 /// </summary>
 internal static class GrowthRule
 {
@@ -23,6 +23,16 @@ internal static class GrowthRule
         ConfigEntryCommand entries => entries.Changes.Any(change => AddsData(change, entryBytes, state)),
         PreparedQueryCommand query => query.Operation != PreparedQueryOperation.Delete,
         PeeringCommand peering => peering is { IsDeletion: false, ExpectedIndex: 0 },
+        _ => false,
+    };
+
+    /// <summary>Of the commands that a full cluster accepts, those with which a client could add data without end.</summary>
+    public static bool AddsEssentialData(StateCommand command, StateSnapshot state) => command switch
+    {
+        SessionCommand session => !session.Destroy,
+        AclSetCommand => true,
+        KvCommand kv => LengthensLock(kv.Verb, kv.Entry, state),
+        TxnCommand txn => txn.Operations.OfType<TxnKvOperation>().Any(kv => LengthensLock(kv.Verb, kv.Entry, state)),
         _ => false,
     };
 
@@ -50,6 +60,9 @@ internal static class GrowthRule
         bool isSmallLock = verb is KvVerb.Lock or KvVerb.Unlock && entry.Value.Length <= MemoryShares.SmallGrowthBytesMax;
         return entry.Value.Length > present.Value.Length && !isSmallLock;
     }
+
+    private static bool LengthensLock(string verb, KvRecord entry, StateSnapshot state) =>
+        verb is KvVerb.Lock or KvVerb.Unlock && state.KvGet(entry.Key).Entry is { } present && entry.Value.Length > present.Value.Length;
 
     /// <summary>An agent sends the result of a check as a registration of its node, with the check and its service.</summary>
     private static bool AddsData(RegisterCommand register, int entryBytes, StateSnapshot state)

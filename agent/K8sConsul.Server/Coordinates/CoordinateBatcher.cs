@@ -1,4 +1,6 @@
+using K8sConsul.Api.Memory;
 using K8sConsul.Server.Consensus;
+using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 
@@ -6,10 +8,14 @@ namespace K8sConsul.Server.Coordinates;
 
 /// <summary>
 /// Keeps the newest coordinate of each node, and stores the coordinates in a few batches every period. Coordinates that do not fit into the
-/// batches of a period are dropped; the node sends another with its next update.
+/// batches of a period, or into the memory, are dropped; the node sends another with its next update.
 /// </summary>
-public sealed class CoordinateBatcher(ICommandLog log, TimeSpan period, TimeProvider time) : ICoordinateSink
+public sealed class CoordinateBatcher(ICommandLog log, StateStore store, DataGauge data, TimeSpan period, TimeProvider time)
+    : ICoordinateSink
 {
+    /// <summary>A record without its names.</summary>
+    private const int RecordBytes = 512;
+
     private const int BatchSize = 128;
     private const int BatchesMax = 5;
 
@@ -18,6 +24,11 @@ public sealed class CoordinateBatcher(ICommandLog log, TimeSpan period, TimeProv
 
     public void Update(CoordinateRecord coordinate)
     {
+        if (!TryAdmit(coordinate))
+        {
+            return;
+        }
+
         lock (_gate)
         {
             (string, string) key = (coordinate.Node, coordinate.Segment);
@@ -41,6 +52,11 @@ public sealed class CoordinateBatcher(ICommandLog log, TimeSpan period, TimeProv
             }
         }
     }
+
+    /// <summary>The batches are the leader's own writes, which the log never refuses. But callers choose any number of segments.</summary>
+    private bool TryAdmit(CoordinateRecord coordinate) =>
+        data.TryGrow(RecordBytes + ((long)sizeof(char) * (coordinate.Node.Length + coordinate.Segment.Length)))
+        || store.Current.HasCoordinate(coordinate.Node, coordinate.Segment);
 
     private IEnumerable<CoordinateRecord> Take()
     {

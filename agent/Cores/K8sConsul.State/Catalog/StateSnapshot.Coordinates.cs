@@ -11,4 +11,6 @@ public sealed partial class StateSnapshot
 
     public (ulong Index, RadixRange<CoordinateRecord> Coordinates) CoordinatesOfNode(string node, WatchSet? watches = null) =>
         (IndexOf(Schema.Coordinates), _tables.Prefix(Schema.Coordinates, TableKey.Under(node), watches));
+
+    public bool HasCoordinate(string node, string segment) => _tables.Get(Schema.Coordinates, new(node, segment)) is not null;
 }

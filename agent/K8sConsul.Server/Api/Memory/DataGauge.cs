@@ -105,9 +105,15 @@ public sealed class DataGauge
 
     /// <summary>Counts the growth, if necessary after a full collection has shown that it fits.</summary>
     /// <exception cref="ApiRefusedException">503: it does not fit.</exception>
-    public async ValueTask GrowAsync(long bytes)
+    public ValueTask GrowAsync(long bytes) => GrowAsync(bytes, _shares.DataBytesMaxFor(bytes), "delete data");
+
+    /// <summary>Counts growth that may exceed the data's share, but not <see cref="MemoryShares.EssentialDataBytesMax"/>.</summary>
+    /// <exception cref="ApiRefusedException">503: it does not fit.</exception>
+    public ValueTask GrowEssentialAsync(long bytes) =>
+        GrowAsync(bytes, _shares.EssentialDataBytesMax, "delete unused sessions, tokens or other data");
+
+    private async ValueTask GrowAsync(long bytes, long limit, string remedy)
     {
-        long limit = _shares.DataBytesMaxFor(bytes);
         if (await TryGrowAsync(bytes, limit).ConfigureAwait(false))
         {
             return;
@@ -118,7 +124,7 @@ public sealed class DataGauge
         throw new ApiRefusedException(
             503,
             $"Not enough memory: the data has reached the {MemoryText.Mebibytes(limit)} that it may take with a memory limit of "
-            + $"{container}; delete data, or raise the limit of all servers");
+            + $"{container}; {remedy}, or raise the limit of all servers");
     }
 
     /// <summary>Counts a value that replaces another. That takes memory for as long as an older version of the state is in use.</summary>

@@ -15,11 +15,18 @@ public readonly record struct MemoryShares(long HeapBytes)
     private const int LargeGrowthPercent = 68;
     private const int ReplacementPercent = 76;
     private const int GarbagePercent = 76;
+
+    /// <summary>Above <see cref="ReplacementPercent"/>, so that a snapshot refuses no session. At 80, a small heap runs out.</summary>
+    private const int EssentialGrowthPercent = 77;
+
     private const int RestorePercent = 80;
     private const int RequestsPercent = 7;
 
     /// <summary>The data does not grow beyond this size.</summary>
     public long DataBytesMax => Percent(DataPercent);
+
+    /// <summary>Sessions, logins and locks keep applications running, so they may take the data up to this size.</summary>
+    public long EssentialDataBytesMax => Percent(EssentialGrowthPercent);
 
     /// <summary>The limit for the data and the replaced values that a snapshot or a reader still uses.</summary>
     public long ReplacementBytesMax => Percent(ReplacementPercent);

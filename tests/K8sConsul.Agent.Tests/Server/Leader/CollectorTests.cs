@@ -1,3 +1,4 @@
+using K8sConsul.Api.Memory;
 using K8sConsul.Server.Coordinates;
 using K8sConsul.Server.Kv;
 using K8sConsul.Server.Tests.Support;
@@ -11,6 +12,7 @@ public sealed class CollectorTests
 {
     private readonly ManualTime _time = new();
     private readonly StoreLog _log = new();
+    private readonly FakeHeap _heap = new(100_000_000);
 
     [Fact]
     public async Task Traces_of_deleted_keys_go_after_a_quarter_of_an_hour_in_one_write_per_half_minute()
@@ -40,10 +42,29 @@ public sealed class CollectorTests
     }
 
     [Fact]
+    public async Task A_full_server_updates_coordinates_but_stores_no_new_segment()
+    {
+        _log.Apply(new RegisterCommand { Node = new NodeRecord { Node = "n" } });
+        _log.Apply(new CoordinateCommand([At("n", 1)]));
+        _heap.Set(liveBytes: 74_000_000);
+        using var reign = new CancellationTokenSource();
+        var batcher = new CoordinateBatcher(_log, _log.Store, new MemoryBudget(_heap, _time).Data, TimeSpan.FromSeconds(5), _time);
+        Task running = batcher.RunAsync(reign.Token);
+        batcher.Update(At("n", 2));
+        batcher.Update(At("n", 3) with { Segment = "new" });
+
+        await AdvanceAsync(TimeSpan.FromSeconds(5));
+        await Eventually.TrueAsync(() => _log.Store.Current.CoordinateList().Coordinates.First().Vec[0] > 1, "the batch is stored");
+
+        Assert.Equal(2, Assert.Single(_log.Store.Current.CoordinateList().Coordinates).Vec[0]);
+        await reign.EndAsync(running);
+    }
+
+    [Fact]
     public async Task Of_each_node_the_newest_coordinate_is_stored_once_per_period_in_bounded_batches()
     {
         using var reign = new CancellationTokenSource();
-        var batcher = new CoordinateBatcher(_log, TimeSpan.FromSeconds(5), _time);
+        var batcher = new CoordinateBatcher(_log, _log.Store, new MemoryBudget(_heap, _time).Data, TimeSpan.FromSeconds(5), _time);
         batcher.Update(At("from an earlier reign", 1));
         Task running = batcher.RunAsync(reign.Token);
         await ArmedAsync();

@@ -30,6 +30,9 @@ public sealed class BudgetedLogTests
         ["a transaction that adds"] = (Txn(Kv(KvVerb.Delete, "key", 0), Kv(KvVerb.Set, "new", 1)), true),
         ["a transaction that deletes"] = (Txn(Kv(KvVerb.Get, "key", 0), Kv(KvVerb.Delete, "key", 0)), false),
         ["a session"] = (new SessionCommand(Destroy: false, new SessionRecord { Id = Uuid.Create(), Node = "node" }), false),
+        ["the end of a session"] = (new SessionCommand(Destroy: true, new SessionRecord { Id = Uuid.Create(), Node = "" }), false),
+        ["a lock that keeps the value"] = (Kv(KvVerb.Lock, "key", 100), false),
+        ["a transaction that locks"] = (Txn(Kv(KvVerb.Lock, "key", 200)), false),
         ["a token"] = (Token(authMethod: ""), true),
         ["a login"] = (Token(authMethod: "pods"), false),
     };
@@ -60,6 +63,41 @@ public sealed class BudgetedLogTests
 
         Assert.Equal(isRefused ? 503 : null, failure is null ? (int?)null : Assert.IsType<ApiRefusedException>(failure).Status);
         Assert.Equal(isRefused ? 1 : 2, _proposed);
+    }
+
+    [Theory]
+    [InlineData("a session", true)]
+    [InlineData("a login", true)]
+    [InlineData("a lock on a key", true)]
+    [InlineData("a release", true)]
+    [InlineData("a transaction that locks", true)]
+    [InlineData("a lock that keeps the value", false)]
+    [InlineData("the end of a session", false)]
+    [InlineData("a check's result", false)]
+    [InlineData("a deregistration", false)]
+    [InlineData("a delete", false)]
+    public async Task Essential_growth_is_refused_only_near_the_limit_of_the_heap(string name, bool isRefused)
+    {
+        StateCommand command = _cases[name].Command;
+        _heap.Set(liveBytes: 76_000_000);
+        await _log.ApplyAsync(command).InTimeAsync();
+
+        _heap.Set(liveBytes: 77_000_000);
+        await BudgetedLog.RunLeaderWorkAsync(() => _log.ApplyAsync(command).InTimeAsync());
+        Exception? failure = await Record.ExceptionAsync(() => _log.ApplyAsync(command).InTimeAsync());
+
+        Assert.Equal(isRefused ? 503 : null, failure is null ? (int?)null : Assert.IsType<ApiRefusedException>(failure).Status);
+        Assert.Equal(isRefused ? 2 : 3, _proposed);
+    }
+
+    [Fact]
+    public async Task Garbage_does_not_refuse_a_session()
+    {
+        _heap.Set(liveBytes: 60_000_000, garbageBytes: 30_000_000);
+
+        await _log.ApplyAsync(_cases["a session"].Command).InTimeAsync();
+
+        Assert.Equal((1, 1), (_proposed, _heap.FullCollections));
     }
 
     [Fact]
