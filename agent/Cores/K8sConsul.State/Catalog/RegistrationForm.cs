@@ -8,6 +8,8 @@ namespace K8sConsul.State.Snapshots;
 /// <summary>The catalog as registrations: of each node, then of the node with each of its services and checks.</summary>
 internal sealed class RegistrationForm() : SnapshotForm(CommandType.Register)
 {
+    public override string Name => "catalog";
+
     public override IEnumerable<int> Write(ArrayBufferWriter<byte> buffer, Tables tables)
     {
         foreach (NodeRecord node in tables.All(Schema.Nodes))

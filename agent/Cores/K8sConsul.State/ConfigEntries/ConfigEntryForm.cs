@@ -12,6 +12,8 @@ namespace K8sConsul.State.Snapshots;
 /// </summary>
 internal sealed class ConfigEntryForm(CommandType type) : SnapshotForm(type)
 {
+    public override string Name => Schema.ConfigEntries.Name;
+
     public override IEnumerable<int> Write(ArrayBufferWriter<byte> buffer, Tables tables)
     {
         bool knowsMesh = tables.Get(Schema.Indexes, new(IndexNames.MeshRecords)) is not null;
@@ -23,7 +25,8 @@ internal sealed class ConfigEntryForm(CommandType type) : SnapshotForm(type)
                     PeeringCodec.Write(Begin(buffer), (ExportedServicesEntry)entry);
                     break;
                 case CommandType.LegacyIntention:
-                    foreach (Intention intention in ((ServiceIntentionsEntry)entry).ToIntentions())
+                    // Reading normalizes the entry. A server that has read it must write the same bytes, or its hash would differ.
+                    foreach (Intention intention in ((ServiceIntentionsEntry)entry.Normalize()).ToIntentions())
                     {
                         MeshPack.Write(Begin(buffer), intention);
                     }

@@ -11,6 +11,9 @@ internal abstract class SnapshotForm(CommandType type)
 {
     public CommandType Type => type;
 
+    /// <summary>What people call these records. The forms of one table have the same name.</summary>
+    public abstract string Name { get; }
+
     /// <summary>Writes one record per step.</summary>
     /// <returns>After each, how much stands in the buffer.</returns>
     public abstract IEnumerable<int> Write(ArrayBufferWriter<byte> buffer, Tables tables);
@@ -35,6 +38,8 @@ internal delegate T RecordReader<out T>(ref MsgPackReader reader);
 internal sealed class RecordForm<T>(Table<T> table, CommandType type, RecordWriter<T> write, RecordReader<T> read, bool inList) : SnapshotForm(type)
     where T : class
 {
+    public override string Name => table.Name;
+
     public override IEnumerable<int> Write(ArrayBufferWriter<byte> buffer, Tables tables)
     {
         foreach (T record in tables.All(table))
