@@ -14,6 +14,7 @@ using K8sConsul.Server.Overview;
 using K8sConsul.Server.Peering;
 using K8sConsul.Server.PreparedQueries;
 using K8sConsul.Server.RaftPeers;
+using K8sConsul.Server.Replicas;
 using K8sConsul.Server.Sessions;
 using K8sConsul.Server.Settings;
 using K8sConsul.Server.Snapshots;
@@ -61,13 +62,15 @@ public static class ServerModules
             server, cluster, RemoteApi(server, cluster, modules.Get<PeeringModule>().Read)));
         modules.Add((server, cluster) => new CaModule(server, cluster.Dispatcher.InvokeAsync, cluster.Gate.FindAuthorizerAsync));
         modules.Add((server, cluster) => new ConfigEntryModule(server, modules.Get<CaModule>().Endpoints.EnsureInitializedAsync));
+        modules.Add((server, cluster) => new ReplicaModule(server, cluster));
         modules.Add((server, cluster) => new OverviewModule(
             server,
             cluster,
             modules.Get<AclModule>(),
             modules.Get<ConfigEntryModule>(),
             modules.Get<CaModule>(),
-            modules.Get<PeeringModule>()));
+            modules.Get<PeeringModule>(),
+            modules.Get<ReplicaModule>()));
         modules.Add((server, cluster) => new MeshCatalogModule(server));
         modules.Add((server, cluster) => new SummaryModule(server));
         modules.Add((server, cluster) => new SubscriptionModule(server, cluster, modules.Get<MeshCatalogModule>().ProxyInputs));

@@ -179,6 +179,7 @@ public sealed partial class RaftHost
         if (CommittedEntry.Command(entry) is not { } command)
         {
             _store.Skip(index);
+            OnBarrierApplied(entry.Id);
             return null;
         }
 

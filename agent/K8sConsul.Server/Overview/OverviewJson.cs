@@ -152,6 +152,12 @@ public static class OverviewJson
             gateways.Write(json);
         }
 
+        if (server.Vitals?.Replicas is { } replicas)
+        {
+            json.Name("Replicas"u8);
+            replicas.Write(json);
+        }
+
         json.EndObject();
     }
 

@@ -7,6 +7,7 @@ using K8sConsul.Server.ConfigEntries;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Peering;
+using K8sConsul.Server.Replicas;
 using K8sConsul.Server.Reports;
 using K8sConsul.State;
 
@@ -19,7 +20,13 @@ internal sealed class OverviewModule : IServerModule<OverviewModule>
     private readonly OperatorNotes _notes;
 
     public OverviewModule(
-        ServerContext server, ClusterParts cluster, AclModule acl, ConfigEntryModule entries, CaModule ca, PeeringModule peering)
+        ServerContext server,
+        ClusterParts cluster,
+        AclModule acl,
+        ConfigEntryModule entries,
+        CaModule ca,
+        PeeringModule peering,
+        ReplicaModule replicas)
     {
         RaftHostOptions raft = server.Options.Raft;
         var roles = new RoleHistory(id => cluster.Directory.FindById(id.Value!)?.Name ?? id.ToString(), raft.Tick, server.Time);
@@ -41,7 +48,7 @@ internal sealed class OverviewModule : IServerModule<OverviewModule>
 
             StateSnapshot state = server.Store.Current;
             FeatureReport gateways = GatewayFindings.Of(state, hasOtherDatacenters: cluster.WideArea.Names.Count > 1);
-            return vitals.Read() with { Peerings = peering.Report(state), Gateways = gateways };
+            return vitals.Read() with { Peerings = peering.Report(state), Gateways = gateways, Replicas = replicas.Monitor.Report() };
         }
     }
 

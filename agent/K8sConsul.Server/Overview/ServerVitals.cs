@@ -20,6 +20,9 @@ public sealed record ServerVitals(
     /// <inheritdoc cref="Peerings"/>
     public FeatureReport? Gateways { get; init; }
 
+    /// <inheritdoc cref="Peerings"/>
+    public FeatureReport? Replicas { get; init; }
+
     /// <summary>The right to read <c>operator</c> includes <c>peering</c> and <c>mesh</c>, unless a rule denies them.</summary>
     public ServerVitals VisibleTo(Authorizer authorizer) => this with
     {
@@ -46,6 +49,7 @@ public sealed record ServerVitals(
             VaultProblem = VaultProblem,
             Peerings = Peerings?.ToWire(),
             Gateways = Gateways?.ToWire(),
+            Replicas = Replicas?.ToWire(),
             Memory = new ReportedMemory
             {
                 LimitBytes = Memory.LimitBytes,
@@ -84,6 +88,7 @@ public sealed record ServerVitals(
             VaultProblem = wire.VaultProblem,
             Peerings = FeatureReport.FromWire(wire.Peerings),
             Gateways = FeatureReport.FromWire(wire.Gateways),
+            Replicas = FeatureReport.FromWire(wire.Replicas),
         };
     }
 

@@ -5,8 +5,8 @@ using K8sConsul.Server.Rpc.Wire;
 
 namespace K8sConsul.Server.Reports;
 
-/// <summary>What the leader knows about the peerings, or about the gateways.</summary>
-/// <param name="Count">The peerings, or the healthy gateway instances.</param>
+/// <summary>What the leader knows about the peerings, the gateways, or the replicas of the state.</summary>
+/// <param name="Count">The peerings, the healthy gateway instances, or the servers whose states were last compared.</param>
 public sealed record FeatureReport(int Count, IReadOnlyList<Finding> Findings)
 {
     private const int FindingsMax = 256;

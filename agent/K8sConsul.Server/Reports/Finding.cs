@@ -1,6 +1,6 @@
 namespace K8sConsul.Server.Reports;
 
-/// <summary>Something that is wrong with a peering or a gateway. <c>consul status</c> explains each kind.</summary>
+/// <summary>Something that is wrong with a peering, a gateway or a replica. <c>consul status</c> explains each kind.</summary>
 /// <param name="Kind">One of the constants.</param>
 /// <param name="Subject">The name of a peer, unless the kind says otherwise.</param>
 public sealed record Finding(string Kind, string Subject, string Detail = "")
@@ -40,6 +40,12 @@ public sealed record Finding(string Kind, string Subject, string Detail = "")
 
     /// <summary>The subject, the config entry of a terminating or API gateway, has no healthy instance.</summary>
     public const string EntryWithoutGateway = "entry-without-gateway";
+
+    /// <summary>The state of the subject, a server, differs from that of most servers. The detail names the tables.</summary>
+    public const string ReplicaDiffers = "replica-differs";
+
+    /// <summary>The state of the subject, a server, differs from another, and no majority agrees. The detail names the tables.</summary>
+    public const string ReplicasDisagree = "replicas-disagree";
 
     /// <summary>The service that a token must be able to read to see the subject; empty if there is none.</summary>
     public string Service { get; init; } = string.Empty;

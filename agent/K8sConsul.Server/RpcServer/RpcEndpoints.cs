@@ -7,6 +7,7 @@ using K8sConsul.Mesh;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Overview;
+using K8sConsul.Server.Replicas;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.Telemetry;
@@ -24,6 +25,9 @@ public sealed partial class RpcEndpoints(
 
     /// <summary>The clock that this server reports to its leader.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>Without one, the port lacks <see cref="HashState"/>, as those of releases before 2.2 do.</summary>
+    internal ReplicaHasher? Hasher { get; init; }
 
     public override async Task RaftBatches(IAsyncStreamReader<RaftBatch> requestStream, IServerStreamWriter<RaftAccepted> responseStream, ServerCallContext context)
     {
@@ -176,6 +180,17 @@ public sealed partial class RpcEndpoints(
     {
         metrics.Request.Increment();
         return (await OrUnavailableAsync(reporter.ReportAsync()).ConfigureAwait(false)).ToWire();
+    }
+
+    public override async Task HashState(HashRequest request, IServerStreamWriter<HashReply> responseStream, ServerCallContext context)
+    {
+        metrics.Request.Increment();
+        ReplicaHasher hasher = Hasher ?? throw new RpcException(new Status(StatusCode.Unimplemented, string.Empty));
+        CancellationToken cancellationToken = context.CancellationToken;
+        ReplicaHash hash = await hasher
+            .HashAsync(request, () => responseStream.WriteAsync(new HashReply(), cancellationToken), cancellationToken)
+            .ConfigureAwait(false);
+        await responseStream.WriteAsync(hash.ToWire(), cancellationToken).ConfigureAwait(false);
     }
 
     private Task<ServerStats> RaftStatsAsync() => OrUnavailableAsync(raft.StatsAsync());

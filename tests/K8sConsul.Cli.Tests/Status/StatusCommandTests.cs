@@ -85,6 +85,8 @@ public sealed class StatusCommandTests
     [InlineData("s1", """{"Memory":{"DataBytes":95,"DataBytesMax":100,"RefusedWrites":7,"LastRefusal":"NOW"}}""", 1, "refused 7 writes")]
     [InlineData("s1", """{"Memory":{"DataBytes":5,"DataBytesMax":100,"RefusedWrites":7,"LastRefusal":"NOW"}}""", 0, "was short of memory")]
     [InlineData("s1", """{"ReplicationErrors":["config entries: No path"]}""", 1, "Cause: config entries: No path")]
+    [InlineData("s1", """{"Replicas":{"Findings":[{"Kind":"replica-differs","Subject":"s1"}]}}""", 1, "raft transfer-leader")]
+    [InlineData("s1", """{"Replicas":{"Count":3,"Findings":[]}}""", 0, "replication ok no errors")]
     [InlineData("s1", """{"VaultProblem":"Vault is sealed"}""", 1, "Cause: Vault is sealed")]
     [InlineData("s1", """{"VaultProblem":"the token was revoked"}""", 1, "If the token has expired")]
     public async Task A_problem_of_servers_is_named(string servers, string fields, int exitCode, string text)
@@ -110,6 +112,9 @@ public sealed class StatusCommandTests
     [InlineData("Gateways", "local-mode-without-gateway", 1, "The mesh gateway mode local is set by east.")]
     [InlineData("Gateways", "remote-mode-without-gateway", 0, "The mesh gateway mode remote is set by east.")]
     [InlineData("Gateways", "entry-without-gateway", 0, "Notice: No gateway of this datacenter serves east.")]
+    [InlineData("Replicas", "replica-differs", 1, "Before it becomes the leader, replace east by a server with an empty data directory.")]
+    [InlineData("Replicas", "replicas-disagree", 1, "no majority shows which is right. Cause: These tables differ at the same log index")]
+    [InlineData("Replicas", "later", 1, "The leader reports later for east.")]
     [InlineData("Gateways", "later", 1, "The leader reports later for east.")]
     public async Task A_finding_of_the_leader_is_explained(string part, string kind, int exitCode, string text)
     {

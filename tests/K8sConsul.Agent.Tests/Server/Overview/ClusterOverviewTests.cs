@@ -68,6 +68,7 @@ public sealed class ClusterOverviewTests
             VaultProblem = "sealed",
             Peerings = new FeatureReport(2, [new Finding(Finding.PeerFailing, "east", "refused")]),
             Gateways = new FeatureReport(1, [new Finding(Finding.EntryWithoutGateway, "api-gateway/edge") { Service = "edge" }]),
+            Replicas = new FeatureReport(3, [new Finding(Finding.ReplicaDiffers, "b", "kvs")]),
         };
         ServerReport report = Report(ServerRole.Leader, 9, contact: 0);
 

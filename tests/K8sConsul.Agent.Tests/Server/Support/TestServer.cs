@@ -10,6 +10,7 @@ using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.Kv;
 using K8sConsul.Server.Overview;
 using K8sConsul.Server.Reading;
+using K8sConsul.Server.Replicas;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.RpcServer;
 using K8sConsul.State;
@@ -110,7 +111,7 @@ internal sealed class TestServer : IClusterApi, IAsyncDisposable
 
     public static async Task<TestServer> StartAsync(
         string id, ConcurrentDictionary<string, string>? addresses = null, TimeSpan? hold = null, string datacenter = "dc1", AclOptions? acl = null,
-        TestDisks? disks = null)
+        TestDisks? disks = null, Func<TestServer, ReplicaHasher?>? hasherOf = null)
     {
         RaftStorage storage = disks is null ? RaftStorage.InMemory() : await disks.OpenAsync(id);
         var server = new TestServer(id, addresses ?? new(), hold ?? TimeSpan.FromSeconds(30), datacenter, acl ?? new AclOptions(), storage);
@@ -118,7 +119,10 @@ internal sealed class TestServer : IClusterApi, IAsyncDisposable
             new RpcHostOptions { EndPoint = new IPEndPoint(IPAddress.Loopback, 0), Memory = server.Memory },
             new RpcEndpoints(
                 server.Raft, new ServerReporter(server.Raft, server.Roles, static () => null), server,
-                server.Memory, NullLogger<RpcEndpoints>.Instance, TestMetrics.New().Rpc),
+                server.Memory, NullLogger<RpcEndpoints>.Instance, TestMetrics.New().Rpc)
+            {
+                Hasher = hasherOf?.Invoke(server),
+            },
             NullLoggerFactory.Instance,
             TestContext.Current.CancellationToken);
         server._addresses[id] = server.Address;
@@ -135,13 +139,14 @@ internal sealed class TestServer : IClusterApi, IAsyncDisposable
         return server;
     }
 
-    public static async Task<List<TestServer>> ClusterAsync(int servers = 3, TestDisks? disks = null, AclOptions? acl = null)
+    public static async Task<List<TestServer>> ClusterAsync(
+        int servers = 3, TestDisks? disks = null, AclOptions? acl = null, Func<TestServer, ReplicaHasher?>? hasherOf = null)
     {
         var addresses = new ConcurrentDictionary<string, string>();
         var cluster = new List<TestServer>();
         for (int i = 1; i <= servers; i++)
         {
-            cluster.Add(await StartAsync($"s{i}", addresses, acl: acl, disks: disks));
+            cluster.Add(await StartAsync($"s{i}", addresses, acl: acl, disks: disks, hasherOf: hasherOf));
         }
 
         var configuration = new RaftConfiguration(cluster.Select(s => new RaftServer(s.Id, s.Address)));

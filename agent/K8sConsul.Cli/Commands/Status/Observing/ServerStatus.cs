@@ -73,6 +73,9 @@ internal sealed class ServerStatus(GoJsonValue json)
     /// <inheritdoc cref="Peerings"/>
     public FeatureReport? Gateways => ReportOf(json["Gateways"]);
 
+    /// <summary>Null unless this is the leader, and its release is at least 2.2.</summary>
+    public FeatureReport? Replicas => ReportOf(json["Replicas"]);
+
     public static ServerStatus Of(GoJsonValue json) => new(json);
 
     private static FeatureReport? ReportOf(GoJsonValue report)

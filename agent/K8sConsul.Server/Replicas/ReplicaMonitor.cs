@@ -1,0 +1,114 @@
+using K8sConsul.Metrics;
+using K8sConsul.Raft;
+using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Reports;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Server.Replicas;
+
+/// <summary>The leader duty that compares the states of the servers. It reports a difference, and changes nothing.</summary>
+internal sealed partial class ReplicaMonitor
+{
+    /// <summary>After an election, servers are often still starting or catching up.</summary>
+    public static readonly TimeSpan FirstDelay = TimeSpan.FromMinutes(1);
+
+    public static readonly TimeSpan Interval = TimeSpan.FromMinutes(5);
+
+    private readonly RaftHost _raft;
+    private readonly HashCollector _collector;
+    private readonly Func<ServerId, string> _nameOf;
+    private readonly TimeProvider _time;
+    private readonly ILogger<ReplicaMonitor> _logger;
+
+    /// <summary>Null unless this server leads, and has tried a comparison in this term.</summary>
+    private volatile ReplicaVerdict? _verdict;
+
+    public ReplicaMonitor(
+        RaftHost raft,
+        HashCollector collector,
+        Func<ServerId, string> nameOf,
+        TimeProvider time,
+        ILogger<ReplicaMonitor> logger,
+        MetricsRegistry metrics)
+    {
+        _raft = raft;
+        _collector = collector;
+        _nameOf = nameOf;
+        _time = time;
+        _logger = logger;
+        metrics.Gauge("state.replicas.compared", () => _verdict?.Compared);
+        metrics.Gauge("state.replicas.differing", () => _verdict is { } verdict ? OfMembers(verdict).Count() : null);
+    }
+
+    /// <summary>The number of servers in the last comparison, and the servers that differ.</summary>
+    public FeatureReport Report()
+    {
+        ReplicaVerdict verdict = _verdict ?? ReplicaVerdict.None;
+        IEnumerable<Finding> findings = OfMembers(verdict).Select(found => new Finding(
+            found.Value.IsFromMajority ? Finding.ReplicaDiffers : Finding.ReplicasDisagree, _nameOf(found.Key), found.Value.Tables));
+        return FeatureReport.Of(verdict.Compared, findings.OrderBy(static finding => finding.Subject, StringComparer.Ordinal));
+    }
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await Task.Delay(FirstDelay, _time, cancellationToken).ConfigureAwait(false);
+            while (true)
+            {
+                await CompareAsync(cancellationToken).ConfigureAwait(false);
+                await Task.Delay(Interval, _time, cancellationToken).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            // After a failure the duty starts again in the same term, and what it has found must stay.
+            if (cancellationToken.IsCancellationRequested)
+            {
+                _verdict = null;
+            }
+        }
+    }
+
+    /// <exception cref="ConsensusException">This server no longer leads, or is overloaded.</exception>
+    public async Task CompareAsync(CancellationToken cancellationToken)
+    {
+        ServerId[] servers = [.. _raft.View.Configuration.Servers.Select(static server => server.Id)];
+        IReadOnlyList<ReplicaHash> hashes = await _collector.CollectAsync(servers, cancellationToken).ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
+        ReplicaVerdict verdict = (_verdict ?? ReplicaVerdict.None).After(hashes, servers);
+        _verdict = verdict;
+        LogCompared(verdict.Compared, verdict.Differences.Count);
+        foreach ((ServerId server, ReplicaDifference difference) in verdict.Differences)
+        {
+            if (difference.IsFromMajority)
+            {
+                LogDiffers(_nameOf(server), difference.Tables, difference.Index);
+            }
+            else
+            {
+                LogDisagrees(_nameOf(server), difference.Tables, difference.Index);
+            }
+        }
+    }
+
+    /// <summary>A server that was replaced is no longer reported, even before the next comparison.</summary>
+    private IEnumerable<KeyValuePair<ServerId, ReplicaDifference>> OfMembers(ReplicaVerdict verdict) =>
+        verdict.Differences.Where(found => _raft.View.Configuration.Find(found.Key) is not null);
+
+    [LoggerMessage(1372, LogLevel.Debug, "compared the states of the servers: compared={Compared} differing={Differing}")]
+    private partial void LogCompared(int compared, int differing);
+
+    [LoggerMessage(
+        1373,
+        LogLevel.Error,
+        "the state of a server differs from that of the majority; replace that server: server={Server} tables=\"{Tables}\" index={Index}")]
+    private partial void LogDiffers(string server, string tables, ulong index);
+
+    [LoggerMessage(
+        1374,
+        LogLevel.Error,
+        "the state of a server differs from another, and no majority agrees; run \"consul status\": "
+        + "server={Server} tables=\"{Tables}\" index={Index}")]
+    private partial void LogDisagrees(string server, string tables, ulong index);
+}

@@ -1,0 +1,45 @@
+using K8sConsul.Raft;
+
+namespace K8sConsul.Server.Replicas;
+
+/// <summary>What the comparisons of one leader have shown so far. Pure.</summary>
+/// <param name="Compared">The number of servers in the last comparison; 0 if fewer than two took part.</param>
+internal sealed record ReplicaVerdict(int Compared, IReadOnlyDictionary<ServerId, ReplicaDifference> Differences)
+{
+    public static ReplicaVerdict None { get; } = new(0, new Dictionary<ServerId, ReplicaDifference>());
+
+    /// <summary>
+    /// Adds a comparison. The leader's hash counts like any other. A server's difference is forgotten only when it agrees with a majority
+    /// or has left the cluster, so a comparison that it misses hides nothing.
+    /// </summary>
+    /// <param name="servers">All servers of the cluster, including those that sent no hash.</param>
+    public ReplicaVerdict After(IEnumerable<ReplicaHash> hashes, IReadOnlyCollection<ServerId> servers)
+    {
+        // A server stops at another barrier if one was appended while the leader's requests were on their way.
+        ReplicaHash[] compared = hashes.GroupBy(static hash => hash.Barrier).MaxBy(static group => group.Count())?.ToArray() ?? [];
+        Dictionary<ServerId, ReplicaDifference> differences = Differences.Where(known => servers.Contains(known.Key)).ToDictionary();
+        if (compared.Length < 2)
+        {
+            return new ReplicaVerdict(0, differences);
+        }
+
+        ReplicaHash? majority = Array.Find(compared, one => compared.Count(other => !one.DifferencesFrom(other).Any()) > servers.Count / 2);
+        foreach (ReplicaHash hash in compared)
+        {
+            ReplicaHash[] references = majority is null ? compared : [majority];
+            string tables = string.Join(
+                ", ", references.SelectMany(hash.DifferencesFrom).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal));
+            if (tables.Length > 0)
+            {
+                bool isFromMajority = majority is not null || differences.GetValueOrDefault(hash.Server) is { IsFromMajority: true };
+                differences[hash.Server] = new ReplicaDifference(isFromMajority, tables, hash.Barrier.Index.Value);
+            }
+            else if (majority is not null)
+            {
+                differences.Remove(hash.Server);
+            }
+        }
+
+        return new ReplicaVerdict(compared.Length, differences);
+    }
+}
