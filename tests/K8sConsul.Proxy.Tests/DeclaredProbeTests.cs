@@ -30,6 +30,17 @@ public sealed class DeclaredProbeTests : MeshTest
         Assert.StartsWith($"{expected}", await CallAsync(probed, "GET " + target.Split('?')[0]));
     }
 
+    [Theory]
+    [InlineData("/status/200", "k\r\nX-Other: 1")]
+    [InlineData("/status/200? HTTP/1.1\r\nX-Other: 1", "k")]
+    public async Task A_declared_request_with_a_line_break_fails(string target, string value)
+    {
+        int port = await StartServerAsync(RespondAsync);
+        await using Listener listener = Open("http", port, new ProbeRequest(target, [new("X-Key", value)]), out int probed);
+
+        Assert.StartsWith("503", await CallAsync(probed, "GET /status/200"));
+    }
+
     [Fact]
     public async Task A_redirect_cannot_reach_another_port_on_loopback()
     {

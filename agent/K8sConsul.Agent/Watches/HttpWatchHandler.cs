@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net.Http.Headers;
 using K8sConsul.Agent.Checks;
+using K8sConsul.Go;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
@@ -13,6 +14,12 @@ internal sealed partial class HttpWatchHandler(HttpHandlerSettings settings, Tim
 
     public async Task TellAsync(ulong index, ReadOnlyMemory<byte> json, CancellationToken stop)
     {
+        if (GoHttp.FindHeadersProblem(settings.Headers) is { } problem)
+        {
+            LogFailed(settings.Url, problem);
+            return;
+        }
+
         using var limit = new Deadline(settings.Timeout, time, stop);
         using var handler = new SocketsHttpHandler { UseCookies = false, ActivityHeadersPropagator = null };
         if (settings.SkipsTlsVerification)
@@ -52,7 +59,7 @@ internal sealed partial class HttpWatchHandler(HttpHandlerSettings settings, Tim
         content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
         var request = new HttpRequestMessage(settings.Method, settings.Url) { Content = content };
         request.Headers.Add("X-Consul-Index", index.ToString(CultureInfo.InvariantCulture));
-        foreach ((string name, IReadOnlyList<string> values) in settings.Headers)
+        foreach ((string name, IReadOnlyList<string> values) in settings.Headers.Where(static header => !GoHttp.IsFraming(header.Key)))
         {
             // .NET keeps the headers of the body apart, and refuses them among the others.
             if (!request.Headers.TryAddWithoutValidation(name, values))

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
+using K8sConsul.Go;
 
 namespace K8sConsul.Proxy.Listeners;
 
@@ -43,6 +44,11 @@ internal sealed class HttpProber(Probe probe, ProbeRequest declared, IPAddress p
         KeyValuePair<string, string>[] defaults = [new("User-Agent", userAgent ?? ""), new("Accept", "*/*"), new("Connection", "close")];
         foreach (KeyValuePair<string, string> header in headers.Concat(defaults.Where(it => !headers.Any(own => Is(own, it.Key)))))
         {
+            if (GoHttp.FindHeaderProblem(header.Key, header.Value) is { } problem)
+            {
+                throw new HttpRequestException(problem);
+            }
+
             bool isRemoved = header.Value.Length == 0 && (Is(header, "Accept") || Is(header, "User-Agent") || Is(header, "Host"));
             if (!isRemoved && !request.Headers.TryAddWithoutValidation(header.Key, header.Value))
             {
@@ -73,6 +79,11 @@ internal sealed class HttpProber(Probe probe, ProbeRequest declared, IPAddress p
     private async Task<int> FollowAsync(
         string scheme, IReadOnlyList<KeyValuePair<string, string>> headers, string? userAgent, CancellationToken cancellationToken)
     {
+        if (GoHttp.FindTargetProblem(declared.Target) is { } problem)
+        {
+            throw new HttpRequestException(problem);
+        }
+
         using var client = new HttpMessageInvoker(Handler());
         var url = new Uri($"{scheme}://{new IPEndPoint(podIp, probe.ApplicationPort)}{declared.Target}", _verbatim);
         for (int count = 0; count < RequestsMax; count++)

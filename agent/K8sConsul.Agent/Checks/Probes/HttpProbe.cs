@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
 using System.Text;
+using K8sConsul.Go;
 using K8sConsul.Grpc.Net;
 using K8sConsul.State.Records;
 using K8sConsul.Timing;
@@ -32,9 +33,9 @@ public sealed class HttpProbe(ProbeTls tls, TimeProvider time, HostResolver? gua
     public async Task<CheckResult> RunAsync(CheckDefinitionRecord check, int outputMax, CancellationToken stop)
     {
         string method = check.Method.Length > 0 ? check.Method : "GET";
-        if (!method.All(static c => c is > ' ' and < '\x7f' and not ('(' or ')' or '<' or '>' or '@' or ',' or ';' or ':' or '\\' or '"' or '/' or '[' or ']' or '?' or '=' or '{' or '}')))
+        if (!GoHttp.IsToken(method))
         {
-            return CheckResult.Critical($"net/http: invalid method \"{method}\"");
+            return CheckResult.Critical($"net/http: invalid method {GoText.Quote(method)}");
         }
 
         if (!GoUrl.TryParse(check.Http, method, out Uri? url, out string? error))
@@ -42,8 +43,14 @@ public sealed class HttpProbe(ProbeTls tls, TimeProvider time, HostResolver? gua
             return CheckResult.Critical(error);
         }
 
-        using var limit = new Deadline(ProbeTimeout.Of(check, ProbeTimeout.Network), time, stop);
+        // Checked at each run and not at registration, because stored definitions and those of the catalog must still load.
         string shownUrl = WithoutPassword(check.Http, url);
+        if (GoHttp.FindHeadersProblem(check.Header) is { } problem)
+        {
+            return CheckResult.Critical($"{GoUrl.Operation(check.Method)} \"{shownUrl}\": {problem}");
+        }
+
+        using var limit = new Deadline(ProbeTimeout.Of(check, ProbeTimeout.Network), time, stop);
         Uri origin = url;
         bool withCredentials = true;
         bool withHost = true;
@@ -105,7 +112,7 @@ public sealed class HttpProbe(ProbeTls tls, TimeProvider time, HostResolver? gua
 
         foreach ((string name, IReadOnlyList<string> values) in check.Header)
         {
-            if (!withCredentials && Credentials.Contains(name))
+            if (GoHttp.IsFraming(name) || (!withCredentials && Credentials.Contains(name)))
             {
                 continue;
             }

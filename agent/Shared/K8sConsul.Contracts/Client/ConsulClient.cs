@@ -192,7 +192,8 @@ public sealed class ConsulClient : IDisposable
         headers.Add("User-Agent", "K8sConsul");
         if (token.Length > 0)
         {
-            headers.Add("X-Consul-Token", token);
+            // A token from a file or a Secret often ends with a line break.
+            headers.Add("X-Consul-Token", token.TrimEnd('\r', '\n'));
         }
 
         if (_options.BasicAuth is { } basic)

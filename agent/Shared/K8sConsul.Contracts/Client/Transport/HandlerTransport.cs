@@ -105,6 +105,17 @@ internal sealed class HandlerTransport : IDisposable
             throw new TransportException($"dial tcp: address {_address.PortText}: invalid port");
         }
 
+        string? problem = GoHttp.FindTargetProblem(request.Target);
+        foreach (KeyValuePair<string, string> header in request.Headers.All)
+        {
+            problem ??= GoHttp.FindHeaderProblem(header.Key, header.Value);
+        }
+
+        if (problem is not null)
+        {
+            throw new TransportException(problem);
+        }
+
         // The target is escaped already, and ".." in a key is the agent's to judge.
         var asIs = new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true };
         string origin = $"{(_address.IsTls ? "https" : "http")}://{(_address.SocketPath is null ? _address.DialText : _address.Host)}";
