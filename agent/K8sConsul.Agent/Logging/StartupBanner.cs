@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Go;
 
 namespace K8sConsul.Agent.Logging;
 
@@ -41,7 +42,7 @@ public static class StartupBanner
 
         void Line(string label, string value)
         {
-            text.Append(label.PadLeft(LabelWidth)).Append(": ").Append(value).Append('\n');
+            text.Append(label.PadLeft(LabelWidth)).Append(": ").Append(PrintableText.Line(value)).Append('\n');
         }
     }
 }

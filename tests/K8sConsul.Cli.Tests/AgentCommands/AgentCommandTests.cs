@@ -258,7 +258,7 @@ public sealed class AgentCommandTests : IDisposable
         _signals.Send(AgentSignal.Hangup);
         await Written("Reload config failed");
         Assert.Contains(
-            $"[ERROR] agent: Reload config failed: error=\"failed to parse {file}: 1 error occurred:\n\t* invalid config key foo\n\n\"\n",
+            $"[ERROR] agent: Reload config failed: error=\"failed to parse {file}: 1 error occurred:\\n\\t* invalid config key foo\\n\\n\"\n",
             _output.Content,
             StringComparison.Ordinal);
 

@@ -50,6 +50,26 @@ public sealed class LogFormatTests
         Assert.Contains("\"error\":\"\\u003ca\\u003e \\u0026 \\\"b\\\" é\\n\"", line, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("a\nb", @"a\nb")]
+    [InlineData("a\r\n\tb", @"a\r\n\tb")]
+    [InlineData("\e[2J\0\b", @"\x1b[2J\x00\b")]
+    [InlineData("\u007f\u0085\u009b\u2028\u202e", @"\u007f\u0085\u009b\u2028\u202e")]
+    [InlineData("é😀\\\"", "é😀\\\"")]
+    public void No_text_begins_a_line_or_reaches_the_terminal(string text, string shown)
+    {
+        string[] lines = Lines(json: false, "agent", log =>
+        {
+            log.MemberJoin(text, IPAddress.Any);
+            log.ErrorStarting(text);
+            log.Joining([text], TimeSpan.Zero, 1, ok: true);
+            log.FailedSync(new InvalidOperationException(text), "n1");
+        }).TrimEnd('\n').Split('\n');
+
+        Assert.Equal(4, lines.Length);
+        Assert.All(lines, line => Assert.Contains(shown, line, StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Times_elsewhere_show_their_offset()
     {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using K8sConsul.Go;
 
 namespace K8sConsul.Logging;
 
@@ -38,7 +39,8 @@ internal static class LogText
             text.Append(i == 0 ? ": " : " ").Append(line.Pairs[i].Key).Append('=').Append(LogValue.ToPairText(line.Pairs[i].Value));
         }
 
-        return text.Append('\n').ToString();
+        // Escaped as a whole, so that no message or value can begin another line.
+        return PrintableText.Line(text.ToString()) + "\n";
     }
 
     /// <summary><c>Z</c>, or hours and minutes.</summary>

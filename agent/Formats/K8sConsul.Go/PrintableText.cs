@@ -1,0 +1,48 @@
+using System.Globalization;
+using System.Text;
+
+namespace K8sConsul.Go;
+
+/// <summary>
+/// Makes text safe for logs and terminals. A character that ends a line, starts a terminal command or reorders the text around it becomes
+/// an escape such as <c>\n</c> or <c>\x1b</c>. All other characters stay, including quotes and backslashes.
+/// </summary>
+public static class PrintableText
+{
+    /// <summary>For a name, an ID or another value that must stay on one line.</summary>
+    public static string Line(string? text) => Escape(text ?? string.Empty, keepsLayout: false);
+
+    /// <summary>For text with a layout of its own: it keeps tabs and line ends.</summary>
+    public static string Lines(string text) => Escape(text, keepsLayout: true);
+
+    private static string Escape(string text, bool keepsLayout)
+    {
+        StringBuilder? escaped = null;
+        for (int i = 0; i < text.Length; i++)
+        {
+            char next = text[i];
+            if (!IsActive(next) || (keepsLayout && text.AsSpan(i) is ['\n' or '\t', ..] or ['\r', '\n', ..]))
+            {
+                escaped?.Append(next);
+                continue;
+            }
+
+            escaped ??= new StringBuilder(text.Length + 16).Append(text, 0, i);
+            if (next < ' ')
+            {
+                GoText.AppendEscaped(escaped, new Rune(next), quote: '"');
+            }
+            else
+            {
+                // JSON may contain these characters unescaped, and this form keeps its meaning.
+                escaped.Append(CultureInfo.InvariantCulture, $"\\u{(int)next:x4}");
+            }
+        }
+
+        return escaped?.ToString() ?? text;
+    }
+
+    /// <summary>Control characters, Unicode's line and paragraph separators, and its bidirectional overrides and isolates.</summary>
+    private static bool IsActive(char letter) =>
+        char.IsControl(letter) || letter is (>= '\u2028' and <= '\u202e') or (>= '\u2066' and <= '\u2069');
+}
