@@ -11,6 +11,8 @@ internal abstract class Command
     /// <summary>Returned by a run that was asked wrongly: the help follows on the error stream, and the exit code is 1.</summary>
     public const int ShowHelp = -1;
 
+    private static readonly TimeSpan _lastMessageTimeout = TimeSpan.FromSeconds(2);
+
     private FormatFlag? _format;
 
     protected Command(Terminal terminal)
@@ -103,6 +105,17 @@ internal abstract class Command
     protected int Fail(string message)
     {
         Terminal.Error(message);
+        return ExitCode.Failure;
+    }
+
+    /// <summary>For commands that run as services: a stalled reader of the error stream does not keep the process alive.</summary>
+    protected int FailWithoutBlocking(string message)
+    {
+        Task printing = Task.Factory.StartNew(
+            () => Terminal.Error(message), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+        // If the message cannot be written, the exit code has to do.
+        Task.WaitAny([printing], _lastMessageTimeout);
         return ExitCode.Failure;
     }
 

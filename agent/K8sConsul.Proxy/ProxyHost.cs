@@ -17,6 +17,9 @@ public sealed class ProxyHost : IAsyncDisposable
 {
     public const string TraceSource = "K8sConsul.Proxy";
 
+    /// <summary>At the exit, the access log and then the log each get this long to write their last lines.</summary>
+    public static readonly TimeSpan LogFlushTimeout = TimeSpan.FromSeconds(1);
+
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly ProxyOptions _options;

@@ -3,6 +3,7 @@ using K8sConsul.Controllers.Election;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
 using K8sConsul.Entities.GatewayApi;
+using K8sConsul.Logging;
 using K8sConsul.Operator.ConfigEntries;
 using K8sConsul.Operator.GatewayApi;
 using K8sConsul.Operator.Injection;
@@ -33,10 +34,12 @@ public static class OperatorRun
     public static async Task<int> RunAsync(OperatorOptions options, CancellationToken stop)
     {
         TimeProvider time = TimeProvider.System;
+        using var log = new OperatorLog(Console.OpenStandardOutput(), time);
+        FatalExit.Register(log.Hub);
         using IDisposable? traces = TraceExport.Start(OperatorIdentity.Name, Environment.MachineName, ReconcileTrace.SourceName);
         using KubeApi api = KubeApi.Connect(OperatorIdentity.Name, options.Kubeconfig);
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.AddSimpleConsole(console => console.SingleLine = true);
+        builder.Logging.ClearProviders().AddProvider(log);
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning);
         builder.WebHost.UseUrls(options.Listen);
         await using WebApplication web = builder.Build();
@@ -56,7 +59,7 @@ public static class OperatorRun
         Platform platform = Platform.Detect(options.WatchNamespaces) with { Webhook = options.Webhook };
         var admission = new PodAdmission(api, () => scopes.SelectMany(scope => scope.OwnClusters), platform, options.Image);
         await using WebApplication? webhook = options.Webhook is { } endpoint
-            ? await new WebhookServer(api, admission, time).StartAsync(endpoint, ending.Token).ConfigureAwait(false)
+            ? await new WebhookServer(api, admission, time).StartAsync(endpoint, log, ending.Token).ConfigureAwait(false)
             : null;
         await web.StartAsync(ending.Token).ConfigureAwait(false);
 

@@ -20,6 +20,7 @@ public static class EntryPoint
         var sink = new StreamSink(Console.OpenStandardError());
         sink.Open();
         log.Add(sink);
+        FatalExit.Register(log);
 
         // Never disposed: it has no timer, and a signal handler may still run after its registration was disposed.
         var stop = new CancellationTokenSource();

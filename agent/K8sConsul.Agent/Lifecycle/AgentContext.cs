@@ -28,6 +28,7 @@ internal sealed class AgentContext
         Telemetry = new AgentTelemetry(_config.Telemetry, Time, Logs.CreateLogger("agent.telemetry"));
         Memory = MemoryBudget.OfProcess(Time);
         MemoryMetrics.Register(Telemetry.Registry, Memory);
+        Telemetry.Registry.Gauge("log.dropped_lines", () => Logs.LostLines is > 0 and long lost ? lost : null);
         NodeId = NodeIdentity.LoadOrCreate(_config.Identity, Restart.NodeIdSeed);
         Tokens = new AgentTokens(_config.Acl, _config.Identity.DataDirectory);
         Source = new ApiSource(_config.Identity.NodeName, _config.Identity.Datacenter, string.Empty);

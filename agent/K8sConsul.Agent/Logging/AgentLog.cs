@@ -66,10 +66,9 @@ public sealed class AgentLog : IDisposable
         };
     }
 
-    /// <summary>The hub owns its sinks: file and socket are closed with it.</summary>
+    /// <summary>The hub owns its sinks: it flushes them, and closes file and socket.</summary>
     public void Dispose()
     {
-        Output.Open();
         Hub.Dispose();
     }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net.Sockets;
 using K8sConsul.Gossip;
+using K8sConsul.Logging;
 
 namespace K8sConsul.Agent.Membership;
 
@@ -42,6 +43,7 @@ public sealed partial class GossipPool
         {
             // An invariant of the core is broken: a wrong member list is worse than none.
             LogImpossible(e);
+            FatalExit.Prepare();
             Environment.FailFast($"gossip pool {_options.Pool}: invariant broken", e);
         }
     }

@@ -1,5 +1,5 @@
 using System.Text;
-using System.Threading.Channels;
+using K8sConsul.Logging;
 using K8sConsul.Mesh;
 
 namespace K8sConsul.Proxy.Telemetry;
@@ -7,65 +7,68 @@ namespace K8sConsul.Proxy.Telemetry;
 /// <summary>Writes access logs off the request path. A slow output loses lines, which are counted, and delays no request.</summary>
 internal sealed class AccessLog : IAsyncDisposable
 {
-    private const int QueuedLinesMax = 8192;
     private const int BatchCharactersMax = 32 * 1024;
 
-    private readonly Channel<(AccessLogsConfig Sink, string Text)> _lines =
-        Channel.CreateBounded<(AccessLogsConfig, string)>(QueuedLinesMax);
     private readonly ProxyRuntime _runtime;
-    private readonly Task _writing;
+    private readonly LogQueue<(AccessLogsConfig Sink, string Text)> _lines;
+
+    // Only the queue's thread uses it.
+    private bool _isFailing;
 
     public AccessLog(ProxyRuntime runtime)
     {
         _runtime = runtime;
-        _writing = WriteAllAsync();
+        _lines = new LogQueue<(AccessLogsConfig Sink, string Text)>(BatchCharactersMax, WriteBatch);
     }
 
     public void Write(AccessLogConfig config, AccessRecord record)
     {
-        if (!_lines.Writer.TryWrite((config.Settings, config.Format(record))))
+        string text = config.Format(record);
+        if (_lines.Add((config.Settings, text), text.Length) is > 0 and int dropped)
         {
-            _runtime.Metrics.DroppedAccessLogs.Inc();
+            _runtime.Metrics.DroppedAccessLogs.Inc(dropped);
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        _lines.Writer.TryComplete();
-        await _writing;
+        _lines.Close();
+        await Task.Factory.StartNew(
+            () => _lines.Flush(ProxyHost.LogFlushTimeout), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
-    private async Task WriteAllAsync()
+    private void WriteBatch(IReadOnlyList<(AccessLogsConfig Sink, string Text)> batch)
     {
-        bool isFailing = false;
-        await foreach ((AccessLogsConfig sink, string first) in _lines.Reader.ReadAllAsync())
+        foreach (IGrouping<AccessLogsConfig, string> lines in batch.GroupBy(static line => line.Sink, static line => line.Text))
         {
-            var batch = new StringBuilder(first);
-            int count = 1;
-            for (; batch.Length < BatchCharactersMax && _lines.Reader.TryPeek(out var next) && next.Sink == sink; count++)
-            {
-                batch.Append((await _lines.Reader.ReadAsync()).Text);
-            }
-
             try
             {
-                // A file is opened for each batch, so it can be rotated without a signal.
-                byte[] bytes = Encoding.UTF8.GetBytes(batch.ToString());
-                await (sink.Type == "file"
-                    ? File.AppendAllBytesAsync(sink.Path, bytes)
-                    : (sink.Type == "stderr" ? _runtime.ErrorOutput : _runtime.Output).WriteAsync(bytes).AsTask());
-                isFailing = false;
+                Append(lines.Key, Encoding.UTF8.GetBytes(string.Concat(lines)));
+                _isFailing = false;
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
             {
-                _runtime.Metrics.DroppedAccessLogs.Inc(count);
-                if (!isFailing)
+                _runtime.Metrics.DroppedAccessLogs.Inc(lines.Count());
+                if (!_isFailing)
                 {
                     _runtime.Logger.AccessLogFailed(failure.Message);
                 }
 
-                isFailing = true;
+                _isFailing = true;
             }
         }
+    }
+
+    private void Append(AccessLogsConfig sink, byte[] bytes)
+    {
+        if (sink.Type == "file")
+        {
+            // A file is opened for each batch, so it can be rotated without a signal.
+            File.AppendAllBytes(sink.Path, bytes);
+            return;
+        }
+
+        Stream output = sink.Type == "stderr" ? _runtime.ErrorOutput : _runtime.Output;
+        output.Write(bytes);
     }
 }

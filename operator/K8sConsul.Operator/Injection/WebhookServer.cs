@@ -32,10 +32,10 @@ internal sealed class WebhookServer(KubeApi api, PodAdmission admission, TimePro
     private Task<X509Certificate2>? _certificate;
     private long _loadedAt;
 
-    public async Task<WebApplication> StartAsync(WebhookEndpoint endpoint, CancellationToken cancellation)
+    public async Task<WebApplication> StartAsync(WebhookEndpoint endpoint, ILoggerProvider log, CancellationToken cancellation)
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.Logging.AddSimpleConsole(console => console.SingleLine = true).AddFilter("Microsoft", LogLevel.Warning);
+        builder.Logging.AddProvider(log).AddFilter("Microsoft", LogLevel.Warning);
         builder.Services.AddRoutingCore();
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {

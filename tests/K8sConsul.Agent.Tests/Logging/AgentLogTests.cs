@@ -27,6 +27,7 @@ public sealed class AgentLogTests : IDisposable
         log.Output.WriteRaw("==> banner\n");
         log.Output.Open();
         logger.ErrorStarting("late");
+        log.Hub.Flush();
         Assert.Equal(
             "==> banner\n    1970-01-01T00:00:01.000Z [ERROR] agent: Error starting agent: error=early\n"
             + "    1970-01-01T00:00:01.000Z [ERROR] agent: Error starting agent: error=late\n",

@@ -21,6 +21,7 @@ public sealed class LogNamesTests
         log.ShutdownComplete();
         log.MemberJoin("a", IPAddress.Any);
         log.ErrorStarting("x");
+        hub.Flush();
         Assert.Equal(
             "1970-01-01T00:00:00.000Z [ERROR] agent.http: Error starting agent: error=x\n", Encoding.UTF8.GetString(output.ToArray()));
     }

@@ -60,6 +60,7 @@ public sealed class LogHubTests
         Assert.True(json.Lines.TryRead(out string? only));
         Assert.StartsWith("{\"@level\":\"error\",\"@message\":\"Error starting agent\"", only, StringComparison.Ordinal);
         Assert.False(json.Lines.TryRead(out _));
+        hub.Flush();
         Assert.Equal("1970-01-01T00:00:01.000Z [ERROR] agent: Error starting agent: error=x\n", Encoding.UTF8.GetString(output.ToArray()));
     }
 
@@ -88,5 +89,11 @@ public sealed class LogHubTests
 
         Assert.Equal(600 - 512, watch.Dropped);
         Assert.Equal(512, watch.Lines.Count);
+
+        Assert.All(Enumerable.Range(0, 512), _ => Assert.True(watch.Lines.TryRead(out string? _)));
+        log.ShutdownComplete();
+        Assert.True(watch.Lines.TryRead(out string? report));
+        Assert.EndsWith("log: Dropped log lines that the output did not take: count=88\n", report, StringComparison.Ordinal);
+        Assert.Equal(1, watch.Lines.Count);
     }
 }

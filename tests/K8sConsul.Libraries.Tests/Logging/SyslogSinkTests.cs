@@ -76,7 +76,7 @@ public sealed class SyslogSinkTests : IDisposable
         using LogHub hub = Hub("USER", static line => line.BareText);
         Log(hub, LogLevel.Error, "a\n<0>Dec  1 01:18:49 root: b");
         Log(hub, LogLevel.Error, "c");
-        Assert.EndsWith(": a <0>Dec  1 01:18:49 root: b\n", Receive(syslog), StringComparison.Ordinal);
+        Assert.EndsWith(": a\\n<0>Dec  1 01:18:49 root: b\n", Receive(syslog), StringComparison.Ordinal);
         Assert.EndsWith(": c\n", Receive(syslog), StringComparison.Ordinal);
     }
 
@@ -180,6 +180,7 @@ public sealed class SyslogSinkTests : IDisposable
         hub.Add(stream);
         hub.Add(sink!);
         sink!.WarnIfAbsent(hub.CreateLogger("agent"));
+        hub.Flush();
         Assert.Equal(
             $"2026-12-01T01:18:49.912Z [WARN]  agent: No syslog listens yet; lines are lost until one does: paths=[{SocketPath}]\n",
             Encoding.UTF8.GetString(output.ToArray()));

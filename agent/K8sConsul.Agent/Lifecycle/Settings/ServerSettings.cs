@@ -4,6 +4,7 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
 using K8sConsul.Go;
+using K8sConsul.Logging;
 using K8sConsul.Posix;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
@@ -132,7 +133,11 @@ internal static class ServerSettings
             CacheBytes = Math.Min(options.Raft.CacheBytes, shares.RaftBufferBytesMax),
             InflightBytesMax = Math.Min(options.Raft.InflightBytesMax, shares.RaftBufferBytesMax),
         },
-        OnOutOfMemory = static () => ImmediateExit.Fail("==> Consensus has run out of memory. Raise the server's memory limit.\n"u8),
+        OnOutOfMemory = static () =>
+        {
+            FatalExit.Prepare();
+            ImmediateExit.Fail("==> Consensus has run out of memory. Raise the server's memory limit.\n"u8);
+        },
     };
 
     public static RaftHostOptions Raft(RaftConfig raft, string nodeId)

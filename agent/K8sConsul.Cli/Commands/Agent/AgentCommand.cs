@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Logging;
+using K8sConsul.Logging;
 
 namespace K8sConsul.Cli.Commands.Agent;
 
@@ -63,10 +64,11 @@ internal sealed class AgentCommand : Command
             return Refuse(error);
         }
 
+        FatalExit.Register(log!.Hub);
         using (log)
         using (IAgentSignals signals = _takeSignals())
         {
-            var reloader = new AgentReloader(loader, inputs, config, log!.Hub, Terminal.Clock);
+            var reloader = new AgentReloader(loader, inputs, config, log.Hub, Terminal.Clock);
             var setup = new AgentSetup(config, log.Hub, Terminal.Clock, reloader.ReloadAsync) { Environment = Terminal.Environment };
             if (!_factory.TryCreate(setup, out IAgentProcess? process, out error))
             {
@@ -80,6 +82,6 @@ internal sealed class AgentCommand : Command
 
     private int Refuse(string message)
     {
-        return Fail($"==> {message}");
+        return FailWithoutBlocking($"==> {message}");
     }
 }

@@ -2,6 +2,8 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Api.Memory;
+using K8sConsul.Go;
+using K8sConsul.Logging;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Cli.Commands.Agent;
@@ -21,6 +23,9 @@ internal sealed class AgentRun
     private readonly ILogger _logger;
     private readonly PidFile _pidFile;
     private readonly ServiceManager _manager;
+
+    // Made at its first use, and owned by the log.
+    private StreamSink? _errorOutput;
 
     public AgentRun(
         RuntimeConfig config, IAgentProcess process, AgentReloader reloader, AgentLog log, IAgentSignals signals, Terminal terminal)
@@ -243,7 +248,13 @@ internal sealed class AgentRun
     {
         if (_process.DescribeMetrics() is { Length: > 0 } metrics)
         {
-            _terminal.Error(metrics);
+            if (_errorOutput is null)
+            {
+                _errorOutput = new StreamSink(_terminal.ErrorOutput);
+                _log.Hub.Adopt(_errorOutput);
+            }
+
+            _errorOutput.WriteRaw(PrintableText.Lines(metrics) + "\n");
         }
     }
 

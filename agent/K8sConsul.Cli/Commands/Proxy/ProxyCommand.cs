@@ -5,6 +5,7 @@ using K8sConsul.Cli.Commands.Handlers;
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Go;
 using K8sConsul.Logging;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy;
@@ -97,12 +98,14 @@ internal sealed class ProxyCommand : ClientCommand
         }
         catch (OperationCanceledException)
         {
-            return signals.Token.IsCancellationRequested ? ExitCode.Success : Fail("==> Error preparing configuration: timed out");
+            return signals.Token.IsCancellationRequested
+                ? ExitCode.Success
+                : FailWithoutBlocking("==> Error preparing configuration: timed out");
         }
         catch (Exception failure)
             when (failure is ConsulException or FormatException or IOException or JsonException or MeshFormatException)
         {
-            return Fail($"==> Error preparing configuration: {failure.Message}");
+            return FailWithoutBlocking($"==> Error preparing configuration: {failure.Message}");
         }
     }
 
@@ -114,33 +117,18 @@ internal sealed class ProxyCommand : ClientCommand
             ? options with { Gateway = GatewayFromConfigMap() }
             : options with { Sources = await SourcesAsync(options, stop) };
         using IDisposable? tracing = TraceExport.Start("consul-proxy", Environment.MachineName, ProxyHost.TraceSource);
-        var output = new StreamSink(Terminal.Output);
+        using var hub = new LogHub(level, _logJson.Value, Terminal.Clock) { FlushTimeout = ProxyHost.LogFlushTimeout };
+        var output = new StreamSink(Terminal.Output, _logJson.Value ? string.Empty : "    ");
+        hub.Add(output);
+        FatalExit.Register(hub);
         output.WriteRaw(_logJson.Value ? string.Empty : $"{_banner}\n==> Log data will now stream in as it occurs:\n\n");
-
-        // A subscription is a bounded queue, so an output that nobody reads cannot stall traffic.
-        using var hub = new LogHub(level, _logJson.Value, Terminal.Clock);
-        LogSubscription log = hub.Subscribe(level, _logJson.Value);
-        Task printing = PrintAsync(log, output);
-        try
+        output.Open();
+        await using (var host = new ProxyHost(options with { Memory = new ProcessMemory() }, hub.CreateLogger("proxy"), Terminal.Clock))
         {
-            await using var host = new ProxyHost(options with { Memory = new ProcessMemory() }, hub.CreateLogger("proxy"), Terminal.Clock);
             await host.RunAsync(stop);
-        }
-        finally
-        {
-            log.Dispose();
-            await printing;
         }
 
         output.WriteRaw(_logJson.Value ? string.Empty : "==> Consul Connect proxy shutdown\n");
-    }
-
-    private async Task PrintAsync(LogSubscription log, StreamSink output)
-    {
-        await foreach (string line in log.Lines.ReadAllAsync())
-        {
-            output.WriteRaw(_logJson.Value ? line : "    " + line);
-        }
     }
 
     private async Task<List<ProxySource>> SourcesAsync(ProxyOptions options, CancellationToken stop)
@@ -245,7 +233,8 @@ internal sealed class ProxyCommand : ClientCommand
         return proxy;
     }
 
-    private void Describe(string label, string value) => _banner.Append(label.PadLeft(22)).Append(": ").Append(value).Append('\n');
+    private void Describe(string label, string value) =>
+        _banner.Append(label.PadLeft(22)).Append(": ").Append(PrintableText.Line(value)).Append('\n');
 
     private static void Require(bool condition, string message)
     {

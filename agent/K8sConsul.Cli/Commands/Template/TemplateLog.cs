@@ -18,6 +18,7 @@ internal sealed class TemplateLog : IDisposable
         var stream = new StreamSink(output);
         stream.Open();
         _hub.Add(stream);
+        FatalExit.Register(_hub);
         Logger = _hub.CreateLogger("template");
         _outputs = new LogOutputs(_hub, time, Logger, static line => line.BareText);
     }

@@ -17,10 +17,13 @@ public sealed class LogHub : ILoggerProvider, ILoggerFactory
     private readonly LogNaming _naming;
     private readonly ConcurrentDictionary<string, ILogger> _loggers = new(StringComparer.Ordinal);
 
-    // Guards the sinks' order of lines and the list of subscriptions; writers hold it while they write.
+    // Guards the sinks' order of lines and the list of subscriptions; no sink waits for its output while it is held.
     private readonly Lock _lock = new();
     private readonly List<ILogSink> _sinks = [];
     private readonly List<LogSubscription> _subscriptions = [];
+
+    // Flushed and closed with the sinks, but they get no lines.
+    private readonly List<QueuedSink> _adopted = [];
 
     private volatile int _level;
 
@@ -60,6 +63,21 @@ public sealed class LogHub : ILoggerProvider, ILoggerFactory
         }
     }
 
+    /// <summary>How long <see cref="Flush"/> and <see cref="Dispose"/> wait for all outputs together.</summary>
+    public TimeSpan FlushTimeout { get; init; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>Lines that did not reach a sink's output, summed over the sinks.</summary>
+    public long LostLines
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _sinks.Sum(static sink => sink.LostLines);
+            }
+        }
+    }
+
     public ILogger CreateLogger(string categoryName)
     {
         return _loggers.GetOrAdd(categoryName, name => new HubLogger(this, name));
@@ -83,16 +101,34 @@ public sealed class LogHub : ILoggerProvider, ILoggerFactory
         throw new NotSupportedException("there is one log");
     }
 
-    public void Dispose()
+    /// <summary>Waits until the queued lines are written, for at most <see cref="FlushTimeout"/>.</summary>
+    public void Flush()
     {
+        QueuedSink[] queued;
         lock (_lock)
         {
-            foreach (ILogSink sink in _sinks)
+            queued = [.. _sinks.OfType<QueuedSink>(), .. _adopted];
+        }
+
+        long started = TimeProvider.System.GetTimestamp();
+        foreach (QueuedSink sink in queued)
+        {
+            sink.Flush(FlushTimeout - TimeProvider.System.GetElapsedTime(started));
+        }
+    }
+
+    public void Dispose()
+    {
+        Flush();
+        lock (_lock)
+        {
+            foreach (ILogSink sink in _sinks.Concat(_adopted))
             {
                 (sink as IDisposable)?.Dispose();
             }
 
             _sinks.Clear();
+            _adopted.Clear();
             foreach (LogSubscription subscription in _subscriptions)
             {
                 subscription.Complete();
@@ -104,9 +140,23 @@ public sealed class LogHub : ILoggerProvider, ILoggerFactory
 
     public void Add(ILogSink sink)
     {
+        if (sink is QueuedSink queued)
+        {
+            queued.DescribeLoss = count => _format(LossReport(count));
+        }
+
         lock (_lock)
         {
             _sinks.Add(sink);
+        }
+    }
+
+    /// <summary>Takes over an output for text other than the log, so that one timeout covers all outputs at the exit.</summary>
+    public void Adopt(QueuedSink output)
+    {
+        lock (_lock)
+        {
+            _adopted.Add(output);
         }
     }
 
@@ -126,6 +176,19 @@ public sealed class LogHub : ILoggerProvider, ILoggerFactory
             _subscriptions.Remove(subscription);
             UpdateLowest();
         }
+    }
+
+    /// <summary>The line that takes the place of lost lines, whatever the level.</summary>
+    internal LogLine LossReport(long count)
+    {
+        return new LogLine
+        {
+            Time = _time.GetLocalNow(),
+            Level = LogLevel.Warning,
+            Name = "log",
+            Message = "Dropped log lines that the output did not take",
+            Pairs = [KeyValuePair.Create<string, object?>("count", count)],
+        };
     }
 
     private bool IsEnabled(LogLevel level)
@@ -179,7 +242,7 @@ public sealed class LogHub : ILoggerProvider, ILoggerFactory
         {
             if (IsEnabled(logLevel))
             {
-                hub.Write(LogLine.From(hub._time.GetLocalNow(), logLevel, _name, state, exception, formatter));
+                hub.Write(LogLine.From(hub._time.GetLocalNow(), logLevel, _name, eventId, state, exception, formatter));
             }
         }
     }

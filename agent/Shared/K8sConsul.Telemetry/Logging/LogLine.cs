@@ -18,6 +18,8 @@ public sealed class LogLine
     /// <summary>Dotted, as in <c>agent.server.raft</c>.</summary>
     public required string Name { get; init; }
 
+    public int EventId { get; init; }
+
     public required string Message { get; init; }
 
     public required IReadOnlyList<KeyValuePair<string, object?>> Pairs { get; init; }
@@ -34,7 +36,7 @@ public sealed class LogLine
     public string Json => _json ??= LogJson.Format(this);
 
     public static LogLine From<TState>(
-        DateTimeOffset time, LogLevel level, string name, TState state, Exception? exception,
+        DateTimeOffset time, LogLevel level, string name, EventId eventId, TState state, Exception? exception,
         Func<TState, Exception?, string> formatter)
     {
         string message;
@@ -57,7 +59,7 @@ public sealed class LogLine
             pairs.Add(new KeyValuePair<string, object?>("error", exception));
         }
 
-        return new LogLine { Time = time, Level = level, Name = name, Message = message, Pairs = pairs };
+        return new LogLine { Time = time, Level = level, Name = name, EventId = eventId.Id, Message = message, Pairs = pairs };
     }
 
     private static string Render(LogTemplate template, IReadOnlyList<KeyValuePair<string, object?>> values)

@@ -14,6 +14,9 @@ public sealed class LogSubscription : IDisposable
     private readonly Channel<string> _lines;
     private long _dropped;
 
+    // Only the hub uses it, under its lock.
+    private long _reported;
+
     internal LogSubscription(LogHub hub, LogLevel level, bool json)
     {
         _hub = hub;
@@ -44,7 +47,19 @@ public sealed class LogSubscription : IDisposable
 
     internal void Offer(LogLine line)
     {
-        if (line.Level >= Level && !_lines.Writer.TryWrite(_json ? line.Json : line.Text))
+        if (line.Level < Level)
+        {
+            return;
+        }
+
+        // The report needs room for the line too, or a slow watcher would get nothing but reports.
+        long unreported = Dropped - _reported;
+        if (unreported > 0 && _lines.Reader.Count < PendingLinesMax - 1 && TryWrite(_hub.LossReport(unreported)))
+        {
+            _reported += unreported;
+        }
+
+        if (!TryWrite(line))
         {
             Interlocked.Increment(ref _dropped);
         }
@@ -53,5 +68,10 @@ public sealed class LogSubscription : IDisposable
     internal void Complete()
     {
         _lines.Writer.TryComplete();
+    }
+
+    private bool TryWrite(LogLine line)
+    {
+        return _lines.Writer.TryWrite(_json ? line.Json : line.Text);
     }
 }

@@ -8,7 +8,7 @@ namespace K8sConsul.Logging;
 /// A log file that is closed and followed by a new one when it is full or old. Names carry the time of opening in
 /// nanoseconds: <c>consul-1795173704308360067.log</c>.
 /// </summary>
-public sealed class RotatingLogFile : ILogSink, IDisposable
+public sealed class RotatingLogFile : QueuedSink
 {
     private const string DefaultExtension = ".log";
     private static readonly TimeSpan _defaultDuration = TimeSpan.FromHours(24);
@@ -19,13 +19,13 @@ public sealed class RotatingLogFile : ILogSink, IDisposable
     private readonly TimeSpan _duration;
     private readonly long _bytesMax;
     private readonly int _filesMax;
-    private readonly TimeProvider _time;
 
     private FileStream? _file;
     private DateTimeOffset _opened;
     private long _bytes;
 
-    private RotatingLogFile(LogFileSettings settings, TimeProvider time)
+    private RotatingLogFile(LogFileSettings settings)
+        : base(batchCharactersMax: 0)
     {
         string name = Path.GetFileName(settings.Path);
         _directory = settings.Path[..^name.Length];
@@ -36,24 +36,24 @@ public sealed class RotatingLogFile : ILogSink, IDisposable
         _duration = settings.RotateDuration == TimeSpan.Zero ? _defaultDuration : settings.RotateDuration;
         _bytesMax = settings.RotateBytes;
         _filesMax = settings.RotateMaxFiles;
-        _time = time;
     }
 
     /// <summary>Opens the first file, after taking away the ones that are too many.</summary>
     /// <param name="settings">Where, and how long a file is written to.</param>
-    /// <param name="time">For names and for the age of a file.</param>
+    /// <param name="time">For the name of the first file. Later files go by the time of their first line.</param>
     /// <param name="file">Null when refused.</param>
     /// <param name="error">Without a prefix: <c>open /x/y-1.log: no such file or directory</c>.</param>
     public static bool TryOpen(LogFileSettings settings, TimeProvider time, out RotatingLogFile? file, out string error)
     {
-        var opening = new RotatingLogFile(settings, time);
+        var opening = new RotatingLogFile(settings);
         try
         {
             opening.Prune();
-            opening.OpenNext();
+            opening.OpenNext(time.GetUtcNow());
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
+            opening.Dispose();
             file = null;
             error = $"open {opening.NextPath()}: {GoErrors.OfFile(failure)}";
             return false;
@@ -64,43 +64,32 @@ public sealed class RotatingLogFile : ILogSink, IDisposable
         return true;
     }
 
-    void ILogSink.Write(LogLine line, string text)
+    private protected override void WriteOutput(DateTimeOffset time, string text)
     {
-        byte[] bytes = Encoding.UTF8.GetBytes(text);
-        try
+        if (_file is null || (_bytesMax > 0 && _bytes >= _bytesMax) || time - _opened >= _duration)
         {
-            if (_file is null || (_bytesMax > 0 && _bytes >= _bytesMax) || _time.GetUtcNow() - _opened >= _duration)
-            {
-                _file?.Dispose();
-                _file = null;
-                Prune();
-                OpenNext();
-            }
+            CloseOutput();
+            Prune();
 
-            _bytes += bytes.Length;
-            _file!.Write(bytes);
-            _file.Flush();
+            // Two lines can have the same time, and a file must not replace the previous one.
+            OpenNext(time == _opened ? time.AddTicks(1) : time);
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            // The log is the place to tell of failures, so that its own can only be counted. A full disk must not stop the program;
-            // the next line tries again.
-            LostLines++;
-        }
+
+        byte[] bytes = Encoding.UTF8.GetBytes(text);
+        _bytes += bytes.Length;
+        _file!.Write(bytes);
+        _file.Flush();
     }
 
-    /// <summary>Lines that could not be written.</summary>
-    public long LostLines { get; private set; }
-
-    public void Dispose()
+    private protected override void CloseOutput()
     {
         _file?.Dispose();
         _file = null;
     }
 
-    private void OpenNext()
+    private void OpenNext(DateTimeOffset time)
     {
-        _opened = _time.GetUtcNow();
+        _opened = time;
         var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, Share = FileShare.Read, BufferSize = 0 };
         if (!OperatingSystem.IsWindows())
         {

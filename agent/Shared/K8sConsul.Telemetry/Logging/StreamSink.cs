@@ -5,51 +5,64 @@ namespace K8sConsul.Logging;
 /// <summary>
 /// Writes to an output. Lines are held back until it is opened: an agent's parts begin to log before its banner is out.
 /// </summary>
-/// <param name="output">Where to.</param>
-/// <param name="prefix">In front of each line.</param>
-public sealed class StreamSink(Stream output, string prefix = "") : ILogSink
+public sealed class StreamSink : QueuedSink
 {
-    /// <summary>Held lines beyond this are written at once, opened or not: a program that cannot start must not grow.</summary>
-    private const int HeldLinesMax = 10_000;
+    /// <summary>With this many held lines the sink opens itself: a program that cannot start must not grow.</summary>
+    private const int HeldLinesMax = 1_000;
 
-    // The banner and the log share the stream.
+    /// <summary>A pipe does not mix a write of up to 4,096 bytes with those of other writers.</summary>
+    private const int BatchCharactersMax = 2048;
+
+    private readonly Stream _output;
+
+    // Keeps the held lines ahead of those that are logged while the sink opens.
     private readonly Lock _lock = new();
-    private List<string>? _held = [];
+    private List<(LogLine Line, string Text)>? _held = [];
+
+    /// <param name="output">Where to.</param>
+    /// <param name="prefix">In front of each line.</param>
+    public StreamSink(Stream output, string prefix = "")
+        : base(BatchCharactersMax)
+    {
+        _output = output;
+        Prefix = prefix;
+    }
 
     /// <summary>Lets the held lines out.</summary>
     public void Open()
     {
         lock (_lock)
         {
-            List<string> held = _held ?? [];
-            _held = null;
-            foreach (string line in held)
+            if (_held is not { } held)
             {
-                Send(prefix + line);
+                return;
+            }
+
+            _held = null;
+            foreach ((LogLine line, string text) in held)
+            {
+                base.Write(line, text);
             }
         }
     }
 
-    /// <summary>Text of the program itself between the lines of the log, such as the banner.</summary>
+    /// <summary>Queues text of the program itself between the lines of the log, such as the banner.</summary>
     public void WriteRaw(string text)
     {
-        lock (_lock)
-        {
-            Send(text);
-        }
+        Enqueue(time: default, text);
     }
 
-    void ILogSink.Write(LogLine line, string text)
+    public override void Write(LogLine line, string text)
     {
         lock (_lock)
         {
             if (_held is null)
             {
-                Send(prefix + text);
+                base.Write(line, text);
                 return;
             }
 
-            _held.Add(text);
+            _held.Add((line, text));
             if (_held.Count >= HeldLinesMax)
             {
                 Open();
@@ -57,22 +70,16 @@ public sealed class StreamSink(Stream output, string prefix = "") : ILogSink
         }
     }
 
-    /// <summary>A reader that has gone away is no reason to stop: the program runs on without its output.</summary>
-    private void Send(string text)
+    /// <summary>Opens the sink, and waits until its lines are written.</summary>
+    public override bool Flush(TimeSpan timeout)
     {
-        try
-        {
-            output.Write(Encoding.UTF8.GetBytes(text));
-            output.Flush();
-        }
-        catch (IOException)
-        {
-            _broken = true;
-        }
+        Open();
+        return base.Flush(timeout);
     }
 
-    private bool _broken;
-
-    /// <summary>Whether output was lost because nobody reads it any more.</summary>
-    public bool IsBroken => _broken;
+    private protected override void WriteOutput(DateTimeOffset time, string text)
+    {
+        _output.Write(Encoding.UTF8.GetBytes(text));
+        _output.Flush();
+    }
 }
