@@ -90,7 +90,7 @@ internal abstract class Command
     /// <returns>The exit code for success.</returns>
     protected int PrintJson<T>(T value, JsonTypeInfo<T> type)
     {
-        Terminal.Print(GoJsonText.Of(value, type));
+        Terminal.PrintExact(GoJsonText.Of(value, type));
         return ExitCode.Success;
     }
 
@@ -98,7 +98,7 @@ internal abstract class Command
     /// <returns>The exit code for success.</returns>
     protected int PrintJson(Action<GoJsonWriter> write)
     {
-        Terminal.Print(GoJsonText.Of(write));
+        Terminal.PrintExact(GoJsonText.Of(write));
         return ExitCode.Success;
     }
 

@@ -72,7 +72,7 @@ internal static class CommandLine
     {
         foreach (string choice in Completer.Choices(line, arguments.Count > 1 ? arguments[1] : null, terminal))
         {
-            terminal.Print(choice);
+            terminal.PrintLine(choice);
         }
 
         return ExitCode.Success;

@@ -1,4 +1,6 @@
 using System.Text;
+using K8sConsul.Cli.Output;
+using K8sConsul.Go;
 
 namespace K8sConsul.Cli;
 
@@ -39,16 +41,41 @@ internal sealed class Terminal
             System.Environment.GetEnvironmentVariable, TimeProvider.System);
     }
 
-    /// <summary>A line for the user.</summary>
-    public void Print(string line)
+    /// <summary>Prints text that is already laid out. It keeps tabs and line ends, and escapes other control characters.</summary>
+    /// <param name="text">Its values must be escaped already, as <see cref="Columns"/> and <see cref="EscapedText"/> do.</param>
+    public void Print(string text)
     {
-        Write(Output, line + "\n");
+        PrintExact(PrintableText.Lines(text));
     }
 
-    /// <summary>A line on the error stream.</summary>
+    /// <summary>Prints an interpolated string. None of its values can begin another line.</summary>
+    public void Print(EscapedText text)
+    {
+        PrintExact(text.ToString());
+    }
+
+    /// <summary>Prints the result of a command that has both formats.</summary>
+    public void Print(string text, bool isJson)
+    {
+        PrintExact(isJson ? text : PrintableText.Lines(text));
+    }
+
+    /// <summary>Prints a name, or a message that contains names, as exactly one line.</summary>
+    public void PrintLine(string line)
+    {
+        PrintExact(PrintableText.Line(line));
+    }
+
+    /// <summary>Prints data for programs, such as JSON, unchanged and with a line end.</summary>
+    public void PrintExact(string data)
+    {
+        Write(Output, data + "\n");
+    }
+
+    /// <summary>A message on the error stream. Some of Consul's have several lines.</summary>
     public void Error(string line)
     {
-        Write(ErrorOutput, line + "\n");
+        Write(ErrorOutput, PrintableText.Lines(line) + "\n");
         if (Advisor?.Invoke(line) is { } hint)
         {
             Hint(hint);
@@ -60,7 +87,7 @@ internal sealed class Terminal
     {
         if (Interlocked.Exchange(ref _lastHint, hint) != hint)
         {
-            Write(ErrorOutput, $"Hint: {hint}\n");
+            Write(ErrorOutput, $"Hint: {PrintableText.Lines(hint)}\n");
         }
     }
 

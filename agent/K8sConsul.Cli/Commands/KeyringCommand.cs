@@ -94,7 +94,7 @@ internal sealed class KeyringCommand : ClientCommand
         foreach (KeyringResponse pool in pools)
         {
             Terminal.Print(string.Empty);
-            Terminal.Print((pool.WAN ? "WAN" : pool.Segment.Length > 0 ? $"{pool.Datacenter} (LAN) [{pool.Segment}]" : $"{pool.Datacenter} (LAN)") + ":");
+            Terminal.PrintLine((pool.WAN ? "WAN" : pool.Segment.Length > 0 ? $"{pool.Datacenter} (LAN) [{pool.Segment}]" : $"{pool.Datacenter} (LAN)") + ":");
             foreach ((string key, int count) in (_listPrimary.Value ? pool.PrimaryKeys : pool.Keys)?.OrderBy(static pair => pair.Key, StringComparer.Ordinal) ?? Enumerable.Empty<KeyValuePair<string, int>>())
             {
                 Terminal.Print(string.Create(System.Globalization.CultureInfo.InvariantCulture, $"  {key} [{count}/{pool.NumNodes}]"));

@@ -1,5 +1,6 @@
 using K8sConsul.Cli.Commands.Health;
 using K8sConsul.Cli.GoFlags;
+using K8sConsul.Cli.Output;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
@@ -107,7 +108,7 @@ internal sealed class MaintCommand : ClientCommand
             return ExitCode.Failure;
         }
 
-        Terminal.Print(done);
+        Terminal.PrintLine(done);
         return ExitCode.Success;
     }
 
@@ -135,8 +136,8 @@ internal sealed class MaintCommand : ClientCommand
         foreach (HealthCheck check in found)
         {
             Terminal.Print(check.CheckID == HealthCheck.NodeMaintenanceId
-                ? $"Node:\n  Name:   {self.Config.NodeName}\n  Reason: {check.Notes}\n"
-                : $"Service:\n  ID:     {check.ServiceID}\n  Reason: {check.Notes}\n");
+                ? EscapedText.Of($"Node:\n  Name:   {self.Config.NodeName}\n  Reason: {check.Notes}\n")
+                : EscapedText.Of($"Service:\n  ID:     {check.ServiceID}\n  Reason: {check.Notes}\n"));
         }
 
         return ExitCode.Success;

@@ -1,4 +1,5 @@
 using System.Text;
+using K8sConsul.Go;
 
 namespace K8sConsul.Cli.Output;
 
@@ -7,12 +8,13 @@ internal static class Columns
 {
     private const string Gap = "  ";
 
-    /// <param name="rows">The head first. Cells lose blanks at their ends. Widths count code points.</param>
+    /// <param name="rows">The head first. Cells lose blanks at their ends, and are escaped. Widths count code points.</param>
     /// <returns>Without a newline at the end.</returns>
     public static string Format(IReadOnlyList<string[]> rows)
     {
+        string[][] printable = [.. rows.Select(static row => Array.ConvertAll(row, PrintableText.Line))];
         var widths = new List<int>();
-        foreach (string[] row in rows)
+        foreach (string[] row in printable)
         {
             for (int i = 0; i < row.Length; i++)
             {
@@ -27,7 +29,7 @@ internal static class Columns
         }
 
         var text = new StringBuilder();
-        foreach (string[] row in rows)
+        foreach (string[] row in printable)
         {
             AppendRow(text, row, widths);
         }

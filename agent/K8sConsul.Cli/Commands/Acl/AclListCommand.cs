@@ -19,7 +19,7 @@ internal abstract class AclListCommand<T>(Terminal terminal, AclKind<T> kind) : 
         string text = IsJson ? GoJsonText.Of(all, Kind.ListJson) : Kind.DescribeList(all, WithMeta);
         if (text.Length > 0)
         {
-            Terminal.Print(text);
+            Terminal.Print(text, IsJson);
         }
 
         return true;

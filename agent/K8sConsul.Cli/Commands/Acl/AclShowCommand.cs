@@ -37,7 +37,7 @@ internal abstract class AclShowCommand<T> : AclCommand<T>
     /// <summary>Prints the object. Always returns true, so that it can be the last step of <c>TryAct</c>.</summary>
     protected bool Show(T value)
     {
-        Terminal.Print(IsJson ? GoJsonText.Of(value, Kind.Json) : Kind.Describe(value, WithMeta));
+        Terminal.Print(IsJson ? GoJsonText.Of(value, Kind.Json) : Kind.Describe(value, WithMeta), IsJson);
         return true;
     }
 }

@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text;
+using K8sConsul.Cli.Output;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Go;
 
 namespace K8sConsul.Cli.Commands.Acl;
 
@@ -14,12 +16,12 @@ internal sealed class AclText(int labelWidth, string indent = "")
     /// <summary>The first line of an entry.</summary>
     public void Title(string name)
     {
-        _text.Append(name).Append(":\n");
+        _text.Append(PrintableText.Line(name)).Append(":\n");
     }
 
     public void Line(string label, string? value)
     {
-        _text.Append(indent).Append((label + ":").PadRight(labelWidth)).Append(value).Append('\n');
+        _text.Append(indent).Append((label + ":").PadRight(labelWidth)).Append(PrintableText.Line(value)).Append('\n');
     }
 
     public void LineUnlessEmpty(string label, string? value)
@@ -66,14 +68,15 @@ internal sealed class AclText(int labelWidth, string indent = "")
 
     public void Links(string label, List<AclLink>? links)
     {
-        Section(label, links, link => $"{link.ID} - {link.Name}");
+        Section(label, links, link => EscapedText.Of($"{link.ID} - {link.Name}"));
     }
 
     public void Identities(IAclGrantee grantee)
     {
         Section("Service Identities", grantee.ServiceIdentities, identity =>
-            $"{identity.ServiceName} (Datacenters: {Places(identity.Datacenters)})");
-        Section("Node Identities", grantee.NodeIdentities, identity => $"{identity.NodeName} (Datacenter: {identity.Datacenter})");
+            EscapedText.Of($"{identity.ServiceName} (Datacenters: {Places(identity.Datacenters)})"));
+        Section("Node Identities", grantee.NodeIdentities, identity =>
+            EscapedText.Of($"{identity.NodeName} (Datacenter: {identity.Datacenter})"));
         Section("Templated Policies", grantee.TemplatedPolicies, Describe);
     }
 
@@ -88,8 +91,10 @@ internal sealed class AclText(int labelWidth, string indent = "")
     private string Describe(AclTemplatedPolicy policy)
     {
         string below = $"\n{indent}      ";
-        string variable = policy.TemplateVariables is { Name.Length: > 0 } variables ? $"{below}Name: {variables.Name}" : string.Empty;
-        return $"{policy.TemplateName}{variable}{below}Datacenters: {Places(policy.Datacenters)}";
+        string variable = policy.TemplateVariables is { Name.Length: > 0 } variables
+            ? $"{below}Name: {PrintableText.Line(variables.Name)}"
+            : string.Empty;
+        return $"{policy.TemplateName}{variable}{below}Datacenters: {PrintableText.Line(Places(policy.Datacenters))}";
     }
 
     private void Section<T>(string label, List<T>? items, Func<T, string> describe)

@@ -23,7 +23,9 @@ internal static class ExpandedTokenText
             .. Section("Default Policy: " + token.AgentACLDefaultPolicy, ["Description: Applies when no rule matches", string.Empty]),
             .. Section("Down Policy: " + token.AgentACLDownPolicy, ["Description: Applies when the primary datacenter is unreachable"]),
         ];
-        return string.Join('\n', lines) + "\n";
+
+        // Tabs are the indentation, so only line breaks are escaped here. The terminal escapes the rest.
+        return string.Concat(lines.Select(static line => line.Replace("\n", @"\n", StringComparison.Ordinal) + "\n"));
     }
 
     private static string[] Grants(IAclGrantee grantee, List<AclPolicy> policies) =>

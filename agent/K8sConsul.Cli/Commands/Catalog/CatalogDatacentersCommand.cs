@@ -41,7 +41,7 @@ internal sealed class CatalogDatacentersCommand : ClientCommand
 
         foreach (string name in names)
         {
-            Terminal.Print(name);
+            Terminal.PrintLine(name);
         }
 
         return ExitCode.Success;

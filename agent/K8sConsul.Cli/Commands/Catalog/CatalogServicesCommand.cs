@@ -3,6 +3,7 @@ using K8sConsul.Cli.Output;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Go;
 
 namespace K8sConsul.Cli.Commands.Catalog;
 
@@ -70,11 +71,11 @@ internal sealed class CatalogServicesCommand : ClientCommand
 
         if (!_tags.Value)
         {
-            Terminal.Print(string.Join('\n', services.Keys));
+            Terminal.Print(string.Join('\n', services.Keys.Select(PrintableText.Line)));
             return ExitCode.Success;
         }
 
-        IEnumerable<string> lines = services.Select(service => $"{service.Key}\t{string.Join(',', service.Value)}");
+        IEnumerable<string> lines = services.Select(service => EscapedText.Of($"{service.Key}\t{string.Join(',', service.Value)}"));
         Terminal.Print(TabWriter.Format(string.Join('\n', lines)).TrimEnd());
         return ExitCode.Success;
     }

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using K8sConsul.Cli.GoFlags;
-using K8sConsul.Cli.Output;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
@@ -32,6 +31,6 @@ internal sealed class ConfigReadCommand : ConfigCommand
     {
         (string kind, string name) = (Required(_kind), Required(_name));
         JsonElement entry = Send(client, ConfigEntryApi.Read(kind, name, Http.Query), $"Error reading config entry {kind}/{name}");
-        return Print(GoJsonText.Of(entry, ConsulJsonContext.Default.JsonElement));
+        return PrintJson(entry, ConsulJsonContext.Default.JsonElement);
     }
 }

@@ -58,7 +58,7 @@ internal abstract class MeshCommand(Terminal terminal, ClientFlagSets flags) : C
     {
         foreach (string line in lines)
         {
-            Terminal.Print(line);
+            Terminal.PrintLine(line);
         }
 
         return ExitCode.Success;

@@ -32,7 +32,7 @@ internal sealed class CaGetConfigCommand(Terminal terminal) : OperatorCommand(te
         {
             using var text = new PooledBuffer();
             GoJsonText.Copy(json, new GoJsonWriter(text, pretty: true, indent: "\t"));
-            Terminal.Print(Encoding.UTF8.GetString(text.Memory.Span));
+            Terminal.PrintExact(Encoding.UTF8.GetString(text.Memory.Span));
             return ExitCode.Success;
         }
         catch (JsonException failure)

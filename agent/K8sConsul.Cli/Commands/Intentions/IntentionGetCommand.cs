@@ -36,7 +36,8 @@ internal sealed class IntentionGetCommand(Terminal terminal) : IntentionCommand(
             .. intention.Meta.Select(static string[] (pair) => [$"Meta[{pair.Key}]:", pair.Value]),
             .. Optional("Created At:", intention.CreatedAt?.UtcDateTime.ToString(Rfc850, CultureInfo.InvariantCulture)),
         ];
-        return Print(Columns.Format(rows));
+        Terminal.Print(Columns.Format(rows));
+        return ExitCode.Success;
     }
 
     private static string[][] Optional(string label, string? value) => string.IsNullOrEmpty(value) ? [] : [[label, value]];

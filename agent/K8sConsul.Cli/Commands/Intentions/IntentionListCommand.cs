@@ -40,7 +40,8 @@ internal sealed class IntentionListCommand : IntentionCommand
             return ExitCode.NothingFound;
         }
 
-        return Print(Columns.Format([["ID", "Source", "Action", "Destination", "Precedence"], .. intentions.Select(Row)]));
+        Terminal.Print(Columns.Format([["ID", "Source", "Action", "Destination", "Precedence"], .. intentions.Select(Row)]));
+        return ExitCode.Success;
     }
 
     private static string[] Row(Intention intention) =>

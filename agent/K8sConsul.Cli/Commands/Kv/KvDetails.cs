@@ -11,9 +11,9 @@ internal static class KvDetails
     public static byte[] Format(KvPair pair, byte[] shownValue)
     {
         string session = string.IsNullOrEmpty(pair.Session) ? "-" : pair.Session;
-        string head = TabWriter.Format(
+        string head = TabWriter.Format(EscapedText.Of(
             $"CreateIndex\t{pair.CreateIndex}\nFlags\t{pair.Flags}\nKey\t{pair.Key}\nLockIndex\t{pair.LockIndex}\n"
-            + $"ModifyIndex\t{pair.ModifyIndex}\nSession\t{session}\nValue\t");
+            + $"ModifyIndex\t{pair.ModifyIndex}\nSession\t{session}\nValue\t"));
 
         // Bytes and not text: a value need not be UTF-8. Blanks at the end are the padding before an empty value.
         byte[] text = [.. Encoding.UTF8.GetBytes(head), .. shownValue];

@@ -2,6 +2,7 @@ using K8sConsul.Cli.GoFlags;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Go;
 
 namespace K8sConsul.Cli.Commands.Kv;
 
@@ -100,7 +101,7 @@ internal sealed class KvGetCommand : ClientCommand
 
         foreach (string key in keys)
         {
-            Terminal.Print(key);
+            Terminal.PrintLine(key);
         }
 
         return ExitCode.Success;
@@ -122,7 +123,8 @@ internal sealed class KvGetCommand : ClientCommand
         {
             if (!_detailed.Value)
             {
-                Terminal.Print([.. System.Text.Encoding.UTF8.GetBytes(pairs[i].Key), (byte)':', .. Shown(pairs[i].Value), (byte)'\n']);
+                byte[] key = System.Text.Encoding.UTF8.GetBytes(PrintableText.Line(pairs[i].Key));
+                Terminal.Print([.. key, (byte)':', .. Shown(pairs[i].Value), (byte)'\n']);
                 continue;
             }
 

@@ -126,7 +126,7 @@ internal sealed class KvPutCommand : ClientCommand
             return Fail(refused);
         }
 
-        Terminal.Print(done);
+        Terminal.PrintLine(done);
         return ExitCode.Success;
     }
 

@@ -285,7 +285,7 @@ internal sealed class LockCommand : ClientCommand
     {
         if (_verbose.Value)
         {
-            Terminal.Print(step);
+            Terminal.PrintLine(step);
         }
     }
 }

@@ -134,7 +134,7 @@ internal sealed class MigrateRunCommand : MigrateCommand
         List<string> all = [.. lines];
         foreach (string line in all.Take(ListedItemsMax))
         {
-            Terminal.Print(line);
+            Terminal.PrintLine(line);
         }
 
         if (all.Count > ListedItemsMax)

@@ -40,7 +40,7 @@ internal sealed class AutopilotStateCommand : OperatorCommand
             return ExitCode.Failure;
         }
 
-        Terminal.Print(_format.IsJson ? GoJsonText.Of(state, ConsulJsonContext.Default.AutopilotState) : Format(state));
+        Terminal.Print(_format.IsJson ? GoJsonText.Of(state, ConsulJsonContext.Default.AutopilotState) : Format(state), _format.IsJson);
         return ExitCode.Success;
     }
 
@@ -84,7 +84,7 @@ internal sealed class AutopilotStateCommand : OperatorCommand
             ("Last Index:", server.LastIndex.ToString(CultureInfo.InvariantCulture)),
         ])
         {
-            text.Append(CultureInfo.InvariantCulture, $"      {label,-17}{value}\n");
+            text.Append(CultureInfo.InvariantCulture, $"      {label,-17}{PrintableText.Line(value)}\n");
         }
 
         if (server.Meta is { Count: > 0 } meta)

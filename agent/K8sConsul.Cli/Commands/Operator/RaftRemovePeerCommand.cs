@@ -53,7 +53,7 @@ internal sealed class RaftRemovePeerCommand : OperatorCommand
             return ExitCode.Failure;
         }
 
-        Terminal.Print(byAddress
+        Terminal.PrintLine(byAddress
             ? $"Removed peer with address \"{_address.Value}\""
             : $"Removed peer with id \"{_id.Value}\"");
         return ExitCode.Success;

@@ -46,7 +46,7 @@ internal abstract class PeerTableCommand<T> : ClientCommand
 
         Terminal.Print(_format.IsJson ? GoJsonText.Of(entries, Json)
             : entries.Count == 0 ? DescribeEmpty("results", Nothing)
-            : Columns.Format([Head, .. entries.Select(RowOf)]));
+            : Columns.Format([Head, .. entries.Select(RowOf)]), _format.IsJson);
         return ExitCode.Success;
     }
 }

@@ -1,6 +1,7 @@
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Go;
 
 namespace K8sConsul.Cli.Commands.Peerings;
 
@@ -40,7 +41,7 @@ internal sealed class PeeringExportedServicesCommand : NamedPeeringCommand
 
         if (peering.StreamStatus.ExportedServices is { Count: > 0 } services)
         {
-            Terminal.Print(string.Join('\n', services));
+            Terminal.Print(string.Join('\n', services.Select(PrintableText.Line)));
         }
 
         return ExitCode.Success;

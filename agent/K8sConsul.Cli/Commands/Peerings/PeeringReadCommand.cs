@@ -43,30 +43,31 @@ internal sealed class PeeringReadCommand : NamedPeeringCommand
             return Fail($"No peering with name {Name} found.");
         }
 
-        Terminal.Print(_format.IsJson ? GoJsonText.Of(peering, ConsulJsonContext.Default.Peering) : Format(peering));
+        Terminal.Print(
+            _format.IsJson ? GoJsonText.Of(peering, ConsulJsonContext.Default.Peering) : Format(peering), _format.IsJson);
         return ExitCode.Success;
     }
 
     private static string Format(Peering peering)
     {
         var text = new StringBuilder();
-        text.Append(CultureInfo.InvariantCulture, $"Name:         {peering.Name}\nID:           {peering.ID}\n");
-        text.Append(CultureInfo.InvariantCulture, $"State:        {peering.State}\n");
+        text.Append(EscapedText.Of($"Name:         {peering.Name}\nID:           {peering.ID}\n"));
+        text.Append(EscapedText.Of($"State:        {peering.State}\n"));
         if (peering.Meta is { Count: > 0 } meta)
         {
             text.Append("Meta:\n");
             foreach ((string key, string value) in meta.OrderBy(static pair => pair.Key, StringComparer.Ordinal))
             {
-                text.Append(CultureInfo.InvariantCulture, $"    {key}={value}\n");
+                text.Append(EscapedText.Of($"    {key}={value}\n"));
             }
         }
 
-        text.Append(CultureInfo.InvariantCulture, $"\nPeer ID:               {peering.PeerID}\n");
-        text.Append(CultureInfo.InvariantCulture, $"Peer Server Name:      {peering.PeerServerName}\n");
-        text.Append(CultureInfo.InvariantCulture, $"Peer CA Pems:          {peering.PeerCAPems?.Count ?? 0}\n");
+        text.Append(EscapedText.Of($"\nPeer ID:               {peering.PeerID}\n"));
+        text.Append(EscapedText.Of($"Peer Server Name:      {peering.PeerServerName}\n"));
+        text.Append(EscapedText.Of($"Peer CA Pems:          {peering.PeerCAPems?.Count ?? 0}\n"));
         if (peering.PeerTrustDomain is { } trustDomain)
         {
-            text.Append(CultureInfo.InvariantCulture, $"Peer Trust Domain:     {trustDomain}\n");
+            text.Append(EscapedText.Of($"Peer Trust Domain:     {trustDomain}\n"));
         }
 
         if (peering.PeerServerAddresses is { Count: > 0 } addresses)
@@ -74,17 +75,17 @@ internal sealed class PeeringReadCommand : NamedPeeringCommand
             text.Append("Peer Server Addresses:\n");
             foreach (string address in addresses)
             {
-                text.Append(CultureInfo.InvariantCulture, $"    {address}\n");
+                text.Append(EscapedText.Of($"    {address}\n"));
             }
         }
 
         PeeringStreamStatus status = peering.StreamStatus;
-        text.Append(CultureInfo.InvariantCulture, $"\nImported Services: {status.ImportedServices?.Count ?? 0}\n");
-        text.Append(CultureInfo.InvariantCulture, $"Exported Services: {status.ExportedServices?.Count ?? 0}\n");
-        text.Append(CultureInfo.InvariantCulture, $"\nLast Heartbeat:    {Time(status.LastHeartbeat)}\n");
-        text.Append(CultureInfo.InvariantCulture, $"Last Send:         {Time(status.LastSend)}\n");
-        text.Append(CultureInfo.InvariantCulture, $"Last Receive:      {Time(status.LastReceive)}\n");
-        text.Append(CultureInfo.InvariantCulture, $"\nCreate Index: {peering.CreateIndex}\nModify Index: {peering.ModifyIndex}");
+        text.Append(EscapedText.Of($"\nImported Services: {status.ImportedServices?.Count ?? 0}\n"));
+        text.Append(EscapedText.Of($"Exported Services: {status.ExportedServices?.Count ?? 0}\n"));
+        text.Append(EscapedText.Of($"\nLast Heartbeat:    {Time(status.LastHeartbeat)}\n"));
+        text.Append(EscapedText.Of($"Last Send:         {Time(status.LastSend)}\n"));
+        text.Append(EscapedText.Of($"Last Receive:      {Time(status.LastReceive)}\n"));
+        text.Append(EscapedText.Of($"\nCreate Index: {peering.CreateIndex}\nModify Index: {peering.ModifyIndex}"));
         return text.ToString();
     }
 

@@ -61,7 +61,7 @@ internal sealed class ProxyStatusCommand : Command
         try
         {
             (string text, bool isReady) = ReportAsync().GetAwaiter().GetResult();
-            Terminal.Print(text);
+            Terminal.Print(text, _format.IsJson);
             return isReady ? ExitCode.Success : NotReadyCode;
         }
         catch (Exception failure) when (failure

@@ -27,13 +27,13 @@ internal static class ProxyStatusText
             lines,
             ["Traffic", "Source", "Destination", "Requests/s", "Success", "p50", "p99", "Period", "TCP connections"],
             last.Traffic.Select(traffic => TrafficRow(first, last, traffic)));
-        return string.Join('\n', lines);
+        return string.Join('\n', lines.Select(PrintableText.Line));
     }
 
     private static void AddService(List<string> lines, ServiceStatus service)
     {
         CertificateStatus certificate = service.Certificate;
-        lines.Add($"\nService {service.Name}");
+        lines.AddRange([string.Empty, $"Service {service.Name}"]);
         if (certificate.Serial.Length > 0)
         {
             lines.Add($"Certificate: {certificate.Uri}, serial {certificate.Serial}, expires {Time(certificate.Expires)}");
@@ -63,7 +63,7 @@ internal static class ProxyStatusText
         List<string[]> table = [head, .. rows.Select(static row => Array.ConvertAll(row, static cell => cell.Length > 0 ? cell : None))];
         if (table.Count > 1)
         {
-            lines.Add("\n" + Columns.Format(table));
+            lines.AddRange([string.Empty, .. Columns.Format(table).Split('\n')]);
         }
     }
 

@@ -219,7 +219,7 @@ internal sealed class ExecCommand : ClientCommand
     {
         if (_verbose.Value)
         {
-            Terminal.Print(step);
+            Terminal.PrintLine(step);
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using K8sConsul.Go;
 
 namespace K8sConsul.Cli.Commands.RemoteJobs;
 
@@ -14,7 +15,7 @@ internal sealed class JobReport(Terminal terminal, bool isVerbose)
     /// <param name="piece">Passed on as it is, but for blanks at its end.</param>
     public void Output(string node, ReadOnlySpan<byte> piece)
     {
-        byte[] label = Encoding.UTF8.GetBytes($"    {node}: ");
+        byte[] label = Encoding.UTF8.GetBytes($"    {PrintableText.Line(node)}: ");
         var text = new MemoryStream();
         foreach (Range line in piece.Split((byte)'\n'))
         {
@@ -39,7 +40,7 @@ internal sealed class JobReport(Terminal terminal, bool isVerbose)
     {
         if (isVerbose)
         {
-            terminal.Print(step);
+            terminal.PrintLine(step);
         }
     }
 }

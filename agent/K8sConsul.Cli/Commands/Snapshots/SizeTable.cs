@@ -26,7 +26,7 @@ internal sealed class SizeTable
     {
         const string Rule = " ----\t----\t----\n";
         string rows = string.Concat(Sorted.Select(static row =>
-            string.Create(CultureInfo.InvariantCulture, $" {row.Key}\t{row.Value.Count}\t{Size(row.Value.Bytes)}\n")));
+            EscapedText.Of($" {row.Key}\t{row.Value.Count}\t{Size(row.Value.Bytes)}\n")));
         return TabWriter.Format($" {heading}\tCount\tSize\n{Rule}{rows}{Rule} Total\t\t{Size(TotalBytes)}");
     }
 

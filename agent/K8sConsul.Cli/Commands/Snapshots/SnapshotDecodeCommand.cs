@@ -67,6 +67,6 @@ internal sealed class SnapshotDecodeCommand(Terminal terminal) : Command(termina
         json.Name("Type"u8);
         json.String(type);
         json.EndObject();
-        Terminal.Print(Encoding.UTF8.GetString(_line.WrittenSpan));
+        Terminal.PrintExact(Encoding.UTF8.GetString(_line.WrittenSpan));
     }
 }

@@ -74,7 +74,7 @@ internal sealed class SnapshotInspectCommand : Command
 
         string types = showsTypes ? "\n" + _types.Format("Type") : string.Empty;
         string keys = ShowsKeys ? "\n\n" + _keys.Format("Key Name") : string.Empty;
-        Terminal.Print(_format.IsJson ? ToJson(meta) : Format(meta) + types + keys);
+        Terminal.Print(_format.IsJson ? ToJson(meta) : Format(meta) + types + keys, _format.IsJson);
         return ExitCode.Success;
     }
 

@@ -57,7 +57,7 @@ internal sealed class TroubleshootUpstreamCommand : MeshCommand
         Finding worst = findings.MaxBy(static finding => finding.Severity)!;
         if (!WantsJson)
         {
-            Print(string.Empty, Conclusion(worst));
+            Terminal.Print("\n" + Conclusion(worst));
         }
 
         return worst.Severity == Severity.Failure ? ExitCode.Failure : ExitCode.Success;
@@ -66,8 +66,8 @@ internal sealed class TroubleshootUpstreamCommand : MeshCommand
     private static string Conclusion(Finding worst) => worst.Severity switch
     {
         Severity.Ok => $"Nothing to fix in the catalog.\n{NotChecked}",
-        Severity.Warning => $"Calls can work. First thing to check: {worst.Text}\n{worst.Fix}\n{NotChecked}",
-        _ => $"First thing to fix: {worst.Text}\n{worst.Fix}",
+        Severity.Warning => EscapedText.Of($"Calls can work. First thing to check: {worst.Text}\n{worst.Fix}\n") + NotChecked,
+        _ => EscapedText.Of($"First thing to fix: {worst.Text}\n{worst.Fix}"),
     };
 
     private static void WriteJson(GoJsonWriter json, List<Finding> findings)
@@ -105,7 +105,7 @@ internal sealed class TroubleshootUpstreamCommand : MeshCommand
         }
         else if (findings.Count > 0)
         {
-            Print(Columns.Format([.. findings.Select(static one => new[] { LabelOf(one.Severity), one.Subject, one.Text })]));
+            Terminal.Print(Columns.Format([.. findings.Select(static one => new[] { LabelOf(one.Severity), one.Subject, one.Text })]));
         }
     }
 }

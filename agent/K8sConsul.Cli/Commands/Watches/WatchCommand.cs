@@ -131,7 +131,7 @@ internal sealed class WatchCommand : ClientCommand
                 if (command.Count == 0)
                 {
                     string json = Encoding.UTF8.GetString(query.ToJson(change.Answer, pretty: true));
-                    Terminal.Print(json);
+                    Terminal.PrintExact(json);
                     if (json is "[]" or "{}" || (json is "null" && _type.Value is "keyprefix"))
                     {
                         NoteEmptyResult(client);
