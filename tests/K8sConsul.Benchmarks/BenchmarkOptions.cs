@@ -10,6 +10,7 @@ internal sealed record BenchmarkOptions
 
           --ours PATH      our program; default: what `dotnet publish agent/K8sConsul.Cli -c Release` made
           --real PATH      HashiCorp's program, or an earlier release of ours; default: $K8SCONSUL_TESTBED/bin/consul-real
+          --etcd PATH      etcd, for the row etcd-write-..., which needs --only; default: $K8SCONSUL_TESTBED/bin/etcd
           --rounds N       rounds, the median of which counts; default 3
           --only ROW,ROW   only rows whose names begin so, such as kv-write,dns. The rows mesh-... and gateway-... need this,
                            nginx and haproxy; the latter also Traefik
@@ -22,6 +23,9 @@ internal sealed record BenchmarkOptions
     public string? OursPath { get; private set; }
 
     public string? RealPath { get; private set; }
+
+    public string? EtcdPath { get; private set; } =
+        Environment.GetEnvironmentVariable("K8SCONSUL_TESTBED") is { Length: > 0 } testbed ? Path.Combine(testbed, "bin/etcd") : null;
 
     public int Rounds { get; private set; } = 3;
 
@@ -100,6 +104,9 @@ internal sealed record BenchmarkOptions
                 return true;
             case "--real":
                 RealPath = value;
+                return true;
+            case "--etcd":
+                EtcdPath = value;
                 return true;
             case "--rounds":
                 Rounds = int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out int rounds) ? rounds : 0;

@@ -23,6 +23,7 @@ internal static class ScenarioTable
         new RolloutScenario(options, subscribers: 1000),
         new SecurityScenario(options),
         new ThreeServersScenario(options),
+        new EtcdScenario(options),
         new FailoverScenario(options),
         new StartScenario(),
         new IdleScenario(options),
