@@ -70,36 +70,46 @@ internal sealed class ReadBatcher(Func<ApiCalls, TimeSpan?, Task<ApiReplies>> se
         return queued;
     }
 
-    private async Task SendAsync(List<PendingRead> first)
+    private async Task SendAsync(List<PendingRead> batch)
     {
-        for (List<PendingRead>? batch = first; batch is not null;)
+        try
         {
-            try
-            {
-                await ExchangeAsync(batch).ConfigureAwait(false);
-            }
-            catch (RpcException failure) when (failure.StatusCode == StatusCode.Unimplemented)
-            {
-                Pause(UnsupportedPause);
-                batch.ForEach(static read => read.SetResult(null));
-            }
-            catch (Exception failure)
-            {
-                // The queued reads fail too. They would otherwise wait for this server a second time before they try another.
-                lock (_gate)
-                {
-                    batch.AddRange(TakeQueued());
-                }
-
-                batch.ForEach(read => read.SetException(failure));
-            }
-
+            await ExchangeAsync(batch).ConfigureAwait(false);
+        }
+        catch (RpcException failure) when (failure.StatusCode == StatusCode.Unimplemented)
+        {
+            Pause(UnsupportedPause);
+        }
+        catch (Exception failure)
+        {
+            // The queued reads fail too. They would otherwise wait for this server a second time before they try another.
             lock (_gate)
             {
-                _inFlight--;
-                batch = TakeBatch();
+                batch.AddRange(TakeQueued());
             }
+
+            batch.ForEach(read => read.Failure = failure);
         }
+
+        List<PendingRead>? next;
+        lock (_gate)
+        {
+            _inFlight--;
+            next = TakeBatch();
+        }
+
+        if (next is not null)
+        {
+            _ = SendAsync(next);
+        }
+
+        // This thread has nothing else to do, so it continues one of the reads itself.
+        for (int i = 1; i < batch.Count; i++)
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(static read => read.Finish(), batch[i], preferLocal: false);
+        }
+
+        batch[0].Finish();
     }
 
     private async Task ExchangeAsync(List<PendingRead> batch)
@@ -119,7 +129,7 @@ internal sealed class ReadBatcher(Func<ApiCalls, TimeSpan?, Task<ApiReplies>> se
 
         foreach ((PendingRead read, ApiReply reply) in batch.Zip(answer.Replies))
         {
-            read.SetResult(reply.Status == ReadBatches.NotAnswered ? null : reply);
+            read.Reply = reply.Status == ReadBatches.NotAnswered ? null : reply;
         }
     }
 
@@ -132,11 +142,27 @@ internal sealed class ReadBatcher(Func<ApiCalls, TimeSpan?, Task<ApiReplies>> se
         }
     }
 
-    private sealed class PendingRead(ApiCall call, TimeSpan? timeout)
-        : TaskCompletionSource<ApiReply?>(TaskCreationOptions.RunContinuationsAsynchronously)
+    private sealed class PendingRead(ApiCall call, TimeSpan? timeout) : TaskCompletionSource<ApiReply?>
     {
         public ApiCall Call => call;
 
         public TimeSpan? Timeout => timeout;
+
+        public ApiReply? Reply { get; set; }
+
+        public Exception? Failure { get; set; }
+
+        /// <summary>Runs the code that waits for the read, on this thread.</summary>
+        public void Finish()
+        {
+            if (Failure is null)
+            {
+                SetResult(Reply);
+            }
+            else
+            {
+                SetException(Failure);
+            }
+        }
     }
 }
