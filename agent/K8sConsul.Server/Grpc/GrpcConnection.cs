@@ -48,6 +48,12 @@ public sealed record GrpcConnection
     /// <summary>Chooses the addresses of the host. Default null: all that the system's resolver returns.</summary>
     public HostResolver? Resolver { get; init; }
 
+    /// <summary>
+    /// The full names of the methods whose calls each get a connection without HTTP/2 (<see cref="DirectStream"/>). That suits streams that
+    /// stay open and carry many small messages. Default none.
+    /// </summary>
+    public IReadOnlyList<string> DirectMethods { get; init; } = [];
+
     /// <summary>A channel that connects in this way. <see cref="GrpcFailure"/> tells why a call of it failed.</summary>
     /// <param name="host">A name or an IP literal, IPv6 without brackets.</param>
     /// <param name="port">1 to 65535.</param>
@@ -66,21 +72,27 @@ public sealed record GrpcConnection
             KeepAlivePingTimeout = TimeSpan.FromSeconds(10),
             KeepAlivePingPolicy = PingsWhenIdle ? HttpKeepAlivePingPolicy.Always : HttpKeepAlivePingPolicy.WithActiveRequests,
             PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5),
-            ConnectCallback = ConnectAsync,
+            ConnectCallback = (context, stop) =>
+                ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, isDirect: false, stop),
         };
         return GrpcChannel.ForAddress(new UriBuilder(Tls is null ? "http" : "https", host, port).Uri, new GrpcChannelOptions
         {
-            HttpHandler = new NonGrpcAnswers(sockets),
+            HttpHandler = new NonGrpcAnswers(DirectMethods.Count > 0 ? new DirectCallHandler(this, sockets) : sockets),
             DisposeHttpClient = true,
             MaxReceiveMessageSize = MessageBytesMax,
             MaxSendMessageSize = MessageBytesMax,
         });
     }
 
-    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken stop)
+    internal async ValueTask<Stream> ConnectAsync(string host, int port, bool isDirect, CancellationToken stop)
     {
-        string host = context.DnsEndPoint.Host.Trim('[', ']');
-        Socket socket = await Dialer.ConnectAsync(host, context.DnsEndPoint.Port, Resolver, stop).ConfigureAwait(false);
+        host = host.Trim('[', ']');
+        Socket socket = await Dialer.ConnectAsync(host, port, Resolver, stop).ConfigureAwait(false);
+        if (isDirect)
+        {
+            TcpKeepAlive.Enable(socket);
+        }
+
         if (UnacknowledgedMax is { } longest && OperatingSystem.IsLinux())
         {
             socket.SetRawSocketOption(IpProtocolTcp, TcpUserTimeout, BitConverter.GetBytes((int)longest.TotalMilliseconds));

@@ -28,6 +28,7 @@ internal sealed partial class RpcAuthorization(RpcHostOptions options, ILogger<R
         [Internal + "Call"] = RpcCaller.AnyAgent,
         [Internal + "StreamedCall"] = RpcCaller.AnyAgent,
         [Internal + "BatchedReads"] = RpcCaller.AnyAgent,
+        [Internal + "StreamedReads"] = RpcCaller.AnyAgent,
         [Internal + "Transfer"] = RpcCaller.AnyAgent,
         [Internal + "Raft"] = RpcCaller.LocalServer,
         [Internal + "RaftBatches"] = RpcCaller.LocalServer,

@@ -114,6 +114,16 @@ public sealed partial class RpcEndpoints(
     public override Task<ApiReplies> BatchedReads(ApiCalls request, ServerCallContext context) =>
         ReadBatches.AnswerAsync(request, InvokeBatchedAsync, TimeProvider.System, context.CancellationToken);
 
+    public override async Task StreamedReads(
+        IAsyncStreamReader<ApiCalls> requestStream, IServerStreamWriter<ApiReplies> responseStream, ServerCallContext context)
+    {
+        while (await requestStream.MoveNext(context.CancellationToken).ConfigureAwait(false))
+        {
+            ApiReplies replies = await BatchedReads(requestStream.Current, context).ConfigureAwait(false);
+            await responseStream.WriteAsync(replies, context.CancellationToken).ConfigureAwait(false);
+        }
+    }
+
     private async ValueTask<ApiResponse> InvokeBatchedAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         metrics.Request.Increment();

@@ -52,7 +52,7 @@ internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
         });
         _pipeline = application.Build();
 
-        KestrelServerOptions kestrel = Limits();
+        KestrelServerOptions kestrel = Limits(options);
         kestrel.Listen(options.EndPoint, listen =>
         {
             listen.Protocols = HttpProtocols.Http2;
@@ -71,6 +71,7 @@ internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
             }
 
             listen.Use(options.Guard);
+            listen.Use(new DirectCalls(this, options, loggers.CreateLogger<DirectCalls>(), _stopping.Token).Guard);
             Listening = listen;
         });
         _kestrel = new KestrelServer(
@@ -158,7 +159,7 @@ internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
         return services.BuildServiceProvider();
     }
 
-    private static KestrelServerOptions Limits()
+    private static KestrelServerOptions Limits(RpcHostOptions options)
     {
         KestrelServerOptions kestrel = new() { AddServerHeader = false };
         kestrel.Limits.Http2.MaxStreamsPerConnection = 1000;
@@ -166,7 +167,7 @@ internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
         kestrel.Limits.Http2.InitialConnectionWindowSize = 4 * 1024 * 1024;
         kestrel.Limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(10);
         kestrel.Limits.Http2.KeepAlivePingTimeout = TimeSpan.FromSeconds(10);
-        kestrel.Limits.MaxConcurrentConnections = 4096;
+        kestrel.Limits.MaxConcurrentConnections = 4096 + options.DirectCallsMax;
 
         // Kestrel's limits on slow and large HTTP requests do not suit streams, whose messages have their own size limit.
         kestrel.Limits.MaxRequestBodySize = null;

@@ -23,6 +23,9 @@ internal sealed record RpcHostOptions
     /// </summary>
     public Func<int> ConnectionsPerClientMax { get; init; } = static () => 0;
 
+    /// <summary>The limit of direct calls, each of which has a connection. Further callers use HTTP/2.</summary>
+    public int DirectCallsMax { get; init; } = 512;
+
     /// <summary>Admits the bodies of forwarded requests.</summary>
     public MemoryBudget Memory { get; init; } = MemoryBudget.OfProcess(TimeProvider.System);
 
