@@ -24,6 +24,9 @@ internal static partial class ProxyProcess
             // A few busy threads batch their work; many idle ones spend it on waking each other.
             ("DOTNET_PROCESSOR_COUNT", $"{Math.Clamp(Environment.ProcessorCount / 2, 1, 4)}"),
             ("DOTNET_HillClimbing_Disable", "1"),
+
+            // Requests stay on the socket threads, so a spinning worker would wait for nothing.
+            ("DOTNET_ThreadPool_UnfairSemaphoreSpinLimit", "0"),
         ];
         var missing = Array.FindAll(settings, static setting => Environment.GetEnvironmentVariable(setting.Name) is null);
         if (missing.Length > 0 && Array.TrueForAll(missing, static setting => SetVariable(setting.Name, setting.Value, overwrite: 1) == 0))
