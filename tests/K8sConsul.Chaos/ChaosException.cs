@@ -1,4 +1,4 @@
 namespace K8sConsul.Chaos;
 
-/// <summary>The run cannot go on, for a reason that has nothing to do with the promises under test.</summary>
+/// <summary>The run cannot go on. Once the faults have begun, this is reported as a violation.</summary>
 internal sealed class ChaosException(string message) : Exception(message);

@@ -9,19 +9,22 @@ namespace K8sConsul.Chaos;
 /// <summary>One run from the first server's start to the report.</summary>
 internal static class ChaosRun
 {
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan PerAnswer = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan BetweenLines = TimeSpan.FromSeconds(30);
 
     /// <returns>Whether every promise was kept.</returns>
     public static async Task<bool> RunAsync(ChaosOptions options, TextWriter output, CancellationToken stop)
     {
-        string program = ProgramFile.Find(options);
+        if (ProgramFile.WhyAbsent(options) is { } reason)
+        {
+            throw new ChaosException(reason);
+        }
+
         string report = options.ReportPath is { } path ? Directory.CreateDirectory(path).FullName : Directory.CreateTempSubdirectory("k8sconsul-chaos-").FullName;
         await output.WriteLineAsync($"{options.Command}\nreport: {report}");
-        await using ServerCluster cluster = await ServerCluster.StartAsync(options.Servers, program, report);
+        bool shiftsClocks = WallClock.Library is not null && Schedule.Wanted(options).Any(f => f.Needs.HasFlag(Facilities.Faketime));
+        await using AgentCluster cluster = await AgentCluster.CreateAsync(options, shiftsClocks, report);
         var recorder = new Recorder();
-        var schedule = new Schedule(options, options.Servers, cluster.Network.HasNetem);
+        var schedule = new Schedule(options, FacilitiesOf(cluster));
         if (schedule.Possible.Count == 0)
         {
             throw new ChaosException("none of the wanted faults is possible here");
@@ -30,34 +33,25 @@ internal static class ChaosRun
         await using var faultLog = new StreamWriter(Path.Combine(report, "faults.log"));
         var faults = new FaultDriver(cluster, schedule, () => recorder.Now, faultLog);
         var leaders = new LeaderWatch(cluster, () => recorder.Now);
-        var verification = new Verification(cluster, recorder);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        cluster.Start();
         Task watching = leaders.RunAsync(end.Token);
         await PrepareAsync(cluster);
 
-        Client[] clients = [.. Enumerable.Range(0, options.Clients).Select(n => new Client(n, (options.Seed * 1_000) + n, cluster, recorder, options.Rate))];
-        using var enough = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        Task load = Task.WhenAll(clients.Select(c => Task.Run(() => c.RunAsync(enough.Token), CancellationToken.None)));
-        Task telling = TellAsync(recorder, leaders, verification, output, enough.Token);
-        TimeSpan until = recorder.Now + options.Duration;
-        await faults.RunAsync(until, stop);
-        await enough.CancelAsync();
-        await Task.WhenAll(load, telling);
+        await using var load = new Workload(options, cluster, recorder);
+        var verification = new Verification(cluster, recorder, load);
+        Task telling = TellAsync(recorder, leaders, output, end.Token);
+        await faults.RunAsync(recorder.Now + options.Duration, stop);
         TimeSpan ended = recorder.Now;
-        await verification.AskServersAsync();
+        await verification.FinishAsync(faults.Failure);
         await end.CancelAsync();
-        await watching;
-        foreach (Client client in clients)
+        await Task.WhenAll(watching, telling);
+        foreach (AgentProcess agent in cluster.Agents)
         {
-            client.Dispose();
+            agent.Dispose();
         }
 
         verification.CheckHistories();
-        foreach (ServerProcess server in cluster.Servers)
-        {
-            server.Dispose();
-        }
-
         var results = new RunResults(options, schedule, faults, leaders, recorder, verification, ended);
         string text = TextReport.Format(results);
         await File.WriteAllTextAsync(Path.Combine(report, "report.md"), text, CancellationToken.None);
@@ -70,30 +64,32 @@ internal static class ChaosRun
         }
 
         await HistoryFile.WriteAsync(Path.Combine(report, "history.txt"), recorder);
-        await output.WriteLineAsync($"All operations are in {report}/history.txt, the servers' data in {report}/data. The same schedule again:\n  {options.Command}");
+        await HistoryFile.WriteWatchesAsync(Path.Combine(report, "watches.txt"), load);
+        await output.WriteLineAsync($"{report} has all operations in history.txt and watches.txt, and the agents' data in data.");
+        await output.WriteLineAsync($"The same schedule again:\n  {options.Command}");
         return false;
     }
 
-    /// <summary>A leader, all servers with it, and the node that the clients' sessions belong to.</summary>
-    private static async Task PrepareAsync(ServerCluster cluster)
-    {
-        const string Node = $$"""{"Node":"{{Client.SessionNode}}","Address":"192.0.2.1"}""";
-        foreach (ServerProcess server in cluster.Servers)
-        {
-            using var port = new HttpPort(server.Address);
-            await ServerCluster.UntilAsync(server.Name + " takes a registration", WaitTimeout, async () =>
-                (await port.SendAsync("PUT", "/v1/catalog/register", Node, PerAnswer)).IsOk);
-        }
+    private static Facilities FacilitiesOf(AgentCluster cluster) =>
+        (cluster.Network.HasNetem ? Facilities.Netem : Facilities.None)
+        | (WallClock.Library is not null ? Facilities.Faketime : Facilities.None)
+        | (cluster.PreviousProgram is not null ? Facilities.PreviousRelease : Facilities.None)
+        | (cluster.Clients.Length > 0 ? Facilities.ClientAgents : Facilities.None);
 
-        await ServerCluster.UntilAsync("a leader is known", WaitTimeout, () => Task.FromResult(cluster.Leader is not null));
+    /// <summary>A leader, all agents with it, and the node that the sessions and services belong to.</summary>
+    private static async Task PrepareAsync(AgentCluster cluster)
+    {
+        const string Node = $$"""{"Node":"{{Client.Node}}","Address":"192.0.2.1"}""";
+        await Membership.SettleAsync(cluster);
+        await cluster.InsistAsync(cluster.Servers[0], "PUT", "/v1/catalog/register", Node);
+        await cluster.UntilAsync("a leader is known", () => Task.FromResult(cluster.Leader is not null));
     }
 
-    private static async Task TellAsync(Recorder recorder, LeaderWatch leaders, Verification verification, TextWriter output, CancellationToken stop)
+    private static async Task TellAsync(Recorder recorder, LeaderWatch leaders, TextWriter output, CancellationToken stop)
     {
         TimeSpan next = recorder.Now + BetweenLines;
         while (!stop.IsCancellationRequested)
         {
-            verification.NoteCrashes();
             if (recorder.Now >= next)
             {
                 next += BetweenLines;

@@ -10,6 +10,11 @@ internal static class ProgramFile
 
     public static string? WhyAbsent(ChaosOptions options)
     {
+        if (options.PreviousPath is { } previous && !File.Exists(previous))
+        {
+            return $"there is no {previous}, which --previous names";
+        }
+
         string path = options.ProgramPath ?? InCheckout();
         return File.Exists(path) ? null : $"there is no {path}: publish it, or name one by --program";
     }

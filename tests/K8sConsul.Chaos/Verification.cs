@@ -1,4 +1,5 @@
 using System.Globalization;
+using K8sConsul.Chaos.Checks;
 using K8sConsul.Chaos.Cluster;
 using K8sConsul.Chaos.Load;
 using K8sConsul.Histories;
@@ -6,37 +7,67 @@ using K8sConsul.Histories;
 namespace K8sConsul.Chaos;
 
 /// <summary>What was promised, and whether it was kept: a line for each, and the text of what was not.</summary>
-internal sealed class Verification(ServerCluster cluster, Recorder recorder)
+internal sealed class Verification(AgentCluster cluster, Recorder recorder, Workload load)
 {
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(90);
-    private static readonly TimeSpan PerAnswer = TimeSpan.FromSeconds(10);
-
-    private readonly List<string> _crashed = [];
-
     public List<(string Promise, string Result)> Results { get; } = [];
 
     public List<string> Violations { get; } = [];
 
-    /// <summary>While the servers run, after all is mended.</summary>
-    public async Task AskServersAsync()
+    /// <summary>While the agents still run. After a failure the cluster is broken, so there is no final state to wait for.</summary>
+    /// <param name="faultFailure">What went wrong during a fault, if anything.</param>
+    public async Task FinishAsync(string? faultFailure)
     {
-        await ConvergeAsync();
-        await ReadAllAsync();
-    }
-
-    /// <summary>A server that ended by itself is started again by nobody, so that its log's end tells why.</summary>
-    public void NoteCrashes()
-    {
-        foreach (ServerProcess server in cluster.Servers.Where(s => s.HasCrashed && !_crashed.Contains(s.Name)))
+        Judge("no stray votes, no clone is admitted, no token is deleted early, and restarted agents return", faultFailure);
+        if (faultFailure is null && !cluster.Crashed.Any())
         {
-            _crashed.Add(server.Name);
+            await JudgeAsync("the cluster recovers after all is mended", load.FinishAsync);
+            await ConvergeAsync();
+            await JudgeAsync("a consistent read is answered after all is mended", ReadAllAsync);
         }
+
+        await load.StopAsync();
+        string crashed = string.Join(", ", cluster.Crashed);
+        Judge("no agent exited unasked", crashed.Length == 0 ? null : crashed + " exited: see the log's end");
     }
 
     public void CheckHistories()
     {
-        NoteCrashes();
-        Judge("no server ended by itself", _crashed.Count == 0 ? null : string.Join(", ", _crashed) + " ended: see the log's end");
+        CheckKeys();
+        CheckSessions();
+        foreach (Subject subject in Subject.All)
+        {
+            CheckSubject(subject);
+        }
+    }
+
+    private void CheckSessions()
+    {
+        SessionHistory[] sessions = [.. load.Owners.SelectMany(owner => owner.Sessions)];
+        JudgeEach($"no session expires early ({sessions.Length:N0} sessions)", sessions, SessionChecker.CheckNotEarly);
+        if (load.FinalVersions.Count == Subject.All.Count)
+        {
+            JudgeEach("a session that is not renewed expires", sessions, SessionChecker.CheckExpired);
+        }
+    }
+
+    private void CheckSubject(Subject subject)
+    {
+        Transaction[] transactions = [.. load.Writers.Where(w => w.Subject == subject).SelectMany(w => w.Transactions)];
+        WatchHistory[] watches = [.. load.Watchers.Where(w => w.Subject == subject).Select(w => w.History)];
+        var checker = new SubjectChecker(transactions);
+        string name = subject.Name;
+        int responses = watches.Sum(watch => watch.Observations.Count);
+        JudgeEach($"{name}: watchers see only states that existed ({responses:N0} responses)", watches, checker.CheckStates);
+        JudgeEach($"{name}: no index goes back in a view or in current reads", watches, SubjectChecker.CheckOrder);
+        if (load.FinalVersions.TryGetValue(subject, out int final))
+        {
+            Judge($"{name}: transactions commit once and in order ({final:N0} versions)", checker.CheckTransactions(final));
+            JudgeEach($"{name}: all {watches.Length} watchers reach the final state", watches, w => SubjectChecker.CheckFinalState(w, final));
+        }
+    }
+
+    private void CheckKeys()
+    {
         Operation[] writes = [.. recorder.Writes];
         Operation[] consistent = [.. recorder.Reads(ReadMode.Consistent)];
         Operation[] plain = [.. recorder.Reads(ReadMode.Default)];
@@ -68,6 +99,25 @@ internal sealed class Verification(ServerCluster cluster, Recorder recorder)
         Judge(size, result.Explanation);
     }
 
+    private void JudgeEach<T>(string promise, IEnumerable<T> histories, Func<T, string?> check)
+    {
+        string[] violations = [.. histories.Select(check).OfType<string>()];
+        Judge(promise, violations.Length == 0 ? null : string.Join('\n', violations));
+    }
+
+    private async Task JudgeAsync(string promise, Func<Task> step)
+    {
+        try
+        {
+            await step();
+            Judge(promise, null);
+        }
+        catch (ChaosException failure)
+        {
+            Judge(promise, failure.Message);
+        }
+    }
+
     private void Judge(string promise, string? violation)
     {
         Results.Add((promise, violation is null ? "kept" : "BROKEN"));
@@ -82,9 +132,9 @@ internal sealed class Verification(ServerCluster cluster, Recorder recorder)
         string[] copies = [];
         try
         {
-            await ServerCluster.UntilAsync("all servers hold the same", WaitTimeout, async () =>
+            await cluster.UntilAsync("all servers hold the same", async () =>
             {
-                HttpAnswer[] answers = await Task.WhenAll(cluster.Servers.Select(s => AskAsync(s, "?recurse&stale")));
+                HttpAnswer[] answers = await Task.WhenAll(cluster.Servers.Select(s => s.SendAsync("GET", "/v1/kv/?recurse&stale")));
                 copies = [.. answers.Select(a => a.Body)];
                 return Array.TrueForAll(answers, a => a.IsOk && a.Body == answers[0].Body);
             });
@@ -101,25 +151,13 @@ internal sealed class Verification(ServerCluster cluster, Recorder recorder)
     private async Task ReadAllAsync()
     {
         long invoked = recorder.Moment;
-        HttpAnswer answer = await AskAsync(cluster.LeaderOr(0), "?recurse&consistent");
+        HttpAnswer answer = await cluster.InsistAsync(cluster.LeaderOr(0), "GET", $"/v1/kv/{KeySpace.Prefix}?recurse&consistent");
         long returned = recorder.Moment;
-        if (!answer.IsOk)
-        {
-            Judge("a consistent read is answered after all is mended", $"{answer.Status} {answer.Body}");
-            return;
-        }
-
         Dictionary<string, KvEntry> present = KvEntry.Parse(answer.Body).ToDictionary(e => e.Key, StringComparer.Ordinal);
         foreach (string key in recorder.Writes.Select(o => o.Key).Where(k => k.Length > 0).Distinct(StringComparer.Ordinal).ToList())
         {
             var read = new Operation { Client = -1, Key = key, Kind = OperationKind.Read, Invoked = invoked, Returned = returned, Server = "at the end" };
             recorder.Add(ReadMode.Consistent, present.TryGetValue(key, out KvEntry? entry) ? entry.AsSeenBy(read) : read);
         }
-    }
-
-    private static async Task<HttpAnswer> AskAsync(ServerProcess server, string query)
-    {
-        using var port = new HttpPort(server.Address);
-        return await port.SendAsync("GET", "/v1/kv/" + KeySpace.Prefix + query, string.Empty, PerAnswer);
     }
 }

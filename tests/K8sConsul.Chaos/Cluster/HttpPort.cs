@@ -15,9 +15,11 @@ internal sealed class HttpPort(string address) : IDisposable
     private readonly byte[] _buffer = new byte[16 * 1024];
     private Socket? _socket;
 
-    public async Task<HttpAnswer> SendAsync(string method, string path, string body, TimeSpan timeout)
+    public async Task<HttpAnswer> SendAsync(
+        string method, string path, string body, TimeSpan timeout, CancellationToken cancellationToken = default)
     {
-        using var late = new CancellationTokenSource(timeout);
+        using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        late.CancelAfter(timeout);
         bool wasSent = false;
         try
         {
@@ -82,7 +84,12 @@ internal sealed class HttpPort(string address) : IDisposable
                     int.Parse(head.AsSpan(9, 3), CultureInfo.InvariantCulture),
                     body,
                     ulong.TryParse(Header(head, "X-Consul-Index"), CultureInfo.InvariantCulture, out ulong index) ? index : 0,
-                    WasSent: true);
+                    WasSent: true)
+                {
+                    IsFromView = Header(head, "X-Consul-Query-Backend") == "streaming",
+                    MayBeFromLeader = Header(head, "X-Consul-LastContact") == "0",
+                    Date = DateTimeOffset.TryParse(Header(head, "Date"), CultureInfo.InvariantCulture, out var date) ? date : null,
+                };
             }
         }
     }

@@ -4,7 +4,7 @@ namespace K8sConsul.Chaos.Cluster;
 /// Asks every server all the time whom it follows. The leader is whom most of those follow that answer; each change is kept with its
 /// time.
 /// </summary>
-internal sealed class LeaderWatch(ServerCluster cluster, Func<TimeSpan> now)
+internal sealed class LeaderWatch(AgentCluster cluster, Func<TimeSpan> now)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromMilliseconds(300);
@@ -18,7 +18,7 @@ internal sealed class LeaderWatch(ServerCluster cluster, Func<TimeSpan> now)
         HttpPort[] ports = [.. cluster.Servers.Select(s => new HttpPort(s.Address))];
         while (!stop.IsCancellationRequested)
         {
-            HttpAnswer[] answers = await Task.WhenAll(ports.Select(p => p.SendAsync("GET", "/v1/status/leader", string.Empty, WaitTimeout)));
+            HttpAnswer[] answers = await Task.WhenAll(ports.Select(p => p.SendAsync("GET", "/v1/status/leader", string.Empty, WaitTimeout, stop)));
             string? address = answers.Where(a => a.IsOk).Select(a => a.Body.Trim().Trim('"')).Where(a => a.Length > 0)
                 .GroupBy(a => a, StringComparer.Ordinal).OrderByDescending(g => g.Count()).FirstOrDefault()?.Key;
             cluster.Leader = address is null ? null : cluster.ByRaftAddress(address);

@@ -3,21 +3,27 @@ using System.Globalization;
 namespace K8sConsul.Chaos.Cluster;
 
 /// <summary>
-/// A namespace per server, joined by a bridge whose own address the clients use. What is dropped is dropped where it arrives, by
-/// the server it comes from; clients are always let through.
+/// A namespace per machine, joined by a bridge whose own address the callers use. What is dropped is dropped where it arrives, by
+/// the machine it comes from; callers are always let through.
 /// </summary>
 internal sealed class Network : IAsyncDisposable
 {
+    /// <summary>Guests take the addresses after those of the members in turn, so that nobody still tries to reach a new guest.</summary>
+    private const int GuestAddresses = 200;
+
+    private readonly HashSet<int> _machines = [];
     private readonly string _bridge = Name("br");
     private readonly string _subnet = string.Create(CultureInfo.InvariantCulture, $"10.{200 + (Environment.ProcessId % 50)}.{Environment.ProcessId / 50 % 250}");
+    private int _guests;
 
-    private Network(int servers, bool hasNetem)
+    private Network(int members, bool hasNetem)
     {
-        Servers = servers;
+        Members = members;
         HasNetem = hasNetem;
     }
 
-    public int Servers { get; }
+    /// <summary>How many machines the cluster has.</summary>
+    public int Members { get; }
 
     /// <summary>The kernel can delay, reorder and duplicate.</summary>
     public bool HasNetem { get; }
@@ -48,14 +54,14 @@ internal sealed class Network : IAsyncDisposable
         return code == 0 ? null : "iptables does not work here: " + text;
     }
 
-    public static async Task<Network> CreateAsync(int servers)
+    public static async Task<Network> CreateAsync(int members)
     {
         string probe = Name("probe");
         await Command.RunAsync("ip", "netns", "add", probe);
         (int code, _) = await Command.TryAsync("ip", "netns", "exec", probe, "tc", "qdisc", "add", "dev", "lo", "root", "netem", "delay", "1ms");
         await Command.RunAsync("ip", "netns", "del", probe);
 
-        var network = new Network(servers, hasNetem: code == 0);
+        var network = new Network(members, hasNetem: code == 0);
         try
         {
             await network.BuildAsync();
@@ -73,16 +79,16 @@ internal sealed class Network : IAsyncDisposable
         await Command.RunAsync("ip", "link", "add", _bridge, "type", "bridge");
         await Command.RunAsync("ip", "addr", "add", _subnet + ".1/24", "dev", _bridge);
         await Command.RunAsync("ip", "link", "set", _bridge, "up");
-        for (int server = 0; server < Servers; server++)
+        for (int machine = 0; machine < Members; machine++)
         {
-            await AddAsync(server);
+            await AddAsync(machine);
         }
     }
 
-    public string Address(int server) => string.Create(CultureInfo.InvariantCulture, $"{_subnet}.{10 + server}");
+    public string Address(int machine) => string.Create(CultureInfo.InvariantCulture, $"{_subnet}.{10 + machine}");
 
-    /// <summary>What starts a program at a server's place and becomes it.</summary>
-    public IEnumerable<string> Inside(int server) => ["ip", "netns", "exec", Space(server)];
+    /// <summary>What starts a program at a machine's place and becomes it.</summary>
+    public IEnumerable<string> Inside(int machine) => ["ip", "netns", "exec", Space(machine)];
 
     /// <summary>Nothing of <paramref name="from"/> arrives at <paramref name="to"/>, or only a share.</summary>
     public Task DropAsync(int from, int to, double share = 1) => share >= 1
@@ -91,40 +97,55 @@ internal sealed class Network : IAsyncDisposable
             to, "-A", "INPUT", "-s", Address(from), "-m", "statistic", "--mode", "random", "--probability",
             share.ToString("0.00", CultureInfo.InvariantCulture), "-j", "DROP");
 
-    public Task ShapeAsync(int server, params string[] netem) =>
-        Command.RunAsync("ip", ["netns", "exec", Space(server), "tc", "qdisc", "replace", "dev", "eth0", "root", "netem", .. netem]);
+    public Task ShapeAsync(int machine, params string[] netem) =>
+        Command.RunAsync("ip", ["netns", "exec", Space(machine), "tc", "qdisc", "replace", "dev", "eth0", "root", "netem", .. netem]);
 
-    public Task UnshapeAsync(int server) => Command.RunAsync("ip", "netns", "exec", Space(server), "tc", "qdisc", "del", "dev", "eth0", "root");
+    public Task UnshapeAsync(int machine) => Command.RunAsync("ip", "netns", "exec", Space(machine), "tc", "qdisc", "del", "dev", "eth0", "root");
 
     /// <summary>Everything arrives everywhere again.</summary>
-    public Task HealAsync() => Task.WhenAll(Enumerable.Range(0, Servers).Select(server => IptablesAsync(server, "-F", "INPUT")));
+    public Task HealAsync() => Task.WhenAll(Enumerable.Range(0, Members).Select(machine => IptablesAsync(machine, "-F", "INPUT")));
+
+    /// <returns>The number of a new machine, which no fault of the network affects.</returns>
+    public async Task<int> AddGuestAsync()
+    {
+        int machine = Members + (_guests++ % GuestAddresses);
+        await AddAsync(machine);
+        return machine;
+    }
+
+    public async Task RemoveAsync(int machine)
+    {
+        _machines.Remove(machine);
+        await Command.TryAsync("ip", "netns", "del", Space(machine));
+    }
 
     public async ValueTask DisposeAsync()
     {
-        for (int server = 0; server < Servers; server++)
+        foreach (int machine in _machines.ToList())
         {
-            await Command.TryAsync("ip", "netns", "del", Space(server));
+            await RemoveAsync(machine);
         }
 
         await Command.TryAsync("ip", "link", "del", _bridge);
     }
 
-    private async Task AddAsync(int server)
+    private async Task AddAsync(int machine)
     {
-        string space = Space(server);
-        string outside = Name("v" + server);
+        _machines.Add(machine);
+        string space = Space(machine);
+        string outside = Name("v" + machine);
         await Command.RunAsync("ip", "netns", "add", space);
         await Command.RunAsync("ip", "link", "add", outside, "type", "veth", "peer", "name", "eth0", "netns", space);
         await Command.RunAsync("ip", "link", "set", outside, "master", _bridge, "up");
-        await Command.RunAsync("ip", "-n", space, "addr", "add", Address(server) + "/24", "dev", "eth0");
+        await Command.RunAsync("ip", "-n", space, "addr", "add", Address(machine) + "/24", "dev", "eth0");
         await Command.RunAsync("ip", "-n", space, "link", "set", "eth0", "up");
         await Command.RunAsync("ip", "-n", space, "link", "set", "lo", "up");
     }
 
-    private Task IptablesAsync(int server, params string[] rule) =>
-        Command.RunAsync("ip", ["netns", "exec", Space(server), "iptables", "-w", .. rule]);
+    private Task IptablesAsync(int machine, params string[] rule) =>
+        Command.RunAsync("ip", ["netns", "exec", Space(machine), "iptables", "-w", .. rule]);
 
-    private static string Space(int server) => Name("s" + server);
+    private static string Space(int machine) => Name("s" + machine);
 
     /// <summary>Short, since interfaces have names of up to 15 characters; by process, so that runs do not meet.</summary>
     private static string Name(string part) => string.Create(CultureInfo.InvariantCulture, $"kc{Environment.ProcessId}{part}");

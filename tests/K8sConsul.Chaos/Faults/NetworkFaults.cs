@@ -1,6 +1,6 @@
 namespace K8sConsul.Chaos.Faults;
 
-/// <summary>What happens between servers.</summary>
+/// <summary>What happens between agents.</summary>
 internal static class NetworkFaults
 {
     public static IEnumerable<Fault> All { get; } =
@@ -14,21 +14,32 @@ internal static class NetworkFaults
         new("follower-is-not-heard", s => DropAsync(s, s.Others(s.Follower.Number).Select(o => (s.Follower.Number, o)))),
         new("follower-hears-nobody", s => DropAsync(s, s.Others(s.Follower.Number).Select(o => (o, s.Follower.Number)))),
         new("broken-link", BreakLinkAsync),
+        new("isolate-client", s => CutAsync(s, [s.Client.Number])) { Needs = Facilities.ClientAgents },
+        new("clients-lose-a-server", LoseServerAsync) { Needs = Facilities.ClientAgents },
         new("ring", RingAsync) { WhyNot = servers => servers < 4 ? "a ring of three is whole" : null },
         new("packet-loss", LoseAsync) { AllowsOthers = true },
-        new("slow-network", s => ShapeAsync(s, "delay", "40ms", "20ms", "distribution", "normal")) { NeedsNetem = true, AllowsOthers = true },
-        new("reordered-network", s => ShapeAsync(s, "delay", "15ms", "10ms", "reorder", "25%")) { NeedsNetem = true, AllowsOthers = true },
-        new("duplicated-packets", s => ShapeAsync(s, "duplicate", "20%")) { NeedsNetem = true, AllowsOthers = true },
+        new("slow-network", s => ShapeAsync(s, "delay", "40ms", "20ms", "distribution", "normal")) { Needs = Facilities.Netem, AllowsOthers = true },
+        new("reordered-network", s => ShapeAsync(s, "delay", "15ms", "10ms", "reorder", "25%")) { Needs = Facilities.Netem, AllowsOthers = true },
+        new("duplicated-packets", s => ShapeAsync(s, "duplicate", "20%")) { Needs = Facilities.Netem, AllowsOthers = true },
     ];
 
     private static string? AtLeastFive(int servers) => servers < 5 ? "a minority of three is one server, which other faults isolate" : null;
 
-    /// <summary>No packets between these servers and the rest, in either direction.</summary>
+    /// <summary>
+    /// No packets between these agents and the other servers. Half of the time the client agents are cut off from them too; otherwise
+    /// clients go on using a server that has lost its cluster.
+    /// </summary>
     private static Task CutAsync(Scene scene, int[] side)
     {
-        int[] rest = [.. Enumerable.Range(0, scene.Count).Except(side)];
-        return DropAsync(scene, side.SelectMany(one => rest.SelectMany(other => new[] { (one, other), (other, one) })));
+        int machines = new Random(scene.Draw).Next(2) == 0 ? scene.Count : scene.Network.Members;
+        return SeparateAsync(scene, side, [.. Enumerable.Range(0, machines).Except(side)]);
     }
+
+    private static Task LoseServerAsync(Scene scene) =>
+        SeparateAsync(scene, [scene.Any.Number], [.. scene.Cluster.Clients.Select(client => client.Number)]);
+
+    private static Task SeparateAsync(Scene scene, int[] side, int[] rest) =>
+        DropAsync(scene, side.SelectMany(one => rest.SelectMany(other => new[] { (one, other), (other, one) })));
 
     private static int[] Minority(Scene scene, int member, int notMember = -1) =>
     [

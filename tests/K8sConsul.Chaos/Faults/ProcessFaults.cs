@@ -2,13 +2,11 @@ using K8sConsul.Chaos.Cluster;
 
 namespace K8sConsul.Chaos.Faults;
 
-/// <summary>What happens to servers.</summary>
+/// <summary>What happens to the processes of agents.</summary>
 internal static class ProcessFaults
 {
     /// <summary>With a Raft multiplier of 1 the lease is 500 ms.</summary>
     private static readonly TimeSpan ShorterThanTheLease = TimeSpan.FromMilliseconds(300);
-
-    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(40);
 
     public static IEnumerable<Fault> All { get; } =
     [
@@ -16,39 +14,41 @@ internal static class ProcessFaults
         new("kill-follower", s => KillAsync(s, s.Follower)),
         new("kill-minority", s => KillAsync(s, [.. Rotated(s).Take((s.Count - 1) / 2)])),
         new("kill-all", s => KillAsync(s, s.Cluster.Servers)),
+        new("kill-client", s => KillAsync(s, s.Client)) { Needs = Facilities.ClientAgents },
         new("pause-leader-shorter-than-lease", s => PauseAsync(s with { Duration = ShorterThanTheLease }, s.Leader)),
         new("pause-leader", s => PauseAsync(s, s.Leader)),
         new("pause-follower", s => PauseAsync(s, s.Follower)),
         new("pause-majority", s => PauseAsync(s, [.. Rotated(s).Take((s.Count / 2) + 1)])),
         new("pause-all", s => PauseAsync(s, s.Cluster.Servers)),
+        new("pause-client", s => PauseAsync(s, s.Client)) { Needs = Facilities.ClientAgents },
         new("pause-leader-again-and-again", PauseOftenAsync),
         new("rolling-restart", RollAsync),
         new("leave-and-rejoin", LeaveAsync) { WhyNot = servers => servers < 3 ? "two servers cannot spare one" : null },
         new("transfer-leadership", TransferAsync),
     ];
 
-    private static IEnumerable<ServerProcess> Rotated(Scene scene) =>
+    private static IEnumerable<AgentProcess> Rotated(Scene scene) =>
         Enumerable.Range(0, scene.Count).Select(n => scene.Cluster.Servers[(n + scene.Draw) % scene.Count]);
 
-    private static async Task KillAsync(Scene scene, params ServerProcess[] servers)
+    private static async Task KillAsync(Scene scene, params AgentProcess[] servers)
     {
         await Task.WhenAll(servers.Select(s => s.KillAsync()));
         await scene.HoldAsync();
-        foreach (ServerProcess server in servers)
+        foreach (AgentProcess server in servers)
         {
             server.Start();
         }
     }
 
-    private static async Task PauseAsync(Scene scene, params ServerProcess[] servers)
+    private static async Task PauseAsync(Scene scene, params AgentProcess[] servers)
     {
-        foreach (ServerProcess server in servers)
+        foreach (AgentProcess server in servers)
         {
             server.Pause();
         }
 
         await scene.HoldAsync();
-        foreach (ServerProcess server in servers)
+        foreach (AgentProcess server in servers)
         {
             server.Resume();
         }
@@ -70,37 +70,27 @@ internal static class ProcessFaults
 
     private static async Task RollAsync(Scene scene)
     {
-        foreach (ServerProcess server in Rotated(scene))
+        foreach (AgentProcess server in Rotated(scene))
         {
             await server.TerminateAsync();
             server.Start();
-            await ServerCluster.UntilAsync(server.Name + " follows a leader after its restart", Settling, () => FollowsAsync(server));
+            await scene.Cluster.UntilAsync(server.Name + " follows a leader after its restart", () => FollowsAsync(server));
         }
     }
 
     private static async Task LeaveAsync(Scene scene)
     {
-        ServerProcess server = scene.Any;
-        using (var port = new HttpPort(server.Address))
-        {
-            await port.SendAsync("PUT", "/v1/agent/leave", string.Empty, TimeSpan.FromSeconds(20));
-        }
-
-        await server.GoneAsync();
+        AgentProcess server = scene.Any;
+        await server.LeaveAsync();
         await scene.HoldAsync();
         server.Start();
     }
 
-    private static async Task TransferAsync(Scene scene)
-    {
-        using var port = new HttpPort(scene.Any.Address);
-        await port.SendAsync("POST", "/v1/operator/raft/transfer-leader", string.Empty, TimeSpan.FromSeconds(10));
-    }
+    private static async Task TransferAsync(Scene scene) => await scene.Any.SendAsync("POST", "/v1/operator/raft/transfer-leader");
 
-    private static async Task<bool> FollowsAsync(ServerProcess server)
+    private static async Task<bool> FollowsAsync(AgentProcess server)
     {
-        using var port = new HttpPort(server.Address);
-        HttpAnswer answer = await port.SendAsync("GET", "/v1/status/leader", string.Empty, TimeSpan.FromSeconds(1));
+        HttpAnswer answer = await server.SendAsync("GET", "/v1/status/leader");
         return answer.IsOk && answer.Body.Trim().Trim('"').Length > 0;
     }
 }

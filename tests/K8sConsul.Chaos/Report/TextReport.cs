@@ -12,7 +12,7 @@ internal static class TextReport
         var text = new StringBuilder();
         text.AppendLine("# Chaos run").AppendLine();
         text.AppendLine("```sh").AppendLine(results.Options.Command).AppendLine("```").AppendLine();
-        text.AppendLine(CultureInfo.InvariantCulture, $"{results.Options.Servers} servers, {results.Ended.TotalMinutes:0.0} minutes of faults under {results.Options.Clients} clients.");
+        text.AppendLine(CultureInfo.InvariantCulture, $"{results.Options.Servers} servers, {results.Options.Agents} client agents, {results.Ended.TotalMinutes:0.0} minutes of faults under {results.Options.Clients} clients.");
         text.AppendLine().AppendLine("| promise | |").AppendLine("|---|---|");
         foreach ((string promise, string result) in results.Verification.Results)
         {

@@ -12,6 +12,15 @@ public sealed class ChaosOptionsTests
         Assert.Equal(["pause", "kill-all"], again.Only);
     }
 
+    [Fact]
+    public void The_command_names_the_agents_the_skipped_faults_and_both_programs()
+    {
+        string[] given = ["--agents", "0", "--skip", "stray,clock", "--program", "/new", "--previous", "/old"];
+        ChaosOptions again = ChaosOptions.TryParse(ChaosOptions.TryParse(given, out _)!.Command.Split(" -- ")[1].Split(' '), out _)!;
+        Assert.Equal((0, "/new", "/old"), (again.Agents, again.ProgramPath, again.PreviousPath));
+        Assert.Equal(["stray", "clock"], again.Skip);
+    }
+
     [Theory]
     [InlineData("--servers")]
     [InlineData("--servers", "none")]

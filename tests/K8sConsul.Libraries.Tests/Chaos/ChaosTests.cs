@@ -23,6 +23,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
         ChaosOptions options = shown with
         {
             Minutes = Setting("K8SCONSUL_CHAOS_MINUTES", shown.Minutes), Seed = seed.Value, ReportPath = null,
+            PreviousPath = Release.Previous.Program,
         };
         if ((Network.WhyAbsent() ?? await Network.WhyRefusedAsync() ?? ProgramFile.WhyAbsent(options)) is { } reason)
         {
