@@ -24,6 +24,14 @@ public sealed record LocalSnapshot
     /// <summary>Gone here, and maybe still in the catalog; the value is the service that the check belonged to, or empty.</summary>
     internal ImmutableSortedDictionary<string, string> DeletedChecks { get; init; } = ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
+    /// <summary>For those of <see cref="DeletedServices"/> that this agent had.</summary>
+    internal ImmutableDictionary<string, RegistrationOwner> DeletedServiceOwners { get; init; } =
+        ImmutableDictionary.Create<string, RegistrationOwner>(StringComparer.Ordinal);
+
+    /// <summary>For those of <see cref="DeletedChecks"/> that this agent had.</summary>
+    internal ImmutableDictionary<string, RegistrationOwner> DeletedCheckOwners { get; init; } =
+        ImmutableDictionary.Create<string, RegistrationOwner>(StringComparer.Ordinal);
+
     internal bool NodeInfoInSync { get; init; }
 
     /// <summary>Check ids by service id; those of the node are under the empty id. Exactly the ids of <see cref="Checks"/>.</summary>
@@ -58,7 +66,13 @@ public sealed record LocalSnapshot
             index = index.SetItem(check.ServiceId, ids.Add(check.Id));
         }
 
-        return this with { Checks = Checks.SetItem(check.Id, check), CheckIdsByService = index, DeletedChecks = DeletedChecks.Remove(check.Id) };
+        return this with
+        {
+            Checks = Checks.SetItem(check.Id, check),
+            CheckIdsByService = index,
+            DeletedChecks = DeletedChecks.Remove(check.Id),
+            DeletedCheckOwners = DeletedCheckOwners.Remove(check.Id),
+        };
     }
 
     /// <summary>Takes the check out; it stays to be deregistered from the catalog.</summary>
@@ -67,15 +81,22 @@ public sealed record LocalSnapshot
         Checks = Checks.Remove(check.Id),
         CheckIdsByService = Unindex(CheckIdsByService, check),
         DeletedChecks = DeletedChecks.SetItem(check.Id, check.ServiceId),
+        DeletedCheckOwners = DeletedCheckOwners.SetItem(check.Id, new RegistrationOwner(check.Token, check.Source)),
     };
 
     internal LocalSnapshot WithService(LocalService service) => this with
     {
         Services = Services.SetItem(service.Id, service),
         DeletedServices = DeletedServices.Remove(service.Id),
+        DeletedServiceOwners = DeletedServiceOwners.Remove(service.Id),
     };
 
-    internal LocalSnapshot WithoutService(string id) => this with { Services = Services.Remove(id), DeletedServices = DeletedServices.Add(id) };
+    internal LocalSnapshot WithoutService(string id) => this with
+    {
+        Services = Services.Remove(id),
+        DeletedServices = DeletedServices.Add(id),
+        DeletedServiceOwners = DeletedServiceOwners.SetItem(id, new RegistrationOwner(Services[id].Token, Services[id].Source)),
+    };
 
     private static ImmutableDictionary<string, ImmutableSortedSet<string>> Unindex(ImmutableDictionary<string, ImmutableSortedSet<string>> index, LocalCheck check)
     {

@@ -6,14 +6,25 @@ namespace K8sConsul.Agent.Local;
 public sealed partial class LocalState
 {
     /// <summary>Compares with the catalog and corrects the marks.</summary>
-    internal void Reconcile(RemoteNode remote)
+    internal void Reconcile(RemoteNode remote) => Correct(local => SyncComparison.Reconcile(
+        local,
+        _node ?? throw new InvalidOperationException("the node's row is not known yet"),
+        remote,
+        _options.CheckUpdateInterval > TimeSpan.Zero));
+
+    /// <summary>Applies <see cref="SyncComparison.AdoptTags"/>.</summary>
+    internal void AdoptTags(RemoteNode visible) => Correct(local => SyncComparison.AdoptTags(local, visible));
+
+    /// <summary>Applies <see cref="SyncComparison.RetryDenied"/>.</summary>
+    internal void RetryDenied() => Correct(SyncComparison.RetryDenied);
+
+    private void Correct(Func<LocalSnapshot, LocalSnapshot> correction)
     {
         List<TaskCompletionSource>? woken = null;
         lock (_lock)
         {
             LocalSnapshot before = _current;
-            NodeInfo node = _node ?? throw new InvalidOperationException("the node's row is not known yet");
-            LocalSnapshot after = SyncComparison.Reconcile(before, node, remote, _options.CheckUpdateInterval > TimeSpan.Zero);
+            LocalSnapshot after = correction(before);
             foreach ((string id, LocalService service) in after.Services)
             {
                 if (!string.Equals(service.ContentHash, before.Services[id].ContentHash, StringComparison.Ordinal))
@@ -59,14 +70,14 @@ public sealed partial class LocalState
     }
 
     /// <summary>Marks what was sent, unless it has changed since.</summary>
-    internal void MarkInSync(LocalService? service, IEnumerable<LocalCheck> checks)
+    internal void MarkInSync(LocalService? service, IEnumerable<LocalCheck> checks, bool wasDenied = false)
     {
         lock (_lock)
         {
             LocalSnapshot next = _current;
             if (service is not null && next.Services.TryGetValue(service.Id, out LocalService? current) && current.Revision == service.Revision)
             {
-                next = next.WithService(current with { InSync = true, TagsChanged = false });
+                next = next.WithService(current with { InSync = true, WasDenied = wasDenied, TagsChanged = false });
             }
 
             foreach (LocalCheck sent in checks)
@@ -75,7 +86,7 @@ public sealed partial class LocalState
                 {
                     // Its output went out with it, so that nothing waits any more.
                     CancelDeferral(sent.Id);
-                    next = next.WithCheck(check with { InSync = true, OutputDeferred = false });
+                    next = next.WithCheck(check with { InSync = true, WasDenied = wasDenied, OutputDeferred = false });
                 }
             }
 
@@ -88,10 +99,14 @@ public sealed partial class LocalState
     {
         lock (_lock)
         {
+            string[] checks =
+                [.. _current.DeletedChecks.Where(c => string.Equals(c.Value, id, StringComparison.Ordinal)).Select(static c => c.Key)];
             _current = _current with
             {
                 DeletedServices = _current.DeletedServices.Remove(id),
-                DeletedChecks = _current.DeletedChecks.RemoveRange(_current.DeletedChecks.Where(c => string.Equals(c.Value, id, StringComparison.Ordinal)).Select(static c => c.Key)),
+                DeletedServiceOwners = _current.DeletedServiceOwners.Remove(id),
+                DeletedChecks = _current.DeletedChecks.RemoveRange(checks),
+                DeletedCheckOwners = _current.DeletedCheckOwners.RemoveRange(checks),
             };
         }
     }
@@ -100,7 +115,11 @@ public sealed partial class LocalState
     {
         lock (_lock)
         {
-            _current = _current with { DeletedChecks = _current.DeletedChecks.Remove(id) };
+            _current = _current with
+            {
+                DeletedChecks = _current.DeletedChecks.Remove(id),
+                DeletedCheckOwners = _current.DeletedCheckOwners.Remove(id),
+            };
         }
     }
 }

@@ -91,7 +91,8 @@ public sealed partial class LocalState : IDisposable
                 record = record.WithVirtualAddress(assigned);
             }
 
-            bool inSync = old is { InSync: true } && old.Record.IsSame(record);
+            bool isStillDenied = old is { WasDenied: true } && string.Equals(old.Token, service.Token, StringComparison.Ordinal);
+            bool inSync = old is { InSync: true } && old.Record.IsSame(record) && (!old.WasDenied || isStillDenied);
             string hash = ContentHash.Of(record);
             next = next.WithService(service with
             {
@@ -100,6 +101,7 @@ public sealed partial class LocalState : IDisposable
                 RegisteredTags = registeredTags,
                 TagsChanged = !inSync && old is not null && (old.TagsChanged || !sameTags),
                 InSync = inSync,
+                WasDenied = isStillDenied,
                 Revision = ++_revision,
             });
             if (!string.Equals(old?.ContentHash, hash, StringComparison.Ordinal))
@@ -242,9 +244,11 @@ public sealed partial class LocalState : IDisposable
             CancelDeferral(check.Id);
         }
 
+        bool isStillDenied = old is { WasDenied: true } && string.Equals(old.Token, check.Token, StringComparison.Ordinal);
         check = check with
         {
-            InSync = same && old!.InSync,
+            InSync = same && old!.InSync && (!old.WasDenied || isStillDenied),
+            WasDenied = isStillDenied,
             OutputDeferred = same && old!.OutputDeferred,
             CriticalSince = check.Status != CheckStatus.Critical ? null : old?.CriticalSince ?? _time.GetTimestamp(),
             Revision = ++_revision,

@@ -87,6 +87,9 @@ public sealed record LocalService
     /// <summary>The catalog is believed to hold the same.</summary>
     public bool InSync { get; init; }
 
+    /// <summary>ACLs denied the last write. It counts as in sync until the next full sync, or until it gets another token.</summary>
+    public bool WasDenied { get; init; }
+
     /// <summary>Moves with each change, so that a finished sync marks only what it has sent.</summary>
     public long Revision { get; init; }
 
@@ -113,6 +116,9 @@ public sealed record LocalCheck
     public long? CriticalSince { get; init; }
 
     public bool InSync { get; init; }
+
+    /// <summary>ACLs denied the last write. It counts as in sync until the next full sync, or until it gets another token.</summary>
+    public bool WasDenied { get; init; }
 
     /// <summary>The output has changed without the status and waits for its turn to be synced.</summary>
     public bool OutputDeferred { get; init; }

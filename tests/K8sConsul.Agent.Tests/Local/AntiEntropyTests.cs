@@ -150,6 +150,72 @@ public sealed class AntiEntropyTests : IAsyncDisposable
         Assert.Equal(["disk"], _catalog.Node.Checks.Keys);
     }
 
+    [Theory]
+    [InlineData(CatalogOutcome.PermissionDenied)]
+    [InlineData(CatalogOutcome.AclNotFound)]
+    public async Task A_dead_agent_token_does_not_hold_back_what_has_another_token(CatalogOutcome outcome)
+    {
+        Deny(outcome, "agent");
+        _state.PutService(Service(Record("web"), token: "own"), [Check("c", "web", CheckStatus.Passing, token: "own")]);
+        await StartAndSettle();
+        Assert.Equal(CheckStatus.Passing, _catalog.Node.Checks["c"].Status);
+        Assert.True(_sync.IsDenied);
+
+        _state.UpdateCheck("c", CheckStatus.Critical, "down");
+        await Settled();
+        Assert.Equal(CheckStatus.Critical, _catalog.Node.Checks["c"].Status);
+
+        _state.RemoveCheck("c");
+        await Settled();
+        Assert.Empty(_catalog.Node.Checks);
+
+        _state.RemoveService("web");
+        await Settled();
+        Assert.Empty(_catalog.Node.Services);
+        Assert.Empty(_state.Current.DeletedServiceOwners);
+        Assert.Empty(_state.Current.DeletedCheckOwners);
+    }
+
+    [Fact]
+    public async Task Without_the_agent_token_a_full_sync_repeats_only_what_was_denied()
+    {
+        Deny(CatalogOutcome.AclNotFound, "agent", "late");
+        _state.PutService(Service(Record("api"), token: "late"), [Check("c", "api", token: "late")]);
+        _state.PutService(Service(Record("web"), token: "own"), []);
+        await StartAndSettle();
+        Assert.Equal(["web"], _catalog.Node.Services.Keys);
+
+        Deny(CatalogOutcome.AclNotFound, "agent");
+        _catalog.Requests.Clear();
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await Settled();
+        Assert.Equal(["read token=agent", "register service=api checks=c token=late skip"], _catalog.Requests);
+    }
+
+    [Fact]
+    public async Task A_denied_service_is_sent_at_once_when_it_is_registered_with_another_token()
+    {
+        Deny(CatalogOutcome.AclNotFound, "dead");
+        _state.PutService(Service(Record("web"), token: "dead"), [Check("c", "web", token: "dead")]);
+        await StartAndSettle();
+
+        _state.PutService(Service(Record("web"), token: "own"), [Check("c", "web", token: "own")]);
+        await Settled();
+        Assert.Equal(["c"], _catalog.Node.Checks.Keys);
+    }
+
+    [Fact]
+    public async Task Without_the_agent_token_a_service_reads_the_tags_of_the_catalog_with_its_own()
+    {
+        Deny(CatalogOutcome.AclNotFound, "agent");
+        ServiceRecord service = Record("app", "app") with { Tags = ["standby"], EnableTagOverride = true };
+        _catalog.Node = new RemoteNode { Services = _catalog.Node.Services.Add("app", service with { Tags = ["master"] }) };
+        _state.PutService(Service(service with { Port = 81 }, token: "own"), []);
+        await StartAndSettle();
+        Assert.Equal(81, _catalog.Node.Services["app"].Port);
+        Assert.Equal(["master"], _catalog.Node.Services["app"].Tags);
+    }
+
     [Fact]
     public async Task One_failure_does_not_stop_the_others()
     {
@@ -301,6 +367,11 @@ public sealed class AntiEntropyTests : IAsyncDisposable
         await _sync.DisposeAsync();
         _state.Dispose();
     }
+
+    private void Deny(CatalogOutcome outcome, params string[] tokens) => _catalog.Interfere = request =>
+        Array.Exists(tokens, token => request.Contains($"token={token}", StringComparison.Ordinal))
+            ? new CatalogAnswer(outcome, "denied")
+            : null;
 
     private Task StartAndSettle()
     {

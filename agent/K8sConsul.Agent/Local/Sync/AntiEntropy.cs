@@ -51,10 +51,10 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
         state.OnSyncNeeded(TriggerChanges);
     }
 
-    /// <summary>Completes once the catalog has been compared with for the first time.</summary>
+    /// <summary>Completes once the servers have responded to all of a full sync, also if ACLs denied it.</summary>
     public Task FirstFullSync => _firstFullSync.Task;
 
-    /// <summary>Whether ACLs denied a write since the last full sync that succeeded entirely.</summary>
+    /// <summary>Whether ACLs denied a request since the last full sync that succeeded entirely.</summary>
     public bool IsDenied { get; private set; }
 
     /// <summary>Begins with a full sync. Call once; <see cref="DisposeAsync"/> ends it.</summary>
@@ -210,7 +210,7 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
             }
         }
 
-        if (outcome == SyncOutcome.Denied)
+        if (outcome is SyncOutcome.Denied or SyncOutcome.ReadDenied)
         {
             IsDenied = true;
         }

@@ -43,6 +43,9 @@ public enum CatalogOutcome
 public readonly record struct CatalogAnswer(CatalogOutcome Outcome, string Error)
 {
     public static readonly CatalogAnswer Done = new(CatalogOutcome.Done, "");
+
+    /// <summary>The servers work, and another token may succeed.</summary>
+    public bool IsDenied => Outcome is CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound;
 }
 
 /// <summary>The outcome of reading, and the node unless it failed.</summary>

@@ -66,6 +66,44 @@ internal static class SyncComparison
         && remote.Services.TryGetValue(check.ServiceId, out ServiceRecord? registered)
         && Reconcile(service, registered).InSync);
 
+    /// <summary>Takes over the tags that the catalog owns, from a read whose token may not see all services.</summary>
+    public static LocalSnapshot AdoptTags(LocalSnapshot local, RemoteNode visible)
+    {
+        LocalSnapshot next = local;
+        foreach (LocalService service in local.Services.Values.Where(static service => service.CatalogOwnsTags))
+        {
+            if (!visible.Services.TryGetValue(service.Id, out ServiceRecord? there))
+            {
+                continue;
+            }
+
+            next = next.WithService(Reconcile(service, there));
+            foreach (LocalCheck check in local.ChecksOf(service.Id))
+            {
+                next = next.WithCheck(check with { Record = check.Record with { ServiceTags = there.Tags } });
+            }
+        }
+
+        return next;
+    }
+
+    /// <summary>Marks what ACLs denied as out of sync. A comparison would find it, so this is for a full sync that has none.</summary>
+    public static LocalSnapshot RetryDenied(LocalSnapshot local)
+    {
+        LocalSnapshot next = local;
+        foreach (LocalService service in local.Services.Values.Where(static service => service.WasDenied))
+        {
+            next = next.WithService(service with { InSync = false });
+        }
+
+        foreach (LocalCheck check in local.Checks.Values.Where(static check => check.WasDenied))
+        {
+            next = next.WithCheck(check with { InSync = false });
+        }
+
+        return next;
+    }
+
     public static bool Same(LocalCheck local, CheckRecord remote, bool compareOutput) =>
         local.Record.IsSame(compareOutput ? remote : remote with { Output = local.Record.Output });
 

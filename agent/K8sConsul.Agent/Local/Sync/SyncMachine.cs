@@ -16,6 +16,9 @@ internal enum SyncOutcome
     /// <summary>The servers responded to every request, but ACLs denied at least one write.</summary>
     Denied,
 
+    /// <summary>ACLs denied the agent token the comparison with the catalog. Changes were still sent, each with its own token.</summary>
+    ReadDenied,
+
     Failed,
 }
 
@@ -24,8 +27,8 @@ internal enum SyncOutcome
 /// <para>A full sync is due at start, then 60 s plus up to 60 s · f after each success. After a failed or denied request it is due
 /// after an exponential backoff. A server that joined brings it forward to within 3 s · f, and to now where f is 1 and no sync has
 /// succeeded since the start: somebody may wait for what was registered meanwhile. f is <see cref="SyncScale.Factor"/>.</para>
-/// <para>Partial syncs run on demand, once the last full sync has succeeded. Triggers coalesce. While paused nothing runs, and what
-/// became due runs at resume.</para>
+/// <para>Partial syncs run on demand, unless the last full sync failed. A denial does not hold them back, because they use other
+/// tokens. Triggers coalesce. While paused nothing runs, and what became due runs at resume.</para>
 /// </remarks>
 internal sealed class SyncMachine(Stagger stagger, TimeSpan start)
 {
@@ -46,9 +49,9 @@ internal sealed class SyncMachine(Stagger stagger, TimeSpan start)
     // Unlike _joinDue, this outlives a full sync that is already running, which may have read the catalog too early.
     private TimeSpan _resyncDue = TimeSpan.MaxValue;
 
-    // The catalog has been compared with since the last failure: only then do the marks mean something.
-    private bool _compared;
-    private bool _everCompared;
+    // The servers responded to all of the last full sync. Otherwise changes wait for its retry, which backs off.
+    private bool _wasAnswered;
+    private bool _wasEverAnswered;
     private TimeSpan? _joinDue;
     private bool _changesWanted;
     private int _paused;
@@ -79,7 +82,7 @@ internal sealed class SyncMachine(Stagger stagger, TimeSpan start)
             return SyncStep.Full;
         }
 
-        if (_compared && _changesWanted)
+        if (_wasAnswered && _changesWanted)
         {
             _changesWanted = false;
             return SyncStep.Partial;
@@ -93,7 +96,7 @@ internal sealed class SyncMachine(Stagger stagger, TimeSpan start)
 
     public void ServerJoined(TimeSpan now)
     {
-        TimeSpan longest = _everCompared || Factor > 1 ? ServerJoinedInterval * Factor : TimeSpan.Zero;
+        TimeSpan longest = _wasEverAnswered || Factor > 1 ? ServerJoinedInterval * Factor : TimeSpan.Zero;
         _joinDue ??= now + stagger(longest);
         ResetBackoff();
     }
@@ -108,9 +111,9 @@ internal sealed class SyncMachine(Stagger stagger, TimeSpan start)
     public void FullSyncEnded(SyncOutcome outcome, TimeSpan now)
     {
         IsFailing = outcome == SyncOutcome.Failed;
-        _compared = !IsFailing;
-        _everCompared |= _compared;
-        _joinDue = _compared ? null : _joinDue;
+        _wasAnswered = !IsFailing;
+        _wasEverAnswered |= _wasAnswered;
+        _joinDue = _wasAnswered ? null : _joinDue;
         if (outcome == SyncOutcome.Done)
         {
             _fullDue = now + FullInterval + stagger(FullInterval * Factor);

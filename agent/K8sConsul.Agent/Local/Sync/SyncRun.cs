@@ -16,6 +16,12 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
     public async Task<SyncOutcome> FullAsync(CancellationToken stop)
     {
         RemoteRead read = await catalog.ReadAsync(AgentToken, stop).ConfigureAwait(false);
+        if (read.Answer.IsDenied)
+        {
+            LogFullSyncFailed(logger, read.Answer.Error);
+            return await SyncWithoutComparisonAsync(stop).ConfigureAwait(false);
+        }
+
         if (read.Answer.Outcome != CatalogOutcome.Done || read.Node is null)
         {
             LogFullSyncFailed(logger, read.Answer.Error);
@@ -41,6 +47,40 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
         : RunAsync(static (l, e) => LogChangesFailed(l, e), stop);
 
     private string AgentToken => tokens.Agent.Length > 0 ? tokens.Agent : tokens.Default;
+
+    /// <summary>Only the comparison needs the agent token. What is known to differ is sent with its own token, as always.</summary>
+    private async Task<SyncOutcome> SyncWithoutComparisonAsync(CancellationToken stop)
+    {
+        state.RetryDenied();
+
+        // These services take something from the catalog before they are written, so they read it with their own tokens.
+        LocalSnapshot local = state.Current;
+        IEnumerable<string> readers = local.Services.Values
+            .Where(service => InheritsResults || service is { InSync: false, CatalogOwnsTags: true })
+            .Select(service => ServiceToken(local, service.Id))
+            .Except([AgentToken], StringComparer.Ordinal);
+        foreach (string token in readers)
+        {
+            RemoteRead read = await catalog.ReadAsync(token, stop).ConfigureAwait(false);
+            if (read.Node is { } visible)
+            {
+                if (InheritsResults)
+                {
+                    state.InheritResults(visible);
+                }
+
+                state.AdoptTags(visible);
+            }
+            else if (!read.Answer.IsDenied)
+            {
+                LogFullSyncFailed(logger, read.Answer.Error);
+                return SyncOutcome.Failed;
+            }
+        }
+
+        SyncOutcome outcome = await RunAsync(static (l, e) => LogChangesFailed(l, e), stop).ConfigureAwait(false);
+        return outcome == SyncOutcome.Failed ? SyncOutcome.Failed : SyncOutcome.ReadDenied;
+    }
 
     private async Task<SyncOutcome> RunAsync(Action<ILogger, string> failed, CancellationToken stop)
     {
@@ -131,7 +171,7 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
                 break;
             case CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound:
                 _wasDenied = true;
-                state.MarkInSync(service, checks);
+                state.MarkInSync(service, checks, wasDenied: true);
                 LogServiceBlocked(logger, service.Id);
                 break;
             default:
@@ -172,7 +212,7 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
                 break;
             case CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound:
                 _wasDenied = true;
-                state.MarkInSync(service: null, [check]);
+                state.MarkInSync(service: null, [check], wasDenied: true);
                 LogCheckBlocked(logger, id);
                 break;
             default:
@@ -189,8 +229,10 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
             return;
         }
 
-        CatalogAnswer answer = await catalog.DeregisterAsync(
-            new CatalogDeregistration(state.Node!.Name, ServiceId: id, CheckId: "", AgentToken), stop).ConfigureAwait(false);
+        CatalogAnswer answer = await DeregisterAsync(
+            new CatalogDeregistration(state.Node!.Name, ServiceId: id, CheckId: "", AgentToken),
+            state.Current.DeletedServiceOwners.GetValueOrDefault(id),
+            stop).ConfigureAwait(false);
         switch (answer.Outcome)
         {
             case CatalogOutcome.Done or CatalogOutcome.Unknown:
@@ -217,8 +259,10 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
             return;
         }
 
-        CatalogAnswer answer = await catalog.DeregisterAsync(
-            new CatalogDeregistration(state.Node!.Name, ServiceId: "", CheckId: id, AgentToken), stop).ConfigureAwait(false);
+        CatalogAnswer answer = await DeregisterAsync(
+            new CatalogDeregistration(state.Node!.Name, ServiceId: "", CheckId: id, AgentToken),
+            state.Current.DeletedCheckOwners.GetValueOrDefault(id),
+            stop).ConfigureAwait(false);
         switch (answer.Outcome)
         {
             case CatalogOutcome.Done or CatalogOutcome.Unknown:
@@ -235,6 +279,22 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
                 _errors.Add(answer.Error);
                 break;
         }
+    }
+
+    /// <summary>Tries the agent token first, because an application's token often ends with the application.</summary>
+    /// <param name="owner">Null for what only the catalog had.</param>
+    private async ValueTask<CatalogAnswer> DeregisterAsync(CatalogDeregistration request, RegistrationOwner? owner, CancellationToken stop)
+    {
+        CatalogAnswer answer = await catalog.DeregisterAsync(request, stop).ConfigureAwait(false);
+        if (!answer.IsDenied || owner is null)
+        {
+            return answer;
+        }
+
+        string token = Token(owner.Token, owner.Source);
+        return string.Equals(token, request.Token, StringComparison.Ordinal)
+            ? answer
+            : await catalog.DeregisterAsync(request with { Token = token }, stop).ConfigureAwait(false);
     }
 
     private string ServiceToken(LocalSnapshot snapshot, string id)
