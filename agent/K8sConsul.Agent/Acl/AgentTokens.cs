@@ -104,17 +104,19 @@ internal sealed class AgentTokens : ISyncTokens
         }
     }
 
-    /// <exception cref="IOException">It holds until the agent ends, and cannot be kept.</exception>
+    /// <exception cref="IOException">The token cannot be saved. The former one stays in use.</exception>
     /// <exception cref="UnauthorizedAccessException">As well.</exception>
     public void Set(AgentTokenKind kind, string token)
     {
         lock (_gate)
         {
-            _set = _set.SetItem(kind, token);
+            ImmutableDictionary<AgentTokenKind, string> next = _set.SetItem(kind, token);
             if (_file is not null)
             {
-                Save(_file, _set);
+                Save(_file, next);
             }
+
+            _set = next;
         }
     }
 

@@ -205,7 +205,9 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             if (!response.HasStarted)
             {
                 // The text of an I/O error, such as a full disk, helps the caller. Other texts might quote data.
-                string reason = failure is IOException ? failure.Message : "internal error: " + failure.GetType().Name;
+                string reason = failure is IOException or UnauthorizedAccessException
+                    ? failure.Message
+                    : "internal error: " + failure.GetType().Name;
                 using ApiResponse apiResponse = ApiResponse.Text(500, reason);
                 await _responses.WriteAsync(context, apiResponse, Options, wrapped: true).ConfigureAwait(false);
             }
@@ -389,9 +391,10 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         {
             return route.BodyUnreadable("invalid byte in chunk length").WithHeader("Connection", "close");
         }
-        catch (IOException failure) when (!isBodyRead && failure is not ConnectionResetException && !aborted.IsCancellationRequested)
+        catch (IOException failure) when (failure is not ConnectionResetException && !aborted.IsCancellationRequested
+            && (body is null ? IsChunkOverflow(route, failure) : !isBodyRead))
         {
-            // Kestrel throws an IOException when the length of a chunk overflows.
+            // Kestrel throws an IOException when the length of a chunk overflows. That of a handler is no fault of the request.
             return route.BodyUnreadable("http chunk length too large").WithHeader("Connection", "close");
         }
         catch (ApiRefusedException unadmitted) when (!isBodyRead)
@@ -401,6 +404,10 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             return unadmitted.Status == StatusCodes.Status408RequestTimeout ? refusal.WithHeader("Connection", "close") : refusal;
         }
     }
+
+    /// <summary>A handler that reads the body itself may also write files, so only the exception tells which of the two failed.</summary>
+    private static bool IsChunkOverflow(ApiRoute route, IOException failure) =>
+        route.StreamsBody && failure.InnerException is OverflowException;
 
     /// <summary>Handles the requests that Go's server responds to before any handler runs, but that Kestrel passes on to us.</summary>
     private static ApiResponse? RefuseUnsupported(IHttpRequestFeature request, string rawPath)

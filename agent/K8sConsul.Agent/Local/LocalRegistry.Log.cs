@@ -22,6 +22,9 @@ public sealed partial class LocalRegistry
     [LoggerMessage(EventId = 6005, Level = LogLevel.Information, Message = "Check for service has been critical for too long; deregistered service: service={Service}")]
     private static partial void LogReaped(ILogger logger, string service);
 
+    [LoggerMessage(6014, LogLevel.Error, "Failed to deregister a critical service: service={Service} error={Error}")]
+    private static partial void LogNotReaped(ILogger logger, string service, string error);
+
     [LoggerMessage(EventId = 6006, Level = LogLevel.Information, Message = "Service entered maintenance mode: service={Service}")]
     private static partial void LogServiceMaintenanceEntered(ILogger logger, string service);
 

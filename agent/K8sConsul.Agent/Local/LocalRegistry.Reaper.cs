@@ -1,3 +1,5 @@
+using K8sConsul.Agent.Local.Storage;
+
 namespace K8sConsul.Agent.Local;
 
 public sealed partial class LocalRegistry
@@ -33,10 +35,23 @@ public sealed partial class LocalRegistry
                     && _time.GetElapsedTime(since) > limit
                     && reaped.Add(check.ServiceId))
                 {
-                    DeregisterServiceLocked(check.ServiceId);
-                    LogReaped(_logger, check.ServiceId);
+                    Reap(check.ServiceId);
                 }
             }
+        }
+    }
+
+    private void Reap(string serviceId)
+    {
+        try
+        {
+            DeregisterServiceLocked(serviceId);
+            LogReaped(_logger, serviceId);
+        }
+        catch (RegistrationStoreException failure)
+        {
+            // The service stays critical, so the next round tries again.
+            LogNotReaped(_logger, serviceId, failure.Message);
         }
     }
 }

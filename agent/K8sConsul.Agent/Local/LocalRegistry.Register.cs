@@ -6,38 +6,59 @@ namespace K8sConsul.Agent.Local;
 
 public sealed partial class LocalRegistry
 {
-    private Refusal? RegisterServiceLocked(ServiceDefinition definition, RegistrationSource source, bool replaceExistingChecks, bool restored)
+    /// <summary>Registers all of the services, or none.</summary>
+    private Refusal? RegisterServicesLocked(
+        ServiceDefinition[] definitions, RegistrationSource source, bool replaceExistingChecks, bool restored)
     {
-        List<CheckDefinition> definitions = ChecksOf(definition);
-        foreach (CheckDefinition check in definitions)
+        List<(LocalService Service, List<LocalCheck> Checks)> registrations = [];
+        foreach (ServiceDefinition definition in definitions)
         {
-            if (Refuse(check, source, _options) is { } refusal)
+            List<CheckDefinition> checks = ChecksOf(definition);
+            foreach (CheckDefinition check in checks)
             {
-                return refusal;
+                if (Refuse(check, source, _options) is { } refusal)
+                {
+                    return refusal;
+                }
             }
+
+            LocalService service = new()
+            {
+                Record = definition.ToRecord(_state.Options.NodeName),
+                Token = definition.Token,
+                Source = source,
+                IsSidecar = definition.IsSidecar,
+            };
+            registrations.Add((service, [.. checks.Select(check => ToCheck(check, service, source, _state.Current))]));
         }
 
-        LocalSnapshot before = _state.Current;
-        LocalService service = new()
+        if (!restored)
         {
-            Record = definition.ToRecord(_state.Options.NodeName),
-            Token = definition.Token,
-            Source = source,
-            IsSidecar = definition.IsSidecar,
-        };
-        List<LocalCheck> checks = [.. definitions.Select(d => ToCheck(d, service, source, before))];
-        SaveService(service, checks, restored);
+            SaveServices(registrations, source);
+        }
+
+        foreach ((LocalService service, List<LocalCheck> checks) in registrations)
+        {
+            PutService(service, checks, replaceExistingChecks);
+        }
+
+        return null;
+    }
+
+    private void PutService(LocalService service, List<LocalCheck> checks, bool replaceExistingChecks)
+    {
         _gate.Pause();
         try
         {
             if (replaceExistingChecks)
             {
                 HashSet<string> kept = [.. checks.Select(static c => c.Id)];
-                foreach (LocalCheck old in before.ChecksOf(service.Id))
+                foreach (LocalCheck old in _state.Current.ChecksOf(service.Id))
                 {
                     if (!kept.Contains(old.Id))
                     {
-                        DeregisterCheckLocked(old.Id);
+                        _store?.CleanUpCheck(old.Id);
+                        DropCheck(old);
                     }
                 }
             }
@@ -59,8 +80,6 @@ public sealed partial class LocalRegistry
         {
             LogProxyDeniesCallers(_logger, service.Id, key);
         }
-
-        return null;
     }
 
     private Refusal? RegisterCheckLocked(CheckDefinition definition, RegistrationSource source, bool restored)
@@ -95,24 +114,18 @@ public sealed partial class LocalRegistry
     private static Refusal NoSuchService(CheckDefinition check) => Refusal.Internal($"ServiceID \"{check.Record.ServiceId}\" does not exist");
 
     /// <summary>Before anything is changed: what cannot be saved is not registered.</summary>
-    private void SaveService(LocalService service, List<LocalCheck> checks, bool restored)
+    private void SaveServices(List<(LocalService Service, List<LocalCheck> Checks)> registrations, RegistrationSource source)
     {
-        if (_store is null || restored)
+        if (source == RegistrationSource.Api)
         {
+            _store?.Save(registrations.Select(static r => r.Service), registrations.SelectMany(static r => r.Checks));
             return;
         }
 
-        if (service.Source == RegistrationSource.Config)
+        // A file has taken the service over: what the API had saved would fight it at the next start.
+        foreach ((LocalService service, _) in registrations)
         {
-            // A file has taken the service over: what the API had saved would fight it at the next start.
-            _store.RemoveService(service.Id);
-            return;
-        }
-
-        _store.SaveService(service);
-        foreach (LocalCheck check in checks)
-        {
-            _store.SaveCheck(check);
+            _store?.RemoveService(service.Id);
         }
     }
 

@@ -93,7 +93,7 @@ public sealed partial class LocalRegistry
                         LogServiceExists(_logger, service.Id);
                         _store.RemoveService(service.Id);
                     }
-                    else if (RegisterServiceLocked(service, RegistrationSource.Api, replaceExistingChecks: false, restored: true) is { } refusal)
+                    else if (RegisterServicesLocked([service], RegistrationSource.Api, replaceExistingChecks: false, restored: true) is { } refusal)
                     {
                         LogNotRestored(_logger, service.Id, refusal.Text);
                     }

@@ -7,7 +7,8 @@ namespace K8sConsul.Agent.Local;
 
 /// <summary>
 /// Registration as the agent's API and its configuration files mean it: one place that keeps the state, the running
-/// checks and the files under the data directory in step. Changes are made one at a time.
+/// checks and the files under the data directory in step. Changes are made one at a time, and on disk first, so that a
+/// <see cref="RegistrationStoreException"/> means that the change was not made.
 /// </summary>
 public sealed partial class LocalRegistry
 {
@@ -57,8 +58,8 @@ public sealed partial class LocalRegistry
         lock (_lock)
         {
             return PrepareSidecar(definition, source, reservedPorts: [], out ServiceDefinition? sidecar)
-                ?? RegisterServiceLocked(definition, source, replaceExistingChecks, restored: false)
-                ?? (sidecar is null ? null : RegisterServiceLocked(sidecar, source, replaceExistingChecks, restored: false));
+                ?? RegisterServicesLocked(
+                    sidecar is null ? [definition] : [definition, sidecar], source, replaceExistingChecks, restored: false);
         }
     }
 
@@ -96,6 +97,7 @@ public sealed partial class LocalRegistry
     }
 
     /// <summary>The report of a TTL check: pass, warn, fail and update of the API.</summary>
+    /// <remarks>It succeeds also when it cannot be saved: a broken disk of the agent must not make healthy services critical.</remarks>
     public Refusal? UpdateTtl(string checkId, string status, string output)
     {
         // Without the lock: reports come often, and from many at once.
@@ -221,35 +223,42 @@ public sealed partial class LocalRegistry
             DeregisterServiceLocked(sidecar.Id);
         }
 
-        if (_state.RemoveService(id) is not { } checks)
+        if (!_state.Current.Services.ContainsKey(id))
         {
             LogServiceUnknown(_logger, id);
             return false;
         }
 
-        foreach (string check in checks)
+        _store?.RemoveService(id);
+        foreach (string check in _state.RemoveService(id) ?? [])
         {
             _runner.Stop(check);
-            _store?.RemoveCheck(check);
+            _store?.CleanUpCheck(check);
         }
 
         ReviewExposedChecks(id);
-        _store?.RemoveService(id);
         LogServiceRemoved(_logger, id);
         return true;
     }
 
     private bool DeregisterCheckLocked(string id)
     {
-        if (!_state.Current.Checks.TryGetValue(id, out LocalCheck? check) || !_state.RemoveCheck(id))
+        if (!_state.Current.Checks.TryGetValue(id, out LocalCheck? check))
         {
             return false;
         }
 
-        _runner.Stop(id);
-        ReviewExposedChecks(check.ServiceId);
         _store?.RemoveCheck(id);
-        LogCheckRemoved(_logger, id);
+        DropCheck(check);
         return true;
+    }
+
+    /// <summary>Removes a check from the state and stops it. Its files are the caller's.</summary>
+    private void DropCheck(LocalCheck check)
+    {
+        _state.RemoveCheck(check.Id);
+        _runner.Stop(check.Id);
+        ReviewExposedChecks(check.ServiceId);
+        LogCheckRemoved(_logger, check.Id);
     }
 }

@@ -454,6 +454,58 @@ public sealed class LocalRegistryTests : IDisposable
     }
 
     [Fact]
+    public void A_service_whose_check_cannot_be_saved_is_not_there_after_a_restart()
+    {
+        File.WriteAllText(Path.Combine(_data, "checks"), "in the way");
+        Assert.Throws<RegistrationStoreException>(() => Register(new ServiceDefinition(Record("web")) { Checks = [Ttl()] }));
+
+        (_state, _registry) = Restart();
+        _registry.Restore();
+        Assert.Empty(_state.Current.Services);
+    }
+
+    [Fact]
+    public void A_check_is_not_saved_when_its_service_cannot_be()
+    {
+        File.WriteAllText(Path.Combine(_data, "services"), "in the way");
+        Assert.Throws<RegistrationStoreException>(() => Register(new ServiceDefinition(Record("web")) { Checks = [Ttl()] }));
+        Assert.Empty(Directory.GetFiles(Path.Combine(_data, "checks")));
+    }
+
+    [Fact]
+    public void A_deregistration_that_fails_changes_nothing()
+    {
+        Register(new ServiceDefinition(Record("web")) { Checks = [Ttl(id: "c", deregisterAfter: TimeSpan.FromMinutes(1))] });
+
+        // A directory in the place of a file stops root too.
+        foreach (string file in Directory.GetFiles(_data, "*", SearchOption.AllDirectories))
+        {
+            File.Delete(file);
+            Directory.CreateDirectory(file);
+        }
+
+        Assert.Throws<RegistrationStoreException>(() => _registry.DeregisterService("web"));
+        Assert.Throws<RegistrationStoreException>(() => _registry.DeregisterCheck("c"));
+        _time.Advance(TimeSpan.FromMinutes(2));
+        _registry.ReapCritical();
+
+        Assert.Equal(["web"], _state.Current.Services.Keys);
+        Assert.Equal(["c"], _runner.Running);
+        Assert.Contains(_logger.Lines, static line => line.Contains("Failed to deregister a critical service", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_report_that_cannot_be_saved_succeeds_and_the_file_is_logged()
+    {
+        Register(new ServiceDefinition(Record("web")) { Checks = [Ttl(id: "c")] });
+        string states = Path.Combine(_data, "checks", "state");
+        File.WriteAllText(states, "in the way");
+
+        Assert.Null(_registry.UpdateTtl("c", CheckStatus.Passing, "fine"));
+        Assert.Contains(_logger.Lines, line => line.Contains(states, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void Files_of_the_configuration_win_over_what_was_saved()
     {
         Register(new ServiceDefinition(Record("web") with { Port = 1 }));

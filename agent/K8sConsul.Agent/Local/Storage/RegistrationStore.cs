@@ -4,6 +4,7 @@ using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Storage;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Local.Storage;
@@ -13,6 +14,10 @@ namespace K8sConsul.Agent.Local.Storage;
 /// directory. Names and JSON are Consul 1.8's, so that a data directory can change hands in either direction. A file is
 /// replaced whole or not at all, and readable by its owner only: it holds tokens.
 /// </summary>
+/// <remarks>
+/// A method throws <see cref="RegistrationStoreException"/> only for a change that its caller has not made yet, and can still refuse.
+/// The failures of the others are logged.
+/// </remarks>
 public sealed partial class RegistrationStore
 {
     /// <summary>A larger file was not written by an agent.</summary>
@@ -20,6 +25,10 @@ public sealed partial class RegistrationStore
 
     private const string TemporarySuffix = ".tmp";
 
+    /// <summary>On a broken disk every report of a TTL check fails, and those come often.</summary>
+    private const double WarningsPerSecond = 0.1;
+
+    private readonly RateLimiter _warnings = new(TimeProvider.System);
     private readonly string _services;
     private readonly string _checks;
     private readonly string _states;
@@ -36,23 +45,36 @@ public sealed partial class RegistrationStore
         _logger = logger;
     }
 
-    internal void SaveService(LocalService service) =>
-        Write(_services, service.Id, durable: true, json => RegistrationJson.Write(json, service));
+    /// <summary>Checks go first: after a crash, a service without its checks would count as healthy.</summary>
+    internal void Save(IEnumerable<LocalService> services, IEnumerable<LocalCheck> checks) => Write(
+        [
+            .. checks.Select(check => new FileContent(_checks, check.Id, json => RegistrationJson.Write(json, check))),
+            .. services.Select(service => new FileContent(_services, service.Id, json => RegistrationJson.Write(json, service))),
+        ],
+        durable: true);
 
-    internal void SaveCheck(LocalCheck check) =>
-        Write(_checks, check.Id, durable: true, json => RegistrationJson.Write(json, check));
+    internal void SaveCheck(LocalCheck check) => Save([], [check]);
 
     /// <summary>Not flushed to the disk: reports come often, and the next one makes a lost one good.</summary>
-    internal void SaveState(PersistedCheckState state) =>
-        Write(_states, state.CheckId, durable: false, json => RegistrationJson.Write(json, state));
+    internal void SaveState(PersistedCheckState state)
+    {
+        if (!Try(() => Write([new FileContent(_states, state.CheckId, json => RegistrationJson.Write(json, state))], durable: false)))
+        {
+            // A restart must not bring back an earlier report. Deleting works on a full disk.
+            Try(() => Remove(_states, state.CheckId));
+        }
+    }
 
     internal void RemoveService(string id) => Remove(_services, id);
 
     internal void RemoveCheck(string id)
     {
         Remove(_checks, id);
-        Remove(_states, id);
+        Try(() => Remove(_states, id));
     }
+
+    /// <summary>Removes a check as a consequence of a change that is already saved.</summary>
+    internal void CleanUpCheck(string id) => Try(() => RemoveCheck(id));
 
     internal IEnumerable<ServiceDefinition> LoadServices() => LoadAll("service", _services, RegistrationJson.ReadService);
 
@@ -73,7 +95,7 @@ public sealed partial class RegistrationStore
         }
 
         LogStateExpired(_logger, checkId);
-        Remove(path);
+        Try(() => Remove(path));
         return null;
     }
 
@@ -133,34 +155,69 @@ public sealed partial class RegistrationStore
         return null;
     }
 
-    private void Write(string directory, string id, bool durable, Action<GoJsonWriter> write)
+    /// <summary>Writes all files before it renames the first, so that a full or unwritable disk changes none of them.</summary>
+    private void Write(FileContent[] files, bool durable)
     {
-        string path = Path.Combine(directory, FileName(id));
-        string temporary = path + TemporarySuffix;
-        using var content = new PooledBuffer();
-        write(new GoJsonWriter(content, pretty: false));
         lock (_lock)
         {
+            string path = string.Empty;
             try
             {
-                CreatePrivateDirectory(directory);
-                using (FileStream file = PrivateFile.Create(temporary))
+                foreach (FileContent file in files)
                 {
-                    file.Write(content.Span);
-                    file.Flush(flushToDisk: durable);
+                    path = file.Path;
+                    WriteTemporary(file, durable);
                 }
 
-                File.Move(temporary, path, overwrite: true);
-                File.Delete(Path.Combine(directory, LaterFileName(id)));
-                if (durable)
+                // Two checks of one service may have the same ID. The later one has overwritten the other's temporary file.
+                foreach (FileContent file in files.DistinctBy(static file => file.Path, StringComparer.Ordinal))
                 {
-                    PhysicalFileSystem.Instance.FlushDirectory(directory);
+                    path = file.Path;
+                    File.Move(path + TemporarySuffix, path, overwrite: true);
+                    File.Delete(Path.Combine(file.Directory, LaterFileName(file.Id)));
+                    if (durable)
+                    {
+                        PhysicalFileSystem.Instance.FlushDirectory(file.Directory);
+                    }
                 }
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
+                foreach (FileContent file in files)
+                {
+                    Try(() => Remove(file.Path + TemporarySuffix));
+                }
+
                 throw new RegistrationStoreException("write", path, e);
             }
+        }
+    }
+
+    private static void WriteTemporary(FileContent file, bool durable)
+    {
+        using var content = new PooledBuffer();
+        file.Write(new GoJsonWriter(content, pretty: false));
+        CreatePrivateDirectory(file.Directory);
+        using FileStream stream = PrivateFile.Create(file.Path + TemporarySuffix);
+        stream.Write(content.Span);
+        stream.Flush(flushToDisk: durable);
+    }
+
+    private bool Try(Action change)
+    {
+        try
+        {
+            change();
+            return true;
+        }
+        catch (RegistrationStoreException failure)
+        {
+            if (_warnings.TryTake(WarningsPerSecond, burst: 1))
+            {
+                LogNotUpdated(_logger, failure.Message);
+            }
+
+            return false;
         }
     }
 
@@ -211,4 +268,12 @@ public sealed partial class RegistrationStore
 
     [LoggerMessage(EventId = 6202, Level = LogLevel.Debug, Message = "check state expired, not restoring: check={Check}")]
     private static partial void LogStateExpired(ILogger logger, string check);
+
+    [LoggerMessage(EventId = 6203, Level = LogLevel.Error, Message = "Failed to update the data directory: error={Error}")]
+    private static partial void LogNotUpdated(ILogger logger, string error);
+
+    private sealed record FileContent(string Directory, string Id, Action<GoJsonWriter> Write)
+    {
+        public string Path { get; } = System.IO.Path.Combine(Directory, FileName(Id));
+    }
 }
