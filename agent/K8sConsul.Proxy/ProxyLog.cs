@@ -17,9 +17,6 @@ internal static partial class ProxyLog
     [LoggerMessage(9803, LogLevel.Error, "Cannot listen, retrying: error={Error}")]
     public static partial void ListenFailed(this ILogger logger, string error);
 
-    [LoggerMessage(9804, LogLevel.Error, "Cannot accept: address={Address} error={Error}")]
-    public static partial void AcceptFailed(this ILogger logger, EndPoint address, string error);
-
     [LoggerMessage(9805, LogLevel.Warning, "Configuration: service={Service} warning={Warning}")]
     public static partial void ConfigWarning(this ILogger logger, string service, string warning);
 

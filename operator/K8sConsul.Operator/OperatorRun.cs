@@ -3,6 +3,7 @@ using K8sConsul.Controllers.Election;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
 using K8sConsul.Entities.GatewayApi;
+using K8sConsul.Listening;
 using K8sConsul.Logging;
 using K8sConsul.Operator.ConfigEntries;
 using K8sConsul.Operator.GatewayApi;
@@ -42,6 +43,7 @@ public static class OperatorRun
         builder.Logging.ClearProviders().AddProvider(log);
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning);
         builder.WebHost.UseUrls(options.Listen);
+        builder.Services.AddKestrelTransport();
         await using WebApplication web = builder.Build();
         ILoggerFactory loggers = web.Services.GetRequiredService<ILoggerFactory>();
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop, web.Lifetime.ApplicationStopping);

@@ -22,7 +22,7 @@ public sealed class ProjectArrowsTests
         ["Telemetry"] = ["Go", "Timing"],
         ["Platform"] = ["Contracts", "Formats", "Go", "Timing"],
         ["TemplateFunctions"] = ["Contracts", "Formats", "Go"],
-        ["TemplateRunner"] = ["Contracts", "Formats", "Go", "Platform", "TemplateFunctions", "Timing"],
+        ["TemplateRunner"] = ["Contracts", "Formats", "Go", "Platform", "Telemetry", "TemplateFunctions", "Timing"],
         ["Proxy"] = ["Contracts", "Fields.Generator", "Mesh", "Platform", "Telemetry", "Timing"],
         ["Server"] =
             ["Acl", "Contracts", "Fields.Generator", "Formats", "Gossip", "Platform", "Raft", "State", "Storage", "Telemetry", "Timing"],

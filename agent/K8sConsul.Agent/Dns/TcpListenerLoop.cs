@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Dns;
+using K8sConsul.Listening;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
@@ -58,14 +59,9 @@ internal sealed partial class TcpListenerLoop : IDisposable
     {
         try
         {
-            while (true)
+            var acceptor = new SocketAcceptor(_socket, _time, _logger);
+            while (await acceptor.AcceptAsync(_stopping.Token).ConfigureAwait(false) is { } connection)
             {
-                Socket? connection = await AcceptOneAsync().ConfigureAwait(false);
-                if (connection is null)
-                {
-                    continue;
-                }
-
                 if (Interlocked.Increment(ref _running) - 1 > _limits.TcpConnectionsMax)
                 {
                     // Clients that do come through matter more than those that pile up.
@@ -78,28 +74,9 @@ internal sealed partial class TcpListenerLoop : IDisposable
                 _ = ServeAsync(connection);
             }
         }
-        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
-        {
-            // Asked to stop.
-        }
         finally
         {
             Leave();
-        }
-    }
-
-    private async ValueTask<Socket?> AcceptOneAsync()
-    {
-        try
-        {
-            return await _socket.AcceptAsync(_stopping.Token).ConfigureAwait(false);
-        }
-        catch (SocketException failure)
-        {
-            // A client that is gone again, or no file handles left: either passes, but the latter not at once.
-            LogAcceptFailed(_logger, failure.Message);
-            await Task.Delay(TimeSpan.FromMilliseconds(100), _time, _stopping.Token).ConfigureAwait(false);
-            return null;
         }
     }
 

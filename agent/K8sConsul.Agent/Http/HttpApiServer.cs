@@ -9,6 +9,7 @@ using K8sConsul.Api;
 using K8sConsul.Api.Memory;
 using K8sConsul.Go;
 using K8sConsul.Grpc.Net;
+using K8sConsul.Listening;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State.Acl;
 using Microsoft.AspNetCore.Connections;
@@ -130,7 +131,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         var transport = new SocketTransportOptions { CreateBoundListenSocket = Bind, MaxReadBufferSize = MemoryBudget.SmallBytesMax };
         _kestrel = new KestrelServer(
             Microsoft.Extensions.Options.Options.Create(options),
-            new SocketTransportFactory(Microsoft.Extensions.Options.Options.Create(transport), _loggers),
+            new KestrelTransport(transport, _time, _logger),
             _loggers);
         try
         {

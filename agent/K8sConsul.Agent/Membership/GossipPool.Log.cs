@@ -32,9 +32,6 @@ public sealed partial class GossipPool
     [LoggerMessage(EventId = 3103, Level = LogLevel.Error, Message = "memberlist: Error reading UDP packet: {Error}")]
     private partial void LogReceiveFailed(string error);
 
-    [LoggerMessage(EventId = 3104, Level = LogLevel.Error, Message = "memberlist: Error accepting TCP connection: {Error}")]
-    private partial void LogAcceptFailed(string error);
-
     [LoggerMessage(EventId = 3105, Level = LogLevel.Error, Message = "memberlist: Too many pending push/pull requests")]
     private partial void LogTooManyStreams();
 

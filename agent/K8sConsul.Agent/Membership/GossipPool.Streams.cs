@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Threading.Channels;
 using K8sConsul.Gossip;
 using K8sConsul.Gossip.Wire;
+using K8sConsul.Listening;
 using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Membership;
@@ -28,41 +29,22 @@ public sealed partial class GossipPool
     private readonly ConcurrentDictionary<StreamId, CancellationTokenSource> _outgoing = new();
     private long _incomingSequence;
 
-    private async Task AcceptStreamsAsync()
+    private async Task AcceptStreamsAsync(SocketAcceptor acceptor)
     {
-        while (!_stop.IsCancellationRequested)
+        while (await acceptor.AcceptAsync(_stop.Token) is { } socket)
         {
-            try
+            _metrics.TcpAccepted.Increment();
+            if (_incoming.Count >= IncomingStreamCountMax)
             {
-                Socket socket = await _sockets.Tcp.AcceptAsync(_stop.Token);
-                _metrics.TcpAccepted.Increment();
-                if (_incoming.Count >= IncomingStreamCountMax)
-                {
-                    LogTooManyStreams();
-                    socket.Dispose();
-                    continue;
-                }
+                LogTooManyStreams();
+                socket.Dispose();
+                continue;
+            }
 
-                var stream = new StreamId(Interlocked.Increment(ref _incomingSequence), Incoming: true);
-                var answer = new TaskCompletionSource<byte[]?>(TaskCreationOptions.RunContinuationsAsynchronously);
-                _incoming[stream] = answer;
-                _streamTasks.Add(Task.Run(() => ServeStreamAsync(socket, stream, answer.Task)));
-            }
-            catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException && _stop.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (SocketException e)
-            {
-                if (_stop.IsCancellationRequested)
-                {
-                    return;
-                }
-
-                // For example no file descriptors left: memberlist backs off as well, so that the processor is not burnt.
-                LogAcceptFailed(e.Message);
-                await Task.WhenAny(Task.Delay(TimeSpan.FromMilliseconds(100), _time, _stop.Token));
-            }
+            var stream = new StreamId(Interlocked.Increment(ref _incomingSequence), Incoming: true);
+            var answer = new TaskCompletionSource<byte[]?>(TaskCreationOptions.RunContinuationsAsynchronously);
+            _incoming[stream] = answer;
+            _streamTasks.Add(Task.Run(() => ServeStreamAsync(socket, stream, answer.Task)));
         }
     }
 

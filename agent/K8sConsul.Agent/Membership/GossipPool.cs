@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Threading.Channels;
 using K8sConsul.Gossip;
 using K8sConsul.Gossip.Wire;
+using K8sConsul.Listening;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
@@ -211,7 +212,13 @@ public sealed partial class GossipPool : IAsyncDisposable
         _node.Start(Now, previous);
         CarryOut();
         _metrics.Turned(default, _node.Counters, _view.Stats, started);
-        _loops = [Task.Run(OwnAsync, CancellationToken.None), Task.Run(ReceivePacketsAsync, CancellationToken.None), Task.Run(AcceptStreamsAsync, CancellationToken.None)];
+        var acceptor = new SocketAcceptor(_sockets.Tcp, _time, _logger);
+        _loops =
+        [
+            Task.Run(OwnAsync, CancellationToken.None),
+            Task.Run(ReceivePacketsAsync, CancellationToken.None),
+            Task.Run(() => AcceptStreamsAsync(acceptor), CancellationToken.None),
+        ];
     }
 
     private TimeSpan Now => _time.GetElapsedTime(_startTimestamp);

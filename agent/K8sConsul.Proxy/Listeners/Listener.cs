@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Listening;
 using K8sConsul.Proxy.Transport;
 using K8sConsul.Proxy.Tunnels;
 
@@ -8,9 +9,6 @@ namespace K8sConsul.Proxy.Listeners;
 /// <summary>A listening socket and the connections that it accepted.</summary>
 internal sealed class Listener : IAsyncDisposable
 {
-    private static readonly TimeSpan _acceptBackoff = TimeSpan.FromMilliseconds(100);
-
-    private readonly EndPoint _address;
     private readonly Socket _socket;
     private readonly ProxyRuntime _runtime;
     private readonly HashSet<Connection> _connections = [];
@@ -25,14 +23,14 @@ internal sealed class Listener : IAsyncDisposable
     /// <exception cref="IOException">The address cannot be bound.</exception>
     public Listener(EndPoint address, ListenerHandler handler, ProxyRuntime runtime, UnixFileMode? mode = null)
     {
-        _address = address;
         _handler = handler;
         _runtime = runtime;
         Unused = new UnusedConnections(runtime.UnusedConnectionsMax);
         Admitted = new AdmittedConnections(runtime.Time);
         _socket = ListenSocket.Open(address, mode);
         runtime.OwnPorts.Add(this, address);
-        _accepting = Task.Run(AcceptAsync);
+        var acceptor = new SocketAcceptor(_socket, runtime.Time, runtime.Logger);
+        _accepting = Task.Run(() => AcceptAsync(acceptor));
     }
 
     public ListenerHandler Handler => _handler;
@@ -136,24 +134,12 @@ internal sealed class Listener : IAsyncDisposable
         }
     }
 
-    private async Task AcceptAsync()
+    private async Task AcceptAsync(SocketAcceptor acceptor)
     {
-        while (!_closed)
+        while (await acceptor.AcceptAsync(CancellationToken.None) is { } socket)
         {
-            try
-            {
-                // Drained waits for these tasks.
-                Socket socket = await _socket.AcceptAsync();
-                _ = ServeAsync(socket, () => new Link(socket), connection => _handler.ServeAsync(connection));
-            }
-            catch (Exception failure) when (Link.IsFailure(failure))
-            {
-                if (!_closed)
-                {
-                    _runtime.Logger.AcceptFailed(_address, failure.Message);
-                    await Task.Delay(_acceptBackoff, _runtime.Time);
-                }
-            }
+            // Drained waits for these tasks.
+            _ = ServeAsync(socket, () => new Link(socket), connection => _handler.ServeAsync(connection));
         }
     }
 

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Grpc.AspNetCore.Server.Model;
 using K8sConsul.Grpc.Net;
+using K8sConsul.Listening;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.Subscriptions;
@@ -12,7 +13,6 @@ using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -74,8 +74,7 @@ internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
             listen.Use(new DirectCalls(this, options, loggers.CreateLogger<DirectCalls>(), _stopping.Token).Guard);
             Listening = listen;
         });
-        _kestrel = new KestrelServer(
-            Options.Create(kestrel), new SocketTransportFactory(Options.Create(new SocketTransportOptions { NoDelay = true }), loggers), loggers);
+        _kestrel = new KestrelServer(Options.Create(kestrel), new KestrelTransport(loggers.CreateLogger<RpcHost>()), loggers);
     }
 
     /// <summary>The bound address; its port is the real one when 0 was asked for.</summary>

@@ -8,6 +8,7 @@ using k8s.Models;
 using K8sConsul.Contracts.Certificates;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities.Injection;
+using K8sConsul.Listening;
 using K8sConsul.Operator.Objects;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
@@ -49,6 +50,7 @@ internal sealed class WebhookServer(KubeApi api, PodAdmission admission, TimePro
                 kestrel.ListenAnyIP(WebhookEndpoint.Port, UseTls);
             }
         });
+        builder.Services.AddKestrelTransport();
         WebApplication web = builder.Build();
         web.MapPost(InjectPath, Review((request, token) => admission.InjectAsync(request, byDefault: false, token)));
         web.MapPost(DefaultPath, Review((request, token) => admission.InjectAsync(request, byDefault: true, token)));

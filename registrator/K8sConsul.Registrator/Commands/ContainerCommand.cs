@@ -73,7 +73,8 @@ internal sealed partial class ContainerCommand(Surroundings surroundings)
             var engine = new DockerEngine(docker, tags, surroundings.Time);
             var source = new DockerSource(engine, _options, host, limit => ResolveAsync(host, limit), surroundings.Time, logger);
             var keeper = new ServiceReconciler(source, agent, surroundings.Time, logger);
-            await StatusServer.RunBesideAsync(_listen, keeper.RunAsync, static () => null, () => keeper.Trouble, stop).ConfigureAwait(false);
+            await StatusServer.RunBesideAsync(_listen, keeper.RunAsync, static () => null, () => keeper.Trouble, logger, stop)
+                .ConfigureAwait(false);
             return 0;
         }
         catch (TemplateException failure)

@@ -111,7 +111,7 @@ internal sealed partial class PodCommand(Surroundings surroundings)
             OnSynced = agentWaits ? token => agent.SendAsync(RegistratorApi.Synced(), token) : null,
         };
         StandIn? standIn = agentWaits ? new StandIn(token => agent.SendAsync(RegistratorApi.StandIn(), token), Follow, time, logger) : null;
-        await StatusServer.RunBesideAsync(_listen, Work, () => Silence(source), () => keeper.Trouble, stop).ConfigureAwait(false);
+        await StatusServer.RunBesideAsync(_listen, Work, () => Silence(source), () => keeper.Trouble, logger, stop).ConfigureAwait(false);
         return 0;
 
         Task Work(CancellationToken token) => WorkAsync(keeper, standIn, token);

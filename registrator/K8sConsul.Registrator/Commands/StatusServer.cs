@@ -1,4 +1,5 @@
 using System.Net;
+using K8sConsul.Listening;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -14,10 +15,16 @@ internal static class StatusServer
     /// <param name="work">What runs until it is cancelled.</param>
     /// <param name="live">Why it should be restarted; null when all is well.</param>
     /// <param name="ready">Why its services are not all registered yet; null when they are.</param>
+    /// <param name="logger">For failed accepts.</param>
     /// <param name="stop">Ends both.</param>
     /// <exception cref="IOException">Somebody else listens there.</exception>
     public static async Task RunBesideAsync(
-        IPEndPoint? endpoint, Func<CancellationToken, Task> work, Func<string?> live, Func<string?> ready, CancellationToken stop)
+        IPEndPoint? endpoint,
+        Func<CancellationToken, Task> work,
+        Func<string?> live,
+        Func<string?> ready,
+        ILogger logger,
+        CancellationToken stop)
     {
         if (endpoint is null)
         {
@@ -39,6 +46,7 @@ internal static class StatusServer
                 kestrel.Listen(endpoint);
             }
         });
+        builder.Services.AddKestrelTransport(logger);
         await using WebApplication server = builder.Build();
         server.MapMetrics();
         server.MapGet("/livez", context => AnswerAsync(context, live()));

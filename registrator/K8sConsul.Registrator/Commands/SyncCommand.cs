@@ -75,7 +75,8 @@ internal sealed class SyncCommand(Surroundings surroundings)
         };
         var context = new SyncContext(settings, kube, consul, surroundings.Time, surroundings.Log.CreateLogger("sync"));
         string? problem = null;
-        await StatusServer.RunBesideAsync(_flags.Listen, WorkAsync, live: () => null, ready: () => null, stop).ConfigureAwait(false);
+        await StatusServer.RunBesideAsync(_flags.Listen, WorkAsync, live: () => null, ready: () => null, context.Logger, stop)
+            .ConfigureAwait(false);
         return problem;
 
         async Task WorkAsync(CancellationToken ending) => problem = await LeadAsync(context, ending).ConfigureAwait(false);

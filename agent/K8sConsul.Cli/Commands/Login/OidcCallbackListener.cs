@@ -3,11 +3,11 @@ using System.Net.Sockets;
 using K8sConsul.Api;
 using K8sConsul.Api.Tokens;
 using K8sConsul.Go;
+using K8sConsul.Listening;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
@@ -41,7 +41,7 @@ internal sealed class OidcCallbackListener : IHttpApplication<IFeatureCollection
     {
         var server = new KestrelServer(
             Options.Create(OptionsFor(address)),
-            new SocketTransportFactory(Options.Create(new SocketTransportOptions()), NullLoggerFactory.Instance),
+            new KestrelTransport(NullLogger.Instance),
             NullLoggerFactory.Instance);
         var listener = new OidcCallbackListener(server, state);
         try

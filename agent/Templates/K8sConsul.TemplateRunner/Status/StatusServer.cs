@@ -2,12 +2,13 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using K8sConsul.Go;
+using K8sConsul.Listening;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
@@ -30,8 +31,9 @@ internal sealed class StatusServer : IHttpApplication<IFeatureCollection>, IAsyn
     /// <summary>Listens from now on.</summary>
     /// <param name="address"><c>host:port</c> with an IP address; without a host it is every address.</param>
     /// <param name="status">What is told: that of the run that is on.</param>
+    /// <param name="logger">For failed accepts.</param>
     /// <returns>Null with the reason when it cannot.</returns>
-    public static async Task<(StatusServer? Server, string Error)> StartAsync(string address, Func<RunStatus> status)
+    public static async Task<(StatusServer? Server, string Error)> StartAsync(string address, Func<RunStatus> status, ILogger logger)
     {
         string full = address.StartsWith(':') ? "0.0.0.0" + address : address;
         if (!IPEndPoint.TryParse(full, out IPEndPoint? endPoint) || endPoint.Port == 0)
@@ -45,7 +47,7 @@ internal sealed class StatusServer : IHttpApplication<IFeatureCollection>, IAsyn
         options.Listen(endPoint, static listen => listen.Protocols = HttpProtocols.Http1);
         var server = new KestrelServer(
             Options.Create(options),
-            new SocketTransportFactory(Options.Create(new SocketTransportOptions()), NullLoggerFactory.Instance),
+            new KestrelTransport(logger),
             NullLoggerFactory.Instance);
         var started = new StatusServer(server, status);
         try
