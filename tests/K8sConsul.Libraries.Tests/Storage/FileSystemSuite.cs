@@ -209,6 +209,34 @@ public sealed class PhysicalFileSystemTests : FileSystemSuite
         Assert.Equal(User, File.GetUnixFileMode(PathOf("d/f")));
     }
 
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    public void A_flush_fails_when_a_restart_would_not_find_the_file(bool isDeleted, bool isReplaced)
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "it needs statx");
+        Files.CreateDirectory(PathOf("d"));
+        using IStorageFile file = Files.Create(PathOf("d/f"));
+        file.Flush();
+
+        Directory.Move(PathOf("d"), PathOf("old"));
+        if (isDeleted)
+        {
+            Directory.Delete(PathOf("old"), recursive: true);
+        }
+
+        if (isReplaced)
+        {
+            Files.CreateDirectory(PathOf("d"));
+            Files.Create(PathOf("d/f")).Dispose();
+        }
+
+        file.Write(0, "lost"u8);
+        Assert.Contains("deleted, moved or replaced", Assert.Throws<StorageException>(file.Flush).Message);
+    }
+
     /// <summary>Only a lock that somebody holds is told as one; a name that is too long stands for all else, such as a file system that is read-only.</summary>
     [Fact]
     public void A_lock_file_that_cannot_be_made_is_not_taken_for_a_held_one()

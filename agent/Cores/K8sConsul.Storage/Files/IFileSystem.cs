@@ -43,6 +43,7 @@ public interface IStorageFile : IDisposable
     void Write(long offset, ReadOnlySpan<byte> data);
 
     /// <summary>Everything written is durable when this returns. Once it has failed, nobody can know what is (fsyncgate): never retried.</summary>
+    /// <remarks>On the real disk it also fails if <see cref="Path"/> no longer leads to this file.</remarks>
     void Flush();
 
     /// <summary>Cuts or extends.</summary>

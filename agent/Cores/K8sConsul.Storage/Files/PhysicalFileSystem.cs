@@ -129,6 +129,8 @@ public sealed class PhysicalFileSystem : IFileSystem
 
     private sealed class PhysicalFile(string path, FileStream stream) : IStorageFile
     {
+        private readonly FileIdentity? _identity = stream.CanWrite ? FileIdentity.Of(path) : null;
+
         public string Path => path;
 
         public long Length => Guard("measure", path, () => RandomAccess.GetLength(stream.SafeFileHandle));
@@ -169,10 +171,23 @@ public sealed class PhysicalFileSystem : IFileSystem
             }
         }
 
-        public void Flush() => Guard("flush", path, () => NativeFlush.Data(stream.SafeFileHandle));
+        public void Flush()
+        {
+            Guard("flush", path, () => NativeFlush.Data(stream.SafeFileHandle));
+            RequireSameFileAtPath();
+        }
 
         public void SetLength(long length) => Guard("resize", path, () => RandomAccess.SetLength(stream.SafeFileHandle, length));
 
         public void Dispose() => stream.Dispose();
+
+        /// <summary>The kernel also flushes a file that was deleted or moved, but the next start would not find what was written.</summary>
+        private void RequireSameFileAtPath()
+        {
+            if (_identity is { } opened && FileIdentity.Of(path) is { } present && present != opened)
+            {
+                throw new StorageException("flush", path, "the file or its directory was deleted, moved or replaced while it was in use");
+            }
+        }
     }
 }
