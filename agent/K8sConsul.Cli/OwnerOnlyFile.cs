@@ -1,5 +1,6 @@
 using System.Text;
 using K8sConsul.Go;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Cli;
 
@@ -36,7 +37,7 @@ internal static class OwnerOnlyFile
         {
             if (folder.Length > 0)
             {
-                Directory.CreateDirectory(folder);
+                OwnerWritable.CreateDirectory(folder);
             }
 
             using (var file = new FileStream(temporary, CreateOptions()))

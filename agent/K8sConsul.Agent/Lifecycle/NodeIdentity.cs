@@ -10,8 +10,8 @@ internal static class NodeIdentity
     private const string FileName = "node-id";
     private const int UuidLength = 36;
 
-    /// <summary>All that the umask leaves.</summary>
-    private const UnixFileMode DirectoryMode = (UnixFileMode)0b111_111_111;
+    /// <summary>0755, as in Consul.</summary>
+    private const UnixFileMode DirectoryMode = (UnixFileMode)0b111_101_101;
 
     /// <summary>What is wrong with a configured ID, or null.</summary>
     public static string? FindError(IdentityConfig identity) => identity.NodeId.Length == 0 || Guid.TryParseExact(identity.NodeId, "D", out _)

@@ -8,6 +8,7 @@ using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Gossip;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Agent.Membership;
 
@@ -41,7 +42,7 @@ internal static class KeyringFile
         {
             try
             {
-                Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
+                OwnerWritable.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
                 Save(path, [key]);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -2,6 +2,7 @@ using System.Text;
 using System.Threading.Channels;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Gossip;
+using K8sConsul.Posix;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Membership;
@@ -60,7 +61,7 @@ internal sealed partial class SnapshotFile : IAsyncDisposable
         try
         {
             MakeDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
-            var file = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.Read);
+            FileStream file = OwnerWritable.Open(path, FileMode.OpenOrCreate, FileAccess.ReadWrite);
             previous = Read(file, rejoinAfterLeave, out int unreadable, out long completeBytes);
             if (unreadable > 0)
             {
@@ -82,7 +83,7 @@ internal sealed partial class SnapshotFile : IAsyncDisposable
     {
         try
         {
-            Directory.CreateDirectory(directory);
+            OwnerWritable.CreateDirectory(directory);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -192,7 +193,7 @@ internal sealed partial class SnapshotFile : IAsyncDisposable
     private void Compact()
     {
         string compacted = _path + ".compact";
-        using (var file = new FileStream(compacted, FileMode.Create, FileAccess.Write))
+        using (FileStream file = OwnerWritable.Open(compacted, FileMode.Create))
         {
             foreach (string line in _state.ToLines())
             {
@@ -205,6 +206,6 @@ internal sealed partial class SnapshotFile : IAsyncDisposable
         _file?.Dispose();
         _file = null;
         File.Move(compacted, _path, overwrite: true);
-        _file = new FileStream(_path, FileMode.Append, FileAccess.Write, FileShare.Read);
+        _file = OwnerWritable.Open(_path, FileMode.Append);
     }
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using K8sConsul.Go;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Cli.Completion;
 
@@ -27,8 +28,8 @@ internal sealed class ShellSetup(string home, string program)
                 return $"already installed at {FishFile}";
             }
 
-            Directory.CreateDirectory(Path.GetDirectoryName(FishFile)!);
-            File.WriteAllText(FishFile, $$"""
+            OwnerWritable.CreateDirectory(Path.GetDirectoryName(FishFile)!);
+            OwnerWritable.WriteAllText(FishFile, $$"""
 
                 function __complete_consul
                     set -lx COMP_LINE (commandline -cp)

@@ -1,6 +1,7 @@
 using System.Text;
 using K8sConsul.Logging;
 using K8sConsul.Mesh;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Proxy.Telemetry;
 
@@ -64,7 +65,8 @@ internal sealed class AccessLog : IAsyncDisposable
         if (sink.Type == "file")
         {
             // A file is opened for each batch, so it can be rotated without a signal.
-            File.AppendAllBytes(sink.Path, bytes);
+            using FileStream file = OwnerWritable.Open(sink.Path, FileMode.Append);
+            file.Write(bytes);
             return;
         }
 

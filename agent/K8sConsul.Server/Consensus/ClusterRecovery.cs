@@ -1,5 +1,6 @@
 using System.Text;
 using K8sConsul.Go;
+using K8sConsul.Posix;
 using K8sConsul.Raft;
 using K8sConsul.State;
 using K8sConsul.State.Snapshots;
@@ -194,7 +195,7 @@ public static partial class ClusterRecovery
         string peers = Path.Combine(directory, "peers.json");
         if (!File.Exists(info))
         {
-            await File.WriteAllTextAsync(info, PeersInfo).ConfigureAwait(false);
+            OwnerWritable.WriteAllText(info, PeersInfo);
             File.Delete(peers);
             return false;
         }

@@ -26,6 +26,12 @@ public sealed class PhysicalFileSystem : IFileSystem
         }
         else
         {
+            // The class library gives the mode only to the last directory, and 0777 to the parents that it creates.
+            foreach (string parent in parents.SkipLast(1).Reverse())
+            {
+                Directory.CreateDirectory(parent, mode);
+            }
+
             Directory.CreateDirectory(path, mode);
         }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Cli.Commands.Agent;
 
@@ -18,7 +19,7 @@ internal sealed class PidFile
     public string? TryWrite()
     {
         return _path.Length == 0 ? null : TryDo(
-            () => File.WriteAllText(_path, Environment.ProcessId.ToString(CultureInfo.InvariantCulture)),
+            () => OwnerWritable.WriteAllText(_path, Environment.ProcessId.ToString(CultureInfo.InvariantCulture)),
             $"Could not open pid file: open {_path}");
     }
 

@@ -5,6 +5,7 @@ using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Cli.Commands.Debugging;
 
@@ -58,7 +59,7 @@ internal sealed class DebugCollector(ConsulClient client, DebugPlan plan, string
     private async Task CollectIntervalAsync(TimeSpan length, CancellationToken stop)
     {
         string place = terminal.Clock.GetUtcNow().ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture);
-        Directory.CreateDirectory(Path.Combine(folder, place));
+        OwnerWritable.CreateDirectory(Path.Combine(folder, place));
         List<Task> parts = [Task.Delay(length, terminal.Clock, stop)];
         if (plan.Has(DebugTargets.Metrics))
         {
@@ -86,7 +87,7 @@ internal sealed class DebugCollector(ConsulClient client, DebugPlan plan, string
         async Task KeepAsync(string profile, string file, TimeSpan? recorded)
         {
             ConsulReply<byte[]> answer = await client.SendAsync(AgentApi.Profile(profile, recorded), stop).ConfigureAwait(false);
-            await File.WriteAllBytesAsync(Path.Combine(folder, place, file), answer.Value, stop).ConfigureAwait(false);
+            await OwnerWritable.WriteAsync(Path.Combine(folder, place, file), FileMode.Create, answer.Value, stop).ConfigureAwait(false);
         }
     }
 
@@ -94,7 +95,7 @@ internal sealed class DebugCollector(ConsulClient client, DebugPlan plan, string
     {
         using var limit = new CancellationTokenSource(length, terminal.Clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, stop);
-        FileStream file = File.Create(Path.Combine(folder, name));
+        FileStream file = OwnerWritable.Open(Path.Combine(folder, name), FileMode.Create);
         await using (file.ConfigureAwait(false))
         {
             try
@@ -127,7 +128,7 @@ internal sealed class DebugCollector(ConsulClient client, DebugPlan plan, string
             GoJsonText.Copy(json, writer);
         }
 
-        await File.WriteAllBytesAsync(Path.Combine(folder, name), text.WrittenMemory, stop).ConfigureAwait(false);
+        await OwnerWritable.WriteAsync(Path.Combine(folder, name), FileMode.Create, text.WrittenMemory, stop).ConfigureAwait(false);
     }
 
     private void WriteIndex()
@@ -152,6 +153,6 @@ internal sealed class DebugCollector(ConsulClient client, DebugPlan plan, string
 
         writer.EndArray();
         writer.EndObject();
-        File.WriteAllBytes(Path.Combine(folder, "index.json"), text.WrittenSpan);
+        OwnerWritable.WriteAllBytes(Path.Combine(folder, "index.json"), text.WrittenSpan);
     }
 }

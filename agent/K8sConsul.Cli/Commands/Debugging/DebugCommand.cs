@@ -6,6 +6,7 @@ using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Cli.Commands.Debugging;
 
@@ -142,7 +143,7 @@ internal sealed class DebugCommand : ClientCommand
 
         try
         {
-            Directory.CreateDirectory(folder);
+            OwnerWritable.CreateDirectory(folder);
             return true;
         }
         catch (ArgumentException)

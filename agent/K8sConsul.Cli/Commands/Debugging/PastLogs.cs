@@ -1,5 +1,6 @@
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Cli.Commands.Debugging;
 
@@ -24,7 +25,9 @@ internal static class PastLogs
                 file => IsLog(Path.GetFileNameWithoutExtension(file.Name)) && now.UtcDateTime - file.LastWriteTimeUtc <= period);
             foreach (FileInfo file in files)
             {
-                file.CopyTo(Path.Combine(Directory.CreateDirectory(Path.Combine(output, "logs")).FullName, file.Name));
+                string logs = Path.Combine(output, "logs");
+                OwnerWritable.CreateDirectory(logs);
+                file.CopyTo(Path.Combine(logs, file.Name));
             }
 
             return files.Length > 0 ? null : $"this machine has no file of {logFile} from that period";

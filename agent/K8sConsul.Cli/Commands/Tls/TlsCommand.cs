@@ -1,5 +1,6 @@
 using K8sConsul.Contracts.Certificates;
 using K8sConsul.Go;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Cli.Commands.Tls;
 
@@ -30,13 +31,12 @@ internal abstract class TlsCommand(Terminal terminal) : Command(terminal)
             {
                 if (Path.GetDirectoryName(file) is { Length: > 0 } folder)
                 {
-                    Directory.CreateDirectory(folder);
+                    OwnerWritable.CreateDirectory(folder);
                 }
 
-                FileStreamOptions options = file == keyFile
-                    ? OwnerOnlyFile.CreateOptions()
-                    : new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-                using var stream = new StreamWriter(new FileStream(file, options));
+                using var stream = new StreamWriter(file == keyFile
+                    ? new FileStream(file, OwnerOnlyFile.CreateOptions())
+                    : OwnerWritable.Open(file, FileMode.CreateNew));
                 stream.Write(text);
             }
             catch (Exception failure) when (GoErrors.IsFileFailure(failure))

@@ -1,5 +1,6 @@
 using System.Globalization;
 using K8sConsul.Go;
+using K8sConsul.Posix;
 using K8sConsul.TemplateRunner.Configuration;
 using Microsoft.Extensions.Logging;
 
@@ -82,7 +83,7 @@ internal sealed partial class Presence(TimeProvider time, ILogger logger) : IAsy
         {
             if (path.Length > 0)
             {
-                File.WriteAllText(path, Environment.ProcessId.ToString(CultureInfo.InvariantCulture));
+                OwnerWritable.WriteAllText(path, Environment.ProcessId.ToString(CultureInfo.InvariantCulture));
             }
 
             return null;

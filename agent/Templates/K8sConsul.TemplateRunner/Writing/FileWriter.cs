@@ -11,9 +11,6 @@ namespace K8sConsul.TemplateRunner.Writing;
 /// </summary>
 internal sealed class FileWriter(Owners owners)
 {
-    private const UnixFileMode NewFolderMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
-        | UnixFileMode.GroupRead | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
-
     private static readonly UTF8Encoding _utf8 = new(encoderShouldEmitUTF8Identifier: false);
 
     /// <summary>Writes unless the destination is already as it should be.</summary>
@@ -134,6 +131,6 @@ internal sealed class FileWriter(Owners owners)
             throw new RenderFailedException("parent directory is missing");
         }
 
-        Directory.CreateDirectory(folder, NewFolderMode);
+        OwnerWritable.CreateDirectory(folder);
     }
 }
