@@ -28,6 +28,17 @@ public sealed class MeshCaSettingsTests
     }
 
     [Fact]
+    public void A_common_setting_is_kept_in_any_spelling()
+    {
+        var toVault = new MeshCaSpec { Vault = Vault };
+
+        JsonObject inVault = MeshCaSettings.ChangeOf(toVault, JsonNode.Parse("""{"Provider":"consul","Config":{"leaf_cert_ttl":"5h"}}"""))!;
+
+        Assert.Equal("5h", (string?)inVault["Config"]!["leaf_cert_ttl"]);
+        Assert.Null(MeshCaSettings.ChangeOf(toVault, inVault));
+    }
+
+    [Fact]
     public void A_change_of_the_provider_keeps_the_common_settings_and_is_made_once()
     {
         var toVault = new MeshCaSpec { Vault = Vault };

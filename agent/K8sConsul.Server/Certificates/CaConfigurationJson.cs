@@ -44,9 +44,7 @@ internal static class CaConfigurationJson
                     "provider" => config with { Provider = JsonDecode.Text(value, ".Provider") },
                     "config" => config with
                     {
-                        Config = Serialize(CaSecrets.Reveal(
-                            Normalize(JsonDecode.Members(value, ".Config", "map[string]interface {}")),
-                            CaSettings.ReadStored(stored?.Config ?? string.Empty))),
+                        Config = ReadSettings([.. JsonDecode.Members(value, ".Config", "map[string]interface {}")], stored),
                     },
                     "state" => config with { State = JsonDecode.Map(value, ".State") },
                     "forcewithoutcrosssigning" or "force_without_cross_signing" =>
@@ -74,7 +72,7 @@ internal static class CaConfigurationJson
         json.String(config.Provider);
         json.Name("Config"u8);
         json.BeginObject();
-        foreach ((string name, GoJsonValue value) in CaSettings.MembersOf(config.Config))
+        foreach ((string name, GoJsonValue value) in CaSpellings.AsWritten(CaSettings.MembersOf(config.Config)))
         {
             json.Name(name);
             json.Value(CaSecrets.Hide(name, value));
@@ -92,6 +90,12 @@ internal static class CaConfigurationJson
         json.Name("ModifyIndex"u8);
         json.Number(config.ModifyIndex);
         json.EndObject();
+    }
+
+    private static string ReadSettings(List<Member> given, CaConfigurationRecord? stored)
+    {
+        List<Member> settings = CaSecrets.Reveal(Normalize(given), CaSettings.ReadStored(stored?.Config ?? string.Empty));
+        return Serialize(CaSpellings.Remember(settings, given.Select(static member => member.Key)));
     }
 
     /// <summary>The agent's files may choose the trust domain of a new CA. That is no setting of the provider.</summary>

@@ -74,7 +74,7 @@ internal static class MeshCaSettings
         string provider = ProviderOf(spec);
         JsonObject present = stored?["Config"] as JsonObject ?? [];
         JsonObject wanted = provider == "vault" ? ConfigOf(spec.Vault!) : [];
-        foreach (string name in CommonSettings.Where(present.ContainsKey))
+        foreach (string name in present.Select(static setting => setting.Key).Where(IsCommon))
         {
             wanted[name] = present[name]?.DeepClone();
         }
@@ -83,6 +83,10 @@ internal static class MeshCaSettings
         bool isFollowed = (string?)stored?["Provider"] == provider && (provider == "consul" || JsonNode.DeepEquals(wanted, present));
         return isFollowed ? null : new JsonObject { ["Provider"] = provider, ["Config"] = wanted };
     }
+
+    /// <summary>The servers return a setting in the spelling in which it was written.</summary>
+    private static bool IsCommon(string name) =>
+        CommonSettings.Contains(name.Replace("_", string.Empty, StringComparison.Ordinal), StringComparer.OrdinalIgnoreCase);
 
     /// <summary>In the form in which the servers return it.</summary>
     private static JsonObject ConfigOf(VaultCaSpec vault)
