@@ -47,8 +47,16 @@ public sealed class Inventory
 
     public bool IsServer(string node) => HasAgent(node) && _items.ContainsKey(new ItemId(ItemId.Service, "consul", node));
 
-    /// <summary>Adds or replaces an item, without its indexes and its hash.</summary>
-    public void Add(ItemId id, Fields fields) => _items[id] = fields.Remove("CreateIndex", "ModifyIndex", "Hash").Encode();
+    /// <summary>Adds or replaces an item, without its indexes and the fields that Consul derives from others.</summary>
+    public void Add(ItemId id, Fields fields)
+    {
+        if (HasDerivedProtocol(id, fields))
+        {
+            fields.Remove("Protocol");
+        }
+
+        _items[id] = fields.Remove("CreateIndex", "ModifyIndex", "Hash").Encode();
+    }
 
     /// <summary>What is here, but missing or different in the other. It names fields, never their values.</summary>
     public IEnumerable<(ItemId Id, string What)> NotIn(Inventory other)
@@ -65,6 +73,17 @@ public sealed class Inventory
                 yield return (id, string.Join(", ", differing.Select(static leaf => GoText.Quote(leaf.Path[1..]))));
             }
         }
+    }
+
+    /// <summary>Consul stores a copy of <c>Config.protocol</c> in proxy-defaults.</summary>
+    private static bool HasDerivedProtocol(ItemId id, Fields entry)
+    {
+        if (id != new ItemId(ItemId.ConfigEntry, "proxy-defaults/global"))
+        {
+            return false;
+        }
+
+        return entry.Text("Protocol").Equals(entry.Map("Config").Text("protocol"), StringComparison.OrdinalIgnoreCase);
     }
 
     private void Add(StateRecord record)
