@@ -114,7 +114,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
                     // middleware below provides TLS.
                     listen.Use(new SilentConnections(Options.HandshakeTimeout, _time).Guard);
                     listen.Use(PlainHttp.Refuse);
-                    listen.Use(new TlsConnections(tls, Options.HandshakeTimeout, _time, _logger).Guard);
+                    listen.Use(new TlsConnections(tls, Options.HandshakeTimeout, _time, _logger) { AlertsWithoutCertificate = true }.Guard);
                 }
             };
             if (listener.EndPoint is UnixDomainSocketEndPoint unix)

@@ -1,5 +1,8 @@
 using System.Globalization;
 using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Agent.Tests.Support;
 
@@ -45,6 +48,34 @@ public sealed class HttpsTests : IDisposable
         await AskAsync(known);
         await Assert.ThrowsAsync<HttpRequestException>(() => AskAsync(unknown));
         await Assert.ThrowsAsync<HttpRequestException>(() => AskAsync(nobody));
+    }
+
+    [Theory]
+    [InlineData(SslProtocols.Tls12, "alert handshake failure")]
+    [InlineData(SslProtocols.Tls13, "alert certificate required")]
+    public async Task A_client_without_a_certificate_gets_an_alert(SslProtocols version, string alert)
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "the texts are OpenSSL's");
+        CancellationToken cancellationToken = TestContext.Current.CancellationToken;
+        using X509Certificate2 server = _authority.Issue("server");
+        await using OurAgent agent = await StartAsync("verify_incoming_https = true");
+        using var tcp = new TcpClient();
+        await tcp.ConnectAsync(IPAddress.Loopback, _port, cancellationToken);
+        await using var tls = new SslStream(tcp.GetStream());
+        var options = new SslClientAuthenticationOptions
+        {
+            EnabledSslProtocols = version,
+            RemoteCertificateValidationCallback = (_, shown, _, _) => server.Equals(shown),
+        };
+
+        // In TLS 1.3 the client has finished its handshake before the server sees that the certificate is missing.
+        Exception failure = await Assert.ThrowsAnyAsync<Exception>(async () =>
+        {
+            await tls.AuthenticateAsClientAsync(options, cancellationToken);
+            await tls.ReadExactlyAsync(new byte[1], cancellationToken);
+        });
+
+        Assert.Contains(alert, failure.GetBaseException().Message);
     }
 
     [Fact]

@@ -6,6 +6,9 @@ namespace K8sConsul.Grpc.Net;
 /// <summary>A connection's pipes as the stream that <see cref="System.Net.Security.SslStream"/> wants. Asynchronous only.</summary>
 public sealed class DuplexPipeStream(IDuplexPipe pipe) : Stream
 {
+    /// <summary>Runs once, before the next write.</summary>
+    public Action? BeforeNextWrite { get; set; }
+
     public override bool CanRead => true;
 
     public override bool CanSeek => false;
@@ -40,8 +43,16 @@ public sealed class DuplexPipeStream(IDuplexPipe pipe) : Stream
         }
     }
 
-    public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+    public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        if (BeforeNextWrite is { } action)
+        {
+            BeforeNextWrite = null;
+            action();
+        }
+
         await pipe.Output.WriteAsync(buffer, cancellationToken).ConfigureAwait(false);
+    }
 
     public override async Task FlushAsync(CancellationToken cancellationToken) =>
         await pipe.Output.FlushAsync(cancellationToken).ConfigureAwait(false);

@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Posix;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
@@ -17,12 +18,21 @@ namespace K8sConsul.Grpc.Net;
 /// <param name="timeout">For a handshake; zero or less waits for ever.</param>
 public sealed partial class TlsConnections(Func<SslServerAuthenticationOptions> tls, TimeSpan timeout, TimeProvider time, ILogger logger)
 {
+    private const string NoCertificate = "tls: client didn't provide a certificate";
+
+    /// <summary>
+    /// Where a client certificate is asked for, a client without one gets the TLS alert. The validation callback is not asked then, so
+    /// this does not suit a port whose callback lets such clients in.
+    /// </summary>
+    public bool AlertsWithoutCertificate { get; init; }
+
     public ConnectionDelegate Guard(ConnectionDelegate next) => context => ServeAsync(context, next);
 
     private async Task ServeAsync(ConnectionContext context, ConnectionDelegate next)
     {
         string? refusal = null;
-        SslStream stream = new(new DuplexPipeStream(context.Transport), leaveInnerStreamOpen: true);
+        var transport = new DuplexPipeStream(context.Transport);
+        SslStream stream = new(transport, leaveInnerStreamOpen: true);
         await using (stream.ConfigureAwait(false))
         {
             using (CancellationTokenSource limit = new(timeout > TimeSpan.Zero ? timeout : Timeout.InfiniteTimeSpan, time))
@@ -41,11 +51,17 @@ public sealed partial class TlsConnections(Func<SslServerAuthenticationOptions> 
                         };
                     }
 
+                    if (AlertsWithoutCertificate && handshake.ClientCertificateRequired)
+                    {
+                        transport.BeforeNextWrite = () => OpenSslHandshake.RequireClientCertificate(stream);
+                    }
+
                     await stream.AuthenticateAsServerAsync(handshake, limit.Token).ConfigureAwait(false);
                 }
                 catch (Exception e) when (e is AuthenticationException or IOException or OperationCanceledException)
                 {
-                    LogHandshakeFailed(logger, context.RemoteEndPoint, refusal ?? e.GetBaseException().Message);
+                    refusal ??= OpenSslHandshake.IsMissingCertificate(e) ? NoCertificate : e.GetBaseException().Message;
+                    LogHandshakeFailed(logger, context.RemoteEndPoint, refusal);
                     return;
                 }
             }
@@ -70,7 +86,7 @@ public sealed partial class TlsConnections(Func<SslServerAuthenticationOptions> 
     }
 
     private static string Describe(X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors) =>
-        certificate is null ? "tls: client didn't provide a certificate" : TlsDialer.Describe(string.Empty, certificate, chain, errors);
+        certificate is null ? NoCertificate : TlsDialer.Describe(string.Empty, certificate, chain, errors);
 
     [LoggerMessage(EventId = 7110, Level = LogLevel.Warning, Message = "TLS handshake failed: from={RemoteEndPoint} error={Error}")]
     private static partial void LogHandshakeFailed(ILogger logger, System.Net.EndPoint? remoteEndPoint, string error);

@@ -1,0 +1,49 @@
+using System.Net.Security;
+using System.Reflection;
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+
+namespace K8sConsul.Posix;
+
+/// <summary>Makes OpenSSL send the TLS alert to a client that shows no certificate.</summary>
+/// <remarks>
+/// On Linux, .NET 10 checks the certificate after the handshake, and then closes the connection without an alert (dotnet/runtime #18837).
+/// It has no option for this, so the flag is set on its private handle. Where that is not possible, only the alert is missing: the
+/// validation callback still refuses the client. Remove this class with the runtime that sends alerts itself.
+/// </remarks>
+public static partial class OpenSslHandshake
+{
+    private const string Library = "libssl.so.3";
+
+    /// <summary>SSL_VERIFY_FAIL_IF_NO_PEER_CERT.</summary>
+    private const int FailWithoutCertificate = 0x02;
+
+    /// <summary>ERR_LIB_SSL with SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE.</summary>
+    private const int NoCertificateError = 0x0A0000C7;
+
+    private static readonly FieldInfo? _context =
+        typeof(SslStream).GetField("_securityContext", BindingFlags.Instance | BindingFlags.NonPublic);
+
+    /// <summary>Call during a server's handshake, after the ClientHello was read and before the client's next message is.</summary>
+    public static void RequireClientCertificate(SslStream server)
+    {
+        // The handle must go to the library that created it.
+        if (OperatingSystem.IsLinux() && SafeEvpPKeyHandle.OpenSslVersion >> 28 == 3
+            && _context?.GetValue(server) is SafeHandle { IsInvalid: false, IsClosed: false } ssl
+            && ssl.GetType().Name is "SafeSslHandle")
+        {
+            // Without a new callback, OpenSSL keeps that of the runtime.
+            SetVerify(ssl, GetVerifyMode(ssl) | FailWithoutCertificate, callback: 0);
+        }
+    }
+
+    /// <summary>Whether a handshake failed because of <see cref="RequireClientCertificate"/>.</summary>
+    public static bool IsMissingCertificate(Exception failure) =>
+        failure.GetBaseException() is CryptographicException { HResult: NoCertificateError };
+
+    [LibraryImport(Library, EntryPoint = "SSL_get_verify_mode")]
+    private static partial int GetVerifyMode(SafeHandle ssl);
+
+    [LibraryImport(Library, EntryPoint = "SSL_set_verify")]
+    private static partial void SetVerify(SafeHandle ssl, int mode, nint callback);
+}
