@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Security.Cryptography;
 using K8sConsul.Go;
 
 namespace K8sConsul.Contracts.Client.Transport;
@@ -227,6 +228,8 @@ internal sealed class HandlerTransport : IDisposable
             AuthenticationException tls => ClientTls.Explain(tls),
             HttpIOException { HttpRequestError: HttpRequestError.ResponseEnded } => "EOF",
             IOException { InnerException: SocketException socket } => $"read {target}: read: {GoErrors.OfSocket(socket)}",
+            // In TLS 1.3 the alert about a client's certificate arrives after the handshake.
+            IOException read when read.GetBaseException() is CryptographicException alert => $"remote error: tls: {alert.Message}",
             _ => failure.Message,
         };
         return new TransportException(text, failure);
