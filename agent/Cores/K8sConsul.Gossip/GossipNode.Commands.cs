@@ -41,6 +41,15 @@ public sealed partial class GossipNode
 
         _phase = NodePhase.Leaving;
         SnapshotLeave();
+        if (_memberlist.HasWithdrawn)
+        {
+            // The pool would apply our leave to the member that has our place.
+            _memberlist.LeaveSilently();
+            _phase = NodePhase.Left;
+            Complete(operation, error: null);
+            return operation;
+        }
+
         LeaveIntent intent = NextLeaveIntent(_self.Name, prune: false);
         ApplyLeaveIntent(intent);
         if (!AnyOtherAlive())

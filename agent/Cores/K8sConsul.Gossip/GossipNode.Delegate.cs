@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Net;
 using K8sConsul.Gossip.Wire;
 using K8sConsul.MessagePack;
@@ -26,21 +27,32 @@ public sealed partial class GossipNode
                     return $"Member '{other.Name}' has no address";
                 }
 
-                MemberStatus status = other.State == NodeState.Left ? MemberStatus.Left : MemberStatus.None;
+                MemberStatus status = other.State switch
+                {
+                    NodeState.Left => MemberStatus.Left,
+                    NodeState.Dead => MemberStatus.Failed,
+                    _ => MemberStatus.None,
+                };
                 members.Add(node.Describe(other.Name, other.Addr, other.Port, other.Meta, other.Vsn, status));
             }
 
             return node._self.MergeRule!(members);
         }
 
-        public bool IsSameMember(NodeRecord existing, in Alive other)
+        public string IdentityOf(byte[]? meta)
         {
-            string tag = node._self.IdentityTag;
-            return tag.Length > 0
-                && GossipTags.Decode(existing.Meta, out _).TryGetValue(tag, out string? identity)
-                && GossipTags.Decode(other.Meta, out _).TryGetValue(tag, out string? claimed)
-                && string.Equals(identity, claimed, StringComparison.Ordinal);
+            GossipNodeOptions self = node._self;
+            if (self.IdentityTag.Length == 0)
+            {
+                return string.Empty;
+            }
+
+            ImmutableSortedDictionary<string, string> tags = GossipTags.Decode(meta, out _);
+            string id = tags.GetValueOrDefault(self.IdentityTag, string.Empty);
+            return id.Length == 0 ? id : $"{tags.GetValueOrDefault(self.IdentityScopeTag, string.Empty)}/{id}";
         }
+
+        public bool IsPreferredWitness(byte[]? meta) => node._self.IsPreferredWitness(GossipTags.Decode(meta, out _));
 
         public void NotifyJoin(NodeRecord record) => node.MemberJoined(record);
 

@@ -61,6 +61,9 @@ public sealed partial class GossipNode
     /// <summary>By member name: since when, on the clock of the core's calls, it is suspected to have failed.</summary>
     public ImmutableDictionary<string, TimeSpan> Suspects => _memberlist.Suspects;
 
+    /// <summary>Null unless another member has this node's identity.</summary>
+    public IdentityConflict? Conflict => _memberlist.Conflict;
+
     /// <summary>By member name: what it told about its place when it last answered a probe of ours. Our own is among them.</summary>
     public ImmutableDictionary<string, Coordinate> CachedCoordinates => _coordinateCache;
 

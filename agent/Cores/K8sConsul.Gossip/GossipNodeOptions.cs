@@ -26,7 +26,14 @@ public sealed record GossipNodeOptions
     /// The tag that stays with a member when it is started anew at another address, such as Consul's <c>id</c>. Its name is then free as soon as
     /// nobody answers at the old one. Empty: as for strangers, only after <see cref="GossipOptions.DeadNodeReclaimTime"/>.
     /// </summary>
+    /// <remarks>No two live members have the same value, whatever their names.</remarks>
     public string IdentityTag { get; init; } = string.Empty;
+
+    /// <summary>Members that differ in this tag, such as Consul's <c>dc</c>, may have the same <see cref="IdentityTag"/>.</summary>
+    public string IdentityScopeTag { get; init; } = string.Empty;
+
+    /// <summary>Selects, by their tags, the members that decide which of two nodes keeps an identity. Without any, others do.</summary>
+    public Func<IReadOnlyDictionary<string, string>, bool> IsPreferredWitness { get; init; } = static _ => false;
 
     /// <summary>Null or empty allows all.</summary>
     public IReadOnlyList<IPNetwork>? AllowedCidrs { get; init; }

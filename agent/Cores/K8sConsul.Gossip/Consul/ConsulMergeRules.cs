@@ -6,14 +6,14 @@ public static class ConsulMergeRules
     /// <summary>The first build whose node IDs are sure to be unique.</summary>
     private static readonly Version NodeIdsTracked = new(0, 8, 5);
 
-    /// <summary>LAN: one datacenter, no two members with one node ID, nothing of the Enterprise edition.</summary>
+    /// <summary>LAN: one datacenter, no two live members with one node ID, nothing of the Enterprise edition.</summary>
     public static MergeRule Lan(string datacenter, string nodeId, string nodeName) => members =>
     {
         var idOwners = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (Member member in members)
         {
             string id = member.Tag(ConsulTags.Identity);
-            if (id.Length > 0 && member.Status != MemberStatus.Left)
+            if (id.Length > 0 && member.Status is not (MemberStatus.Left or MemberStatus.Failed))
             {
                 if (id == nodeId && !string.Equals(member.Name, nodeName, StringComparison.OrdinalIgnoreCase))
                 {

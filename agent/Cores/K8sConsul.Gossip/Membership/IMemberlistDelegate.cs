@@ -16,8 +16,11 @@ internal interface IMemberlistDelegate
     /// <summary>Null to accept, otherwise the reason to abort this join.</summary>
     string? RefuseMerge(IReadOnlyList<PushPullNode> nodes);
 
-    /// <summary>Whether who claims a member's name at another address is that member itself.</summary>
-    bool IsSameMember(NodeRecord existing, in Alive other);
+    /// <summary>The ID that a member keeps when it restarts at another address or under another name; empty without one.</summary>
+    string IdentityOf(byte[]? meta);
+
+    /// <inheritdoc cref="GossipNodeOptions.IsPreferredWitness"/>
+    bool IsPreferredWitness(byte[]? meta);
 
     void NotifyJoin(NodeRecord node);
 

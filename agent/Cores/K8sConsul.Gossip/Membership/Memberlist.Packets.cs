@@ -127,6 +127,11 @@ internal sealed partial class Memberlist
 
     private void HandlePing(in Ping ping, in PacketOrigin origin)
     {
+        if (IgnoresPing(ping))
+        {
+            return;
+        }
+
         if (ping.Node.Length > 0 && ping.Node != _self.Name)
         {
             _context.Warn($"memberlist: Got ping for unexpected node '{ping.Node}' from={origin.From}");

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Net;
-using System.Runtime.CompilerServices;
 using K8sConsul.Gossip.Wire;
 
 namespace K8sConsul.Gossip;
@@ -22,7 +21,13 @@ internal sealed partial class Memberlist
     private void ApplyAlive(Alive alive, bool bootstrap = false, Action? finished = null)
     {
         bool isLocal = alive.Node == _self.Name;
-        if ((_left && isLocal) || !IsAcceptable(alive, bootstrap))
+        if ((isLocal && (_left || (HasWithdrawn && !bootstrap))) || !IsAcceptable(alive, bootstrap))
+        {
+            return;
+        }
+
+        string identity = IdentityOf(alive.Node, alive.Meta);
+        if (!isLocal && DeferIfHeld(alive, identity))
         {
             return;
         }
@@ -36,9 +41,9 @@ internal sealed partial class Memberlist
                 return;
             }
 
-            node = AddRecord(alive);
+            node = AddRecord(alive, identity);
         }
-        else if (!node.HasAddress(alive.Addr, alive.Port) && !TryTakeOver(node, alive, out takesOver))
+        else if (!node.HasAddress(alive.Addr, alive.Port) && !TryTakeOver(node, alive, identity, out takesOver))
         {
             return;
         }
@@ -49,7 +54,7 @@ internal sealed partial class Memberlist
         }
 
         CancelSuspicion(node);
-        node.Moved = null;
+        node.Claim = null;
         NodeState oldState = node.State;
         byte[]? oldMeta = node.Meta;
         if (isLocal && !bootstrap)
@@ -67,6 +72,7 @@ internal sealed partial class Memberlist
             _broadcasts.Queue(alive.Node, alive.Encode(), finished);
             TakeVersions(node, alive.Vsn);
             (node.Incarnation, node.Meta, node.Addr, node.Port) = (alive.Incarnation, alive.Meta, alive.Addr, alive.Port);
+            HoldIdentity(node, identity);
             ChangeState(node, NodeState.Alive);
         }
 
@@ -98,7 +104,7 @@ internal sealed partial class Memberlist
             return;
         }
 
-        if (node.State != NodeState.Alive)
+        if (node.State != NodeState.Alive || (node == _local && HasWithdrawn))
         {
             return;
         }
@@ -125,7 +131,7 @@ internal sealed partial class Memberlist
         }
 
         CancelSuspicion(node);
-        if (node.IsDeadOrLeft)
+        if (node.IsDeadOrLeft || (node == _local && HasWithdrawn))
         {
             return;
         }
@@ -141,14 +147,16 @@ internal sealed partial class Memberlist
 
         // The others accept a new address only after this message, so the broadcast of that address must not replace it.
         // Those who have accepted it ignore the message for its lower incarnation.
-        bool precedesMove = node.Moved?.Value.Incarnation > dead.Incarnation;
+        bool precedesMove = node.Claim?.Value.Incarnation > dead.Incarnation;
         _broadcasts.Queue(precedesMove ? null : dead.Node, dead.Encode(), finished);
         node.Incarnation = dead.Incarnation;
         ChangeState(node, dead.IsLeave ? NodeState.Left : NodeState.Dead);
+        ReleaseIdentity(node);
         _delegate.NotifyLeave(node);
-        if (node.Moved is { } moved)
+        if (node.Claim is { } claim)
         {
-            ApplyAlive(moved.Value);
+            node.Claim = null;
+            ApplyAlive(claim.Value);
         }
     }
 
@@ -195,11 +203,11 @@ internal sealed partial class Memberlist
         return refusal is null;
     }
 
-    private NodeRecord AddRecord(in Alive alive)
+    private NodeRecord AddRecord(in Alive alive, string identity)
     {
         var node = new NodeRecord
         {
-            Name = alive.Node, Addr = alive.Addr, Port = alive.Port, Meta = alive.Meta, StateChange = _context.Now,
+            Name = alive.Node, Addr = alive.Addr, Port = alive.Port, Meta = alive.Meta, Identity = identity, StateChange = _context.Now,
         };
         TakeVersions(node, alive.Vsn);
 
@@ -222,7 +230,7 @@ internal sealed partial class Memberlist
     }
 
     /// <summary>A name may move to another address only once its former owner is gone.</summary>
-    private bool TryTakeOver(NodeRecord node, in Alive alive, out bool takesOver)
+    private bool TryTakeOver(NodeRecord node, in Alive alive, string identity, out bool takesOver)
     {
         takesOver = false;
         if (!IsAllowed(new IPAddress(alive.Addr)))
@@ -232,7 +240,7 @@ internal sealed partial class Memberlist
             return false;
         }
 
-        bool sameMember = node != _local && _delegate.IsSameMember(node, alive);
+        bool sameMember = node != _local && IsSameIdentity(node.Identity, identity);
         bool reclaimable = sameMember
             || (_options.DeadNodeReclaimTime > TimeSpan.Zero && _context.Now - node.StateChange > _options.DeadNodeReclaimTime);
         if (node.State == NodeState.Left || (node.State == NodeState.Dead && reclaimable))
@@ -244,10 +252,8 @@ internal sealed partial class Memberlist
 
         if (sameMember)
         {
-            // Whoever is still there refutes the suspicion and keeps the name.
             _context.Info($"memberlist: {node.Name} says that it has moved from {node.Address} to {Show(alive)}");
-            node.Moved = new StrongBox<Alive>(alive);
-            ApplySuspect(new Suspect(node.Incarnation, node.Name, _self.Name));
+            Defer(alive, node);
             return false;
         }
 

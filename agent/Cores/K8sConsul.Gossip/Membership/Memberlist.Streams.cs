@@ -91,7 +91,7 @@ internal sealed partial class Memberlist
                 error = $"received invalid msgType ({message[0]}), expected pushPullMsg (6) from={to}";
             }
 
-            error ??= Merge(PushPullState.Decode(message.AsSpan(1)) with { Join = join }, ignoreOldEvents);
+            error ??= Merge(PushPullState.Decode(message.AsSpan(1)) with { Join = join }, ignoreOldEvents, asked: to);
             if (join && error is null)
             {
                 ExchangeSoon();
@@ -130,19 +130,26 @@ internal sealed partial class Memberlist
         List<NodeRecord> peers = RandomNodes(1, node => node != _local && node.State == NodeState.Alive);
         if (peers.Count == 1)
         {
-            NodeRecord peer = peers[0];
-            PushPull(peer.Address, join: false, ignoreOldEvents: false, error =>
-            {
-                if (error is not null)
-                {
-                    _context.Error($"memberlist: Push/Pull with {peer.Name} failed: {error}");
-                }
-            });
+            ExchangeWith(peers[0].Address, peers[0].Name);
         }
     }
 
+    private void ExchangeWith(MemberAddress peer, string name) => PushPull(peer, join: false, ignoreOldEvents: false, error =>
+    {
+        if (error is not null)
+        {
+            _context.Error($"memberlist: Push/Pull with {name} failed: {error}");
+        }
+    });
+
     private void AnswerStreamPing(StreamId stream, MemberAddress from, in Ping ping)
     {
+        if (IgnoresPing(ping))
+        {
+            _context.Emit(new CloseStream(stream));
+            return;
+        }
+
         if (ping.Node.Length > 0 && ping.Node != _self.Name)
         {
             _context.Warn($"memberlist: Got ping for unexpected node {ping.Node} from={from}");
@@ -158,7 +165,7 @@ internal sealed partial class Memberlist
     {
         _context.Debug($"memberlist: Stream connection from={from}");
         _context.Emit(new ReplyOnStream(stream, LocalState(remote.Join).Encode()));
-        string? error = Merge(remote, ignoreOldEvents: false);
+        string? error = Merge(remote, ignoreOldEvents: false, asked: null);
         if (error is not null)
         {
             _context.Error($"memberlist: Failed push/pull merge: {error} from={from}");
@@ -169,26 +176,33 @@ internal sealed partial class Memberlist
         }
     }
 
-    private PushPullState LocalState(bool join)
+    private PushPullState LocalState(bool join) => new(join, LocalNodes(), _delegate.LocalState());
+
+    private List<PushPullNode> LocalNodes()
     {
         var nodes = new List<PushPullNode>(_nodes.Count);
         foreach (NodeRecord node in _nodes)
         {
-            nodes.Add(new PushPullNode(node.Name, node.Addr, node.Port, node.Meta, node.Incarnation, node.State, node.Vsn));
+            if (node != _local || !HasWithdrawn)
+            {
+                nodes.Add(new PushPullNode(node.Name, node.Addr, node.Port, node.Meta, node.Incarnation, node.State, node.Vsn));
+            }
         }
 
-        return new PushPullState(join, nodes, _delegate.LocalState());
+        return nodes;
     }
 
     /// <summary>All or nothing up to the two checks, then member by member.</summary>
-    private string? Merge(PushPullState remote, bool ignoreOldEvents)
+    private string? Merge(PushPullState remote, bool ignoreOldEvents, MemberAddress? asked)
     {
         string? problem = ProtocolCheck.Verify(remote.Nodes, _nodes);
-        if (problem is null && remote.Join && _delegate.JudgesMembers)
+        if (problem is not null)
         {
-            problem = _delegate.RefuseMerge(remote.Nodes);
+            return problem;
         }
 
+        problem = remote.Join && _delegate.JudgesMembers ? _delegate.RefuseMerge(remote.Nodes) : null;
+        LookForRival(remote.Nodes, asked, wasMerged: problem is null);
         if (problem is not null)
         {
             return problem;
@@ -199,8 +213,7 @@ internal sealed partial class Memberlist
             switch (node.State)
             {
                 case NodeState.Alive:
-                    ushort port = node.Port == 0 ? _self.BindPort : node.Port;
-                    ApplyAlive(new Alive(node.Incarnation, node.Name, node.Addr, port, node.Meta, node.Vsn));
+                    ApplyAlive(new Alive(node.Incarnation, node.Name, node.Addr, PortOf(node), node.Meta, node.Vsn));
                     break;
                 case NodeState.Left when HasMovedFrom(node):
                     // The restarted member counts its incarnations from one again, so this old news would declare it dead.
@@ -222,6 +235,8 @@ internal sealed partial class Memberlist
 
         return null;
     }
+
+    private ushort PortOf(PushPullNode node) => node.Port == 0 ? _self.BindPort : node.Port;
 
     private StreamId OpenStream(MemberAddress to, byte[] message, TimeSpan timeout, StreamDone done)
     {

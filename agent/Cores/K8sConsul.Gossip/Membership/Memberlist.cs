@@ -93,12 +93,16 @@ internal sealed partial class Memberlist
         ApplyDead(new Dead(_local.Incarnation, _self.Name, _self.Name), finished);
     }
 
+    /// <summary>Ends our claim to the identity for good, and tells nobody.</summary>
+    public void LeaveSilently() => _left = true;
+
     public void EnsureCapacity(int count) => _byName.EnsureCapacity(count);
 
     /// <summary>Takes over how a member describes itself, without passing it on.</summary>
     public void AddSettled(in Alive alive)
     {
-        NodeRecord node = AddRecord(alive);
+        NodeRecord node = AddRecord(alive, _delegate.IdentityOf(alive.Meta));
+        HoldIdentity(node, node.Identity);
         node.Incarnation = alive.Incarnation;
         ChangeState(node, NodeState.Alive);
     }

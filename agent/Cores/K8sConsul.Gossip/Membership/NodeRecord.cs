@@ -18,6 +18,9 @@ internal sealed class NodeRecord
 
     public byte[]? Meta { get; set; }
 
+    /// <summary>Derived from <see cref="Meta"/>; empty for a member without one.</summary>
+    public required string Identity { get; set; }
+
     /// <summary>pmin, pmax, pcur, dmin, dmax, dcur.</summary>
     public byte[] Vsn { get; set; } = _unknownVersions;
 
@@ -32,8 +35,8 @@ internal sealed class NodeRecord
     /// <summary>Running while the member is suspect.</summary>
     public SuspicionTimer? Suspicion { get; set; }
 
-    /// <summary>What the member has said from another address while this one still counted as its own.</summary>
-    public StrongBox<Alive>? Moved { get; set; }
+    /// <summary>A claim to this member's identity from another address or under another name, which waits for this member's end.</summary>
+    public StrongBox<Alive>? Claim { get; set; }
 
     public bool IsDeadOrLeft => State is NodeState.Dead or NodeState.Left;
 

@@ -95,6 +95,7 @@ public sealed class ConsulTagsTests
     [InlineData("n1", "0001", "dc1", MemberStatus.None, "Member 'n1' has conflicting node ID '0001' with this agent's ID")]
     [InlineData("US", "0001", "dc1", MemberStatus.None, null)]
     [InlineData("n1", "0001", "dc1", MemberStatus.Left, null)]
+    [InlineData("n1", "0001", "dc1", MemberStatus.Failed, null)]
     [InlineData("n1", "0002", "dc2", MemberStatus.None, "Member 'n1' part of wrong datacenter 'dc2'")]
     public void Lan_rule_keeps_datacenters_apart_and_node_ids_unique(string name, string id, string datacenter, MemberStatus status, string? refusal)
     {

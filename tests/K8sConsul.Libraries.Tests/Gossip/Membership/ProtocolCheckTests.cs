@@ -19,7 +19,7 @@ public sealed class ProtocolCheckTests
     public void Pools_merge_only_if_all_members_understand_each_other(byte[] vsn, object state, string? problem)
     {
         PushPullNode remote = new("x", [10, 0, 0, 2], 8301, null, 1, (NodeState)state, vsn);
-        NodeRecord local = new() { Name = "us", Addr = [10, 0, 0, 1], Port = 8301, Vsn = _consul, State = NodeState.Alive };
+        NodeRecord local = new() { Name = "us", Identity = "", Addr = [10, 0, 0, 1], Port = 8301, Vsn = _consul, State = NodeState.Alive };
 
         Assert.Equal(problem, ProtocolCheck.Verify([remote], [local]));
     }

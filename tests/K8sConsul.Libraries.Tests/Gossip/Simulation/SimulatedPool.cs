@@ -24,6 +24,7 @@ internal sealed class SimulatedPool
     private readonly PriorityQueue<Action, (TimeSpan Due, long Order)> _events = new();
     private readonly PriorityQueue<(SimulatedNode Node, TimeSpan Due), (TimeSpan Due, int Number)> _wakeUps = new();
     private readonly Dictionary<MemberAddress, SimulatedNode> _byAddress = [];
+    private readonly Dictionary<StreamId, Action> _hangUps = [];
     private readonly SeededRandom _random;
     private readonly ulong _seed;
     private long _order;
@@ -192,6 +193,9 @@ internal sealed class SimulatedPool
                     node.Replies.Remove(reply.Stream, out Action<byte[]>? answer);
                     answer!(node.Streams.Seal(reply.Message, first: false));
                     break;
+                case CloseStream close when _hangUps.Remove(close.Stream, out Action? hangUp):
+                    hangUp();
+                    break;
                 case PersistKeyring persist:
                     node.PersistedKeys = [.. persist.Keys.Select(key => key.Base64)];
                     node.Core.KeyringPersisted(persist.Persistence, null, Now);
@@ -281,8 +285,10 @@ internal sealed class SimulatedPool
         }
 
         to.Replies[incoming] = Answer;
+        _hangUps[incoming] = () => After(Faults.DelayMin, () => Fail(from, opened, "EOF"));
         to.Core.HandleStreamRequest(incoming, from.Address, message, Now);
         CarryOut(to);
+        _hangUps.Remove(incoming);
     }
 
     private void Deliver(SimulatedNode node, StreamId stream, byte[] reply)

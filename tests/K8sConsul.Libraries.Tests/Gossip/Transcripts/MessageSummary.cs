@@ -48,6 +48,11 @@ internal static class MessageSummary
 
     private static string OfPushPull(PushPullState state)
     {
+        if (state is { Nodes.Count: 0, UserState.Length: 0 })
+        {
+            return "push-pull(empty)";
+        }
+
         IEnumerable<string> nodes = state.Nodes.OrderBy(n => n.Name, StringComparer.Ordinal).Select(n => $"{n.Name}:{n.State}:{n.Incarnation}".ToLowerInvariant());
         SerfPushPull serf = SerfPushPull.Decode(state.UserState.AsSpan(1));
         string left = serf.LeftMembers.Count == 0 ? string.Empty : " left=" + string.Join(',', serf.LeftMembers);
