@@ -46,7 +46,7 @@ internal sealed class AgentParts
             : server.Api;
         var client = cluster as RpcClusterApi;
         _agent = agent;
-        _local = new LocalServices(agent, cluster);
+        _local = new LocalServices(agent, cluster, gossip);
         var jobs = new JobRunner(cluster, agent.Source, currentConfig, agent.Tokens, agent.Time, agent.Logger);
         var events = new UserEvents(agent.Source.Node, () => _local.Registry.State.Current, jobs.Receive, agent.Logger);
         var authorizers = new AgentAuthorizers(AclSettings.Of(agent), server, cluster, agent.Source, agent.Tokens, agent.Time);

@@ -142,12 +142,17 @@ public sealed partial class GossipPool
     {
         PublishedView last = _view;
         MemberList members = last.Members.Version == _node.MembersVersion ? last.Members : _node.Members();
-        var view = new PublishedView(members, _node.Stats, _node.Coordinate, _node.CachedCoordinates, _node.Suspects);
+        var view = new PublishedView(members, _node.Stats, _node.Coordinate, _node.CachedCoordinates, _node.Suspects, _node.Conflict);
         if (view != last)
         {
             _metrics.Published(last, view);
             _view = view;
-            if (view.Members != last.Members || view.Suspects != last.Suspects)
+            if (view.Conflict != last.Conflict)
+            {
+                ReportConflict(last.Conflict, view.Conflict);
+            }
+
+            if (view.Members != last.Members || view.Suspects != last.Suspects || view.Conflict != last.Conflict)
             {
                 _membersChanged.Set();
             }

@@ -198,6 +198,8 @@ public sealed partial class GossipPool : IAsyncDisposable
                 Keyring = _keyring,
                 MergeRule = _options.MergeRule,
                 IdentityTag = ConsulTags.Identity,
+                IdentityScopeTag = "dc",
+                IsPreferredWitness = static member => member.GetValueOrDefault("role") is ConsulTags.ServerRole,
                 AllowedCidrs = _options.AllowedCidrs,
                 Snapshot = _snapshot is not null,
                 RejoinAfterLeave = _options.RejoinAfterLeave,

@@ -9,12 +9,14 @@ internal sealed record PublishedView(
     GossipStats Stats,
     Coordinate Coordinate,
     ImmutableDictionary<string, Coordinate> CachedCoordinates,
-    ImmutableDictionary<string, TimeSpan> Suspects)
+    ImmutableDictionary<string, TimeSpan> Suspects,
+    IdentityConflict? Conflict)
 {
     public static readonly PublishedView Empty = new(
         MemberList.Empty,
         new GossipStats(),
         Coordinate.Initial,
         ImmutableDictionary<string, Coordinate>.Empty,
-        ImmutableDictionary<string, TimeSpan>.Empty);
+        ImmutableDictionary<string, TimeSpan>.Empty,
+        Conflict: null);
 }

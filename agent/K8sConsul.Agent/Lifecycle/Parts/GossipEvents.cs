@@ -51,6 +51,9 @@ internal sealed partial class GossipEvents(
                     }
 
                     break;
+                case IdentityFreed:
+                    sync.Resync();
+                    break;
                 case UserEventReceived { Name: GossipPools.NewLeaderEvent } leader:
                     string name = Encoding.UTF8.GetString(leader.Payload.AsSpan());
                     LogNewLeader(name);

@@ -22,7 +22,7 @@ internal sealed partial class LocalServices : IAgentPart
     private readonly CheckScheduler _scheduler;
     private readonly LoopPart _reaper;
 
-    public LocalServices(AgentContext agent, IClusterApi cluster)
+    public LocalServices(AgentContext agent, IClusterApi cluster, GossipPools gossip)
     {
         _agent = agent;
         _logger = agent.Logger;
@@ -37,7 +37,7 @@ internal sealed partial class LocalServices : IAgentPart
             AgentContext.Stagger,
             agent.Time,
             _logger);
-        var catalog = new CatalogSync(cluster, () => agent.Source, _logger);
+        var catalog = new CatalogSync(cluster, () => agent.Source, _logger) { FindRefusalAsync = gossip.Lan.FindIdentityRefusalAsync };
         Sync = new AntiEntropy(_state, catalog, agent.Tokens, AgentContext.Stagger, agent.Time, _logger);
         RegistrationStore? store = config.Identity.DataDirectory.Length == 0
             ? null
