@@ -50,7 +50,7 @@ public static class ServerModules
         modules.Add((server, cluster) => new SessionModule(server));
         modules.Add((server, cluster) => new KvModule(server, cluster.Raft));
         modules.Add((server, cluster) => new ExternalCheckModule(server));
-        modules.Add((server, cluster) => new CatalogModule(server, cluster.WideArea, modules.Get<ExternalCheckModule>()));
+        modules.Add((server, cluster) => new CatalogModule(server, cluster.WideArea, cluster.Gossip, modules.Get<ExternalCheckModule>()));
         modules.Add((server, cluster) => new TxnModule(server, cluster, modules.Get<KvModule>(), modules.Get<CatalogModule>()));
         modules.Add((server, cluster) => new CoordinateModule(server, cluster.WideArea));
         modules.Add((server, cluster) => new AutopilotModule(server, cluster));

@@ -2,6 +2,7 @@ using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Server.Datacenters;
 using K8sConsul.Server.ExternalChecks;
+using K8sConsul.Server.Membership;
 using K8sConsul.Server.Modules;
 
 namespace K8sConsul.Server.Catalog;
@@ -12,10 +13,10 @@ internal sealed class CatalogModule : IServerModule<CatalogModule>
     private readonly CatalogEndpoints _catalog;
     private readonly HealthEndpoints _health;
 
-    public CatalogModule(ServerContext server, IDatacenters datacenters, ExternalCheckModule externalChecks)
+    public CatalogModule(ServerContext server, IDatacenters datacenters, ServerGossip gossip, ExternalCheckModule externalChecks)
     {
         var responses = new ResponseCache(server.Reader);
-        Writer = new CatalogWriter(server.Store, server.Log);
+        Writer = new CatalogWriter(server.Store, server.Log, new NodeIdGuard(server.Store, gossip, server.Time));
         _catalog = new CatalogEndpoints(server.Reader, responses, Writer, datacenters, server.Options.Datacenter, server.Metrics)
         {
             KeepResults = externalChecks.KeepResults,

@@ -11,7 +11,7 @@ namespace K8sConsul.Server.Catalog;
 /// A write is authorized before it is committed, and another write could give a record a new owner in between. So a write waits for those
 /// in flight that concern the same records, and is then authorized again. All other writes still share one Raft batch.
 /// </remarks>
-public sealed class CatalogWriter(StateStore store, ICommandLog log)
+public sealed class CatalogWriter(StateStore store, ICommandLog log, NodeIdGuard nodeIds)
 {
     private readonly Lock _lock = new();
     private readonly List<PendingWrite> _pending = [];
@@ -23,9 +23,10 @@ public sealed class CatalogWriter(StateStore store, ICommandLog log)
         Func<CatalogAuthorizer, IReadOnlyList<TxnError>> authorize,
         CancellationToken cancellationToken)
     {
+        await nodeIds.WaitForVerdictAsync(command, cancellationToken).ConfigureAwait(false);
         if (authorizer.IsUnlimited)
         {
-            return (await log.ApplyAsync(command).ConfigureAwait(false)).Result;
+            return await ProposeAsync(command).ConfigureAwait(false);
         }
 
         while (true)
@@ -62,7 +63,7 @@ public sealed class CatalogWriter(StateStore store, ICommandLog log)
     {
         try
         {
-            return (await log.ApplyAsync(command).ConfigureAwait(false)).Result;
+            return await ProposeAsync(command).ConfigureAwait(false);
         }
         finally
         {
@@ -74,6 +75,10 @@ public sealed class CatalogWriter(StateStore store, ICommandLog log)
             write.Done.SetResult();
         }
     }
+
+    /// <summary>Comes after the authorization, because a refusal names the agent that has the node ID.</summary>
+    private async ValueTask<CommandResult> ProposeAsync(StateCommand command) =>
+        nodeIds.Refuse(command) ?? (await log.ApplyAsync(command).ConfigureAwait(false)).Result;
 
     /// <summary>Records which keys the authorization looked up, whether or not they exist.</summary>
     private sealed class PendingWrite(StateSnapshot state) : ICatalogRecords

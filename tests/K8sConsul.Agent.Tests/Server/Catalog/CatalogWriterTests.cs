@@ -16,7 +16,7 @@ public sealed class CatalogWriterTests
         var log = new StoreLog { Gate = commit.Task };
         var node = new NodeRecord { Node = "n" };
         log.Apply(new RegisterCommand { Node = node });
-        var writer = new CatalogWriter(log.Store, log);
+        var writer = new CatalogWriter(log.Store, log, new NodeIdGuard(log.Store, Members.Gossip(Members.List()), TimeProvider.System));
 
         Task first = RegisterAsync("db", id: "a");
         Task takeover = RegisterAsync("web", id: "A");
