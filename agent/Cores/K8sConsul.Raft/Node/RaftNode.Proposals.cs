@@ -17,6 +17,15 @@ public sealed partial class RaftNode
         return new ProposeResult(AppendOwn(EntryType.Command, command), Refusal.None);
     }
 
+    /// <summary>Appends the entry that gives the cluster its ID. Of several such entries, the first that is committed counts.</summary>
+    public ProposeResult ProposeClusterId(ClusterId id)
+    {
+        ArgumentNullException.ThrowIfNull(id);
+        byte[] data = System.Text.Encoding.ASCII.GetBytes(id.ToString());
+        Refusal refusal = WhyNotPropose(data.Length, count: 1);
+        return refusal == Refusal.None ? new ProposeResult(AppendOwn(EntryType.Noop, data), Refusal.None) : Refuse(refusal);
+    }
+
     private Refusal WhyNotPropose(int largestBytes, int count)
     {
         if (_role != RaftRole.Leader)
