@@ -6,6 +6,7 @@ namespace K8sConsul.Storage;
 /// Log and snapshots of one peer, opened together so that they agree.
 /// <code>
 /// raft/lock        held while open
+/// raft/cluster-id  see ClusterIdFile
 /// raft/wal/        segments, see WalFormat
 /// raft/snapshots/  see SnapshotFormat
 /// </code>
@@ -14,9 +15,11 @@ public sealed class RaftStorage : IAsyncDisposable
 {
     private readonly IDisposable? _lock;
     private readonly SnapshotMeta? _newest;
+    private readonly ClusterIdFile? _idFile;
 
-    private RaftStorage(IRaftLogStore log, ISnapshotStore snapshots, ChosenSnapshot chosen, IDisposable? dataLock)
+    private RaftStorage(IRaftLogStore log, ISnapshotStore snapshots, ChosenSnapshot chosen, IDisposable? dataLock, ClusterIdFile? idFile)
     {
+        _idFile = idFile;
         Log = log;
         Snapshots = snapshots;
         _newest = chosen.Meta;
@@ -66,7 +69,7 @@ public sealed class RaftStorage : IAsyncDisposable
                 await ReconcileAsync(log, newest.Last).ConfigureAwait(false);
             }
 
-            return new RaftStorage(log, snapshots, chosen, dataLock);
+            return new RaftStorage(log, snapshots, chosen, dataLock, new ClusterIdFile(files, directory));
         }
         catch
         {
@@ -81,7 +84,7 @@ public sealed class RaftStorage : IAsyncDisposable
     }
 
     /// <summary>Nothing survives the process (-dev).</summary>
-    public static RaftStorage InMemory() => new(new MemoryLog(), new MemorySnapshotStore(), chosen: default, dataLock: null);
+    public static RaftStorage InMemory() => new(new MemoryLog(), new MemorySnapshotStore(), chosen: default, dataLock: null, idFile: null);
 
     /// <summary>For the constructor of <see cref="RaftNode"/>. The host first loads <c>Snapshot</c> into the state machine.</summary>
     public RaftInitialState InitialState()
@@ -89,6 +92,44 @@ public sealed class RaftStorage : IAsyncDisposable
         (SnapshotMeta Meta, long Bytes)? partial = Snapshots.Partial();
         return new RaftInitialState(Log.HardState, _newest, partial?.Meta, partial?.Bytes ?? 0);
     }
+
+    /// <summary>Makes the gate for this log, with its stored identity and every member that the log and the newest snapshot name.</summary>
+    /// <exception cref="StorageException">The disk failed, or the identity is damaged.</exception>
+    public PeerGate CreateGate(ServerId self)
+    {
+        var gate = new PeerGate(self, LoadIdentity());
+        gate.NoteConfiguration(_newest?.Configuration ?? RaftConfiguration.Empty);
+        var entries = new List<RaftEntry>();
+        foreach (LogIndex index in Log.ConfigurationIndexes)
+        {
+            entries.Clear();
+            Log.Read(index, index, long.MaxValue, entries);
+
+            // The core refuses to start on an entry that cannot be decoded.
+            if (RaftConfiguration.TryDecode(entries[0].Data, out RaftConfiguration? configuration, out _))
+            {
+                gate.NoteConfiguration(configuration);
+            }
+        }
+
+        return gate;
+    }
+
+    /// <summary>An empty log has no history, so an identity that was left beside it is deleted.</summary>
+    /// <exception cref="StorageException">The disk failed, or the identity is damaged.</exception>
+    public ClusterIdentity? LoadIdentity()
+    {
+        if (Log.Last == default)
+        {
+            _idFile?.Delete();
+        }
+
+        return _idFile?.Read();
+    }
+
+    /// <summary>Durable when it returns.</summary>
+    /// <exception cref="StorageException">The disk failed or is full. The file is as it was.</exception>
+    public void SaveIdentity(ClusterIdentity identity) => _idFile?.Write(identity);
 
     /// <summary>Writes entry 1 when <see cref="IsPristine"/>; false when not.</summary>
     public async Task<bool> BootstrapAsync(RaftConfiguration configuration)
