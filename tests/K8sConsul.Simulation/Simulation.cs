@@ -1,4 +1,5 @@
 using K8sConsul.Raft;
+using K8sConsul.Simulation.Bugs;
 using K8sConsul.Simulation.Checking;
 using K8sConsul.Simulation.Faults;
 using K8sConsul.Simulation.World;
@@ -82,6 +83,24 @@ internal sealed partial class Simulation : IWorld
     /// <summary>Runs to the end: faults and load, then everything heals, then all must agree.</summary>
     public void Run()
     {
+        if (_options.MeetsAnother || _options.Bug == Bug.AdmitStrangers)
+        {
+            Meet();
+        }
+
+        Begin();
+        while (EventCount < _options.Events)
+        {
+            Step();
+            LetNeighbourCatchUp();
+        }
+
+        Finish();
+        FinishNeighbour();
+    }
+
+    private void Begin()
+    {
         foreach (SimulatedServer server in _servers)
         {
             if (_options.IsFoundedByOne)
@@ -100,11 +119,10 @@ internal sealed partial class Simulation : IWorld
         }
 
         Plan(SimulatedTime.Tick, new Occurrence(OccurrenceKind.Faults));
-        while (EventCount < _options.Events)
-        {
-            Step();
-        }
+    }
 
+    private void Finish()
+    {
         Heal();
         Converge();
         ClientHistory.Check(_history, _profile.IsDriftWithinBound(_raft));
@@ -113,12 +131,13 @@ internal sealed partial class Simulation : IWorld
         Coverage.Hit("entries applied", (long)Checker.LastApplied);
     }
 
-    public void Send(RaftMessage message)
+    public void Send(RaftMessage message, SenderHistory history)
     {
+        MaybeLeak(message, history);
         _network.Send(message, _delays);
         foreach (int delay in _delays)
         {
-            Plan(delay, new Occurrence(OccurrenceKind.Message, Message: message));
+            Plan(delay, new Occurrence(OccurrenceKind.Message, Message: message, History: history));
         }
     }
 
@@ -219,6 +238,7 @@ internal sealed partial class Simulation : IWorld
         var server = new SimulatedServer(this, IdOf(number), _raft, new RaftRandom(seed), _options.Bug, rate)
         {
             IsLeaseSafe = _profile.IsDriftWithinBound(_raft),
+            HasGate = _neighbour is not null,
         };
         _servers.Add(server);
         return server;
@@ -238,7 +258,10 @@ internal sealed partial class Simulation : IWorld
         switch (occurrence.Kind)
         {
             case OccurrenceKind.Message when Find(occurrence.Message!.To) is { IsUp: true } server && !_network.IsCut(occurrence.Message):
-                OnDisk(server, () => server.Deliver(_network.RoundTrip(occurrence.Message)));
+                OnDisk(server, () => DeliverOwn(server, _network.RoundTrip(occurrence.Message), occurrence.History));
+                break;
+            case OccurrenceKind.ForeignMessage when Find(occurrence.Message!.To) is { IsUp: true } server:
+                OnDisk(server, () => DeliverForeign(server, occurrence.Message, occurrence.History));
                 break;
             case OccurrenceKind.ConnectionLost when occurrence.Server!.Life == occurrence.Life:
                 OnDisk(occurrence.Server, () => occurrence.Server.ConnectionLost(occurrence.Gone));
@@ -292,6 +315,7 @@ internal sealed partial class Simulation : IWorld
                 if (server.IsUp)
                 {
                     Schedule(server, ServerWork.Tick);
+                    MaybeAssignId(server);
                     MaybeSnapshot(server);
                 }
 
@@ -407,6 +431,7 @@ internal sealed partial class Simulation : IWorld
     private enum OccurrenceKind
     {
         Message,
+        ForeignMessage,
         ConnectionLost,
         Work,
         Client,
@@ -417,5 +442,5 @@ internal sealed partial class Simulation : IWorld
 
     private readonly record struct Occurrence(
         OccurrenceKind Kind, SimulatedServer? Server = null, int Life = 0, ServerWork Work = default, RaftMessage? Message = null, Call? Call = null, int Number = 0,
-        ServerId Gone = default);
+        ServerId Gone = default, SenderHistory History = default);
 }

@@ -10,9 +10,10 @@ namespace K8sConsul.Simulation;
 /// <param name="Keep">Of the scheduled faults only these take place, by their numbers; null: all. The shrinker's knob.</param>
 /// <param name="IsNetworkCalm">No message is lost, doubled or late beyond the usual.</param>
 /// <param name="IsFoundedByOne">Only the first server has written the first configuration; the others come later, one after the other, with empty disks.</param>
+/// <param name="MeetsAnother">A second cluster runs beside it, and each gets many of the other's messages.</param>
 internal sealed record SimulationOptions(
     ulong Seed, int Events = SimulationOptions.EventsDefault, int Servers = 0, Bug Bug = Bug.None, IReadOnlySet<int>? Keep = null, bool IsNetworkCalm = false,
-    bool IsFoundedByOne = false)
+    bool IsFoundedByOne = false, bool MeetsAnother = false)
 {
     public const int EventsDefault = 10_000;
 
@@ -23,7 +24,8 @@ internal sealed record SimulationOptions(
         {
             string keep = Keep is null ? "" : " --keep " + (Keep.Count == 0 ? "none" : string.Join(',', Keep.Order()));
             return $"dotnet run --project tests/K8sConsul.Simulation -c Release -- --seed {Seed} --events {Events}"
-                + (Servers == 0 ? "" : $" --servers {Servers}") + (Bug == Bug.None ? "" : $" --bug {Bug}") + keep + (IsNetworkCalm ? " --calm" : "") + (IsFoundedByOne ? " --founder" : "");
+                + (Servers == 0 ? "" : $" --servers {Servers}") + (Bug == Bug.None ? "" : $" --bug {Bug}") + keep + (IsNetworkCalm ? " --calm" : "") + (IsFoundedByOne ? " --founder" : "")
+                + (MeetsAnother ? " --meet" : "");
         }
     }
 }

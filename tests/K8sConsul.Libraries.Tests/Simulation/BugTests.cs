@@ -35,6 +35,7 @@ public sealed class BugTests
     [InlineData(Bug.SkipLoadingSnapshot, 1)]
     [InlineData(Bug.IgnoreTermOfProposal, 1)]
     [InlineData(Bug.SnapshotClaimsTooMuch, 1)]
+    [InlineData(Bug.AdmitStrangers, 1)]
     public void A_deliberate_bug_is_found(object bug, int first)
     {
         var runner = new SeedRunner(Environment.ProcessorCount);

@@ -100,6 +100,19 @@ public sealed class SimulationTests
     }
 
     [Fact]
+    public void Two_clusters_that_meet_both_keep_every_promise()
+    {
+        const int Seeds = 60;
+        var runner = new SeedRunner(Environment.ProcessorCount);
+        IReadOnlyList<SeedResult> violations = runner.Run(
+            first: 1, Seeds, seed => new SimulationOptions(seed, MeetsAnother: true), stopAtFirst: true);
+        Assert.True(violations.Count == 0, Told(violations));
+        Assert.True(runner.Coverage.Hits["stranger refused: OtherCluster"] > Seeds);
+        Assert.True(runner.Coverage.Hits["stranger refused: UnknownSender"] > Seeds);
+        Assert.True(runner.Coverage.Hits["cluster ID taken from a leader's message"] > 0);
+    }
+
+    [Fact]
     public void A_seed_gives_the_same_run_again()
     {
         foreach (ulong seed in (ulong[])[1, 7, 23])

@@ -79,4 +79,7 @@ internal enum Bug
 
     /// <summary>A snapshot says that it ends one entry later than it does.</summary>
     SnapshotClaimsTooMuch,
+
+    /// <summary>Raft sees the messages of another cluster. With this bug, two clusters always meet.</summary>
+    AdmitStrangers,
 }

@@ -20,6 +20,7 @@ internal sealed class CommandLine
           --events N       events of a run before everything is healed (default 10000)
           --servers N      voters at the beginning (default: 3 or 5, by the seed)
           --founder        only the first of them founds the cluster; the others come later with empty disks
+          --meet           two clusters, each of which gets many of the other's messages
 
         One seed again, as a failure prints it:
           --seed N         runs that one, and tells what happened
@@ -41,6 +42,7 @@ internal sealed class CommandLine
     private int _shrink = 300;
     private bool _isCalm;
     private bool _isFoundedByOne;
+    private bool _meetsAnother;
     private Bug _bug;
     private IReadOnlyList<Bug> _find = [];
     private HashSet<int>? _keep;
@@ -78,6 +80,12 @@ internal sealed class CommandLine
             if (name == "--founder")
             {
                 _isFoundedByOne = true;
+                continue;
+            }
+
+            if (name == "--meet")
+            {
+                _meetsAnother = true;
                 continue;
             }
 
@@ -164,7 +172,7 @@ internal sealed class CommandLine
         return bugs;
     }
 
-    private SimulationOptions Options(ulong seed, Bug bug) => new(seed, _events, _servers, bug, _keep, _isCalm, _isFoundedByOne);
+    private SimulationOptions Options(ulong seed, Bug bug) => new(seed, _events, _servers, bug, _keep, _isCalm, _isFoundedByOne, _meetsAnother);
 
     private int RunOne(ulong seed, TextWriter output)
     {

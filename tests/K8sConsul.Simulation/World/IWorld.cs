@@ -13,7 +13,7 @@ internal interface IWorld
 
     Coverage Coverage { get; }
 
-    void Send(RaftMessage message);
+    void Send(RaftMessage message, SenderHistory history);
 
     /// <summary>Work of this server to be done a little later; lost if the server dies before.</summary>
     void Schedule(SimulatedServer server, ServerWork work);

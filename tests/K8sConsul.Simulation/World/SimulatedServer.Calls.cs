@@ -168,6 +168,7 @@ internal sealed partial class SimulatedServer
                 if (command is null)
                 {
                     _store.Skip(entry.Index.Value);
+                    Adopt(Raft.ClusterId.AssignedBy(entry));
                 }
                 else
                 {

@@ -46,6 +46,12 @@ internal sealed partial class SimulatedServer
             Node!.Saved(save.Ready.Number);
         }
 
+        // Writes that queued behind one that waited for room need a flush of their own.
+        if (_saves.Count > 0)
+        {
+            Begin(ref _isFlushing, ServerWork.Flush);
+        }
+
         Work();
     }
 
@@ -149,6 +155,11 @@ internal sealed partial class SimulatedServer
     private void CarryOut(Ready ready)
     {
         _committed = Node!.CommitIndex;
+        if (ready.Configuration is { } configuration)
+        {
+            _gate?.NoteConfiguration(configuration);
+        }
+
         if (ready.NeedsSave)
         {
             Save(ready);
@@ -326,7 +337,7 @@ internal sealed partial class SimulatedServer
     {
         foreach (RaftMessage message in messages)
         {
-            _world.Send(message);
+            _world.Send(message, History);
         }
     }
 

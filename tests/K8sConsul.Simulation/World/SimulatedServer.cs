@@ -96,6 +96,7 @@ internal sealed partial class SimulatedServer
         }
 
         Node = new RaftNode(_options with { Seed = _random.NextUInt64() | 1 }, Id, initial, _log, trace: null, BrokenRules.With(_bug));
+        _gate = HasGate ? _storage.CreateGate(Id) : null;
         _started = _world.Now;
         _ticks = 0;
         _leaseEnd = 0;
@@ -118,6 +119,7 @@ internal sealed partial class SimulatedServer
     {
         Disk.Wipe();
         _durable = default;
+        AnnouncedId = null;
         IsLost = false;
     }
 
