@@ -14,11 +14,18 @@ public sealed class RecoveryException(string text, Exception? inner = null) : Us
 
 /// <summary>
 /// Recovery by hand after a lost quorum: at start, <c>raft/peers.json</c> replaces the servers of the configuration. Everything that
-/// the log holds counts as committed, becomes a snapshot with the new configuration, and the log begins anew behind it.
+/// the log holds counts as committed, becomes a snapshot with the new configuration, and the log begins anew behind it. The cluster gets
+/// a new ID, so the servers that were given up are refused.
 /// </summary>
 public static partial class ClusterRecovery
 {
     private const int ReadBytesMax = 4 * 1024 * 1024;
+
+    /// <summary>
+    /// Added to the term when several servers survive. A survivor that was behind would otherwise use a term again that is in another
+    /// survivor's log, and two different entries could then have the same index and term.
+    /// </summary>
+    private const ulong TermGap = 100_000;
 
     private const UnixFileMode ReadableByAll = (UnixFileMode)0b110_100_100;
 
@@ -33,8 +40,8 @@ public static partial class ClusterRecovery
 
         The server reads peers.json when it starts, replaces its list of Raft peers with
         the servers in the file, and deletes the file. All survivors need the same file.
-        Writes that only the lost servers had are gone. Never start a lost server with
-        its old data afterwards.
+        Writes that only the lost servers had are gone. The cluster gets a new ID, and
+        refuses a lost server that starts with its old data.
 
         You can also write the file by hand. It is a JSON array with one object for each
         survivor:
@@ -242,6 +249,7 @@ public static partial class ClusterRecovery
             throw new RecoveryException("recovery failed: refused to recover cluster with no initial state, this is probably an operator error");
         }
 
+        var identity = ClusterIdentity.AfterRecovery(storage.LoadIdentity(), configuration, last);
         using (ISnapshotWriter writer = storage.Snapshots.Create(last, configuration, last.Index))
         {
             foreach (ReadOnlyMemory<byte> piece in SnapshotWriter.Write(store.Current))
@@ -252,7 +260,14 @@ public static partial class ClusterRecovery
             writer.Publish();
         }
 
-        await storage.Log.AppendAsync(new LogWrite(last, storage.Log.HardState with { Commit = last.Index }, default)).ConfigureAwait(false);
+        HardState hardState = storage.Log.HardState with { Commit = last.Index };
+        if (configuration.Servers.Count > 1)
+        {
+            hardState = new HardState(new Term(hardState.Term.Value + TermGap), ServerId.None, last.Index);
+        }
+
+        await storage.Log.AppendAsync(new LogWrite(last, hardState, default)).ConfigureAwait(false);
+        storage.SaveIdentity(identity);
     }
 
     /// <summary>The state after the whole log, whether or not its last entries were committed.</summary>

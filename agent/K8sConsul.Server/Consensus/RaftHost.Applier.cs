@@ -178,6 +178,11 @@ public sealed partial class RaftHost
         // The leader too applies what it wrote and not what it meant: only then is every replica surely alike.
         if (CommittedEntry.Command(entry) is not { } command)
         {
+            if (ClusterId.AssignedBy(entry) is { } cluster)
+            {
+                History.Adopt(cluster);
+            }
+
             _store.Skip(index);
             OnBarrierApplied(entry.Id);
             return null;

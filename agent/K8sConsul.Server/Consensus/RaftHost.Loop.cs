@@ -58,6 +58,7 @@ public sealed partial class RaftHost
     {
         _node = new RaftNode(_options.Raft, _options.Self, initial, _storage.Log, new LoggerTrace(_logger));
         _appliedTold = AppliedIndex;
+        History.NoteConfiguration(_node.Configuration);
         _transport.Configure(_node.Configuration);
         _view = _view with { Configuration = _node.Configuration };
     }
@@ -274,6 +275,11 @@ public sealed partial class RaftHost
     private void CarryOut(Ready ready)
     {
         Volatile.Write(ref _committed, _node.CommitIndex.Value);
+        if (ready.Configuration is { } configuration)
+        {
+            History.NoteConfiguration(configuration);
+        }
+
         if (ready.NeedsSave)
         {
             Save(ready);

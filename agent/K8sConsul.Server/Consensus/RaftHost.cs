@@ -62,10 +62,14 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
         _stateMachineMetrics = metrics.StateMachine;
         metrics.Registry.Gauge("raft.applied_index", () => AppliedIndex);
         metrics.Registry.Gauge("raft.last_index", () => Volatile.Read(ref _lastIndex));
+        History = new LogHistory(options.Self, storage);
         _view = ConsensusView.Initial;
         _inputs = Channel.CreateBounded<RaftInput>(new BoundedChannelOptions(options.InputsMax) { SingleReader = true });
         _applyWork = Channel.CreateUnbounded<ApplyWork>(new UnboundedChannelOptions { SingleReader = true, SingleWriter = true });
     }
+
+    /// <summary>The cluster that the log belongs to. A message must be admitted there before it is delivered.</summary>
+    public LogHistory History { get; }
 
     /// <summary>What the loop last published: role, leader, term and why. Never waits.</summary>
     public ConsensusView View => _view;

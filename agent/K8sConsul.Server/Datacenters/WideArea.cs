@@ -55,7 +55,8 @@ public sealed class WideArea(Func<IReadOnlyList<WideAreaMember>> members, string
                 $"Remote DC has no server currently reachable: datacenter '{name}' runs HashiCorp's Consul. {HashiCorpRpc.Advice}");
         }
 
-        List<ServerParts> alive = known.FindAll(server => server.Status == MemberStatus.Alive);
+        // Only the datacenter's own servers are compared with each other, so a rebuilt one is accepted at once.
+        IReadOnlyList<ServerParts> alive = ClusterRanking.Preferred(known.FindAll(server => server.Status == MemberStatus.Alive));
         return known.Count == 0 ? null : [.. (alive.Count > 0 ? alive : known).Select(server => server.RpcAddress.ToString())];
     }
 

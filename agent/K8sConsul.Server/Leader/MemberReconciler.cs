@@ -3,6 +3,7 @@ using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Server.Autopilot;
 using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Identity;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
@@ -42,7 +43,7 @@ public sealed partial class MemberReconciler(
     private readonly long _start = time.GetTimestamp();
     private TimeSpan? _firstGraceEnd;
 
-    /// <summary>Time until the grace of an absent member ends and <see cref="ReconcileAllAsync"/> is due; null if there is none.</summary>
+    /// <summary>Time until <see cref="ReconcileAllAsync"/> is due, for the end of a grace or to ask a server again; null if it is not.</summary>
     public TimeSpan? UntilGraceEnds => _firstGraceEnd - time.GetElapsedTime(_start);
 
     /// <summary>Called when a server has been added to Raft.</summary>
@@ -50,6 +51,9 @@ public sealed partial class MemberReconciler(
 
     /// <summary>Whether a server runs HashiCorp's Consul. Such a server enters neither Raft nor the catalog.</summary>
     public Func<Member, Task<bool>>? IsForeignAsync { get; set; }
+
+    /// <summary>Why a server that is no Raft peer may not become one, or null. Such a server does not enter the catalog either.</summary>
+    public Func<ServerParts, CancellationToken, Task<JoinObstacle?>>? FindObstacleAsync { get; set; }
 
     /// <summary>Every member, then every node that gossip no longer knows. Run at election and once a minute.</summary>
     public async Task ReconcileAllAsync(CancellationToken cancellationToken)
@@ -136,6 +140,11 @@ public sealed partial class MemberReconciler(
             {
                 // It may have been added by an earlier release, or while it gave no response.
                 await HandleGoneAsync(member, isServer: true, cancellationToken).ConfigureAwait(false);
+                return;
+            }
+
+            if (!await MayJoinAsync(server, cancellationToken).ConfigureAwait(false))
+            {
                 return;
             }
 
@@ -286,6 +295,23 @@ public sealed partial class MemberReconciler(
         }
     }
 
+    private async Task<bool> MayJoinAsync(ServerParts server, CancellationToken cancellationToken)
+    {
+        if (FindObstacleAsync is null || await FindObstacleAsync(server, cancellationToken).ConfigureAwait(false) is not { } obstacle)
+        {
+            return true;
+        }
+
+        LogNotAdded(server.Name, obstacle.Reason);
+        if (obstacle.RetryAfter is { } pause)
+        {
+            TimeSpan due = time.GetElapsedTime(_start) + pause;
+            _firstGraceEnd = _firstGraceEnd < due ? _firstGraceEnd : due;
+        }
+
+        return false;
+    }
+
     /// <summary>A server that is new here receives the log first, without a vote; see <see cref="AutopilotLoop"/>.</summary>
     private async Task JoinAsync(ServerParts server, CancellationToken cancellationToken)
     {
@@ -406,6 +432,9 @@ public sealed partial class MemberReconciler(
             ("serf_protocol_max", member.ProtocolMax.ToString(CultureInfo.InvariantCulture)),
             ("version", server.Build.ToString())),
     };
+
+    [LoggerMessage(1404, LogLevel.Error, "not adding server: server={Server} error=\"{Error}\"")]
+    private partial void LogNotAdded(string server, string error);
 
     [LoggerMessage(1208, LogLevel.Warning, "read replica stays a voter until it leaves the cluster and joins again: server={Server}")]
     private partial void LogReplicaVotes(string server);

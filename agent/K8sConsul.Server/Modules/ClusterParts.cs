@@ -5,6 +5,7 @@ using K8sConsul.Server.Clocks;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Datacenters;
 using K8sConsul.Server.Dispatch;
+using K8sConsul.Server.Identity;
 using K8sConsul.Server.Membership;
 using K8sConsul.Server.Reading;
 using K8sConsul.Server.Rpc;
@@ -36,6 +37,11 @@ internal sealed class ClusterParts : IAsyncDisposable
         // Request threads share this generator, so it must be the thread-safe one.
         Random random = Random.Shared;
         var store = new StateStore();
+        AllServers = new GossipServerDirectory(gossip.Lan, options.Datacenter);
+
+        // From here on, the servers of other clusters are not in the pool, so nothing adds, promotes, calls or removes them.
+        Strangers = new Strangers(gossip.Lan, () => Raft!.History.Id, options.Datacenter);
+        gossip = gossip with { Lan = Strangers.MembersWithout };
         Gossip = gossip;
         Directory = new GossipServerDirectory(gossip.Lan, options.Datacenter);
         WideArea = new WideArea(gossip.Wan, options.NodeName, options.Datacenter);
@@ -43,7 +49,10 @@ internal sealed class ClusterParts : IAsyncDisposable
         Authorizers = new TokenAuthorizers(options.Acl, store, options.Datacenter, time);
 
         var addresses = new PeerAddresses(Directory, gossip);
-        _transport = new RaftTransport(options.Raft.Self, Pool, addresses.Of, time, loggers.CreateLogger<RaftTransport>());
+        _transport = new RaftTransport(options.Raft.Self, Pool, addresses.Of, time, loggers.CreateLogger<RaftTransport>())
+        {
+            History = () => Raft!.History.Describe(),
+        };
         Raft = new RaftHost(options.Raft, storage, store, _transport, time, loggers.CreateLogger<RaftHost>(), metrics);
 
         _datacenters = new DatacenterCalls(
@@ -98,6 +107,11 @@ internal sealed class ClusterParts : IAsyncDisposable
     public ServerGossip Gossip { get; }
 
     public GossipServerDirectory Directory { get; }
+
+    /// <summary>Unlike <see cref="Directory"/>, with the servers of other clusters.</summary>
+    public GossipServerDirectory AllServers { get; }
+
+    public Strangers Strangers { get; }
 
     public WideArea WideArea { get; }
 

@@ -1,3 +1,4 @@
+using Grpc.Core;
 using K8sConsul.Raft;
 
 namespace K8sConsul.Server.Rpc;
@@ -16,4 +17,13 @@ public static class InternalService
 
     /// <summary>Metadata in which a Raft peer names itself when it opens its stream.</summary>
     public const string PeerIdKey = "k8sconsul-peer-id";
+
+    /// <summary>The status that ends a Raft stream whose sender's log has another history. The detail says what to do.</summary>
+    public const StatusCode OtherHistory = StatusCode.FailedPrecondition;
+
+    /// <summary>A refused peer tries again for as long as it runs, so both sides limit what they log about it.</summary>
+    internal const double RefusalLinesPerSecond = 1.0 / 30;
+
+    /// <inheritdoc cref="RefusalLinesPerSecond"/>
+    internal const int RefusalLinesBurst = 3;
 }

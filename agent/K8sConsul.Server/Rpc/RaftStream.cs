@@ -15,14 +15,15 @@ internal abstract class RaftStream : IDisposable
     /// for the next stream: it may have been upgraded in between.
     /// </summary>
     /// <exception cref="RpcException">The peer cannot be reached, or refuses.</exception>
-    public static async Task<RaftStream> OpenAsync(Internal.InternalClient client, ServerId self, CancellationToken stop)
+    public static async Task<RaftStream> OpenAsync(
+        Internal.InternalClient client, ServerId self, Func<SenderHistory> history, CancellationToken stop)
     {
         var headers = new Metadata { { InternalService.PeerIdKey, self.ToString() } };
         AsyncDuplexStreamingCall<RaftBatch, RaftAccepted> batches = client.RaftBatches(headers, cancellationToken: stop);
         try
         {
             return await batches.ResponseStream.MoveNext(stop).ConfigureAwait(false)
-                ? new BatchStream(batches, batches.ResponseStream.Current.ReadsLeaderCommit)
+                ? new BatchStream(batches, batches.ResponseStream.Current.ReadsLeaderCommit, history)
                 : throw new RpcException(new Status(StatusCode.Unavailable, "the peer has ended the stream"));
         }
         catch (RpcException refused) when (refused.StatusCode == StatusCode.Unimplemented)
@@ -78,7 +79,8 @@ internal abstract class RaftStream : IDisposable
         protected Task WriteAsync(TRequest request, CancellationToken stop) => call.RequestStream.WriteAsync(request, stop);
     }
 
-    private sealed class BatchStream(AsyncDuplexStreamingCall<RaftBatch, RaftAccepted> call, bool readsLeaderCommit)
+    private sealed class BatchStream(
+        AsyncDuplexStreamingCall<RaftBatch, RaftAccepted> call, bool readsLeaderCommit, Func<SenderHistory> history)
         : CallStream<RaftBatch, RaftAccepted>(call, readsLeaderCommit)
     {
         /// <summary>Upper bound of what protobuf adds to each message.</summary>
@@ -90,6 +92,7 @@ internal abstract class RaftStream : IDisposable
         {
             for (RaftBatch batch = Take(queue); batch.Messages.Count > 0; batch = Take(queue))
             {
+                batch.History = history();
                 await WriteAsync(batch, stop).ConfigureAwait(false);
             }
         }

@@ -6,6 +6,7 @@ using K8sConsul.Api.Memory;
 using K8sConsul.Mesh;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Identity;
 using K8sConsul.Server.Overview;
 using K8sConsul.Server.Replicas;
 using K8sConsul.Server.Rpc;
@@ -18,7 +19,13 @@ namespace K8sConsul.Server.RpcServer;
 
 /// <summary>The receiving side of a server's RPC port.</summary>
 public sealed partial class RpcEndpoints(
-    RaftHost raft, ServerReporter reporter, IClusterApi api, MemoryBudget budget, ILogger<RpcEndpoints> logger, RpcMetrics metrics)
+    RaftHost raft,
+    RaftAdmission admission,
+    ServerReporter reporter,
+    IClusterApi api,
+    MemoryBudget budget,
+    ILogger<RpcEndpoints> logger,
+    RpcMetrics metrics)
     : Internal.InternalBase
 {
     private readonly RpcResponses _responses = new(budget);
@@ -38,9 +45,10 @@ public sealed partial class RpcEndpoints(
             await responseStream.WriteAsync(accepted, context.CancellationToken).ConfigureAwait(false);
             await foreach (RaftBatch batch in requestStream.ReadAllAsync(context.CancellationToken).ConfigureAwait(false))
             {
+                SenderHistory history = batch.History;
                 foreach (ByteString message in batch.Messages)
                 {
-                    Deliver(peer, message.Memory);
+                    await DeliverAsync(peer, history, message.Memory, context.CancellationToken).ConfigureAwait(false);
                 }
             }
         }
@@ -57,7 +65,7 @@ public sealed partial class RpcEndpoints(
         {
             await foreach (byte[] message in requestStream.ReadAllAsync(context.CancellationToken).ConfigureAwait(false))
             {
-                Deliver(peer, message);
+                await DeliverAsync(peer, history: default, message, context.CancellationToken).ConfigureAwait(false);
             }
         }
         finally
@@ -70,8 +78,8 @@ public sealed partial class RpcEndpoints(
         context.RequestHeaders.GetValue(InternalService.PeerIdKey)
         ?? throw new RpcException(new Status(StatusCode.InvalidArgument, "a raft stream must name its peer")));
 
-    /// <summary>Passes a message to Raft. The stream is closed if the sender is not the peer that the stream named.</summary>
-    private void Deliver(ServerId peer, ReadOnlyMemory<byte> bytes)
+    /// <summary>Passes a message to Raft. The stream is closed if the sender is not the peer that it named, or is a stranger.</summary>
+    private async ValueTask DeliverAsync(ServerId peer, SenderHistory history, ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)
     {
         if (!RaftMessageCodec.TryDecode(bytes, out RaftMessage? message, out string? problem))
         {
@@ -84,6 +92,7 @@ public sealed partial class RpcEndpoints(
             throw new RpcException(new Status(StatusCode.PermissionDenied, $"peer {peer} sent a message of {message.From}"));
         }
 
+        await admission.RequireAsync(message, history, cancellationToken).ConfigureAwait(false);
         raft.Deliver(message);
     }
 
@@ -168,6 +177,7 @@ public sealed partial class RpcEndpoints(
         RaftConfiguration configuration = raft.View.Configuration;
         var reply = new PeersReply();
         reply.Addresses.AddRange(configuration.Servers.Select(server => server.Address));
+        reply.Ids.AddRange(configuration.Servers.Select(server => server.Id.ToString()));
         if (!configuration.IsEmpty && (await RaftStatsAsync().ConfigureAwait(false)).LastEntry == RaftBootstrap.Last)
         {
             reply.Forming = UnsafeByteOperations.UnsafeWrap(configuration.Encode());

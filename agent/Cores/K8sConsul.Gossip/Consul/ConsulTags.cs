@@ -19,6 +19,12 @@ public sealed record ConsulTags
     /// <summary>The tag of K8sConsul's own release. Consul and releases before 2.1 do not have it.</summary>
     public const string ReleaseTag = "release";
 
+    /// <summary>The tag of a server's cluster ID, or <see cref="NoCluster"/>. Consul and releases before 2.2 do not have it.</summary>
+    public const string ClusterTag = "cluster";
+
+    /// <summary>The value of <see cref="ClusterTag"/> for a server that can store an ID, and has none yet.</summary>
+    public const string NoCluster = "none";
+
     public required string Datacenter { get; init; }
 
     /// <summary>Node ID, a UUID.</summary>

@@ -29,6 +29,9 @@ public sealed record ServerParts
     /// <summary>See <see cref="ConsulTags.ReleaseTag"/>; empty without that tag.</summary>
     public string Release { get; init; } = string.Empty;
 
+    /// <summary>See <see cref="ConsulTags.ClusterTag"/>; empty without that tag.</summary>
+    public string Cluster { get; init; } = string.Empty;
+
     public int RaftVersion { get; init; }
 
     /// <summary><c>bootstrap_expect</c>, 0 when unset.</summary>
@@ -93,6 +96,7 @@ public sealed record ServerParts
             Build = build,
             BuildText = member.Tag("build"),
             Release = member.Tag(ConsulTags.ReleaseTag),
+            Cluster = member.Tag(ConsulTags.ClusterTag),
             RaftVersion = raftVersion,
             Expect = expect,
             Bootstrap = member.Tags.ContainsKey("bootstrap"),

@@ -37,4 +37,7 @@ public sealed class MemberList
     }
 
     public Member? Find(string name) => _byName.GetValueOrDefault(name);
+
+    /// <summary>The same moment without some members.</summary>
+    public MemberList Without(IEnumerable<string> names) => new(Version, _byName.RemoveRange(names));
 }

@@ -106,6 +106,34 @@ public sealed class ClusterRecoveryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_recovery_gives_a_successor_of_the_ID_and_the_same_one_when_it_is_repeated()
+    {
+        await LoseTheOthersAsync(entries: 4, snapshotAfter: 0);
+        var before = new ClusterId(7);
+        ulong term;
+        await using (RaftStorage storage = await OpenAsync())
+        {
+            storage.SaveIdentity(new ClusterIdentity(before));
+            term = storage.Log.HardState.Term.Value;
+        }
+
+        var ids = new List<ClusterId>();
+        foreach (string address in (string[])["mistyped:8300", "s2:8300"])
+        {
+            await File.WriteAllTextAsync(Peers, $$"""[{"id":"s1","address":"s1:8300"},{"id":"s2","address":"{{address}}"}]""", Token);
+            await using RaftStorage storage = await OpenAsync();
+            ClusterIdentity identity = storage.LoadIdentity()!;
+            ids.Add(identity.Id);
+            Assert.Equal(storage.Log.Start, identity.RecoveredAt);
+            Assert.True(storage.Log.HardState.Term.Value > term + 1000, "no survivor can have used the new terms");
+            Assert.False(storage.CreateGate(_self.Id).IsOrWasMember(new ServerId("s3")));
+        }
+
+        Assert.True(ids[0].Succeeds(before));
+        Assert.Equal(ids[0], ids[1]);
+    }
+
+    [Fact]
     public async Task A_file_that_cannot_be_followed_changes_nothing()
     {
         await LoseTheOthersAsync(entries: 2, snapshotAfter: 0);

@@ -76,7 +76,8 @@ public sealed class RollingUpgradeTests
         Assert.Equal([server.Address], PeersReply.Parser.ParseFrom(Assert.Single(await SendAsync(server, "Peers", ""))).Addresses);
         Assert.True(StatsReply.Parser.ParseFrom(Assert.Single(await SendAsync(server, "Stats", ""))).HasLeader);
 
-        // The stream is read to its end, and nothing comes back.
+        // A member's stream is read to its end, and nothing comes back.
+        server.Raft.History.NoteMember(new ServerId("s2"));
         Assert.Empty(await SendAsync(server, "Raft", TimeoutNow, TimeoutNow));
     }
 

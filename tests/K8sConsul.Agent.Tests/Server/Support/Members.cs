@@ -23,6 +23,13 @@ internal static class Members
         bool nonVoter = false) =>
         Make(name, ip, status, Tags(datacenter, id ?? $"id-{name}").ForServer(port, bootstrap, expect, wanJoinPort: 8302, nonVoter));
 
+    /// <summary>A server of this release, or with a null <paramref name="cluster"/> one of a release without cluster IDs.</summary>
+    public static Member ServerOf(string? cluster, string name, MemberStatus status = MemberStatus.Alive)
+    {
+        Member server = Server(name, "10.0.0.1", status);
+        return cluster is null ? server : server with { Tags = server.Tags.SetItem(ConsulTags.ClusterTag, cluster) };
+    }
+
     public static Member Foreign(string name, string ip) => Make(name, ip, MemberStatus.Alive, ImmutableSortedDictionary<string, string>.Empty.Add("role", "web"));
 
     public static MemberList List(params Member[] members) => MemberList.From((ulong)Random.Shared.NextInt64(), members);

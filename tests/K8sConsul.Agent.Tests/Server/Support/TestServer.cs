@@ -2,12 +2,15 @@ using System.Collections.Concurrent;
 using System.Net;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
+using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Datacenters;
 using K8sConsul.Server.Dispatch;
+using K8sConsul.Server.Identity;
 using K8sConsul.Server.Kv;
+using K8sConsul.Server.Membership;
 using K8sConsul.Server.Overview;
 using K8sConsul.Server.Reading;
 using K8sConsul.Server.Replicas;
@@ -118,7 +121,7 @@ internal sealed class TestServer : IClusterApi, IAsyncDisposable
         server._host = await RpcHost.StartAsync(
             new RpcHostOptions { EndPoint = new IPEndPoint(IPAddress.Loopback, 0), Memory = server.Memory },
             new RpcEndpoints(
-                server.Raft, new ServerReporter(server.Raft, server.Roles, static () => null), server,
+                server.Raft, server.Admission(), new ServerReporter(server.Raft, server.Roles, static () => null), server,
                 server.Memory, NullLogger<RpcEndpoints>.Instance, TestMetrics.New().Rpc)
             {
                 Hasher = hasherOf?.Invoke(server),
@@ -197,6 +200,13 @@ internal sealed class TestServer : IClusterApi, IAsyncDisposable
         Pool.Dispose();
         _datacenters.Dispose();
     }
+
+    private RaftAdmission Admission() => new(
+        Raft,
+        new GossipServerDirectory(static () => MemberList.Empty, "dc1"),
+        new PeerQueries(Pool).AskAsync,
+        TimeProvider.System,
+        NullLogger<RaftAdmission>.Instance);
 
     private string? AddressOf(ServerId peer) => Believes is { } believes ? believes(peer) : _addresses.GetValueOrDefault(peer.Value!);
 

@@ -107,10 +107,10 @@ internal sealed record RecoveryPlan(StoredCluster Stored, IReadOnlyList<Recovery
             lines.Add($"- Up to {entries} will take effect although the writer may have got an error.");
         }
 
-        // Each survivor takes its whole log as committed, and Raft never replaces a committed entry with the new leader's.
+        // Each survivor takes its whole log as committed, so it refuses a leader whose log ends before its own.
         if (Survivors.Count() > 1)
         {
-            lines.Add("Each survivor's log must end at the same index and term, or their data can differ afterwards. If they do not,");
+            lines.Add("Each survivor's log must end at the same index and term, or they may refuse each other. If they do not,");
             lines.Add("keep only the survivor with the highest term and then index, and add the others again with empty data directories.");
         }
 
