@@ -18,7 +18,7 @@ using K8sConsul.Timing;
 namespace K8sConsul.Agent.Cluster;
 
 /// <summary>
-/// Sends a client agent's requests to the servers that gossip knows. The first server in the list gets all requests, and a server that
+/// Sends a client agent's requests to the servers of its cluster. The first server in the list gets all requests, and a server that
 /// fails or has old data moves to the end. Each client has its own preferred server, and returns to it once it is fit, so that clients
 /// spread over the servers.
 /// </summary>
@@ -46,6 +46,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     private readonly Func<RuntimeConfig> _config;
     private readonly AgentTls _tls;
     private readonly GossipPool _lan;
+    private readonly ClientCluster _cluster;
     private readonly RateLimiter _rateLimiter;
     private readonly TimeProvider _time;
 
@@ -62,6 +63,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         Func<RuntimeConfig> config,
         AgentTls tls,
         GossipPool lan,
+        ClientCluster cluster,
         RouteSettings routes,
         MemoryBudget memory,
         MetricsRegistry metrics,
@@ -71,6 +73,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         _config = config;
         _tls = tls;
         _lan = lan;
+        _cluster = cluster;
         _time = time;
         _pool = new RpcPool(tls, source.Datacenter);
         _forwarder = new WatchedForwarder(new ApiForwarder(_pool, memory, _time), source);
@@ -120,6 +123,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
                         _order.MoveToEnd(server);
                     }
 
+                    _cluster.NoteResponse(request, response);
                     return response;
                 }
                 catch (RpcException error) when (ApiForwarder.WasTooLarge(error))
@@ -145,8 +149,8 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
             TimeSpan wait = backoff.Pause(retries++);
             if ((servers.Count == 0 && !mustWait) || _time.GetElapsedTime(started) + wait > holdTimeout)
             {
-                string? foreign = KnownServers == 0 ? _lan.ForeignServers?.LastFound : null;
-                return ApiResponse.Text(500, foreign is null ? failure : $"{failure}: {foreign}");
+                string? cause = KnownServers == 0 ? _lan.ForeignServers?.LastFound ?? _cluster.WhyNoServers : null;
+                return ApiResponse.Text(500, cause is null ? failure : $"{failure}: {cause}");
             }
 
             await Task.Delay(wait, _time, cancellationToken).ConfigureAwait(false);
@@ -290,17 +294,22 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
 
     private List<string> AddressesIn(MemberList members)
     {
-        var alive = new List<string>();
-        var stopping = new List<string>();
+        var servers = new List<ServerParts>();
         foreach (Member member in members.All)
         {
-            if (member.Status == MemberStatus.Alive
-                && ServerParts.TryParse(member, out ServerParts server)
+            if (ServerParts.TryParse(member, out ServerParts server)
                 && _lan.ForeignServers?.IsForeign(member) != true
                 && string.Equals(server.Datacenter, _source.Datacenter, StringComparison.Ordinal))
             {
-                (RestartTags.IsStopping(member) ? stopping : alive).Add(server.RpcAddress.ToString());
+                servers.Add(server);
             }
+        }
+
+        var alive = new List<string>();
+        var stopping = new List<string>();
+        foreach (ServerParts server in _cluster.Choose(members.Version, servers))
+        {
+            (RestartTags.IsStopping(members.Find(server.Name)!) ? stopping : alive).Add(server.RpcAddress.ToString());
         }
 
         // The address of a stopped pod drops packets, so a request to it would wait for its timeout.

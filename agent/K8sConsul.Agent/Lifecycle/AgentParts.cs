@@ -40,10 +40,12 @@ internal sealed class AgentParts
         RuntimeConfig config = agent.Config;
         Func<RuntimeConfig> currentConfig = () => agent.Config; // For the parts that follow a reload.
         MetricsRegistry metrics = agent.Telemetry.Registry;
+        ClientCluster? chosen = server is null ? new ClientCluster(config.Identity.DataDirectory, agent.Logger) : null;
         IClusterApi cluster = server is null
             ? new RpcClusterApi(
-                agent.Source, currentConfig, agent.Tls, gossip.Lan, ServerSettings.Routes(agent), agent.Memory, metrics, agent.Time)
+                agent.Source, currentConfig, agent.Tls, gossip.Lan, chosen!, ServerSettings.Routes(agent), agent.Memory, metrics, agent.Time)
             : server.Api;
+        ClusterTag? clusterTag = server is null ? null : new ClusterTag(server.Raft.History, gossip, agent.Logger);
         var client = cluster as RpcClusterApi;
         _agent = agent;
         _local = new LocalServices(agent, cluster, gossip);
@@ -105,9 +107,11 @@ internal sealed class AgentParts
                 server is null ? null : new RpcPort(server, new ApiRouter(ofPools)), // Gossip tells the others where it is.
                 gossip,
                 server is null ? null : new Consensus(server, requests.End),
+                clusterTag is null ? null : new LoopPart("cluster tag", clusterTag.RunAsync),
                 ServerMetadata(agent) is { } metadata ? new LoopPart("server metadata", metadata.RunAsync) : null,
                 registrator is null ? null : new LoopPart("registrator", registrator.HoldSyncAsync), // Before the first sync.
                 _local,
+                chosen is null ? null : new LoopPart("cluster choice", stop => chosen.RunAsync(_local.Sync.Resync, stop)),
                 _cache,
                 views?.Part,
                 certificates,

@@ -75,6 +75,10 @@ public sealed partial class GossipPool
         ThrowIfFailed(outcome);
     }
 
+    /// <summary>Sets one tag of a pool that has not been started, so that no member ever sees us without it.</summary>
+    public void SetInitialTag(string name, string value) =>
+        _options = _options with { Tags = GossipTags.From(_options.Tags).SetItem(name, value) };
+
     /// <summary>Sends an event to every member, ourselves included. Returns when it is queued.</summary>
     /// <exception cref="GossipException">Name and payload are longer than <see cref="GossipOptions.UserEventBytesMax"/>.</exception>
     public async Task SendUserEventAsync(string name, ReadOnlyMemory<byte> payload, bool coalesce, CancellationToken cancellationToken)

@@ -28,7 +28,6 @@ public sealed partial class GossipPool : IAsyncDisposable
     /// <summary>Consul's own event channel holds 2048.</summary>
     private const int EventCountMax = 4096;
 
-    private readonly GossipPoolOptions _options;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly GossipLoggers _loggers;
@@ -42,6 +41,9 @@ public sealed partial class GossipPool : IAsyncDisposable
 
     private readonly TaskTracker _streamTasks = new(keepFailures: true);
     private readonly ChangeSignal _membersChanged = new();
+
+    // Does not change once the pool has started.
+    private GossipPoolOptions _options;
 
     // Replaced whole by the owner loop, read by anyone.
     private volatile PublishedView _view = PublishedView.Empty;

@@ -1,0 +1,54 @@
+using K8sConsul.Agent.Membership;
+using K8sConsul.Gossip;
+using K8sConsul.Raft;
+using K8sConsul.Server.Consensus;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Agent.Lifecycle.Parts;
+
+/// <summary>Announces a server's cluster ID in its gossip pools. Create it before the pools start.</summary>
+internal sealed partial class ClusterTag
+{
+    private readonly LogHistory _history;
+    private readonly GossipPool[] _pools;
+    private readonly ILogger _logger;
+
+    public ClusterTag(LogHistory history, GossipPools gossip, ILogger logger)
+    {
+        _history = history;
+        _pools = gossip.Wan is { } wan ? [gossip.Lan, wan] : [gossip.Lan];
+        _logger = logger;
+        foreach (GossipPool pool in _pools)
+        {
+            pool.SetInitialTag(ConsulTags.ClusterTag, history.Id?.ToString() ?? ConsulTags.NoCluster);
+        }
+    }
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        ClusterId id = await _history.Identified.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await Task.WhenAll(_pools.Select(pool => AnnounceAsync(pool, id.ToString(), cancellationToken))).ConfigureAwait(false);
+    }
+
+    private async Task AnnounceAsync(GossipPool pool, string id, CancellationToken cancellationToken)
+    {
+        Member self = pool.LocalMember;
+        if (string.Equals(self.Tag(ConsulTags.ClusterTag), id, StringComparison.Ordinal))
+        {
+            return;
+        }
+
+        try
+        {
+            await pool.SetTagsAsync(self.Tags.SetItem(ConsulTags.ClusterTag, id), cancellationToken).ConfigureAwait(false);
+        }
+        catch (GossipException failure)
+        {
+            // Unless the tags are too long, they are set, and the next exchange of state carries them.
+            LogNotAnnounced(failure.Message);
+        }
+    }
+
+    [LoggerMessage(3404, LogLevel.Warning, "failed to broadcast the cluster ID: error={Error}")]
+    private partial void LogNotAnnounced(string error);
+}

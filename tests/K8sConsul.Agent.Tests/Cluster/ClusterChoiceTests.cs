@@ -1,0 +1,73 @@
+using K8sConsul.Agent.Cluster;
+using K8sConsul.Gossip;
+using K8sConsul.Raft;
+using K8sConsul.Server.Tests.Support;
+
+namespace K8sConsul.Agent.Tests.Cluster;
+
+/// <summary>
+/// Each step is the servers in gossip, an arrow, and those that the client uses. A server is its name, a colon and its cluster: A, B, R
+/// for a recovery of A, 0 for no ID yet, or nothing for an earlier release. A leading minus marks a failed server, and the step "leader"
+/// is a response that needed one.
+/// </summary>
+public sealed class ClusterChoiceTests
+{
+    private static readonly Dictionary<string, string?> _tags = new(StringComparer.Ordinal)
+    {
+        ["A"] = "000000000000000a",
+        ["B"] = "000000000000000b",
+        ["R"] = "000000000000000a.1.00000001",
+        ["0"] = ConsulTags.NoCluster,
+        [string.Empty] = null,
+    };
+
+    [Theory]
+    [InlineData("a new client takes the larger cluster", "a:A b:A x:B > a b")]
+    [InlineData("a new client takes the recovered cluster", "a:R b:A c:A > a")]
+    [InlineData("empty servers are no cluster", "a:A x:0 y:0 > a")]
+    [InlineData("a larger stranger", "a:A > a", "a:A x:B y:B z:B > a")]
+    [InlineData("a stranger of an earlier release", "a:A > a", "a:A x: y: > a")]
+    [InlineData("an upgrade", "a: b: > a b", "a:0 b: x:B > a b", "a:A b:0 x:B > a b", "a:A b:A x:B > a b")]
+    [InlineData("a rollback", "a:A b:A > a b", "a: b:A > a b", "a: b: x:B > a b")]
+    [InlineData("a recovery", "a:A b:A c:A > a b c", "a:R b:A c:A > a", "leader", "-a:R b:A c:A >")]
+    [InlineData("a recovery before the cluster had an ID", "a: b: c: > a b c", "a:R b: c: > a")]
+    [InlineData("a rebuilt cluster", "a:A > a", "-a:A x:0 > x", "-a:A x:B > x", "a:A x:B > x")]
+    [InlineData("rebuilt while a server without a quorum runs", "a:A > a", "a:A x:B > a", "-a:A x:B > x")]
+    [InlineData("an outage beside a stranger", "a:A x:B y:A > a y", "leader", "-a:A x:B -y:A >", "a:A x:B -y:A > a")]
+    [InlineData("servers without an ID only stand in", "a:A > a", "-a:A x: > x", "a:A x: > a")]
+    public void The_client_uses(string scenario, params string[] steps)
+    {
+        var choice = new ClusterChoice(remembered: null);
+        foreach (string step in steps)
+        {
+            if (step.Split('>') is [var servers, var expected])
+            {
+                Assert.Equal($"{scenario}: {servers}> {expected.Trim()}", $"{scenario}: {servers}> {Choose(choice, servers)}");
+            }
+            else
+            {
+                choice.NoteLeader();
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData("a:A x:B y:B", "a")]
+    [InlineData("-a:A x:B", "x")]
+    [InlineData("a:A b:A c:R", "c")]
+    public void A_restarted_client_prefers_the_cluster_that_it_remembers(string servers, string expected) =>
+        Assert.Equal(expected, Choose(new ClusterChoice(ClusterId.Parse(_tags["A"])), servers));
+
+    private static string Choose(ClusterChoice choice, string servers)
+    {
+        var known = new List<ServerParts>();
+        foreach (string[] server in servers.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(static text => text.Split(':')))
+        {
+            MemberStatus status = server[0].StartsWith('-') ? MemberStatus.Failed : MemberStatus.Alive;
+            Assert.True(ServerParts.TryParse(Members.ServerOf(_tags[server[1]], server[0].TrimStart('-'), status), out ServerParts parts));
+            known.Add(parts);
+        }
+
+        return string.Join(' ', choice.Choose(known).Select(static server => server.Name));
+    }
+}
