@@ -48,7 +48,15 @@ internal sealed class OverviewModule : IServerModule<OverviewModule>
 
             StateSnapshot state = server.Store.Current;
             FeatureReport gateways = GatewayFindings.Of(state, hasOtherDatacenters: cluster.WideArea.Names.Count > 1);
-            return vitals.Read() with { Peerings = peering.Report(state), Gateways = gateways, Replicas = replicas.Monitor.Report() };
+            return vitals.Read() with { Peerings = peering.Report(state), Gateways = gateways, Replicas = ReportReplicas() };
+        }
+
+        FeatureReport ReportReplicas()
+        {
+            FeatureReport compared = replicas.Monitor.Report();
+            IEnumerable<Finding> strangers =
+                cluster.Strangers.Alive.Select(static other => new Finding(Finding.ServerOfAnotherCluster, other.Name, other.Cluster));
+            return FeatureReport.Of(compared.Count, compared.Findings.Concat(strangers));
         }
     }
 

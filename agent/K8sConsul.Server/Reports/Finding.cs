@@ -47,6 +47,9 @@ public sealed record Finding(string Kind, string Subject, string Detail = "")
     /// <summary>The state of the subject, a server, differs from another, and no majority agrees. The detail names the tables.</summary>
     public const string ReplicasDisagree = "replicas-disagree";
 
+    /// <summary>The subject is a live server of another cluster in the gossip pool. The detail is the ID of that cluster.</summary>
+    public const string ServerOfAnotherCluster = "server-of-another-cluster";
+
     /// <summary>The service that a token must be able to read to see the subject; empty if there is none.</summary>
     public string Service { get; init; } = string.Empty;
 }

@@ -114,6 +114,7 @@ public sealed class StatusCommandTests
     [InlineData("Gateways", "entry-without-gateway", 0, "Notice: No gateway of this datacenter serves east.")]
     [InlineData("Replicas", "replica-differs", 1, "Before it becomes the leader, replace east by a server with an empty data directory.")]
     [InlineData("Replicas", "replicas-disagree", 1, "no majority shows which is right. Cause: These tables differ at the same log index")]
+    [InlineData("Replicas", "server-of-another-cluster", 1, "The gossip pool has servers of another cluster, which serve other data: east.")]
     [InlineData("Replicas", "later", 1, "The leader reports later for east.")]
     [InlineData("Gateways", "later", 1, "The leader reports later for east.")]
     public async Task A_finding_of_the_leader_is_explained(string part, string kind, int exitCode, string text)

@@ -55,6 +55,7 @@ public sealed class ClusterIdentityTests : IAsyncLifetime
         Assert.Equal(0, load.Failed);
         Assert.Equal(3, (await PeersAsync(client)).Count);
         Assert.Equal(id, await CommonIdAsync(client, cluster.Servers));
+        Assert.Contains("server-of-another-cluster", await client.Http.GetStringAsync("/v1/operator/cluster"), StringComparison.Ordinal);
         await stray.PutKeyAsync("still", "serving");
         foreach (AgentProcess server in cluster.Servers)
         {

@@ -1,4 +1,5 @@
 using K8sConsul.Cli.Commands.Status.Observing;
+using K8sConsul.Server.Identity;
 using K8sConsul.Server.Reports;
 
 namespace K8sConsul.Cli.Commands.Status.Checks;
@@ -52,6 +53,15 @@ internal static class ReplicationCheck
                     $"The servers {servers} have different data, and no majority shows which is right.",
                     CauseOf(findings[0]),
                     $"Start or upgrade the other servers, and wait for the next comparison. If there are none, see {Guide}."),
+            ],
+            Finding.ServerOfAnotherCluster =>
+            [
+                new Problem(
+                    Severity.Degraded,
+                    $"The gossip pool has servers of another cluster, which serve other data: {servers}.",
+                    $"They have the cluster ID {findings[0].Detail}. A server has joined with the data of another cluster, "
+                    + "or old machines have booted after a recovery.",
+                    StrangerAdvice.TwoClusters + "."),
             ],
             _ => [Problem.OfLaterRelease(kind, servers)],
         };
