@@ -78,7 +78,7 @@ internal sealed class TemplateCommand : Command
 
         if (read.Config is not { } config || error.Length > 0)
         {
-            log.Logger.Refused(error);
+            log.Refuse(error);
             return RunnerExit.ConfigRefused;
         }
 

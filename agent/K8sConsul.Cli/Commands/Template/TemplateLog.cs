@@ -1,3 +1,4 @@
+using K8sConsul.Go;
 using K8sConsul.Logging;
 using K8sConsul.TemplateRunner.Configuration;
 using Microsoft.Extensions.Logging;
@@ -10,14 +11,15 @@ internal sealed class TemplateLog : IDisposable
     private const string DefaultFileName = "consul-template.log";
 
     private readonly LogHub _hub;
+    private readonly StreamSink _stream;
     private readonly LogOutputs _outputs;
 
     public TemplateLog(Stream output, TimeProvider time)
     {
         _hub = new LogHub(LogLevel.Warning, static line => line.NamelessText, time);
-        var stream = new StreamSink(output);
-        stream.Open();
-        _hub.Add(stream);
+        _stream = new StreamSink(output);
+        _stream.Open();
+        _hub.Add(_stream);
         FatalExit.Register(_hub);
         Logger = _hub.CreateLogger("template");
         _outputs = new LogOutputs(_hub, time, Logger, static line => line.BareText);
@@ -38,6 +40,17 @@ internal sealed class TemplateLog : IDisposable
 
         _hub.Level = LogLevels.TryParse(config.Level, out LogLevel level) ? level : throw new System.Diagnostics.UnreachableException();
         return string.Empty;
+    }
+
+    /// <summary>Says why the program does not start. People read it, so a list of mistakes follows the log line as plain text.</summary>
+    public void Refuse(string error)
+    {
+        string[] parts = error.Split('\n', count: 2);
+        Logger.Refused(parts[0]);
+        if (parts is [_, string details])
+        {
+            _stream.WriteRaw(PrintableText.Lines(details) + "\n");
+        }
     }
 
     /// <summary>Settings that are read and have no effect, of which their user should know.</summary>
