@@ -56,7 +56,7 @@ internal abstract class Command
         if (parsed.Status == FlagParseStatus.HelpRequested)
         {
             // The list ends with a newline of its own.
-            Terminal.Error(FlagList[..^1]);
+            Terminal.ErrorLines(FlagList[..^1]);
             OnHelpFlag();
             return HelpFlagCode;
         }
@@ -108,11 +108,19 @@ internal abstract class Command
         return ExitCode.Failure;
     }
 
+    /// <inheritdoc cref="Terminal.ErrorLines"/>
+    protected int FailWithLines(string text)
+    {
+        Terminal.ErrorLines(text);
+        return ExitCode.Failure;
+    }
+
     /// <summary>For commands that run as services: a stalled reader of the error stream does not keep the process alive.</summary>
-    protected int FailWithoutBlocking(string message)
+    /// <param name="text">Its line ends are kept.</param>
+    protected int FailWithoutBlocking(string text)
     {
         Task printing = Task.Factory.StartNew(
-            () => Terminal.Error(message), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            () => Terminal.ErrorLines(text), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
         // If the message cannot be written, the exit code has to do.
         Task.WaitAny([printing], _lastMessageTimeout);

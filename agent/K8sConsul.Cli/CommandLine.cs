@@ -45,8 +45,9 @@ internal static class CommandLine
 
         if (invocation.HasFlagsBeforeCommand)
         {
-            terminal.Error("Invalid flags before the subcommand. If these flags are for\nthe subcommand, please put them after the subcommand.\n");
-            terminal.Error(HelpText.Of(invocation.Command, command));
+            terminal.ErrorLines(
+                "Invalid flags before the subcommand. If these flags are for\nthe subcommand, please put them after the subcommand.\n");
+            terminal.ErrorLines(HelpText.Of(invocation.Command, command));
             return ExitCode.Failure;
         }
 
@@ -102,7 +103,7 @@ internal static class CommandLine
             return ExitCode.UnknownCommand;
         }
 
-        terminal.Error(HelpText.OfProgram());
+        terminal.ErrorLines(HelpText.OfProgram());
         if (word.Length > 0)
         {
             terminal.Error($"There is no command \"{word}\".");
@@ -129,7 +130,7 @@ internal static class CommandLine
             return outcome;
         }
 
-        terminal.Error(HelpText.Of(name, command));
+        terminal.ErrorLines(HelpText.Of(name, command));
         return ExitCode.Failure;
     }
 }

@@ -72,11 +72,17 @@ internal sealed class Terminal
         Write(Output, data + "\n");
     }
 
-    /// <summary>A message on the error stream. Some of Consul's have several lines.</summary>
-    public void Error(string line)
+    /// <summary>Prints a message on the error stream. It stays on one line, unless it contains a list of errors.</summary>
+    public void Error(string message)
     {
-        Write(ErrorOutput, PrintableText.Lines(line) + "\n");
-        if (Advisor?.Invoke(line) is { } hint)
+        ErrorLines(PrintableText.Message(message));
+    }
+
+    /// <summary>Prints text with a layout of its own on the error stream, such as the help or the mistakes in a configuration.</summary>
+    public void ErrorLines(string text)
+    {
+        Write(ErrorOutput, PrintableText.Lines(text) + "\n");
+        if (Advisor?.Invoke(text) is { } hint)
         {
             Hint(hint);
         }
@@ -87,7 +93,7 @@ internal sealed class Terminal
     {
         if (Interlocked.Exchange(ref _lastHint, hint) != hint)
         {
-            Write(ErrorOutput, $"Hint: {PrintableText.Lines(hint)}\n");
+            Write(ErrorOutput, $"Hint: {PrintableText.Line(hint)}\n");
         }
     }
 

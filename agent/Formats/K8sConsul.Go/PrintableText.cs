@@ -9,19 +9,29 @@ namespace K8sConsul.Go;
 /// </summary>
 public static class PrintableText
 {
+    /// <summary>Whether the control character at the start of the text belongs to the layout.</summary>
+    private delegate bool LayoutRule(ReadOnlySpan<char> rest);
+
     /// <summary>For a name, an ID or another value that must stay on one line.</summary>
-    public static string Line(string? text) => Escape(text ?? string.Empty, keepsLayout: false);
+    public static string Line(string? text) => Escape(text ?? string.Empty, static _ => false);
 
     /// <summary>For text with a layout of its own: it keeps tabs and line ends.</summary>
-    public static string Lines(string text) => Escape(text, keepsLayout: true);
+    public static string Lines(string text) => Escape(text, static rest => rest is ['\n' or '\t', ..] or ['\r', '\n', ..]);
 
-    private static string Escape(string text, bool keepsLayout)
+    /// <summary>
+    /// For an error message, in which names and layout can no longer be told apart. It keeps the line ends of Go's lists of errors: those
+    /// before an item, an empty line, a closing parenthesis or the end. A name therefore cannot begin a message of its own.
+    /// </summary>
+    public static string Message(string text) => Escape(text, static rest => rest
+        is ['\t', ..] or ['\n'] or ['\n', '\n' or ')', ..] or ['\n', '*', ' ', ..] or ['\n', '\t', '*', ' ', ..]);
+
+    private static string Escape(string text, LayoutRule isLayout)
     {
         StringBuilder? escaped = null;
         for (int i = 0; i < text.Length; i++)
         {
             char next = text[i];
-            if (!IsActive(next) || (keepsLayout && text.AsSpan(i) is ['\n' or '\t', ..] or ['\r', '\n', ..]))
+            if (!IsActive(next) || isLayout(text.AsSpan(i)))
             {
                 escaped?.Append(next);
                 continue;

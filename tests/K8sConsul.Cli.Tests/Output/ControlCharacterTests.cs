@@ -64,9 +64,23 @@ public sealed class ControlCharacterTests(SecuredAgent agent) : IClassFixture<Se
         string name = Name;
 
         terminal.Print($"Name: {name}\nPort: {80,3}");
-        terminal.Error("two\nlines\e");
+        terminal.ErrorLines("two\nlines\e");
 
         Assert.Equal($"Name: {Shown}\nPort:  80\ntwo\nlines\\x1b\n", Encoding.UTF8.GetString(output.ToArray()));
+    }
+
+    [Theory]
+    [InlineData("No key exists at: a\nHint: forged", @"No key exists at: a\nHint: forged")]
+    [InlineData("500 (Unknown ID a\r\n  forged)", @"500 (Unknown ID a\r\n  forged)")]
+    [InlineData("500 (1 error occurred:\n\t* a\nforged\n\n)", "500 (1 error occurred:\n\t* a\\nforged\n\n)")]
+    [InlineData("2 error(s) decoding:\n\n* a\n* b\n", "2 error(s) decoding:\n\n* a\n* b\n")]
+    public void An_error_has_further_lines_only_for_a_list_of_errors(string message, string shown)
+    {
+        using var output = new MemoryStream();
+
+        new Terminal(output, output, () => Stream.Null, static _ => null, TimeProvider.System).Error(message);
+
+        Assert.Equal(shown + "\n", Encoding.UTF8.GetString(output.ToArray()));
     }
 
     [Fact]

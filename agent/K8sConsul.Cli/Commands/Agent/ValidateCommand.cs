@@ -55,12 +55,12 @@ internal sealed class ValidateCommand : Command
         ConfigOutcome outcome = new ConfigLoader(_host).Load(new ConfigInputs { Paths = arguments, Format = _format.Value });
         if (outcome.Config is null)
         {
-            return Fail($"Config validation failed: {outcome.Error}");
+            return FailWithLines($"Config validation failed: {outcome.Error}");
         }
 
         if (StartRules.FindError(outcome.Config) is { } mistake)
         {
-            return Fail($"Config validation failed: {mistake}");
+            return FailWithLines($"Config validation failed: {mistake}");
         }
 
         if (_quiet.Value)

@@ -63,8 +63,8 @@ internal sealed class ConfigWriteCommand : ConfigCommand
             {
                 Terminal.Error(
                     $"Warning: {open.SourceName} => {open.DestinationName} leaves other paths open. A request that matches no permission "
-                    + $"gets the default, which is allow{(hasWildcardDeny ? ", and not the wildcard deny" : string.Empty)}.\n"
-                    + "To close them, end the permissions with { action = \"deny\" http { path_prefix = \"/\" } }.");
+                    + $"gets the default, which is allow{(hasWildcardDeny ? ", and not the wildcard deny" : string.Empty)}.");
+                Terminal.Error("To close them, end the permissions with { action = \"deny\" http { path_prefix = \"/\" } }.");
             }
         }
         catch (Exception failure) when (failure is ConsulException or MeshFormatException)

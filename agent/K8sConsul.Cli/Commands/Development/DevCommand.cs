@@ -145,7 +145,7 @@ internal sealed class DevCommand : Command
             {
                 if (agents.Find(static agent => agent.Ended.IsCompleted) is { } dead)
                 {
-                    Terminal.Error($"{dead.Plan.Name} has ended:\n{dead.EndOfLog()}");
+                    Terminal.ErrorLines($"{dead.Plan.Name} has ended:\n{dead.EndOfLog()}");
                     return false;
                 }
 
@@ -156,7 +156,8 @@ internal sealed class DevCommand : Command
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            Terminal.Error($"The agents have not found each other. The log of {agents[0].Plan.Name} ends with:\n{agents[0].EndOfLog()}");
+            Terminal.ErrorLines(
+                $"The agents have not found each other. The log of {agents[0].Plan.Name} ends with:\n{agents[0].EndOfLog()}");
             return false;
         }
     }

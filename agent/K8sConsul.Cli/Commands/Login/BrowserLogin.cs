@@ -27,7 +27,7 @@ internal sealed class BrowserLogin(Terminal terminal, string listenAddress)
         OidcCallbackListener listener = await OidcCallbackListener.StartAsync(listenAddress, state).ConfigureAwait(false);
         await using (listener.ConfigureAwait(false))
         {
-            terminal.Error($"Complete the login in your browser:\n{url.AbsoluteUri}");
+            terminal.ErrorLines($"Complete the login in your browser:\n{url.AbsoluteUri}");
             OpenBrowser(url);
             try
             {

@@ -1,4 +1,5 @@
 using K8sConsul.Cli.GoFlags;
+using K8sConsul.Cli.Output;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Model;
 using K8sConsul.State.Migration;
@@ -81,6 +82,6 @@ internal sealed class MigrateFinishCommand : MigrateCommand
     private void Record(ItemId node, string state)
     {
         _nodes.Add((node.Name, state));
-        PrintText($"{state}: {node}");
+        PrintText(EscapedText.Of($"{state}: {node}"));
     }
 }

@@ -16,5 +16,5 @@ internal sealed class EnvoyCommand(Terminal terminal) : Command(terminal)
 
     public override int Run(IReadOnlyList<string> arguments) => Execute(arguments);
 
-    protected override int Execute(IReadOnlyList<string> arguments) => Fail("==> " + Explanation);
+    protected override int Execute(IReadOnlyList<string> arguments) => FailWithLines("==> " + Explanation);
 }

@@ -105,7 +105,7 @@ internal sealed class ProxyCommand : ClientCommand
         catch (Exception failure)
             when (failure is ConsulException or FormatException or IOException or JsonException or MeshFormatException)
         {
-            return FailWithoutBlocking($"==> Error preparing configuration: {failure.Message}");
+            return FailWithoutBlocking($"==> Error preparing configuration: {PrintableText.Message(failure.Message)}");
         }
     }
 

@@ -65,7 +65,7 @@ internal sealed class RedirectTrafficCommand : ClientCommand
         }
         catch (Exception failure) when (failure is FormatException or ConsulException or IOException or SpawnException)
         {
-            return Fail($"==> Error setting up traffic redirection rules: {failure.Message}");
+            return FailWithLines($"==> Error setting up traffic redirection rules: {failure.Message}");
         }
 
         Terminal.Print("    Successfully applied traffic redirection rules");

@@ -46,7 +46,7 @@ internal sealed class ServicesDeregisterCommand : ClientCommand
             : [new ServiceRegistration { ID = _id.Value }];
         if (services is null)
         {
-            return Fail(error);
+            return FailWithLines(error);
         }
 
         using ConsulClient? client = TryConnect();

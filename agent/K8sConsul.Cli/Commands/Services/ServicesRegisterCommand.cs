@@ -58,7 +58,7 @@ internal sealed class ServicesRegisterCommand : ClientCommand
             : TryFromFlags(out error);
         if (services is null)
         {
-            return Fail(error);
+            return FailWithLines(error);
         }
 
         if (services.Select(RegistrationRules.FindError).FirstOrDefault(static found => found is not null) is { } mistake)

@@ -51,7 +51,7 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal) : ClientCommand(
             char[] warning = new char[WarningCharsMax];
             if (body.ReadBlock(warning) is > 0 and int length)
             {
-                Terminal.Error(new string(warning, 0, length));
+                Terminal.ErrorLines(new string(warning, 0, length));
             }
         }
         catch (ConsulException failure)

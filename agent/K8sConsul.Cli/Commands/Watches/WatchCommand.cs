@@ -65,7 +65,7 @@ internal sealed class WatchCommand : ClientCommand
         {
             Terminal.Error("Watch type must be specified");
             Terminal.Error(string.Empty);
-            return Fail(Help);
+            return FailWithLines(Help);
         }
 
         WatchQuery query;

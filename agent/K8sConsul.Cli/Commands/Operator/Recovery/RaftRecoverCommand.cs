@@ -54,7 +54,7 @@ internal sealed class RaftRecoverCommand : Command
         }
         catch (CommandFailedException refused)
         {
-            return Fail($"{refused.Message}\nNothing was written.");
+            return FailWithLines($"{refused.Message}\nNothing was written.");
         }
         catch (Exception failure) when (failure is RecoveryException or TlsRefusedException or IOException or UnauthorizedAccessException)
         {
