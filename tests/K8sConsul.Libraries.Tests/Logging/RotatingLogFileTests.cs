@@ -50,6 +50,20 @@ public sealed class RotatingLogFileTests : IDisposable
     }
 
     [Fact]
+    public void Files_that_begin_at_the_same_time_do_not_replace_each_other()
+    {
+        using (LogHub hub = Open(Settings(_folder.FullName + "/") with { RotateBytes = 10 }))
+        {
+            for (int i = 0; i < 4; i++)
+            {
+                hub.CreateLogger("agent").ErrorStarting("x");
+            }
+        }
+
+        Assert.Equal(4, _folder.GetFiles().Length);
+    }
+
+    [Fact]
     public void An_old_file_is_followed_by_another()
     {
         using (LogHub hub = Open(Settings(_folder.FullName + "/")))

@@ -71,8 +71,8 @@ public sealed class RotatingLogFile : QueuedSink
             CloseOutput();
             Prune();
 
-            // Two lines can have the same time, and a file must not replace the previous one.
-            OpenNext(time == _opened ? time.AddTicks(1) : time);
+            // The clock can stand still or go back. Names must grow, or a file could replace an earlier one or be pruned before it.
+            OpenNext(time > _opened ? time : _opened.AddTicks(1));
         }
 
         byte[] bytes = Encoding.UTF8.GetBytes(text);
