@@ -8,13 +8,19 @@ public static partial class FatalExit
     /// <summary>The longest flush, and one second for the message on standard error.</summary>
     private const uint DeadlineSeconds = 3;
 
+    private const int AlarmSignal = 14;
+
     private static LogHub? _log;
+
+    // The address of libc's _exit, or zero. It is looked up early, because there may be no memory left at the exit.
+    private static nint _exitFunction;
 
     /// <summary>Names the log of the process. From now on an unhandled exception flushes it.</summary>
     public static void Register(LogHub log)
     {
         if (Interlocked.Exchange(ref _log, log) is null)
         {
+            _exitFunction = NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "_exit", out nint address) ? address : 0;
             AppDomain.CurrentDomain.UnhandledException += static (_, _) => Prepare();
         }
     }
@@ -24,7 +30,9 @@ public static partial class FatalExit
     {
         if (!OperatingSystem.IsWindows())
         {
-            // It returns the time left of an earlier alarm, and cannot fail.
+            // The signal's default action is not enough: the first process of a container ignores it, and "consul template" takes it.
+            // As a handler, _exit gets the signal's number for its status. Both calls return only what was set before.
+            _ = Signal(AlarmSignal, _exitFunction);
             _ = Alarm(DeadlineSeconds);
         }
 
@@ -37,6 +45,10 @@ public static partial class FatalExit
             // The caller's message needs no memory, and must still come out.
         }
     }
+
+    [LibraryImport("libc", EntryPoint = "signal")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial nint Signal(int number, nint handler);
 
     [LibraryImport("libc", EntryPoint = "alarm")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
