@@ -21,16 +21,17 @@ public static partial class OpenSslHandshake
     /// <summary>ERR_LIB_SSL with SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE.</summary>
     private const int NoCertificateError = 0x0A0000C7;
 
-    private static readonly FieldInfo? _context =
-        typeof(SslStream).GetField("_securityContext", BindingFlags.Instance | BindingFlags.NonPublic);
+    /// <summary>The runtime whose private handle is known to be OpenSSL's <c>SSL*</c>. Check that again before you raise this.</summary>
+    private const int KnownRuntime = 10;
+
+    private static readonly FieldInfo? _context = IsKnownPlatform()
+        ? typeof(SslStream).GetField("_securityContext", BindingFlags.Instance | BindingFlags.NonPublic)
+        : null;
 
     /// <summary>Call during a server's handshake, after the ClientHello was read and before the client's next message is.</summary>
     public static void RequireClientCertificate(SslStream server)
     {
-        // The handle must go to the library that created it.
-        if (OperatingSystem.IsLinux() && SafeEvpPKeyHandle.OpenSslVersion >> 28 == 3
-            && _context?.GetValue(server) is SafeHandle { IsInvalid: false, IsClosed: false } ssl
-            && ssl.GetType().Name is "SafeSslHandle")
+        if (_context?.GetValue(server) is SafeHandle { IsInvalid: false, IsClosed: false } ssl && ssl.GetType().Name is "SafeSslHandle")
         {
             // Without a new callback, OpenSSL keeps that of the runtime.
             SetVerify(ssl, GetVerifyMode(ssl) | FailWithoutCertificate, callback: 0);
@@ -41,9 +42,18 @@ public static partial class OpenSslHandshake
     public static bool IsMissingCertificate(Exception failure) =>
         failure.GetBaseException() is CryptographicException { HResult: NoCertificateError };
 
+    /// <summary>The handle must go to the library that created it. A library that is missing would fail every handshake.</summary>
+    private static bool IsKnownPlatform() => OperatingSystem.IsLinux()
+        && Environment.Version.Major == KnownRuntime
+        && SafeEvpPKeyHandle.OpenSslVersion >> 28 == 3
+        && NativeLibrary.TryLoad(Library, out _);
+
+    // By default, another copy of the library beside the program would be preferred to the one that the runtime uses.
     [LibraryImport(Library, EntryPoint = "SSL_get_verify_mode")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int GetVerifyMode(SafeHandle ssl);
 
     [LibraryImport(Library, EntryPoint = "SSL_set_verify")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial void SetVerify(SafeHandle ssl, int mode, nint callback);
 }
