@@ -179,7 +179,15 @@ public sealed class PhysicalFileSystem : IFileSystem
 
         public void Flush()
         {
-            Guard("flush", path, () => NativeFlush.Data(stream.SafeFileHandle));
+            try
+            {
+                NativeFlush.Data(stream.SafeFileHandle);
+            }
+            catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+            {
+                throw new StorageException("flush", path, problem.Message, problem);
+            }
+
             RequireSameFileAtPath();
         }
 
