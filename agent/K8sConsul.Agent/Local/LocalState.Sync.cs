@@ -16,7 +16,7 @@ public sealed partial class LocalState
     internal void AdoptTags(RemoteNode visible) => Correct(local => SyncComparison.AdoptTags(local, visible));
 
     /// <summary>Applies <see cref="SyncComparison.RetryDenied"/>.</summary>
-    internal void RetryDenied() => Correct(SyncComparison.RetryDenied);
+    internal void RetryDenied(Func<RegistrationOwner, bool> maySucceed) => Correct(local => SyncComparison.RetryDenied(local, maySucceed));
 
     private void Correct(Func<LocalSnapshot, LocalSnapshot> correction)
     {

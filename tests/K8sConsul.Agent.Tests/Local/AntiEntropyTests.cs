@@ -193,6 +193,24 @@ public sealed class AntiEntropyTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Writes_with_the_dead_agent_token_are_not_repeated_until_it_can_read_again()
+    {
+        Deny(CatalogOutcome.AclNotFound, "agent");
+        _state.PutService(Service(Record("web"), token: "agent"), [Check("c", "web", token: "agent")]);
+        await StartAndSettle();
+
+        _catalog.Requests.Clear();
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await Settled();
+        Assert.Equal(["read token=agent"], _catalog.Requests);
+
+        Deny(CatalogOutcome.AclNotFound);
+        _time.Advance(TimeSpan.FromSeconds(5));
+        await Settled();
+        Assert.Equal(["c"], _catalog.Node.Checks.Keys);
+    }
+
+    [Fact]
     public async Task A_denied_service_is_sent_at_once_when_it_is_registered_with_another_token()
     {
         Deny(CatalogOutcome.AclNotFound, "dead");

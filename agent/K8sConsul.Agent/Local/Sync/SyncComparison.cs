@@ -88,15 +88,16 @@ internal static class SyncComparison
     }
 
     /// <summary>Marks what ACLs denied as out of sync. A comparison would find it, so this is for a full sync that has none.</summary>
-    public static LocalSnapshot RetryDenied(LocalSnapshot local)
+    /// <param name="maySucceed">Whether the token of an owner is worth another attempt.</param>
+    public static LocalSnapshot RetryDenied(LocalSnapshot local, Func<RegistrationOwner, bool> maySucceed)
     {
         LocalSnapshot next = local;
-        foreach (LocalService service in local.Services.Values.Where(static service => service.WasDenied))
+        foreach (LocalService service in local.Services.Values.Where(it => it.WasDenied && maySucceed(new(it.Token, it.Source))))
         {
             next = next.WithService(service with { InSync = false });
         }
 
-        foreach (LocalCheck check in local.Checks.Values.Where(static check => check.WasDenied))
+        foreach (LocalCheck check in local.Checks.Values.Where(it => it.WasDenied && maySucceed(new(it.Token, it.Source))))
         {
             next = next.WithCheck(check with { InSync = false });
         }

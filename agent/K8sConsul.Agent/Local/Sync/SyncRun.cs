@@ -51,14 +51,16 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
     /// <summary>Only the comparison needs the agent token. What is known to differ is sent with its own token, as always.</summary>
     private async Task<SyncOutcome> SyncWithoutComparisonAsync(CancellationToken stop)
     {
-        state.RetryDenied();
+        // Often one token does everything. Once it works again, the comparison finds what it could not write.
+        string denied = AgentToken;
+        state.RetryDenied(owner => !string.Equals(Token(owner.Token, owner.Source), denied, StringComparison.Ordinal));
 
         // These services take something from the catalog before they are written, so they read it with their own tokens.
         LocalSnapshot local = state.Current;
         IEnumerable<string> readers = local.Services.Values
             .Where(service => InheritsResults || service is { InSync: false, CatalogOwnsTags: true })
             .Select(service => ServiceToken(local, service.Id))
-            .Except([AgentToken], StringComparer.Ordinal);
+            .Except([denied], StringComparer.Ordinal);
         foreach (string token in readers)
         {
             RemoteRead read = await catalog.ReadAsync(token, stop).ConfigureAwait(false);
