@@ -28,10 +28,14 @@ internal sealed class DirectCallHandler(GrpcConnection settings, HttpMessageHand
         return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <returns>Null if the peer has refused the preface. Nothing of the call was sent then.</returns>
+    /// <returns>Null if the peer has refused the connection or the preface. Nothing of the call was sent then.</returns>
     private async Task<HttpResponseMessage?> TryCallAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        Stream connection = await ConnectAsync(request.RequestUri!, cancellationToken).ConfigureAwait(false);
+        if (await TryConnectAsync(request.RequestUri!, cancellationToken).ConfigureAwait(false) is not { } connection)
+        {
+            return null;
+        }
+
         var response = new HttpResponseMessage(HttpStatusCode.OK) { Version = HttpVersion.Version20, RequestMessage = request };
         PipeReader input = PipeReader.Create(connection, new StreamPipeReaderOptions(bufferSize: ReadBufferBytes));
         var call = new DirectStream(input, PipeWriter.Create(connection), () => HeadersOf(request))
@@ -68,8 +72,7 @@ internal sealed class DirectCallHandler(GrpcConnection settings, HttpMessageHand
         }
     }
 
-    /// <summary>Fails with the same exceptions as the HTTP/2 handler, which <see cref="GrpcFailure"/> knows.</summary>
-    private async Task<Stream> ConnectAsync(Uri peer, CancellationToken cancellationToken)
+    private async Task<Stream?> TryConnectAsync(Uri peer, CancellationToken cancellationToken)
     {
         using var deadline = new Deadline(settings.ConnectTimeout, TimeProvider.System, cancellationToken);
         try
@@ -82,7 +85,8 @@ internal sealed class DirectCallHandler(GrpcConnection settings, HttpMessageHand
         }
         catch (Exception failure) when (failure is DialException or TlsHandshakeException)
         {
-            throw new HttpRequestException(failure.Message, failure);
+            // A peer at its limit of connections still serves the open ones. Without such a one, the HTTP/2 call reports the cause.
+            return null;
         }
     }
 

@@ -34,8 +34,28 @@ public sealed class TlsOrPlainTests : IDisposable
         var client = new Rules { Certificate = clientHasCertificate ? _certificate : null, VerifiesRpcServers = clientSpeaksTls };
         await using RpcHost host = await FakePeers.StartAsync(new FakePeers.Healthy(), new RpcHostOptions { EndPoint = FakePeers.AnyPort, Tls = server });
         using var pool = new RpcPool(client, "dc1");
-        Task call = pool.Client(host.EndPoint.ToString()).StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
+        Internal.InternalClient peer = pool.Client(host.EndPoint.ToString());
+        Task call = peer.StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
         await (accepted ? call : Assert.ThrowsAsync<RpcException>(() => call));
+        await (accepted ? OpenDirectCallAsync(peer) : Assert.ThrowsAsync<RpcException>(() => OpenDirectCallAsync(peer)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_direct_call_above_the_limit_of_connections_uses_the_open_connection(bool clientSpeaksTls)
+    {
+        var options = new RpcHostOptions
+        {
+            EndPoint = FakePeers.AnyPort,
+            Tls = new Rules { Certificate = _certificate },
+            ConnectionsPerClientMax = static () => 1,
+        };
+        await using RpcHost host = await FakePeers.StartAsync(new FakePeers.Healthy(), options);
+        using var pool = new RpcPool(new Rules { VerifiesRpcServers = clientSpeaksTls }, "dc1");
+        Internal.InternalClient peer = pool.Client(host.EndPoint.ToString());
+        await peer.StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
+        await OpenDirectCallAsync(peer);
     }
 
     [Fact]
@@ -51,6 +71,13 @@ public sealed class TlsOrPlainTests : IDisposable
         await Assert.ThrowsAsync<RpcException>(() => AskAsync(after));
 
         Task AskAsync(RpcPool pool) => pool.Client(host.EndPoint.ToString()).StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
+    }
+
+    private static async Task OpenDirectCallAsync(Internal.InternalClient peer)
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        using AsyncDuplexStreamingCall<RaftBatch, RaftAccepted> call = peer.RaftBatches(cancellationToken: token);
+        Assert.True(await call.ResponseStream.MoveNext(token).InTimeAsync());
     }
 
     /// <summary>Whoever shows the one certificate is trusted.</summary>

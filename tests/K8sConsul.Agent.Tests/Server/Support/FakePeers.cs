@@ -30,6 +30,10 @@ internal static class FakePeers
     public sealed class Healthy : Internal.InternalBase
     {
         public override Task<StatsReply> Stats(StatsRequest request, ServerCallContext context) => Task.FromResult(new StatsReply());
+
+        public override Task RaftBatches(
+            IAsyncStreamReader<RaftBatch> requestStream, IServerStreamWriter<RaftAccepted> responseStream, ServerCallContext context) =>
+            responseStream.WriteAsync(new RaftAccepted(), context.CancellationToken);
     }
 
     /// <summary>Takes calls and breaks off each of them.</summary>
