@@ -26,6 +26,9 @@ internal sealed class DirectStream(PipeReader input, PipeWriter output, Func<IEn
     /// <summary>A whole frame fits a pooled array of 64 KiB.</summary>
     private const int ContentBytesMax = (64 * 1024) - PrefixBytes;
 
+    /// <summary>The same as Kestrel's limit for HTTP/2.</summary>
+    private const int FieldsMax = 100;
+
     private const string Separator = ": ";
 
     /// <summary>The bytes of the current data frame that have not been read.</summary>
@@ -38,6 +41,9 @@ internal sealed class DirectStream(PipeReader input, PipeWriter output, Func<IEn
 
     /// <summary>Called with the other side's trailers, before a read reports the end.</summary>
     public Action<List<(string Name, string Value)>>? OnTrailers { get; init; }
+
+    /// <summary>Called before a read of data reports that the connection is closed or broken.</summary>
+    public Action? OnBroken { get; init; }
 
     /// <summary>Disposed with this stream.</summary>
     public IDisposable? Connection { get; init; }
@@ -88,33 +94,15 @@ internal sealed class DirectStream(PipeReader input, PipeWriter output, Func<IEn
     /// <exception cref="IOException">The other side sent something else, or closed the connection before its trailers.</exception>
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        while (_unread == 0)
+        try
         {
-            if (HasReadTrailers)
-            {
-                return 0;
-            }
-
-            (byte type, int length) = TakePrefix(await input.ReadAtLeastAsync(PrefixBytes, cancellationToken).ConfigureAwait(false));
-            if (type == DataFrame)
-            {
-                _unread = length;
-            }
-            else
-            {
-                List<(string Name, string Value)> trailers = await ReadFieldsAsync(type, length, cancellationToken).ConfigureAwait(false);
-                HasReadTrailers = true;
-                OnTrailers?.Invoke(trailers);
-            }
+            return await ReadDataAsync(buffer, cancellationToken).ConfigureAwait(false);
         }
-
-        ReadResult arrived = await input.ReadAsync(cancellationToken).ConfigureAwait(false);
-        int count = (int)Math.Min(Math.Min(_unread, buffer.Length), Math.Max(arrived.Buffer.Length, 1));
-        ReadOnlySequence<byte> data = Require(arrived, count);
-        data.CopyTo(buffer.Span);
-        input.AdvanceTo(data.End);
-        _unread -= count;
-        return count;
+        catch (Exception) when (!cancellationToken.IsCancellationRequested)
+        {
+            OnBroken?.Invoke();
+            throw;
+        }
     }
 
     /// <summary>The bytes are sent by the next flush.</summary>
@@ -182,6 +170,37 @@ internal sealed class DirectStream(PipeReader input, PipeWriter output, Func<IEn
         return (prefix[0], BinaryPrimitives.ReadUInt16BigEndian(prefix[1..]));
     }
 
+    private async ValueTask<int> ReadDataAsync(Memory<byte> buffer, CancellationToken cancellationToken)
+    {
+        while (_unread == 0)
+        {
+            if (HasReadTrailers)
+            {
+                return 0;
+            }
+
+            (byte type, int length) = TakePrefix(await input.ReadAtLeastAsync(PrefixBytes, cancellationToken).ConfigureAwait(false));
+            if (type == DataFrame)
+            {
+                _unread = length;
+            }
+            else
+            {
+                List<(string Name, string Value)> trailers = await ReadFieldsAsync(type, length, cancellationToken).ConfigureAwait(false);
+                HasReadTrailers = true;
+                OnTrailers?.Invoke(trailers);
+            }
+        }
+
+        ReadResult arrived = await input.ReadAsync(cancellationToken).ConfigureAwait(false);
+        int count = (int)Math.Min(Math.Min(_unread, buffer.Length), Math.Max(arrived.Buffer.Length, 1));
+        ReadOnlySequence<byte> data = Require(arrived, count);
+        data.CopyTo(buffer.Span);
+        input.AdvanceTo(data.End);
+        _unread -= count;
+        return count;
+    }
+
     private async ValueTask<List<(string Name, string Value)>> ReadFieldsAsync(byte type, int length, CancellationToken cancellationToken)
     {
         if (type != FieldsFrame)
@@ -198,6 +217,11 @@ internal sealed class DirectStream(PipeReader input, PipeWriter output, Func<IEn
         ReadOnlySequence<byte> bytes = Require(await input.ReadAtLeastAsync(length, cancellationToken).ConfigureAwait(false), length);
         string text = Encoding.UTF8.GetString(bytes);
         input.AdvanceTo(bytes.End);
+        if (text.AsSpan().Count('\n') >= FieldsMax)
+        {
+            throw new IOException($"a direct call has more than {FieldsMax} headers");
+        }
+
         foreach (string line in text.Split('\n'))
         {
             if (line.Split(Separator, 2) is not [{ Length: > 0 } name, string value])

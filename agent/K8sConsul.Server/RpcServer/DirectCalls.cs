@@ -103,11 +103,20 @@ internal sealed partial class DirectCalls(
     {
         private readonly ConnectionContext _connection;
 
+        /// <summary>
+        /// Kestrel reports a closed connection only after the read has failed. Until then, that failure would count as the handler's own.
+        /// </summary>
+        private readonly CancellationTokenSource _aborted;
+
         public Call(ConnectionContext connection)
         {
             _connection = connection;
-            Stream = new DirectStream(connection.Transport.Input, connection.Transport.Output, () => FieldsOf(Headers));
-            RequestAborted = connection.ConnectionClosed;
+            _aborted = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
+            RequestAborted = _aborted.Token;
+            Stream = new DirectStream(connection.Transport.Input, connection.Transport.Output, () => FieldsOf(Headers))
+            {
+                OnBroken = _aborted.Cancel,
+            };
         }
 
         public DirectStream Stream { get; }
@@ -120,7 +129,11 @@ internal sealed partial class DirectCalls(
 
         public void Abort() => _connection.Abort();
 
-        public ValueTask DisposeAsync() => Stream.DisposeAsync();
+        public ValueTask DisposeAsync()
+        {
+            _aborted.Dispose();
+            return Stream.DisposeAsync();
+        }
 
         public FeatureCollection FeaturesFor(List<(string Name, string Value)> headers)
         {

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.IO.Pipelines;
 using System.Net.Sockets;
+using System.Threading.Channels;
 using Google.Protobuf;
 using Grpc.Core;
 using K8sConsul.Grpc;
@@ -10,6 +11,7 @@ using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.RpcServer;
 using K8sConsul.Server.Tests.Support;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Tests.Rpc;
 
@@ -60,15 +62,38 @@ public sealed class DirectCallTests : IDisposable
     }
 
     [Fact]
-    public async Task A_caller_that_goes_away_ends_the_handler()
+    public async Task A_caller_that_goes_away_cancels_the_handler_and_causes_no_error_in_the_log()
     {
-        await using RpcHost host = await StartAsync();
-        using (AsyncDuplexStreamingCall<ApiCalls, ApiReplies> call = Open(host))
+        using var loggers = new Loggers();
+        await using RpcHost host = await RpcHost.StartAsync(new RpcHostOptions { EndPoint = FakePeers.AnyPort }, _echo, loggers, Token);
+
+        // The end of the data and Kestrel's notice of the closed connection arrive in either order.
+        for (int i = 0; i < 20; i++)
         {
-            await ExchangeAsync(call, ByteString.Empty);
+            using (AsyncDuplexStreamingCall<ApiCalls, ApiReplies> call = Open(host))
+            {
+                await ExchangeAsync(call, ByteString.Empty);
+            }
+
+            Assert.True(await _echo.WasCancelledAtEnd.Reader.ReadAsync(Token).AsTask().InTimeAsync());
         }
 
-        await _echo.Ended.Task.InTimeAsync();
+        Assert.DoesNotContain(loggers.Log.Lines, static line => line.Contains("[Error]", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_call_with_too_many_headers_is_closed()
+    {
+        await using RpcHost host = await StartAsync();
+        var headers = new Metadata();
+        for (int i = 0; i < 100; i++)
+        {
+            headers.Add(FormattableString.Invariant($"h{i}"), "x");
+        }
+
+        using AsyncDuplexStreamingCall<ApiCalls, ApiReplies> call = Open(host, headers);
+        await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext(Token).InTimeAsync());
+        Assert.Empty(_echo.Calls);
     }
 
     [Fact]
@@ -142,11 +167,22 @@ public sealed class DirectCallTests : IDisposable
     private AsyncDuplexStreamingCall<ApiCalls, ApiReplies> Open(RpcHost host, Metadata? headers = null) =>
         _pool.Client(host.EndPoint.ToString()).StreamedReads(headers, cancellationToken: Token);
 
+    private sealed class Loggers : ILoggerFactory
+    {
+        public CollectingLogger<RpcHost> Log { get; } = new();
+
+        public ILogger CreateLogger(string categoryName) => Log;
+
+        public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
+
+        public void Dispose() => Log.Lines.Clear();
+    }
+
     private sealed class Echo : Internal.InternalBase
     {
         public ConcurrentQueue<(string Transport, string? Greeting)> Calls { get; } = new();
 
-        public TaskCompletionSource Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public Channel<bool> WasCancelledAtEnd { get; } = Channel.CreateUnbounded<bool>();
 
         public override async Task StreamedReads(
             IAsyncStreamReader<ApiCalls> requestStream, IServerStreamWriter<ApiReplies> responseStream, ServerCallContext context)
@@ -165,7 +201,7 @@ public sealed class DirectCallTests : IDisposable
             }
             finally
             {
-                Ended.TrySetResult();
+                WasCancelledAtEnd.Writer.TryWrite(context.CancellationToken.IsCancellationRequested);
             }
         }
     }
