@@ -32,12 +32,24 @@ internal sealed class Verification(AgentCluster cluster, Recorder recorder, Work
 
     public void CheckHistories()
     {
+        Judge("the load has used sessions, and the views of any client agents", FindUnusedFeature());
         CheckKeys();
         CheckSessions();
         foreach (Subject subject in Subject.All)
         {
             CheckSubject(subject);
         }
+    }
+
+    /// <summary>The checks of a feature pass trivially if every request for it has failed, or has taken another path.</summary>
+    private string? FindUnusedFeature()
+    {
+        if (!load.Owners.Any(owner => owner.Sessions.Exists(session => session.Renewals.Count > 1)))
+        {
+            return "no session with a TTL was renewed";
+        }
+
+        return cluster.Clients.Length > 0 && !load.Watchers.Any(watcher => watcher.HasUsedView) ? "no response came from a view" : null;
     }
 
     private void CheckSessions()

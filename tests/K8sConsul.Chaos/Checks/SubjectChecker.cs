@@ -4,6 +4,7 @@ namespace K8sConsul.Chaos.Checks;
 internal sealed class SubjectChecker(IReadOnlyList<Transaction> transactions)
 {
     private readonly ILookup<int, Transaction> _attempts = transactions.Where(t => !t.MustFail).ToLookup(t => t.Version);
+    private readonly Transaction[] _commits = [.. transactions.Where(t => !t.MustFail && t.Index is not null).OrderBy(t => t.Version)];
 
     /// <summary>Each version is committed once and in order, and the final state includes it.</summary>
     public string? CheckTransactions(int finalVersion)
@@ -77,12 +78,14 @@ internal sealed class SubjectChecker(IReadOnlyList<Transaction> transactions)
             return "no transaction can have written this version by then";
         }
 
-        if (CommitOf(seen.Version) is { } own && seen.Index < own.Index)
+        // During faults the outcome of a version is often unknown. The nearest acknowledged ones then give the bounds.
+        if (Array.FindLast(_commits, commit => commit.Version <= seen.Version) is { } last && seen.Index < last.Index)
         {
-            return $"this version was written at index {own.Index}";
+            return $"version {last.Version} was written at index {last.Index}";
         }
 
-        Transaction? next = CommitOf(Versions.NextVisible(seen.Version, watch.Source));
+        int replacement = Versions.NextVisible(seen.Version, watch.Source);
+        Transaction? next = Array.Find(_commits, commit => commit.Version >= replacement);
         if (next?.Index <= seen.Index)
         {
             return $"version {next.Version} replaced it at index {next.Index}";
@@ -90,6 +93,4 @@ internal sealed class SubjectChecker(IReadOnlyList<Transaction> transactions)
 
         return watch.IsCurrent && next?.Returned < seen.Invoked ? $"version {next.Version} was acknowledged before the request" : null;
     }
-
-    private Transaction? CommitOf(int version) => _attempts[version].FirstOrDefault(attempt => attempt.Index is not null);
 }

@@ -35,7 +35,7 @@ internal static class ClockFaults
         await SetAsync(cluster, agent, TimeSpan.Zero);
 
         // Only a majority can contradict a clock, and release 2.1 does not compare clocks.
-        if (scene.Count < 3 || cluster.Outdated.Any())
+        if (scene.Count < 3 || cluster.Outdated.Any(outdated => outdated.Setup.IsServer))
         {
             return;
         }

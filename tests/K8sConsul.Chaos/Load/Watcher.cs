@@ -23,6 +23,8 @@ internal sealed class Watcher(AgentProcess agent, Subject subject, Source source
     /// <summary>Complete when <see cref="RunAsync"/> has ended.</summary>
     public WatchHistory History => new($"{agent.Name} {subject.PathOf(source)}{mode}", source, IsCurrent, _observations);
 
+    public bool HasUsedView { get; private set; }
+
     private bool IsCurrent => mode is "" or "consistent";
 
     /// <summary>The watchers of one subject at one agent. At a client they use a view, the response cache, and forwarding.</summary>
@@ -58,6 +60,7 @@ internal sealed class Watcher(AgentProcess agent, Subject subject, Source source
             };
             _observations.Add(seen);
             _version = seen.Version;
+            HasUsedView |= answer.IsFromView;
             index = answer.Index < index ? 0 : answer.Index;
         }
     }

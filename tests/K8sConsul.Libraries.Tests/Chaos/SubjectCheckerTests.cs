@@ -62,6 +62,18 @@ public sealed class SubjectCheckerTests
     }
 
     [Fact]
+    public void An_unknown_outcome_hides_no_violation_that_other_commits_prove()
+    {
+        var checker = new SubjectChecker([Commit(2), Commit(3) with { Index = null }, Commit(4) with { Index = null }, Commit(5)]);
+        Assert.Null(checker.CheckStates(Watch(Seen(3) with { Index = 21 }, Seen(3) with { Index = 49 })));
+        Assert.Contains("written at index 20", checker.CheckStates(Watch(Seen(3) with { Index = 19 })));
+        Assert.Contains("replaced it at index 50", checker.CheckStates(Watch(Seen(3) with { Index = 50 })));
+
+        WatchHistory late = Watch(Seen(3) with { Invoked = Second(6), Returned = Second(7) }) with { IsCurrent = true };
+        Assert.Contains("acknowledged before", checker.CheckStates(late));
+    }
+
+    [Fact]
     public void Going_back_is_found_only_where_an_order_is_promised()
     {
         Observation unordered = Seen(2) with { OrderedWithin = null };
