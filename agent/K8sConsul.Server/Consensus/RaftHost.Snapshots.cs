@@ -19,9 +19,6 @@ public sealed partial class RaftHost
     private SnapshotMeta? _incomingMeta;
     private ulong _lastSnapshotIndex;
 
-    /// <summary>The state of a received snapshot, from its check until the applier takes it, so that it is decoded only once.</summary>
-    private ReceivedState? _received;
-
     /// <summary>Where the last snapshot was taken or loaded, and its size.</summary>
     private volatile SnapshotPoint _lastSnapshot = new(LogBytes: 0, Restores: 0, SizeBytes: 0);
 
@@ -83,9 +80,7 @@ public sealed partial class RaftHost
     private void LoadSnapshot(SnapshotMeta meta)
     {
         long started = _time.GetTimestamp();
-        ReceivedState? received = Interlocked.Exchange(ref _received, null);
-        StateSnapshot state = received is not null && received.Meta == meta ? received.State : SnapshotLoading.Load(_storage.Snapshots, meta);
-        _store.Replace(state, meta.Last.Index.Value);
+        _store.Replace(SnapshotLoading.Load(_storage.Snapshots, meta), meta.Last.Index.Value);
         _metrics.FsmRestore.Since(started);
         _applied = new AppliedPoint(_store.Current, meta.Last, meta.Configuration, meta.ConfigurationIndex, IsRestoring: false) { LogBytes = _applied.LogBytes };
         _lastSnapshot = new SnapshotPoint(_applied.LogBytes, _store.Current.Restores, meta.SizeBytes);
@@ -154,26 +149,18 @@ public sealed partial class RaftHost
             _incoming.Write(request.Offset, request.Data.Span);
             if (request.IsLast)
             {
-                // A published snapshot that cannot be loaded would stop this server now, and at each later start.
-                _incoming.Publish(file => Volatile.Write(ref _received, new ReceivedState(file.Meta, SnapshotLoading.Load(file))));
+                // A published snapshot that cannot be loaded would stop this server now, and at each later start. The check builds no
+                // state: if the new one does not fit beside the present one, the next start must find the snapshot and load it alone.
+                _incoming.Publish(SnapshotLoading.Check);
                 _incoming.Dispose();
                 _incoming = null;
                 _incomingMeta = null;
             }
 
-            Report(node =>
-            {
-                node.SnapshotChunkWritten(request);
-                if (request.IsLast && node.Stats().LastSnapshot != request.Snapshot.Last)
-                {
-                    // The core did not install it, so the applier will not take it.
-                    Volatile.Write(ref _received, null);
-                }
-            });
+            Report(node => node.SnapshotChunkWritten(request));
         }
         catch (Exception failure) when (failure is StorageException or StateInvariantException)
         {
-            Volatile.Write(ref _received, null);
             LogSnapshotReceiveFailed(failure.Message);
             _incoming?.Dispose();
             _incoming = null;
@@ -232,8 +219,6 @@ public sealed partial class RaftHost
             Stop(failure);
         }
     }
-
-    private sealed record ReceivedState(SnapshotMeta Meta, StateSnapshot State);
 
     private sealed record SnapshotPoint(long LogBytes, int Restores, long SizeBytes);
 }

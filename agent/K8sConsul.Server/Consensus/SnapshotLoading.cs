@@ -17,13 +17,15 @@ internal static class SnapshotLoading
     public static StateSnapshot Load(ISnapshotStore snapshots, SnapshotMeta meta)
     {
         using ISnapshotReader file = snapshots.Open(meta);
-        return Load(file);
+        return Read(file, new SnapshotReader());
     }
 
-    /// <inheritdoc cref="Load(ISnapshotStore, SnapshotMeta)"/>
-    public static StateSnapshot Load(ISnapshotReader file)
+    /// <summary>Decodes every record, with memory for only a few of them.</summary>
+    /// <inheritdoc cref="Load" path="/exception"/>
+    public static void Check(ISnapshotReader file) => Read(file, new SnapshotReader { DiscardsRecords = true });
+
+    private static StateSnapshot Read(ISnapshotReader file, SnapshotReader reader)
     {
-        var reader = new SnapshotReader();
         byte[] buffer = ArrayPool<byte>.Shared.Rent(ReadBufferBytes);
         try
         {

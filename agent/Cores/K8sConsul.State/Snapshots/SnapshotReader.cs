@@ -15,9 +15,9 @@ public sealed class SnapshotReader
 
     private static readonly Dictionary<byte, SnapshotForm> _forms = Schema.SnapshotForms.ToDictionary(static form => (byte)form.Type);
 
-    private readonly StateTransaction _tables = new(Tables.CreateEmpty());
     private readonly LegacyIntentions _intentions = new();
     private readonly SortedDictionary<byte, int> _skipped = [];
+    private StateTransaction _tables = new(Tables.CreateEmpty());
     private byte[] _pending = [];
     private int _pendingBytes;
     private MsgPackProgress _progress;
@@ -27,6 +27,9 @@ public sealed class SnapshotReader
 
     /// <summary>Record types of a newer or fuller Consul that this version does not keep, with how many there were.</summary>
     public IReadOnlyDictionary<byte, int> Skipped => _skipped;
+
+    /// <summary>Only checks the stream. Records are dropped after each piece, so the result of <see cref="Finish"/> lacks them.</summary>
+    public bool DiscardsRecords { get; init; }
 
     /// <exception cref="MsgPackFormatException">The stream is not a snapshot, or it needs a newer release.</exception>
     public void Feed(ReadOnlySpan<byte> piece)
@@ -39,6 +42,11 @@ public sealed class SnapshotReader
         piece.CopyTo(_pending.AsSpan(_pendingBytes));
         _pendingBytes += piece.Length;
         TakeWholeRecords();
+        if (DiscardsRecords)
+        {
+            _tables = new StateTransaction(Tables.CreateEmpty());
+        }
+
         if (_pendingBytes > RecordBytesMax)
         {
             throw new MsgPackFormatException($"a record of the snapshot exceeds {RecordBytesMax} bytes");
