@@ -8,6 +8,7 @@ public sealed class LostEntriesTests
 {
     [Theory]
     [InlineData(true, true, false)]
+    [InlineData(false, true, false)]
     [InlineData(false, false, false)]
     [InlineData(true, false, true)]
     public void A_follower_told_of_lost_entries_votes_only_if_all_evidence_is_for_its_log(bool isConfirmed, bool isMember, bool votes)
@@ -27,11 +28,29 @@ public sealed class LostEntriesTests
     }
 
     [Fact]
-    public void A_restarted_follower_stops_if_a_member_counts_on_a_term_that_it_has_forgotten()
+    public void A_restarted_follower_stops_if_a_member_keeps_counting_on_a_term_that_it_has_forgotten()
     {
         Lone node = Restarted();
+        for (int tick = 0; tick < Options.HeartbeatTimeoutTicks; tick++)
+        {
+            Assert.NotNull(node.Node.Step(Beat(A, term: 3, commit: 2)));
+            node.Tick();
+        }
+
         Assert.Throws<RaftInvariantException>(() => node.Node.Step(Beat(A, term: 3, commit: 2)));
         Assert.Equal(0UL, node.Node.CommitIndex.Value);
+    }
+
+    [Fact]
+    public void A_restarted_follower_survives_false_heartbeats_if_its_leader_confirms_its_log()
+    {
+        Lone node = Restarted();
+        Assert.NotNull(node.Node.Step(Beat(B, term: 3, commit: 9)));
+        node.Step(Beat(A, term: 2, commit: 2));
+        node.Tick(Options.HeartbeatTimeoutTicks);
+
+        Assert.Equal(RejectionKind.NeverAcknowledged, node.Node.Step(Beat(B, term: 3, commit: 9))?.Kind);
+        Assert.Equal(2UL, node.Node.CommitIndex.Value);
     }
 
     [Fact]

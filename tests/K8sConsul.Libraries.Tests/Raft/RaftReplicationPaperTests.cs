@@ -209,6 +209,8 @@ public sealed class RaftReplicationPaperTests
             return;
         }
 
+        Assert.NotNull(node.Node.Step(heartbeat));
+        node.Tick(Options.HeartbeatTimeoutTicks);
         string reason = Assert.Throws<RaftInvariantException>(() => node.Node.Step(heartbeat)).Message;
         Assert.StartsWith("s2 has our word for entry 3, and our log ends with 2/2: the data directory was put back to an earlier state", reason, StringComparison.Ordinal);
     }

@@ -11,20 +11,28 @@ public sealed partial class RaftNode
     /// <summary>This peer may have lost entries. It neither votes nor campaigns until it has caught up with a leader.</summary>
     private bool _isLogDisputed;
 
+    /// <summary>When a member first said that the unconfirmed log lacks entries which this peer has acknowledged.</summary>
+    private long? _lossClaimedTick;
+
     /// <summary>
     /// Either the heartbeat is false, or this server was put back to an earlier state. Two facts decide. A disk is replaced only
-    /// between two runs, so a confirmed log speaks against the message; and so does a sender that is no member.
+    /// between two runs, so a confirmed log speaks against the message; and so does a sender that is no member. A log that has just
+    /// been opened gets one heartbeat timeout, in which the real leader would confirm it. So no single message stops a server.
     /// </summary>
-    /// <exception cref="RaftInvariantException">Neither speaks against it.</exception>
+    /// <exception cref="RaftInvariantException">Neither fact speaks against it, and the claim has lasted for that time.</exception>
     private void OnUnacknowledgedCommit(Heartbeat heartbeat)
     {
         bool isMember = _configurations.Latest.Find(heartbeat.From) is not null;
         if (isMember && !_isLogConfirmed)
         {
-            throw new RaftInvariantException(
-                $"{heartbeat.From} has our word for entry {heartbeat.Commit}, and our log ends with {_log.Last}: "
-                + "the data directory was put back to an earlier state. Remove this server from the cluster and let it join again "
-                + "with an empty directory, which gives it a new node id");
+            _lossClaimedTick ??= _now;
+            if (_now - _lossClaimedTick >= _options.HeartbeatTimeoutTicks)
+            {
+                throw new RaftInvariantException(
+                    $"{heartbeat.From} has our word for entry {heartbeat.Commit}, and our log ends with {_log.Last}: "
+                    + "the data directory was put back to an earlier state. Remove this server from the cluster and let it join again "
+                    + "with an empty directory, which gives it a new node id");
+            }
         }
 
         // One fact alone leaves a doubt: a virtual machine can be put back with its memory, and an old log does not know newer members.
