@@ -298,12 +298,29 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
         entry.End();
     }
 
-    private void DropSpareEntries(CacheEntry fetched)
+    /// <summary>Gives an entry its new result, and drops the entries that exceed a limit because of it.</summary>
+    private void Store(CacheEntry entry, CachedAnswer answer)
+    {
+        bool hasGrown = answer.SizeBytes > entry.SizeBytes;
+        entry.Set(answer);
+        if (!answer.IsFromServerWithoutLeader)
+        {
+            Evict(() => SpareEntries.Surplus(entry, _entries, _options, _time));
+        }
+
+        if (hasGrown)
+        {
+            Evict(() => CacheSize.Surplus(entry, _entries, _options.SizeBytesMax));
+        }
+    }
+
+    /// <param name="choose">Runs under the lock.</param>
+    private void Evict(Func<KeyValuePair<string, CacheEntry>[]> choose)
     {
         KeyValuePair<string, CacheEntry>[] surplus;
         lock (_gate)
         {
-            surplus = SpareEntries.Surplus(fetched, _entries, _options, _time);
+            surplus = choose();
         }
 
         foreach ((string key, CacheEntry entry) in surplus)
@@ -333,11 +350,7 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
                 CachedAnswer answer = await FetchAsync(CacheKey.ToFetch(entry.Question, index, wait), entry.Ended).ConfigureAwait(false);
                 if (answer.IsGood)
                 {
-                    entry.Set(answer);
-                    if (!answer.IsFromServerWithoutLeader)
-                    {
-                        DropSpareEntries(entry);
-                    }
+                    Store(entry, answer);
 
                     // Back off only from a server that returns the same result without blocking: no ACL change is seen during a pause.
                     bool isNews = index == 0 || answer.Index > index || !answer.HasSameBody(last);
@@ -372,7 +385,7 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
             CachedAnswer answer = await FetchAsync(entry.Question, entry.Ended).ConfigureAwait(false);
             if (answer.IsGood)
             {
-                entry.Set(answer);
+                Store(entry, answer);
             }
             else
             {

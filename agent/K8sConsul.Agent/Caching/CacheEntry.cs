@@ -58,6 +58,9 @@ internal sealed class CacheEntry
 
     public bool IsEmpty => Volatile.Read(ref _value) is { IsEmpty: true };
 
+    /// <summary>The size of the result; 0 before the first one.</summary>
+    public int SizeBytes => Volatile.Read(ref _value)?.SizeBytes ?? 0;
+
     /// <summary>A good answer; whoever waits for a newer one than it had gets it.</summary>
     public void Set(CachedAnswer answer)
     {

@@ -19,6 +19,9 @@ internal sealed record CacheOptions
     /// <summary>Of different questions; a further one takes the place of the one that was not asked for the longest.</summary>
     public int EntriesMax { get; init; } = 4096;
 
+    /// <summary>Of all results together. The newest result, and those that callers wait on, are kept even beyond it.</summary>
+    public long SizeBytesMax { get; init; } = 64 * 1024 * 1024;
+
     /// <summary>Of entries with an empty result, and separately of unread ones. See <see cref="SpareEntries"/>.</summary>
     public int SpareEntriesMax { get; init; } = 256;
 

@@ -43,6 +43,8 @@ internal sealed class CachedAnswer
 
     public bool IsGood => Status == 200;
 
+    public int SizeBytes => _body.Length;
+
     /// <summary>Whether the body is an empty list or object, as it is for a name that does not exist.</summary>
     public bool IsEmpty => _body.AsSpan().TrimEnd((byte)'\n') is [(byte)'[', (byte)']'] or [(byte)'{', (byte)'}'];
 

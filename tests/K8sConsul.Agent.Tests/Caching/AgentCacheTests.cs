@@ -409,6 +409,30 @@ public sealed class AgentCacheTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Beyond_the_size_limit_the_least_recently_read_results_go()
+    {
+        _options = _options with { SizeBytesMax = 12 };
+        ScriptedCluster.Call awaited = await WatchAsync("awaited", "[1]");
+        Task<string> waits = Ask("/v1/health/service/awaited?cached&index=7");
+        _time.Advance(TimeSpan.FromSeconds(1));
+        ScriptedCluster.Call oldest = await WatchAsync("a", "[1]");
+        ScriptedCluster.Call recent = await WatchAsync("b", "[1]");
+        ScriptedCluster.Call growing = await WatchAsync("c", "[1]");
+        Assert.Equal(4, _cache!.Count);
+
+        growing.Reply(8, "[1,2]");
+        growing = await _cluster.NextAsync();
+        Assert.Equal((true, false), (oldest.Stop.IsCancellationRequested, recent.Stop.IsCancellationRequested));
+
+        growing.Reply(9, "[1,2,3,4,5,6,7]");
+        await _cluster.NextAsync();
+        Assert.Equal(2, _cache.Count);
+        Assert.StartsWith("200 [1,2,3,4,5,6,7] HIT", await Ask("/v1/health/service/c?cached"), StringComparison.Ordinal);
+        awaited.Reply(8, "[2]");
+        Assert.StartsWith("200 [2] MISS index=8", await waits, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_rate_of_fetches_has_a_limit()
     {
         _options = _options with { FetchRate = 0.5, FetchBurst = 2 };
