@@ -32,6 +32,20 @@ groups:
         annotations:
           summary: Consul had {{ $value | printf "%.0f" }} elections within 30 minutes.
           description: The reasons are in /v1/operator/cluster. Slow disks, a slow network and too little processor time are the usual ones.
+      - alert: ConsulServerDataDiffers
+        expr: max by (namespace, job) ({__name__=~"consul(_.+)?_state_replicas_differing"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: The Consul servers have different data at the same log index.
+          description: Reads may be wrong. "consul status" names the server, and says what to do.
+      - alert: ConsulRaftMessagesRejected
+        # A few are normal when a server gets the address of a former one.
+        expr: sum by (namespace, job, instance, reason) (rate(consul_raft_rpc_rejected[5m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The Consul server {{ $labels.instance }} keeps rejecting Raft messages: {{ $labels.reason }}.'
+          description: Its log names the sender. See "Rejected Raft messages" in the recovery guide.
       - alert: ConsulDiskSlow
         expr: consul_raft_leader_dispatchLog{quantile="0.9"} > 1000
         for: 10m

@@ -18,6 +18,8 @@ public sealed partial class AlertTests
         ("ConsulServerUnhealthy", 5, [("consul_a_autopilot_healthy", "0" + Constant)]),
         ("ConsulMayLoseNoServer", 10, [("consul_a_autopilot_failure_tolerance", "0" + Constant), ("consul_a_raft_last_index", "7" + Constant), ("consul_b_raft_last_index", "7" + Constant)]),
         ("ConsulLeaderChangesOften", 4, [("consul_raft_state_leader", Rising)]),
+        ("ConsulServerDataDiffers", 3, [("consul_a_state_replicas_differing", "0 0 0 1" + Constant)]),
+        ("ConsulRaftMessagesRejected", 11, [("consul_raft_rpc_rejected", Rising)]),
         ("ConsulDiskSlow", 10, [("consul_raft_leader_dispatchLog{quantile=\"0.9\"}", "1001" + Constant)]),
         ("ConsulAgentCallsFail", 6, [("consul_client_rpc", Rising), ("consul_client_rpc_failed", Rising)]),
         ("ConsulFilesRunOut", 5, [("process_open_fds", "850" + Constant), ("process_max_fds", "1000" + Constant), ("consul_a_runtime_alloc_bytes", "1" + Constant)]),

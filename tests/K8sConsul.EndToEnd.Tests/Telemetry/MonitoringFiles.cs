@@ -20,9 +20,11 @@ internal static partial class MonitoringFiles
         ];
         Assert.NotEmpty(queries);
 
-        // A cluster without a mesh has none of its metrics.
+        // A cluster without a mesh has none of its metrics. A healthy one rejects no message, and a new leader has compared no data.
         IEnumerable<string> metrics = Metric().Matches(File.ReadAllText(Alerts)).Select(static match => match.Value)
             .Where(static name => !name.Contains("_mesh_", StringComparison.Ordinal))
+            .Where(static name => !name.Contains("_raft_rpc_rejected", StringComparison.Ordinal))
+            .Where(static name => !name.Contains("_state_replicas_", StringComparison.Ordinal))
             .Where(static name => !name.StartsWith("consul_proxy_", StringComparison.Ordinal));
         return [.. queries, .. metrics.Select(static name => $"sum(count_over_time({name}[5m]))").Distinct(StringComparer.Ordinal)];
     }
