@@ -173,12 +173,13 @@ public sealed partial class RpcEndpoints(
     {
         metrics.Request.Increment();
 
-        // Read the view before the log. If the log has only the bootstrap entry afterwards, it had no more when the view was read.
-        RaftConfiguration configuration = raft.View.Configuration;
+        // Raft's loop responds only once the log is loaded. The view is empty until then, and callers would take the log for empty.
+        RaftStats stats = await OrUnavailableAsync(raft.CallAsync(static node => node.Stats())).ConfigureAwait(false);
+        RaftConfiguration configuration = stats.Configuration;
         var reply = new PeersReply();
         reply.Addresses.AddRange(configuration.Servers.Select(server => server.Address));
         reply.Ids.AddRange(configuration.Servers.Select(server => server.Id.ToString()));
-        if (!configuration.IsEmpty && (await RaftStatsAsync().ConfigureAwait(false)).LastEntry == RaftBootstrap.Last)
+        if (!configuration.IsEmpty && stats.LastEntry == RaftBootstrap.Last)
         {
             reply.Forming = UnsafeByteOperations.UnsafeWrap(configuration.Encode());
         }
