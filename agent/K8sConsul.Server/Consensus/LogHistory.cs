@@ -7,7 +7,6 @@ namespace K8sConsul.Server.Consensus;
 public sealed class LogHistory
 {
     private readonly Lock _lock = new();
-    private readonly ServerId _self;
     private readonly PeerGate _gate;
     private readonly RaftStorage _storage;
     private readonly TaskCompletionSource<ClusterId> _identified = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -15,12 +14,14 @@ public sealed class LogHistory
     /// <exception cref="StorageException">The stored identity cannot be read.</exception>
     public LogHistory(ServerId self, RaftStorage storage)
     {
-        _self = self;
+        Self = self;
         _storage = storage;
         _gate = storage.CreateGate(self);
         WasStored = _gate.Identity is not null;
         Publish();
     }
+
+    public ServerId Self { get; }
 
     /// <summary>Null until the server has an ID. Then it stays for as long as the server runs.</summary>
     public ClusterId? Id => _identified.Task.IsCompleted ? _identified.Task.Result : null;
@@ -32,7 +33,7 @@ public sealed class LogHistory
     public bool WasStored { get; }
 
     /// <summary>The server has no ID, and its log does not name it as a member yet.</summary>
-    public bool IsJoining => Id is null && !IsOrWasMember(_self);
+    public bool IsJoining => Id is null && !IsOrWasMember(Self);
 
     /// <summary>What this server tells the receivers of its messages.</summary>
     public SenderHistory Describe() => new(Id, _storage.Log.Start);

@@ -22,7 +22,7 @@ public sealed partial class RaftAdmission(
     /// <exception cref="RpcException">Raft must not see the message, and its stream must end.</exception>
     public ValueTask RequireAsync(RaftMessage message, SenderHistory sender, CancellationToken cancellationToken)
     {
-        Admission admission = raft.History.Admit(message, sender);
+        Admission admission = MayBeStray(message.From, sender) ? Admission.UnknownSender : raft.History.Admit(message, sender);
         return admission == Admission.Admitted ? ValueTask.CompletedTask : ReconsiderAsync(admission, message, sender, cancellationToken);
     }
 
@@ -50,22 +50,47 @@ public sealed partial class RaftAdmission(
         throw new RpcException(new Status(InternalService.OtherHistory, reason));
     }
 
-    /// <summary>A server that was added while this one was away is in the configuration of the members that this one knows.</summary>
+    /// <summary>A stray leader of a release before 2.2 adds every server in the pool, and may be the first to reach a new one.</summary>
+    private bool MayBeStray(ServerId sender, SenderHistory history) =>
+        history.Cluster is null && raft.History.IsJoining && !raft.History.IsOrWasMember(sender) && ServersToJoin().Count > 0;
+
+    /// <summary>The servers of the cluster that an empty server should join; none unless that cluster has an ID.</summary>
+    private List<ServerParts> ServersToJoin() =>
+        [.. ClusterRanking.Preferred(OtherLiveServers()).Where(static server => ClusterId.Parse(server.Cluster) is not null)];
+
+    private List<ServerParts> OtherLiveServers() =>
+        [.. directory.Members.Where(server => server.Status == MemberStatus.Alive && new ServerId(server.Id) != raft.History.Self)];
+
+    /// <summary>
+    /// A server that was added while this one was away is in the configuration of the members that this one knows. One of them is not
+    /// enough against the others, because a stray leader may have filled the log of a new or wiped member.
+    /// </summary>
     private async Task<bool> IsVouchedForAsync(ServerId sender, CancellationToken cancellationToken)
     {
-        List<ServerParts> members =
-            [.. directory.Members.Where(member => member.Status == MemberStatus.Alive && raft.History.IsOrWasMember(new ServerId(member.Id)))];
-        if (members.Count == 0)
+        // A leader has the newest configuration itself.
+        if (raft.View.IsLeader)
         {
-            // This server is still joining, and has lost the only leader that it knew.
-            return raft.History.IsJoining;
+            return false;
         }
 
-        bool[] responses = await Task.WhenAll(members.Select(member => VouchesAsync(member, sender, cancellationToken))).ConfigureAwait(false);
-        return responses.Contains(true);
+        List<ServerParts> members = OtherLiveServers().FindAll(server => raft.History.IsOrWasMember(new ServerId(server.Id)));
+        if (members.Count == 0 && raft.History.IsJoining)
+        {
+            // This server knows no leader yet, or has lost the only one that it knew.
+            members = ServersToJoin();
+            if (members.Count == 0)
+            {
+                return true;
+            }
+        }
+
+        bool?[] responses = await Task.WhenAll(members.Select(member => VouchesAsync(member, sender, cancellationToken)))
+            .ConfigureAwait(false);
+        return responses.Count(static vouches => vouches == true) > responses.Count(static vouches => vouches == false);
     }
 
-    private async Task<bool> VouchesAsync(ServerParts member, ServerId sender, CancellationToken cancellationToken)
+    /// <returns>Null if the member does not respond, or has an empty log.</returns>
+    private async Task<bool?> VouchesAsync(ServerParts member, ServerId sender, CancellationToken cancellationToken)
     {
         PeersReply peers;
         try
@@ -75,7 +100,12 @@ public sealed partial class RaftAdmission(
         catch (RpcException failure)
         {
             LogNoResponse(member.Name, failure.Status.Detail);
-            return false;
+            return null;
+        }
+
+        if (peers.Addresses.Count == 0)
+        {
+            return null;
         }
 
         if (peers.Ids.Count > 0)

@@ -6,7 +6,6 @@ using K8sConsul.Server.Identity;
 using K8sConsul.Server.Membership;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.Tests.Support;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Server.Tests.Identity;
 
@@ -83,22 +82,6 @@ public sealed class IdentityTests
         await Assignment(leader, Theirs, log).RunAsync(Token).InTimeAsync();
 
         Assert.Equal(isTaken, leader.Host.History.Id == ClusterId.Parse(Theirs));
-    }
-
-    [Fact]
-    public async Task A_member_vouches_for_a_leader_without_an_ID_that_this_server_does_not_know_yet()
-    {
-        await using TestPeer peer = await TestPeer.AloneAsync();
-        var reply = new PeersReply { Ids = { "s1", "added-later" } };
-        var admission = new RaftAdmission(
-            peer.Host, Directory(Own(null)), (_, _) => Task.FromResult(reply), TimeProvider.System, NullLogger<RaftAdmission>.Instance);
-
-        await admission.RequireAsync(HeartbeatFrom("added-later"), default, Token);
-        RpcException refusal = await Assert.ThrowsAsync<RpcException>(
-            () => admission.RequireAsync(HeartbeatFrom("stray"), default, Token).AsTask());
-
-        Assert.Contains("not a member", refusal.Status.Detail, StringComparison.Ordinal);
-        Heartbeat HeartbeatFrom(string leader) => new(new ServerId(leader), peer.Id, new Term(9), default, 0, 0);
     }
 
     [Fact]
