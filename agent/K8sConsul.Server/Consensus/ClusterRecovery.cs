@@ -249,7 +249,7 @@ public static partial class ClusterRecovery
             throw new RecoveryException("recovery failed: refused to recover cluster with no initial state, this is probably an operator error");
         }
 
-        var identity = ClusterIdentity.AfterRecovery(storage.LoadIdentity(), configuration, last);
+        var identity = ClusterIdentity.AfterRecovery(storage.LoadIdentity() ?? FindAssignedIdentity(storage.Log), configuration, last);
         using (ISnapshotWriter writer = storage.Snapshots.Create(last, configuration, last.Index))
         {
             foreach (ReadOnlyMemory<byte> piece in SnapshotWriter.Write(store.Current))
@@ -268,6 +268,23 @@ public static partial class ClusterRecovery
 
         await storage.Log.AppendAsync(new LogWrite(last, hardState, default)).ConfigureAwait(false);
         storage.SaveIdentity(identity);
+    }
+
+    /// <summary>A survivor may have the ID only in its log: it had not applied or stored it yet, or it ran a release before 2.2.</summary>
+    private static ClusterIdentity? FindAssignedIdentity(IRaftLogReader log)
+    {
+        var entries = new List<RaftEntry>();
+        for (LogIndex read = log.Start.Index; read < log.Last.Index; read = entries[^1].Index)
+        {
+            entries.Clear();
+            log.Read(new LogIndex(read.Value + 1), log.Last.Index, ReadBytesMax, entries);
+            if (entries.Select(ClusterId.AssignedBy).FirstOrDefault(static id => id is not null) is { } assigned)
+            {
+                return new ClusterIdentity(assigned);
+            }
+        }
+
+        return null;
     }
 
     /// <summary>The state after the whole log, whether or not its last entries were committed.</summary>

@@ -8,7 +8,8 @@ public static class StrangerAdvice
         "Stop the servers of the cluster that you do not want to keep. To add one of them to the other cluster, "
         + "start it with an empty data directory";
 
+    /// <summary>The sender has led since the recovery, so the ends of the logs no longer show which one was longer.</summary>
     public const string DifferentSurvivors =
-        "To keep the longer log, stop all survivors and recover again with only the server whose log ends at the highest term, "
-        + "and then the highest index. Start each server that you give up with an empty data directory";
+        "To keep the sender's data, start the receiver with an empty data directory. To keep the receiver's, stop all survivors, "
+        + "recover again with only the receiver, and start the others with empty data directories";
 }

@@ -134,6 +134,23 @@ public sealed class ClusterRecoveryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_survivor_that_has_the_ID_only_in_its_log_reaches_the_same_ID_as_one_that_stored_it()
+    {
+        var before = new ClusterId(7);
+        await using (TestPeer peer = await TestPeer.AloneAsync(await OpenAsync()))
+        {
+            await peer.Host.CallAsync(node => node.ProposeClusterId(before));
+            await peer.Host.BarrierAsync();
+        }
+
+        await File.WriteAllTextAsync(Peers, """[{"id":"s1","address":"s1:8300"}]""", Token);
+        await using RaftStorage storage = await OpenAsync();
+
+        var ofOther = ClusterIdentity.AfterRecovery(new ClusterIdentity(before), new RaftConfiguration([_self]), storage.Log.Last);
+        Assert.Equal(ofOther, storage.LoadIdentity());
+    }
+
+    [Fact]
     public async Task A_file_that_cannot_be_followed_changes_nothing()
     {
         await LoseTheOthersAsync(entries: 2, snapshotAfter: 0);
