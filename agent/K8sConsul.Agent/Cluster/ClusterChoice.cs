@@ -7,7 +7,7 @@ namespace K8sConsul.Agent.Cluster;
 /// <summary>
 /// Decides which cluster a client agent uses when gossip knows the servers of several. The agent stays with its cluster while one of its
 /// servers is alive, and follows it through a recovery. Without any of its servers it moves to another cluster, such as a rebuilt one,
-/// unless it has seen both work at the same time.
+/// unless it has seen both work at the same time, or has followed a recovery away from that one.
 /// </summary>
 /// <param name="remembered">The cluster that the agent used before it was restarted.</param>
 internal sealed class ClusterChoice(ClusterId? remembered)
@@ -17,7 +17,7 @@ internal sealed class ClusterChoice(ClusterId? remembered)
     /// <summary>The node IDs of the cluster's servers. A server has no cluster ID before an upgrade and after a rollback.</summary>
     private readonly HashSet<string> _servers = new(StringComparer.Ordinal);
 
-    /// <summary>Clusters that ran while this agent's cluster had a leader. They cannot be its replacement.</summary>
+    /// <summary>Clusters that cannot replace this agent's: they ran while it had a leader, or its recovery gave them up.</summary>
     private readonly HashSet<ClusterId> _rejected = [];
 
     /// <summary>Null until the agent has seen its servers with an ID.</summary>
@@ -53,7 +53,7 @@ internal sealed class ClusterChoice(ClusterId? remembered)
     }
 
     /// <summary>Reports that a chosen server has given a response which needs a leader.</summary>
-    public void NoteLeader() => _rejected.UnionWith(Others.Take(RejectedMax));
+    public void NoteLeader() => Reject(Others);
 
     private static ClusterId? IdOf(ServerParts server) => ClusterId.Parse(server.Cluster);
 
@@ -69,8 +69,16 @@ internal sealed class ClusterChoice(ClusterId? remembered)
                 continue;
             }
 
-            bool isOurs = Cluster is null ? _servers.Contains(server.Id) : id.Succeeds(Cluster);
-            if (!isOurs)
+            if (Cluster is null && _servers.Contains(server.Id) && (id.Recoveries > 0 || IsMostCommon(id, alive)))
+            {
+                // A cluster gets its ID when all of its servers can store one, so a server of an earlier release is a stray.
+                _servers.ExceptWith(alive.Where(static other => other.Cluster.Length == 0).Select(static other => other.Id));
+            }
+            else if (Cluster is not null && id.Succeeds(Cluster))
+            {
+                Reject([Cluster]);
+            }
+            else
             {
                 continue;
             }
@@ -82,6 +90,15 @@ internal sealed class ClusterChoice(ClusterId? remembered)
             }
         }
     }
+
+    /// <summary>Without IDs a stray server counts as one of ours, and it may get an ID before they do.</summary>
+    private bool IsMostCommon(ClusterId id, List<ServerParts> alive)
+    {
+        List<ClusterId?> ids = [.. alive.Where(server => _servers.Contains(server.Id)).Select(IdOf)];
+        return ids.Count(other => other == id) == ids.GroupBy(static other => other).Max(static same => same.Count());
+    }
+
+    private void Reject(IEnumerable<ClusterId> clusters) => _rejected.UnionWith(clusters.Take(RejectedMax - _rejected.Count));
 
     private IReadOnlyList<ServerParts> Move(List<ServerParts> alive)
     {
