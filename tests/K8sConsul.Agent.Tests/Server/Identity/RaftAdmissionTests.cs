@@ -80,7 +80,8 @@ public sealed class RaftAdmissionTests
         await peer.Storage.BootstrapAsync(new RaftConfiguration([peer.Server]));
         var memory = new MemoryBudget(new FakeHeap(192 * 1024 * 1024), TimeProvider.System);
         var endpoints = new RpcEndpoints(
-            peer.Host, AdmissionOf(peer, []), reporter: null!, api: null!, memory, NullLogger<RpcEndpoints>.Instance, TestMetrics.New().Rpc);
+            peer.Host, AdmissionOf(peer, []), reporter: null!, api: null!,
+            memory, NullLogger<RpcEndpoints>.Instance, TestMetrics.New().Rpc);
 
         Task<PeersReply> reply = endpoints.Peers(new PeersRequest(), context: null!);
         peer.Host.Start();
