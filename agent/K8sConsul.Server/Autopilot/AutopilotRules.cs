@@ -76,7 +76,7 @@ public static class AutopilotRules
     ];
 
     /// <summary>
-    /// Dead non-voters are removed at once, since the quorum does not depend on them. All other dead servers are removed together or not
+    /// Dead servers without a vote are removed at once, since the quorum does not depend on them. Dead voters are removed together or not
     /// at all, and only if they are a minority of the voters, so that the remaining servers already formed a quorum.
     /// </summary>
     private static AutopilotRemovals Removals(AutopilotView view)
@@ -90,8 +90,7 @@ public static class AutopilotRules
         List<RaftServer> stale = [.. peers.Servers.Where(server => server.Id != view.Leader && !MembersWithId(view, server.Id).Any())];
         List<ServerParts> failed = [.. view.Gossip.Where(member => member.Status == MemberStatus.Failed && !IsRenamed(view, member))];
         int deadVoters = stale.Count(server => server.IsVoter) + failed.Count(member => PeerOf(member) is { IsVoter: true });
-        int dead = deadVoters + failed.Count(member => PeerOf(member) is null);
-        string? denied = dead > 0 ? FindDenial(peers.VoterCount, dead, view.Config.MinQuorum) : null;
+        string? denied = deadVoters > 0 ? FindDenial(peers.VoterCount, deadVoters, view.Config.MinQuorum) : null;
         if (denied is null && deadVoters > 0 && !LeavesEnoughVoters(peers.VoterCount - deadVoters, view.Config))
         {
             denied = $"denied, because fewer than {DefaultVotersMin} voters would remain; "
@@ -99,7 +98,7 @@ public static class AutopilotRules
         }
 
         return new AutopilotRemovals(
-            [.. failed.Where(member => denied is null || PeerOf(member) is { IsVoter: false }).Select(member => member.Name)],
+            [.. failed.Where(member => denied is null || PeerOf(member) is not { IsVoter: true }).Select(member => member.Name)],
             [.. stale.Where(server => denied is null || !server.IsVoter).Select(server => server.Id)],
             denied);
 

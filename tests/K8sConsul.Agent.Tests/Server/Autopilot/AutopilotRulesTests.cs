@@ -182,6 +182,9 @@ public sealed class AutopilotRulesTests
     [InlineData("a, b, c, d* Failed", 3, "d", "")]
     [InlineData("a, b, c Failed, d* Failed", 3, "d", "", "denied, because removing 1/3 servers would leave less then minimal allowed quorum of 3 servers")]
     [InlineData("a, b, c, +d Failed", 0, "d", "")]
+    [InlineData("a, b, c, +d Failed, +e Failed", 3, "d e", "")]
+    [InlineData("a, b, c Failed, +d Failed", 0, "d", "", KeepsThree)]
+    [InlineData("a, b, c Failed, d, +e Failed", 0, "c e", "")]
     [InlineData("-a, b, c", 0, "", "")]
     public void Dead_servers_go_while_they_are_a_minority(string servers, ulong minQuorum, string forceLeaves, string peers, string? denied = null)
     {
