@@ -55,7 +55,8 @@ public sealed class ServerRpcTests : IAsyncLifetime
         await leader.CallAsync("PUT", "/v1/kv/a");
         TestServer away = _servers.Find(server => server != leader)!;
         List<ServerParts> all = [.. _servers.Select(Parts)];
-        var fetcher = new StatsFetcher(leader.Raft, leader.Id, leader.Pool, TimeSpan.FromSeconds(10), NullLogger<StatsFetcher>.Instance);
+        var log = new CollectingLogger<StatsFetcher>();
+        var fetcher = new StatsFetcher(leader.Raft, leader.Id, leader.Pool, TimeSpan.FromSeconds(10), log);
         IReadOnlyDictionary<ServerId, ServerStats> stats = await fetcher.FetchAsync(all, TestContext.Current.CancellationToken).InTimeAsync();
         Assert.Equal(3, stats.Count);
         Assert.Equal(TimeSpan.Zero, stats[leader.Id].LastContact);
@@ -65,6 +66,8 @@ public sealed class ServerRpcTests : IAsyncLifetime
         stats = await fetcher.FetchAsync(all, TestContext.Current.CancellationToken).InTimeAsync();
         Assert.Equal(2, stats.Count);
         Assert.DoesNotContain(away.Id, stats.Keys);
+        await fetcher.FetchAsync(all, TestContext.Current.CancellationToken).InTimeAsync();
+        Assert.Contains("error getting server health", Assert.Single(log.Lines), StringComparison.Ordinal);
     }
 
     [Fact]
