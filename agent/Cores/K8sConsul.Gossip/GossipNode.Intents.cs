@@ -47,6 +47,12 @@ public sealed partial class GossipNode
             return false;
         }
 
+        if (intent.Node == _self.Name && _memberlist.HasWithdrawn)
+        {
+            // It is about the member that has our name and our place.
+            return false;
+        }
+
         if (intent.Node == _self.Name && _phase == NodePhase.Alive)
         {
             // After this message has been dealt with, so that the join is newer than it.

@@ -44,6 +44,23 @@ public sealed class CloneSimulationTests
         AssertUndisturbed(pool, original, clone);
     }
 
+    [Theory]
+    [MemberData(nameof(Clones))]
+    public void A_clone_does_not_turn_the_leave_of_the_original_into_a_failure(string name, int seed)
+    {
+        SimulatedPool pool = Gather(seed);
+        SimulatedNode original = pool["n4"];
+        SimulatedNode clone = pool.Add(name, Agent(Id));
+        pool.Join(clone, pool["n1"]);
+        pool.RunFor(TimeSpan.FromSeconds(10));
+
+        pool.Do(original, (core, now) => core.BeginLeave(now));
+        pool.RunFor(TimeSpan.FromSeconds(10));
+
+        Assert.DoesNotContain(clone.Log, line => line.Contains("Refuting an older leave intent", StringComparison.Ordinal));
+        Assert.Equal([MemberEventKind.Join, MemberEventKind.Leave], EventsOfId(pool["n1"]).Select(change => change.Kind));
+    }
+
     /// <summary>The merge rule refuses a pool that lists two members with one ID.</summary>
     [Fact]
     public void A_clone_keeps_nobody_else_from_joining()
