@@ -19,4 +19,17 @@ internal sealed class PeerQueries(RpcPool pool)
         await pool.Client(server.RpcAddress.ToString())
             .PeersAsync(new PeersRequest(), deadline: DateTime.UtcNow + _timeout, cancellationToken: cancellationToken)
             .AnswerAsync(cancellationToken).ConfigureAwait(false);
+
+    public async Task<bool> RespondsAsync(ServerParts server, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await AskAsync(server, cancellationToken).ConfigureAwait(false);
+            return true;
+        }
+        catch (RpcException)
+        {
+            return false;
+        }
+    }
 }

@@ -55,6 +55,9 @@ public sealed partial class MemberReconciler(
     /// <summary>Why a server that is no Raft peer may not become one, or null. Such a server does not enter the catalog either.</summary>
     public Func<ServerParts, CancellationToken, Task<JoinObstacle?>>? FindObstacleAsync { get; set; }
 
+    /// <summary>Why this server must not act as its node, or null. It then adds no server to Raft.</summary>
+    public Func<CancellationToken, ValueTask<string?>>? FindOwnRefusalAsync { get; set; }
+
     /// <summary>Every member, then every node that gossip no longer knows. Run at election and once a minute.</summary>
     public async Task ReconcileAllAsync(CancellationToken cancellationToken)
     {
@@ -331,6 +334,13 @@ public sealed partial class MemberReconciler(
             return;
         }
 
+        // A copy of a machine that once was the only server leads its own log, under the cluster ID and the server ID of the original.
+        if (FindOwnRefusalAsync is not null && await FindOwnRefusalAsync(cancellationToken).ConfigureAwait(false) is { } refusal)
+        {
+            LogNotAdded(server.Name, refusal);
+            return;
+        }
+
         RaftServer? other = configuration.Servers.FirstOrDefault(s => s.Id != id && string.Equals(s.Address, address, StringComparison.Ordinal));
         if (other is { IsVoter: true } && configuration.VoterCount - configuration.QuorumSize < 1)
         {
@@ -379,6 +389,7 @@ public sealed partial class MemberReconciler(
             return;
         }
 
+        await RemoveDeadVotersBeforeAsync(member, cancellationToken).ConfigureAwait(false);
         LogRemovingServer(id);
         await raft.ChangeAsync(new ConfigurationChange(ConfigurationChangeKind.Remove, new ServerId(id)), cancellationToken).ConfigureAwait(false);
     }

@@ -19,6 +19,9 @@ public sealed record ServerGossip(
     Func<string, CancellationToken, Task> ForceLeaveAsync,
     Func<Member, Task<bool>>? IsForeignAsync = null)
 {
+    /// <summary>Why this server must not act as its node, or null. Another machine may have its node ID.</summary>
+    public Func<CancellationToken, ValueTask<string?>>? FindOwnRefusalAsync { get; init; }
+
     /// <summary>Whether the server has failed or left, or is suspected to have failed.</summary>
     public bool IsFailedOrSuspect(ServerInfo server) => !server.IsAlive || Suspects().ContainsKey(server.Name);
 }

@@ -81,7 +81,10 @@ internal sealed partial class GossipPools : IAgentPart
         () => [.. (Wan?.Members.All ?? []).Select(m => new WideAreaMember(m, Wan!.CoordinateOf(m.Name), Foreign.IsForeign(m)))],
         stop => Lan.SendUserEventAsync(NewLeaderEvent, Encoding.UTF8.GetBytes(_agent.Source.Node), coalesce: false, stop),
         ForceLeaveAsync,
-        Foreign.IsForeignAsync);
+        Foreign.IsForeignAsync)
+    {
+        FindOwnRefusalAsync = Lan.FindIdentityRefusalAsync,
+    };
 
     /// <summary>A failed server is told to have left, in every pool that knows it.</summary>
     private async Task ForceLeaveAsync(string name, CancellationToken cancellationToken)

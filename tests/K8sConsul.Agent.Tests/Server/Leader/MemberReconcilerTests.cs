@@ -309,6 +309,36 @@ public sealed class MemberReconcilerTests
         Assert.False(_raft.Configuration.IsVoter(new ServerId("id-s9")));
     }
 
+    [Theory]
+    [InlineData(MemberStatus.Failed, true, 0, "id-s3 id-s2")]
+    [InlineData(MemberStatus.Failed, false, 0, "id-s2")]
+    [InlineData(MemberStatus.Failed, true, 3, "id-s2")]
+    [InlineData(MemberStatus.Alive, true, 0, "id-s2")]
+    public async Task A_dead_voter_that_was_kept_goes_before_a_leave_costs_the_quorum(
+        MemberStatus third, bool responds, ulong minQuorum, string removed)
+    {
+        _log.Apply(new AutopilotCommand(new AutopilotRecord { MinQuorum = minQuorum }, IsConditional: false));
+        _members = Members.List(_self, Members.Server("s2", "10.0.0.2", MemberStatus.Left), Members.Server("s3", "10.0.0.3", third));
+        MemberReconciler reconciler = Reconciler;
+        reconciler.RespondsAsync = (_, _) => Task.FromResult(responds);
+
+        await reconciler.ReconcileAllAsync(Token);
+
+        Assert.Equal(removed, string.Join(' ', _raft.Changes.Select(change => change.Server.Value)));
+    }
+
+    [Fact]
+    public async Task A_leader_whose_node_id_is_in_use_adds_no_server()
+    {
+        _members = Members.List(_self, Members.Server("s4", "10.0.0.4"));
+        MemberReconciler reconciler = Reconciler;
+        reconciler.FindOwnRefusalAsync = static _ => ValueTask.FromResult<string?>("the node ID is in use");
+
+        await reconciler.ReconcileAllAsync(Token);
+
+        Assert.Empty(_raft.Changes);
+    }
+
     /// <summary>Of two voters both are needed: to remove one for the sake of a newcomer would stop the cluster.</summary>
     [Fact]
     public async Task A_voter_that_cannot_be_spared_is_not_removed_for_its_address()
