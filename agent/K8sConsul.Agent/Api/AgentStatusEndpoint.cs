@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Agent.Local;
+using K8sConsul.Agent.Membership;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
@@ -12,7 +13,7 @@ namespace K8sConsul.Agent.Api;
 /// <c>/v1/agent/status</c>, which Consul does not have: the problems that only this agent knows about, for <c>consul status</c>.
 /// </summary>
 /// <param name="joinError">Why the last attempt to join the LAN pool failed; empty if none did.</param>
-internal sealed class AgentStatusEndpoint(ApiSource source, AgentTls tls, Func<string> joinError, AntiEntropy sync)
+internal sealed class AgentStatusEndpoint(ApiSource source, AgentTls tls, Func<string> joinError, AntiEntropy sync, GossipPool lan)
 {
     public ApiRoute Route() => LocalServiceEndpoints.Route(
         "/v1/agent/status", "GET", Permission.To(AclAccess.Read, AclResource.Agent, _ => source.Node), Read);
@@ -28,6 +29,8 @@ internal sealed class AgentStatusEndpoint(ApiSource source, AgentTls tls, Func<s
         json.String(ConsulVersion.Product);
         json.Name("JoinError"u8);
         json.String(joinError());
+        json.Name("NodeIDError"u8);
+        json.String(lan.IdentityRefusal ?? string.Empty);
         json.Name("SyncDenied"u8);
         json.Bool(sync.IsDenied);
         json.Name("Certificates"u8);

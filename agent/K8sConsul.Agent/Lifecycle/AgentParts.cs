@@ -80,7 +80,7 @@ internal sealed class AgentParts
             .. new AuthorizeEndpoint(currentConfig, proxyInputs).Routes(),
         ];
         var joins = new ClusterJoin(agent, gossip, server, client, requests.End);
-        var status = new AgentStatusEndpoint(agent.Source, agent.Tls, () => joins.LanError, _local.Sync);
+        var status = new AgentStatusEndpoint(agent.Source, agent.Tls, () => joins.LanError, _local.Sync, gossip.Lan);
         _http = config.Addresses.Http.Count + config.Addresses.Https.Count == 0 ? null : new HttpPort(
             agent,
             control,

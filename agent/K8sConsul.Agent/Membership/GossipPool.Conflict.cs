@@ -6,7 +6,11 @@ namespace K8sConsul.Agent.Membership;
 /// <summary>Reports that another machine has this agent's node ID.</summary>
 public sealed partial class GossipPool
 {
-    /// <summary>Why this agent must not act as its node, or null. Waits while the core checks another member with its node ID.</summary>
+    /// <summary>Why this agent must not act as its node, or null.</summary>
+    public string? IdentityRefusal =>
+        _view.Conflict is { IsRefused: true } conflict ? NodeIdTexts.InUse(conflict.Name, conflict.Address) : null;
+
+    /// <summary>The same as <see cref="IdentityRefusal"/>, but it waits while the core checks another member with its node ID.</summary>
     public async ValueTask<string?> FindIdentityRefusalAsync(CancellationToken cancellationToken)
     {
         while (_view.Conflict is { } conflict)

@@ -101,7 +101,7 @@ public sealed class PermissionTests
             .Concat(new ServiceConfigEndpoints(null!, null!, null!, null!, null!, null!).Routes())
             .Concat(new ProxyHealthEndpoint(null!, null!, null!).Routes())
             .Concat(new AuthorizeEndpoint(null!, null!).Routes())
-            .Append(new AgentStatusEndpoint(null!, null!, null!, null!).Route())
+            .Append(new AgentStatusEndpoint(null!, null!, null!, null!, null!).Route())
             .SelectMany(route => route.Operations.Select(operation => (route, operation)));
 
     private static async Task PrepareAsync(HttpClient http)

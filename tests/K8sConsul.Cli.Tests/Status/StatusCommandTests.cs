@@ -270,6 +270,7 @@ public sealed class StatusCommandTests
     [Theory]
     [InlineData("catalog/nodes", """[{"Node":"c1"},{"Node":"external"}]""", "1 agent has not registered in the catalog: c1.")]
     [InlineData("agent/status", """{"NodeName":"c1","SyncDenied":true}""", "ACLs deny catalog updates of the agent c1.")]
+    [InlineData("agent/status", """{"NodeName":"c1","NodeIDError":"the node ID is in use"}""", "the node ID is in use")]
     [InlineData("agent/members", "[]", "the token lacks node:read for some nodes")]
     [InlineData("internal/ui/catalog-overview", """{"Services":[{"Name":"a\u001b[2J","Total":2,"Critical":2}]}""", "a [2J (0 of 2)")]
     public async Task A_problem_of_agents_or_services_is_named(string path, string body, string text)

@@ -27,7 +27,10 @@ internal sealed partial class CoordinateSender(AgentContext agent, GossipPool la
             TimingConfig timing = agent.Config.Timing;
             var interval = TimeSpan.FromSeconds(Math.Max(timing.CoordinateIntervalMin.TotalSeconds, lan.Members.Count / timing.CoordinateRateTarget));
             await Task.Delay(interval + AgentContext.Stagger(interval), agent.Time, cancellationToken).ConfigureAwait(false);
-            await SendAsync(cancellationToken).ConfigureAwait(false);
+            if (lan.IdentityRefusal is null)
+            {
+                await SendAsync(cancellationToken).ConfigureAwait(false);
+            }
         }
     }
 

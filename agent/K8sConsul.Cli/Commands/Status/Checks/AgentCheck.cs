@@ -21,6 +21,15 @@ internal static class AgentCheck
 
     private static IEnumerable<Problem> Failures(Observations seen, List<MemberReport> members)
     {
+        if (seen.Agent.Value is { NodeIdError.Length: > 0 } agent)
+        {
+            yield return new Problem(
+                Severity.Degraded,
+                $"The agent {agent.Name} is refused as a member, and registers no services.",
+                agent.NodeIdError,
+                "Stop this agent. It takes the other agent's place as soon as that one stops responding.");
+        }
+
         // The check of the quorum reports the servers.
         MemberReport[] others =
             [.. members.Where(member => seen.Cluster.Value?.Servers.Exists(server => server.Name == member.Name) != true)];

@@ -5,12 +5,13 @@ namespace K8sConsul.Cli.Commands.Status.Observing;
 
 /// <summary>The response of <c>/v1/agent/status</c>.</summary>
 internal sealed record AgentReport(
-    string Name, string Datacenter, string JoinError, bool IsSyncDenied, List<CertificateValidity> Certificates)
+    string Name, string Datacenter, string JoinError, string NodeIdError, bool IsSyncDenied, List<CertificateValidity> Certificates)
 {
     public static AgentReport Of(GoJsonValue json) => new(
         json["NodeName"].Text,
         json["Datacenter"].Text,
         json["JoinError"].Text,
+        json["NodeIDError"].Text,
         json["SyncDenied"].Bool,
         CertificateList.Of(json["Certificates"]));
 }
