@@ -107,7 +107,8 @@ internal sealed partial class Simulation
             admission = server.Admit(message, sender);
         }
 
-        SimulationViolationException.Require(admission == Admission.Admitted, $"{server.Id} refuses its own peer {message.From}: {admission}");
+        SimulationViolationException.Require(
+            admission == Admission.Admitted, $"{server.Id} refuses its own peer {message.From}: {admission}");
         server.Deliver(message);
     }
 

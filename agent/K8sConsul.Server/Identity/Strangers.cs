@@ -3,7 +3,9 @@ using K8sConsul.Raft;
 
 namespace K8sConsul.Server.Identity;
 
-/// <summary>Separates the servers of other clusters from the LAN pool. A server without an ID cannot tell, and knows no strangers.</summary>
+/// <summary>
+/// Separates the servers of other clusters from the LAN pool. A server without an ID cannot tell, and knows no strangers.
+/// </summary>
 public sealed class Strangers(Func<MemberList> pool, Func<ClusterId?> ownId, string datacenter)
 {
     private volatile View _view = new(MemberList.Empty, Id: null, MemberList.Empty, []);

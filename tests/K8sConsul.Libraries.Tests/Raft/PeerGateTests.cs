@@ -128,7 +128,8 @@ public sealed class PeerGateTests
         return gate;
     }
 
-    private static RaftConfiguration Configuration(params string[] ids) => new(ids.Select(id => new RaftServer(new ServerId(id), id + ":8300")));
+    private static RaftConfiguration Configuration(params string[] ids) =>
+        new(ids.Select(id => new RaftServer(new ServerId(id), id + ":8300")));
 
     private static Heartbeat HeartbeatFrom(ServerId leader) => new(leader, _self, new Term(9), default, 0, 0);
 

@@ -13,7 +13,9 @@ public sealed class PeerGate(ServerId self, ClusterIdentity? identity)
     /// <summary>Present and former members, the most recent last. A server that was removed may return with its log.</summary>
     private readonly List<ServerId> _members = [];
 
-    /// <summary>The log has been in a configuration with this server, or a leader has begun to fill it. No stranger may start it anew.</summary>
+    /// <summary>
+    /// The log has been in a configuration with this server, or a leader has begun to fill it. No stranger may start it anew.
+    /// </summary>
     private bool _hasJoined = identity is not null;
 
     /// <summary>Changes at most once, from null to a value. The host then stores it.</summary>

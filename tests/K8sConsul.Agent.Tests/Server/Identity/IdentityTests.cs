@@ -48,7 +48,8 @@ public sealed class IdentityTests
     {
         await using TestPeer leader = await LeaderAsync();
         Member newcomer = Members.ServerOf(ConsulTags.NoCluster, "new");
-        Member[] pool = [Own(Ours), Members.ServerOf(Ours, "s2"), .. Enumerable.Range(0, servers).Select(i => Members.ServerOf(other, $"x{i}"))];
+        Member[] pool =
+            [Own(Ours), Members.ServerOf(Ours, "s2"), .. Enumerable.Range(0, servers).Select(i => Members.ServerOf(other, $"x{i}"))];
         var admission = new ServerAdmission(leader.Host.History, Directory(pool), (_, _) => Respond("empty"));
 
         Assert.Equal(isAdded, await admission.FindObstacleAsync(Parts(newcomer), Token) is null);
@@ -58,7 +59,7 @@ public sealed class IdentityTests
     public async Task The_leader_assigns_an_ID_once_every_member_can_store_it()
     {
         await using TestPeer leader = await TestPeer.AloneAsync();
-        await leader.Host.ChangeAsync(new ConfigurationChange(ConfigurationChangeKind.AddNonvoter, new ServerId("id-s2"), "s2:8300"), Token);
+        await AddSecondServerAsync(leader);
 
         using var stop = new CancellationTokenSource();
         Task waiting = Assignment(leader, tagOfMember: null, "unreachable").RunAsync(stop.Token);
@@ -77,7 +78,7 @@ public sealed class IdentityTests
     public async Task The_leader_takes_the_ID_of_a_member_only_if_that_member_is_still_in_its_cluster(string log, bool isTaken)
     {
         await using TestPeer leader = await TestPeer.AloneAsync();
-        await leader.Host.ChangeAsync(new ConfigurationChange(ConfigurationChangeKind.AddNonvoter, new ServerId("id-s2"), "s2:8300"), Token);
+        await AddSecondServerAsync(leader);
 
         await Assignment(leader, Theirs, log).RunAsync(Token).InTimeAsync();
 
@@ -104,6 +105,12 @@ public sealed class IdentityTests
         TestPeer leader = await TestPeer.AloneAsync();
         leader.Host.History.Adopt(ClusterId.Parse(Ours)!);
         return leader;
+    }
+
+    private static async Task AddSecondServerAsync(TestPeer leader)
+    {
+        var change = new ConfigurationChange(ConfigurationChangeKind.AddNonvoter, new ServerId("id-s2"), "s2:8300");
+        await leader.Host.ChangeAsync(change, Token);
     }
 
     private static IdAssignment Assignment(TestPeer leader, string? tagOfMember, string log)
