@@ -23,7 +23,19 @@ public sealed class ServerLossTests
         RaftConfiguration configuration = peers == 0
             ? RaftConfiguration.Empty
             : new(Enumerable.Range(1, peers).Select(i => new RaftServer(new ServerId($"id-s{i}"), $"10.0.0.{i}:8300")));
-        Assert.Equal(isLost, _loss.HasLostLan(lan, configuration));
+        Assert.Equal(isLost, _loss.HasLostLan(lan, configuration, cluster: null));
+    }
+
+    [Theory]
+    [InlineData("000000000000000a", "new", false)]
+    [InlineData("000000000000000b", "s2", true)]
+    [InlineData(null, "s2", false)]
+    [InlineData(null, "stray", true)]
+    public void A_server_of_another_cluster_does_not_end_the_search(string? cluster, string name, bool isLost)
+    {
+        MemberList lan = Members.List(_self, Members.ServerOf(cluster, name));
+        var peers = new RaftConfiguration(Enumerable.Range(1, 3).Select(i => new RaftServer(new ServerId($"id-s{i}"), $"s{i}:8300")));
+        Assert.Equal(isLost, _loss.HasLostLan(lan, peers, new ClusterId(0xa)));
     }
 
     [Theory]

@@ -100,7 +100,9 @@ internal sealed partial class ClusterJoin(
             return client is { KnownServers: 0 };
         }
 
-        return pool == gossip.Lan ? loss.HasLostLan(pool.Members, server.Raft.Configuration) : loss.HasLostWan(pool.Members);
+        return pool == gossip.Lan
+            ? loss.HasLostLan(pool.Members, server.Raft.Configuration, server.Raft.History.Id)
+            : loss.HasLostWan(pool.Members);
     }
 
     /// <summary>Queries the providers and resolves the names anew, and joins what they give.</summary>

@@ -8,10 +8,17 @@ internal sealed class ServerLoss(string name, string datacenter)
 {
     private bool _wasFederated;
 
-    /// <summary>Whether no other server of this datacenter is alive. The only member of a Raft configuration needs none.</summary>
-    public bool HasLostLan(MemberList lan, RaftConfiguration peers) =>
-        peers.Servers.Count != 1
-        && !ServersIn(lan).Any(server => server.Status == MemberStatus.Alive && IsLocal(server) && !IsSelf(server));
+    /// <summary>Whether no other server of this cluster is alive. The only member of a Raft configuration needs none.</summary>
+    /// <param name="cluster">Null while this server has no ID. Any server of the datacenter then counts.</param>
+    public bool HasLostLan(MemberList lan, RaftConfiguration peers, ClusterId? cluster)
+    {
+        return peers.Servers.Count != 1
+            && !ServersIn(lan).Any(server => server.Status == MemberStatus.Alive && IsLocal(server) && !IsSelf(server) && IsOwn(server));
+
+        bool IsOwn(ServerParts server) =>
+            cluster is null
+            || (ClusterId.Parse(server.Cluster) is { } id ? id == cluster : peers.Find(new ServerId(server.Id)) is not null);
+    }
 
     /// <summary>Whether another datacenter has failed as a whole, or none is left of those that an earlier call has seen.</summary>
     public bool HasLostWan(MemberList wan)
