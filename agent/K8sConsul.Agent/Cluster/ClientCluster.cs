@@ -138,6 +138,12 @@ internal sealed partial class ClientCluster
         {
             return _file?.Read()?.Id;
         }
+        catch (StorageDamagedException)
+        {
+            // The exception's advice is for servers.
+            LogFileDamaged(_file!.Path);
+            return null;
+        }
         catch (StorageException failure)
         {
             LogFileFailed(failure.Message);
@@ -165,4 +171,7 @@ internal sealed partial class ClientCluster
 
     [LoggerMessage(3403, LogLevel.Warning, "cannot keep the cluster ID over a restart: error=\"{Error}\"")]
     private partial void LogFileFailed(string error);
+
+    [LoggerMessage(3405, LogLevel.Warning, "the stored cluster ID is damaged, choosing a cluster as a new agent does: file={File}")]
+    private partial void LogFileDamaged(string file);
 }
