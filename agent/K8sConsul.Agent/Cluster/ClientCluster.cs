@@ -1,6 +1,7 @@
 using K8sConsul.Api;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
+using K8sConsul.Server.Membership;
 using K8sConsul.Storage;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -53,8 +54,8 @@ internal sealed partial class ClientCluster
             _version = version;
             _chosen = _choice.Choose(known);
             _awaitsLeader = _choice.AwaitsLeader;
-            _whyNoServers = _chosen.Count == 0 && _choice.Others is [var other, ..]
-                ? $"the only live servers belong to another cluster ({other}). Restart this agent if it should use them"
+            _whyNoServers = _chosen.Count == 0 && known.FirstOrDefault(static server => server.Status == MemberStatus.Alive) is { } other
+                ? $"the only live servers belong to another cluster, such as {other.Name}. Restart this agent if it should use them"
                 : null;
             foreach (ClusterId stranger in _choice.Others.Except(othersBefore))
             {

@@ -1,14 +1,14 @@
-using K8sConsul.Agent.Cluster;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
+using K8sConsul.Server.Membership;
 using K8sConsul.Server.Tests.Support;
 
-namespace K8sConsul.Agent.Tests.Cluster;
+namespace K8sConsul.Server.Tests.Membership;
 
 /// <summary>
 /// Each step is the servers in gossip, an arrow, and those that the client uses. A server is its name, a colon and its cluster: A, B, R
-/// for a recovery of A, 0 for no ID yet, or nothing for an earlier release. A leading minus marks a failed server, and the step "leader"
-/// is a response that needed one.
+/// for a recovery of A, 0 for no ID yet, or nothing for an earlier release. A leading minus marks a failed server, a leading tilde one
+/// that has left, and the step "leader" is a response that needed one.
 /// </summary>
 public sealed class ClusterChoiceTests
 {
@@ -38,6 +38,11 @@ public sealed class ClusterChoiceTests
     [InlineData("rebuilt while a server without a quorum runs", "a:A > a", "a:A x:B > a", "-a:A x:B > x")]
     [InlineData("an outage beside a stranger", "a:A x:B y:A > a y", "leader", "-a:A x:B -y:A >", "a:A x:B -y:A > a")]
     [InlineData("servers without an ID only stand in", "a:A > a", "-a:A x: > x", "a:A x: > a")]
+    [InlineData("an outage beside a stray of an earlier release", "a:A > a", "a:A x: > a", "leader", "-a:A x: >", "-a:A x:B >")]
+    [InlineData("a rollback beside a stray", "a:A b:A > a b", "a:A b:A x: > a b", "leader", "a: b: x: > a b", "-a: -b: x: >")]
+    [InlineData("a rollback by replacement", "a:A > a", "a:A x: > a", "leader", "~a:A x: > x")]
+    [InlineData("a server that is added after a rollback", "a:A > a", "a: x: > a", "leader", "-a: x: > x")]
+    [InlineData("a new server joins", "a:A > a", "a:A x:0 > a", "leader", "a:A x:A > a x", "-a:A x: > x")]
     public void The_client_uses(string scenario, params string[] steps)
     {
         var choice = new ClusterChoice(remembered: null);
@@ -61,13 +66,28 @@ public sealed class ClusterChoiceTests
     public void A_restarted_client_prefers_the_cluster_that_it_remembers(string servers, string expected) =>
         Assert.Equal(expected, Choose(new ClusterChoice(ClusterId.Parse(_tags["A"])), servers));
 
+    [Fact]
+    public void A_client_that_restarts_during_a_rollback_keeps_the_servers_that_have_the_quorum()
+    {
+        var choice = new ClusterChoice(ClusterId.Parse(_tags["A"]));
+        Assert.Equal("c", Choose(choice, "a: b: c:A"));
+        choice.NoteLeader();
+        Assert.Equal("a b", Choose(choice, "a: b: -c:A"));
+    }
+
     private static string Choose(ClusterChoice choice, string servers)
     {
         var known = new List<ServerParts>();
         foreach (string[] server in servers.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(static text => text.Split(':')))
         {
-            MemberStatus status = server[0].StartsWith('-') ? MemberStatus.Failed : MemberStatus.Alive;
-            Assert.True(ServerParts.TryParse(Members.ServerOf(_tags[server[1]], server[0].TrimStart('-'), status), out ServerParts parts));
+            MemberStatus status = server[0][0] switch
+            {
+                '-' => MemberStatus.Failed,
+                '~' => MemberStatus.Left,
+                _ => MemberStatus.Alive,
+            };
+            Member member = Members.ServerOf(_tags[server[1]], server[0].TrimStart('-', '~'), status);
+            Assert.True(ServerParts.TryParse(member, out ServerParts parts));
             known.Add(parts);
         }
 

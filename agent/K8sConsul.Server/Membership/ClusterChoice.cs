@@ -1,16 +1,16 @@
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
-using K8sConsul.Server.Membership;
 
-namespace K8sConsul.Agent.Cluster;
+namespace K8sConsul.Server.Membership;
 
 /// <summary>
-/// Decides which cluster a client agent uses when gossip knows the servers of several. The agent stays with its cluster while one of its
-/// servers is alive, and follows it through a recovery. Without any of its servers it moves to another cluster, such as a rebuilt one,
-/// unless it has seen both work at the same time, or has followed a recovery away from that one.
+/// Decides which cluster an agent uses when gossip knows the servers of several in one datacenter. The agent, a client or a server of
+/// another datacenter, stays with its cluster while one of its servers is alive, and follows it through a recovery. Without any of its
+/// servers it moves to another cluster, such as a rebuilt one, unless it has seen both work at the same time, or has followed a recovery
+/// away from that one.
 /// </summary>
 /// <param name="remembered">The cluster that the agent used before it was restarted.</param>
-internal sealed class ClusterChoice(ClusterId? remembered)
+public sealed class ClusterChoice(ClusterId? remembered)
 {
     private const int RejectedMax = 64;
 
@@ -20,6 +20,12 @@ internal sealed class ClusterChoice(ClusterId? remembered)
     /// <summary>Clusters that cannot replace this agent's: they ran while it had a leader, or its recovery gave them up.</summary>
     private readonly HashSet<ClusterId> _rejected = [];
 
+    /// <summary>The node IDs of the servers without a cluster ID that ran outside the cluster while it had a leader.</summary>
+    private readonly HashSet<string> _strays = new(StringComparer.Ordinal);
+
+    /// <summary>The servers that become <see cref="_strays"/> if the cluster has a leader now.</summary>
+    private List<string> _outsiders = [];
+
     /// <summary>Null until the agent has seen its servers with an ID.</summary>
     public ClusterId? Cluster { get; private set; } = remembered;
 
@@ -27,7 +33,7 @@ internal sealed class ClusterChoice(ClusterId? remembered)
     public IReadOnlyList<ClusterId> Others { get; private set; } = [];
 
     /// <summary>Whether <see cref="NoteLeader"/> would change anything.</summary>
-    public bool AwaitsLeader => _rejected.Count < RejectedMax && !_rejected.IsSupersetOf(Others);
+    public bool AwaitsLeader => (_rejected.Count < RejectedMax && !_rejected.IsSupersetOf(Others)) || !_strays.IsSupersetOf(_outsiders);
 
     /// <param name="known">The servers of the datacenter in gossip, in any state.</param>
     /// <returns>The live servers that the agent may use.</returns>
@@ -36,6 +42,7 @@ internal sealed class ClusterChoice(ClusterId? remembered)
         _servers.IntersectWith(known.Select(static server => server.Id));
         List<ServerParts> alive = [.. known.Where(static server => server.Status == MemberStatus.Alive)];
         Follow(alive);
+        ReviewStrays(known, alive);
         IReadOnlyList<ServerParts> chosen = alive.FindAll(IsOwn);
         if (Cluster is null && chosen.Count > 0)
         {
@@ -53,11 +60,33 @@ internal sealed class ClusterChoice(ClusterId? remembered)
     }
 
     /// <summary>Reports that a chosen server has given a response which needs a leader.</summary>
-    public void NoteLeader() => Reject(Others);
+    public void NoteLeader()
+    {
+        Reject(Others);
+        _strays.UnionWith(_outsiders);
+    }
+
+    /// <summary>Keeps the agent from moving to these clusters.</summary>
+    public void Reject(IEnumerable<ClusterId> clusters) => _rejected.UnionWith(clusters.Take(RejectedMax - _rejected.Count));
+
+    /// <summary>Whether a server, in any state, belongs to the agent's cluster.</summary>
+    public bool IsOwn(ServerParts server) => IdOf(server) is { } id ? id == Cluster : _servers.Contains(server.Id);
 
     private static ClusterId? IdOf(ServerParts server) => ClusterId.Parse(server.Cluster);
 
-    private bool IsOwn(ServerParts server) => IdOf(server) is { } id ? id == Cluster : _servers.Contains(server.Id);
+    /// <summary>
+    /// During a rollback, a server without an ID may be a member that this agent has not seen with one. So such servers count as strays
+    /// only if they are too few for a quorum without the known ones, and only until all of those have left.
+    /// </summary>
+    private void ReviewStrays(IReadOnlyList<ServerParts> known, List<ServerParts> alive)
+    {
+        bool hasServers = known.Any(server => IsOwn(server) && server.Status != MemberStatus.Left);
+        _strays.IntersectWith(known.Where(server => hasServers && !IsOwn(server)).Select(static server => server.Id));
+
+        List<string> outsiders = [.. alive.Where(server => IdOf(server) is null && !IsOwn(server)).Select(static server => server.Id)];
+        bool hasId = Cluster is not null && alive.Exists(server => IdOf(server) == Cluster);
+        _outsiders = hasId && outsiders.Count <= alive.Count(IsOwn) ? outsiders : [];
+    }
 
     /// <summary>Takes the ID that the cluster gets in an upgrade or a recovery.</summary>
     private void Follow(List<ServerParts> alive)
@@ -98,11 +127,10 @@ internal sealed class ClusterChoice(ClusterId? remembered)
         return ids.Count(other => other == id) == ids.GroupBy(static other => other).Max(static same => same.Count());
     }
 
-    private void Reject(IEnumerable<ClusterId> clusters) => _rejected.UnionWith(clusters.Take(RejectedMax - _rejected.Count));
-
     private IReadOnlyList<ServerParts> Move(List<ServerParts> alive)
     {
-        List<ServerParts> candidates = alive.FindAll(server => IdOf(server) is not { } id || !_rejected.Contains(id));
+        List<ServerParts> candidates =
+            alive.FindAll(server => !_strays.Contains(server.Id) && (IdOf(server) is not { } id || !_rejected.Contains(id)));
         IReadOnlyList<ServerParts> chosen = ClusterRanking.Preferred(candidates);
         if (chosen.Count > 0 && IdOf(chosen[0]) is { } next)
         {
