@@ -3,6 +3,7 @@ using Grpc.Core;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Gossip;
 using K8sConsul.Grpc;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Telemetry;
@@ -25,6 +26,8 @@ public sealed partial class DatacenterCalls(
 {
     /// <summary>The caller learns soon that a datacenter is cut off: no other server is tried after this time.</summary>
     private static readonly TimeSpan LongestSearch = TimeSpan.FromSeconds(3);
+
+    private static readonly TimeSpan _probeTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>One for each datacenter that was ever called.</summary>
     private readonly ConcurrentDictionary<string, Connections> _connections = new(StringComparer.Ordinal);
@@ -83,6 +86,30 @@ public sealed partial class DatacenterCalls(
         catch (ApiRefusedException refused)
         {
             return refused.ToResponse();
+        }
+    }
+
+    /// <returns>Whether a server of another datacenter knows a leader; null if it does not respond.</returns>
+    public async Task<bool?> HasLeaderAsync(ServerParts server, ApiSource source, CancellationToken cancellationToken)
+    {
+        var request = new ApiRequest { Method = "GET", Path = "/v1/status/leader", Query = ApiQuery.Empty, Source = source };
+        try
+        {
+            using ApiResponse response = await _connections.GetOrAdd(server.Datacenter, Connect).Forwarder
+                .SendAsync(server.RpcAddress.ToString(), request, toLeader: false, streamed: false, cancellationToken, _probeTimeout)
+                .ConfigureAwait(false);
+
+            // The body is an address in quotes, which is empty without a leader.
+            return response.Status == 200 && response.Body.Span.Contains((byte)':');
+        }
+        catch (RpcException)
+        {
+            return null;
+        }
+        catch (ApiRefusedException)
+        {
+            // This server lacks the memory for the response, which says nothing about the other one.
+            return false;
         }
     }
 

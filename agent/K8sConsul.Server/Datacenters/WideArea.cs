@@ -1,5 +1,6 @@
 using K8sConsul.Api;
 using K8sConsul.Gossip;
+using K8sConsul.Raft;
 using K8sConsul.Server.Membership;
 using K8sConsul.Server.Rpc;
 using K8sConsul.State.Records;
@@ -12,6 +13,12 @@ namespace K8sConsul.Server.Datacenters;
 /// <param name="datacenter">The own one.</param>
 public sealed class WideArea(Func<IReadOnlyList<WideAreaMember>> members, string nodeName, string datacenter) : IDatacenters
 {
+    private const string Unreachable = "Remote DC has no server currently reachable";
+
+    /// <summary>The pool is read under the lock too, so that an older list never undoes a choice.</summary>
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, DatacenterChoice> _choices = new(StringComparer.Ordinal);
+
     public IReadOnlyList<string> Names
     {
         get
@@ -39,25 +46,79 @@ public sealed class WideArea(Func<IReadOnlyList<WideAreaMember>> members, string
             .Select(group => new DatacenterMap(group.Key, [.. group.Where(s => s.Coordinate is not null).Select(s => Record(s.Server, s.Coordinate!))])),
     ];
 
+    /// <summary>The ID of this server's cluster, or null.</summary>
+    public Func<ClusterId?> OwnCluster { get; init; } = static () => null;
+
     /// <summary>
     /// The RPC addresses of the servers of a datacenter that are alive, or else of those that failed: a datacenter that was cut off can be
-    /// called again before the pool has noticed. Null when none of its servers is known.
+    /// called again before the pool has noticed. All belong to one cluster. Null when none of its servers is known.
     /// </summary>
-    /// <exception cref="ApiRefusedException">500: the datacenter runs HashiCorp's Consul.</exception>
+    /// <exception cref="ApiRefusedException">500: the datacenter runs HashiCorp's Consul, or has two clusters of equal rank.</exception>
     public IReadOnlyList<string>? ServersOf(string name)
     {
-        List<ServerParts> known = [.. Servers().Select(s => s.Server).Where(server => string.Equals(server.Datacenter, name, StringComparison.Ordinal))];
-        string[] foreign = [.. members().Where(static member => member.IsForeign).Select(static member => member.Member.Name)];
-        if (known.RemoveAll(server => foreign.Contains(server.Name, StringComparer.Ordinal)) > 0
-            && !known.Exists(static server => server.Status == MemberStatus.Alive))
+        lock (_lock)
         {
-            throw ApiRefusedException.Failed(
-                $"Remote DC has no server currently reachable: datacenter '{name}' runs HashiCorp's Consul. {HashiCorpRpc.Advice}");
-        }
+            List<ServerParts> known = CallableServers(name, out bool hasForeign);
+            if (hasForeign && !known.Exists(static server => server.Status == MemberStatus.Alive))
+            {
+                throw ApiRefusedException.Failed($"{Unreachable}: datacenter '{name}' runs HashiCorp's Consul. {HashiCorpRpc.Advice}");
+            }
 
-        // Only the datacenter's own servers are compared with each other, so a rebuilt one is accepted at once.
-        IReadOnlyList<ServerParts> alive = ClusterRanking.Preferred(known.FindAll(server => server.Status == MemberStatus.Alive));
-        return known.Count == 0 ? null : [.. (alive.Count > 0 ? alive : known).Select(server => server.RpcAddress.ToString())];
+            if (known.Count == 0)
+            {
+                return null;
+            }
+
+            IReadOnlyList<ServerParts> servers = IsOwn(known[0]) ? OfOwnCluster(known) : ChoiceOf(name).Choose(known).Servers;
+            return servers.Count > 0
+                ? [.. servers.Select(static server => server.RpcAddress.ToString())]
+                : throw ApiRefusedException.Failed(
+                    $"{Unreachable}: datacenter '{name}' has servers of two clusters. Run \"consul status\"");
+        }
+    }
+
+    /// <summary>Brings the choice of a cluster up to date for every other datacenter.</summary>
+    public IReadOnlyList<RemoteDatacenter> Review()
+    {
+        lock (_lock)
+        {
+            var remote = new List<RemoteDatacenter>();
+            List<string> names = [.. Names.Skip(1).Order(StringComparer.Ordinal)];
+            foreach (string gone in _choices.Keys.Except(names, StringComparer.Ordinal).ToList())
+            {
+                _choices.Remove(gone);
+            }
+
+            foreach (string name in names)
+            {
+                remote.Add(ChoiceOf(name).Choose(CallableServers(name, out _)));
+            }
+
+            return remote;
+        }
+    }
+
+    /// <summary>Reports that the servers in <paramref name="asked"/> have a leader, or else that none of them responds.</summary>
+    public void NoteResponse(RemoteDatacenter asked, bool hasLeader)
+    {
+        lock (_lock)
+        {
+            List<ServerParts> known = CallableServers(asked.Name, out _);
+            DatacenterChoice choice = ChoiceOf(asked.Name);
+            if (choice.Choose(known).Cluster != asked.Cluster)
+            {
+                return;
+            }
+
+            if (hasLeader)
+            {
+                choice.NoteLeader();
+            }
+            else
+            {
+                choice.NoteSilence(known);
+            }
+        }
     }
 
     /// <summary>Of many servers one may be an outlier, so the median stands for its datacenter. A server of unknown place is infinitely far.</summary>
@@ -77,6 +138,35 @@ public sealed class WideArea(Func<IReadOnlyList<WideAreaMember>> members, string
     };
 
     private bool IsOwn(ServerParts server) => string.Equals(server.Datacenter, datacenter, StringComparison.Ordinal);
+
+    private DatacenterChoice ChoiceOf(string name)
+    {
+        if (!_choices.TryGetValue(name, out DatacenterChoice? choice))
+        {
+            choice = new DatacenterChoice(name);
+            _choices[name] = choice;
+        }
+
+        return choice;
+    }
+
+    private List<ServerParts> OfOwnCluster(List<ServerParts> known)
+    {
+        ClusterId? own = OwnCluster();
+        List<ServerParts> servers = known.FindAll(server => own is null || ClusterId.Parse(server.Cluster) is not { } id || id == own);
+        List<ServerParts> alive = servers.FindAll(static server => server.Status == MemberStatus.Alive);
+        return alive.Count > 0 ? alive : servers;
+    }
+
+    /// <summary>The servers of a datacenter, without those that run HashiCorp's Consul.</summary>
+    private List<ServerParts> CallableServers(string name, out bool hasForeign)
+    {
+        List<ServerParts> known =
+            [.. Servers().Select(static s => s.Server).Where(server => string.Equals(server.Datacenter, name, StringComparison.Ordinal))];
+        string[] foreign = [.. members().Where(static member => member.IsForeign).Select(static member => member.Member.Name)];
+        hasForeign = known.RemoveAll(server => foreign.Contains(server.Name, StringComparer.Ordinal)) > 0;
+        return known;
+    }
 
     /// <summary>In the order of their names. One that failed or is leaving still counts, one that left does not.</summary>
     private List<(ServerParts Server, Coordinate? Coordinate)> Servers()

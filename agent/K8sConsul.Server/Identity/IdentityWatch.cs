@@ -53,7 +53,7 @@ public sealed partial class IdentityWatch(
         HashSet<string> reported = [];
         while (true)
         {
-            Task changed = gossip.NextMembersAsync();
+            Task changed = Task.WhenAny(gossip.NextMembersAsync(), gossip.NextWanMembersAsync());
             IReadOnlyList<ServerParts> alive = strangers.Alive;
             foreach (ServerParts server in alive.Where(server => !reported.Contains(server.Name)))
             {

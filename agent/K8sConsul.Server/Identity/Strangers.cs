@@ -1,5 +1,6 @@
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
+using K8sConsul.Server.Membership;
 
 namespace K8sConsul.Server.Identity;
 
@@ -10,8 +11,27 @@ public sealed class Strangers(Func<MemberList> pool, Func<ClusterId?> ownId, str
 {
     private volatile View _view = new(MemberList.Empty, Id: null, MemberList.Empty, []);
 
-    /// <summary>The servers of other clusters that are alive.</summary>
-    public IReadOnlyList<ServerParts> Alive => [.. Current.Strangers.Where(static server => server.Status == MemberStatus.Alive)];
+    /// <summary>Two clusters of this datacenter may meet only in the WAN pool.</summary>
+    public Func<IReadOnlyList<WideAreaMember>> Wan { get; init; } = static () => [];
+
+    /// <summary>The servers of other clusters in this datacenter, in any state.</summary>
+    public IReadOnlyList<ServerParts> All
+    {
+        get
+        {
+            View view = Current;
+            List<ServerParts> distant = Among(Wan().Select(static member => member.Member), view.Id);
+            return [.. view.Strangers, .. distant.Where(server => !IsInLan(server))];
+
+            // The LAN pool learns sooner of a new ID, or of a failure.
+            bool IsInLan(ServerParts server) => view.All.Find(server.ShortName) is { } member
+                && string.Equals(member.Tag(ConsulTags.Identity), server.Id, StringComparison.Ordinal)
+                && (member.Status == MemberStatus.Alive || view.Own.Find(member.Name) is null);
+        }
+    }
+
+    /// <summary>Those of <see cref="All"/> that are alive.</summary>
+    public IReadOnlyList<ServerParts> Alive => [.. All.Where(static server => server.Status == MemberStatus.Alive)];
 
     private View Current
     {
@@ -35,8 +55,14 @@ public sealed class Strangers(Func<MemberList> pool, Func<ClusterId?> ownId, str
 
     private View Separate(MemberList all, ClusterId? id)
     {
+        List<ServerParts> strangers = Among(all.All, id);
+        return new View(all, id, strangers.Count == 0 ? all : all.Without(strangers.Select(static server => server.Name)), strangers);
+    }
+
+    private List<ServerParts> Among(IEnumerable<Member> members, ClusterId? id)
+    {
         var strangers = new List<ServerParts>();
-        foreach (Member member in all.All)
+        foreach (Member member in members)
         {
             if (id is not null
                 && ServerParts.TryParse(member, out ServerParts server)
@@ -48,7 +74,7 @@ public sealed class Strangers(Func<MemberList> pool, Func<ClusterId?> ownId, str
             }
         }
 
-        return new View(all, id, strangers.Count == 0 ? all : all.Without(strangers.Select(static server => server.Name)), strangers);
+        return strangers;
     }
 
     private sealed record View(MemberList All, ClusterId? Id, MemberList Own, IReadOnlyList<ServerParts> Strangers);

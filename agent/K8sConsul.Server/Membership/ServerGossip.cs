@@ -22,6 +22,9 @@ public sealed record ServerGossip(
     /// <summary>Why this server must not act as its node, or null. Another machine may have its node ID.</summary>
     public Func<CancellationToken, ValueTask<string?>>? FindOwnRefusalAsync { get; init; }
 
+    /// <summary>Completes when <see cref="Wan"/> changes next; never without that pool.</summary>
+    public Func<Task> NextWanMembersAsync { get; init; } = static () => new TaskCompletionSource().Task;
+
     /// <summary>Whether the server has failed or left, or is suspected to have failed.</summary>
     public bool IsFailedOrSuspect(ServerInfo server) => !server.IsAlive || Suspects().ContainsKey(server.Name);
 }

@@ -40,11 +40,11 @@ internal sealed class ClusterParts : IAsyncDisposable
         AllServers = new GossipServerDirectory(gossip.Lan, options.Datacenter);
 
         // From here on, the servers of other clusters are not in the pool, so nothing adds, promotes, calls or removes them.
-        Strangers = new Strangers(gossip.Lan, () => Raft!.History.Id, options.Datacenter);
+        Strangers = new Strangers(gossip.Lan, () => Raft!.History.Id, options.Datacenter) { Wan = gossip.Wan };
         gossip = gossip with { Lan = Strangers.MembersWithout };
         Gossip = gossip;
         Directory = new GossipServerDirectory(gossip.Lan, options.Datacenter);
-        WideArea = new WideArea(gossip.Wan, options.NodeName, options.Datacenter);
+        WideArea = new WideArea(gossip.Wan, options.NodeName, options.Datacenter) { OwnCluster = () => Raft!.History.Id };
         Pool = new RpcPool(options.RpcTls, options.Datacenter);
         Authorizers = new TokenAuthorizers(options.Acl, store, options.Datacenter, time);
 
@@ -63,8 +63,14 @@ internal sealed class ClusterParts : IAsyncDisposable
             time,
             metrics.Rpc,
             loggers.CreateLogger<DatacenterCalls>());
-        var forwarder = new WatchedForwarder(
-            new ApiForwarder(Pool, options.Memory, time), new ApiSource(options.NodeName, options.Datacenter, string.Empty));
+        var source = new ApiSource(options.NodeName, options.Datacenter, string.Empty);
+        DatacenterWatch = new DatacenterWatch(
+            WideArea,
+            gossip,
+            (server, cancellationToken) => _datacenters.HasLeaderAsync(server, source, cancellationToken),
+            time,
+            loggers.CreateLogger<DatacenterWatch>());
+        var forwarder = new WatchedForwarder(new ApiForwarder(Pool, options.Memory, time), source);
         FormerLeaders = new FormerLeaderWatch(Raft, forwarder, RpcAddressOf, loggers.CreateLogger<FormerLeaderWatch>());
         var apiOptions = new ServerApiOptions(options.Datacenter, options.RpcHoldTimeout, RpcAddressOf)
         {
@@ -114,6 +120,8 @@ internal sealed class ClusterParts : IAsyncDisposable
     public Strangers Strangers { get; }
 
     public WideArea WideArea { get; }
+
+    public DatacenterWatch DatacenterWatch { get; }
 
     /// <summary>Connections to the servers of this datacenter.</summary>
     public RpcPool Pool { get; }

@@ -84,6 +84,7 @@ internal sealed partial class GossipPools : IAgentPart
         Foreign.IsForeignAsync)
     {
         FindOwnRefusalAsync = Lan.FindIdentityRefusalAsync,
+        NextWanMembersAsync = () => Wan?.NextMembersAsync() ?? new TaskCompletionSource().Task,
     };
 
     /// <summary>A failed server is told to have left, in every pool that knows it.</summary>

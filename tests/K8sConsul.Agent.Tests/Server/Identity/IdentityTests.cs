@@ -100,6 +100,19 @@ public sealed class IdentityTests
         Assert.Equal("stray", Assert.Single(strangers.Alive).Name);
     }
 
+    [Fact]
+    public void A_stranger_is_found_in_the_WAN_pool_too_but_only_once()
+    {
+        MemberList lan = Members.List(Own(Ours), Members.ServerOf(Theirs, "near"));
+        Member[] wan = [Members.ServerOf(Theirs, "near") with { Name = "near.dc1" }, Members.ServerOf(Theirs, "far.dc1")];
+        var strangers = new Strangers(() => lan, static () => ClusterId.Parse(Ours), "dc1")
+        {
+            Wan = () => [.. wan.Select(static member => new WideAreaMember(member, Coordinate: null))],
+        };
+
+        Assert.Equal(["near", "far.dc1"], strangers.Alive.Select(static server => server.Name));
+    }
+
     private static async Task<TestPeer> LeaderAsync()
     {
         TestPeer leader = await TestPeer.AloneAsync();
