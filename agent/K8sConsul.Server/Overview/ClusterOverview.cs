@@ -2,6 +2,8 @@ using K8sConsul.Acl;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Server.Autopilot;
+using K8sConsul.Server.Datacenters;
+using K8sConsul.Server.Reports;
 using K8sConsul.Server.Settings;
 using K8sConsul.State.Records;
 
@@ -39,6 +41,7 @@ public sealed record ClusterOverview(
 {
     public static ClusterOverview Of(OverviewSources sources)
     {
+        sources = WithoutOldStrays(sources);
         ulong newest = sources.Reports.Values.Select(report => report.Stats.LastEntry.Index.Value).DefaultIfEmpty().Max();
         EntryId? leaderEntry = sources.Reports.Values.Where(report => report.Role == ServerRole.Leader).MaxBy(report => report.Term)?.Stats.LastEntry;
         var servers = new List<OverviewServer>();
@@ -50,11 +53,12 @@ public sealed record ClusterOverview(
         {
             ServerParts? member = sources.Gossip
                 .Where(server => string.Equals(server.Id, id, StringComparison.Ordinal)).MinBy(server => server.Status == MemberStatus.Alive ? 0 : 1);
+            ServerParts? stranger = sources.Strangers.FirstOrDefault(server => string.Equals(server.Id, id, StringComparison.Ordinal));
             RaftServer? peer = sources.Configuration.Find(new ServerId(id));
             ServerReport? report = sources.Reports.GetValueOrDefault(id);
             servers.Add(new OverviewServer(
                 id,
-                member?.Name ?? id,
+                member?.Name ?? stranger?.Name ?? id,
                 member?.RpcAddress.ToString() ?? peer?.Address ?? string.Empty,
                 report?.Role ?? ServerRole.Unknown,
                 peer is { IsVoter: true },
@@ -85,8 +89,14 @@ public sealed record ClusterOverview(
             [
                 .. servers.SelectMany(server => (sources.Reports.GetValueOrDefault(server.Id)?.Changes ?? []).Select(change => (server.Name, change)))
                     .OrderByDescending(found => found.change.Time).ThenBy(found => found.Name, StringComparer.Ordinal),
-            ]);
+            ])
+        {
+            OtherClusters = FindOtherClusters(sources),
+        };
     }
+
+    /// <summary>What the responding server knows of other clusters, in this datacenter and in others.</summary>
+    public FeatureReport OtherClusters { get; init; } = new(0, []);
 
     /// <summary>Null where no operator looks after the cluster.</summary>
     public OperatorNotes.Told? Kubernetes { get; init; }
@@ -108,6 +118,44 @@ public sealed record ClusterOverview(
         Kubernetes = Kubernetes is null ? null : Kubernetes with { Updated = DateTimeOffset.UnixEpoch },
         Members = [.. Members.Select(member => member with { SuspectSince = member.SuspectSince is null ? null : DateTimeOffset.UnixEpoch })],
     };
+
+    /// <summary>
+    /// A stray server of a release without cluster IDs shows by its log, which the leader refuses: it has more than a first configuration,
+    /// although the server has never been a member. Once such a server has stopped, nobody misses it.
+    /// </summary>
+    private static OverviewSources WithoutOldStrays(OverviewSources sources)
+    {
+        List<ServerParts> strays =
+        [
+            .. sources.Gossip
+                .Where(server => server.Cluster.Length == 0 && sources.IsOutsider(server.Id))
+                .Where(server => server.Status != MemberStatus.Alive
+                    || sources.Reports.GetValueOrDefault(server.Id)?.Stats.LastEntry.Index.Value > 1),
+        ];
+        return sources with
+        {
+            Gossip = [.. sources.Gossip.Except(strays)],
+            Reports = sources.Reports
+                .ExceptBy(strays.Select(static server => server.Id), static report => report.Key, StringComparer.Ordinal)
+                .ToDictionary(StringComparer.Ordinal),
+            Members = sources.Members.Without(strays.Select(static server => server.Name)),
+            Strangers = [.. sources.Strangers, .. strays],
+        };
+    }
+
+    private static FeatureReport FindOtherClusters(OverviewSources sources)
+    {
+        List<Finding> findings =
+        [
+            .. sources.Strangers
+                .Where(static server => server.Status == MemberStatus.Alive)
+                .Select(static server => new Finding(Finding.ServerOfAnotherCluster, server.Name, server.Cluster)),
+            .. sources.Datacenters
+                .Where(static datacenter => datacenter.Ignored.Count > 0)
+                .Select(static datacenter => new Finding(Finding.DatacenterOfTwoClusters, datacenter.Name, datacenter.Describe())),
+        ];
+        return FeatureReport.Of(findings.Count, findings);
+    }
 }
 
 /// <summary>All that an overview is made of, at one moment.</summary>
@@ -128,6 +176,14 @@ public sealed record OverviewSources
 
     /// <summary>By member name.</summary>
     public required IReadOnlyDictionary<string, DateTimeOffset> Suspects { get; init; }
+
+    /// <summary>The servers of this datacenter with another cluster ID, in any status. They are not in <see cref="Gossip"/>.</summary>
+    public IReadOnlyList<ServerParts> Strangers { get; init; } = [];
+
+    /// <summary>Whether the server with this node ID is known never to have been a member.</summary>
+    public Func<string, bool> IsOutsider { get; init; } = static _ => false;
+
+    public IReadOnlyList<RemoteDatacenter> Datacenters { get; init; } = [];
 
     /// <summary>What counts as healthy.</summary>
     public required AutopilotRecord Autopilot { get; init; }

@@ -2,7 +2,10 @@ using System.Buffers;
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Gossip;
+using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Datacenters;
+using K8sConsul.Server.Identity;
 using K8sConsul.Server.Membership;
 using K8sConsul.State;
 using K8sConsul.State.Records;
@@ -21,6 +24,10 @@ public sealed class OverviewEndpoints(
 
     /// <summary>Changes come in bursts. This delay lets one response report a whole burst.</summary>
     private static readonly TimeSpan _debounceDelay = TimeSpan.FromMilliseconds(50);
+
+    public required Strangers Strangers { get; init; }
+
+    public required WideArea WideArea { get; init; }
 
     /// <summary>
     /// The index is a hash of the content, so it does not depend on which server responds. A blocking query waits until the hash changes.
@@ -66,6 +73,9 @@ public sealed class OverviewEndpoints(
             Members = gossip.Lan(),
             Suspects = gossip.Suspects(),
             Autopilot = store.Current.Autopilot ?? new AutopilotRecord(),
+            Strangers = Strangers.All,
+            IsOutsider = id => raft.History.IsOrWasMember(raft.History.Self) && !raft.History.IsOrWasMember(new ServerId(id)),
+            Datacenters = WideArea.Review(),
         }) with
         {
             Kubernetes = notes.Last,

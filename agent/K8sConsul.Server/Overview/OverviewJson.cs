@@ -25,6 +25,8 @@ public static class OverviewJson
         Write(json, overview.Kubernetes);
         json.Name("MeshCertificates"u8);
         RecordJson.WriteList(json, overview.MeshCertificates, CertificateValidity.Write);
+        json.Name("OtherClusters"u8);
+        overview.OtherClusters.Write(json);
         json.EndObject();
     }
 

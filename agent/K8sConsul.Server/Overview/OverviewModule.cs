@@ -37,7 +37,11 @@ internal sealed class OverviewModule : IServerModule<OverviewModule>
         var reports = new ReportFetcher(Reporter, raft.Self, cluster.Pool, server.Time);
         _notes = new OperatorNotes(server.Time);
         _overview = new OverviewEndpoints(
-            cluster.Raft, server.Store, cluster.Directory, cluster.Gossip, reports, _notes, server.Options.ReadLimits, server.Time);
+            cluster.Raft, server.Store, cluster.Directory, cluster.Gossip, reports, _notes, server.Options.ReadLimits, server.Time)
+        {
+            Strangers = cluster.Strangers,
+            WideArea = cluster.WideArea,
+        };
 
         ServerVitals ReadVitals()
         {
@@ -48,15 +52,7 @@ internal sealed class OverviewModule : IServerModule<OverviewModule>
 
             StateSnapshot state = server.Store.Current;
             FeatureReport gateways = GatewayFindings.Of(state, hasOtherDatacenters: cluster.WideArea.Names.Count > 1);
-            return vitals.Read() with { Peerings = peering.Report(state), Gateways = gateways, Replicas = ReportReplicas() };
-        }
-
-        FeatureReport ReportReplicas()
-        {
-            FeatureReport compared = replicas.Monitor.Report();
-            IEnumerable<Finding> strangers =
-                cluster.Strangers.Alive.Select(static other => new Finding(Finding.ServerOfAnotherCluster, other.Name, other.Cluster));
-            return FeatureReport.Of(compared.Count, compared.Findings.Concat(strangers));
+            return vitals.Read() with { Peerings = peering.Report(state), Gateways = gateways, Replicas = replicas.Monitor.Report() };
         }
     }
 

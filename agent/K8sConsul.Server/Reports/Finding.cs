@@ -47,8 +47,11 @@ public sealed record Finding(string Kind, string Subject, string Detail = "")
     /// <summary>The state of the subject, a server, differs from another, and no majority agrees. The detail names the tables.</summary>
     public const string ReplicasDisagree = "replicas-disagree";
 
-    /// <summary>The subject is a live server of another cluster in the gossip pool. The detail is the ID of that cluster.</summary>
+    /// <summary>The subject is a live server of another cluster in this datacenter. The detail is its cluster ID, or empty.</summary>
     public const string ServerOfAnotherCluster = "server-of-another-cluster";
+
+    /// <summary>The subject is another datacenter with servers of two clusters. The detail says which get the requests.</summary>
+    public const string DatacenterOfTwoClusters = "datacenter-of-two-clusters";
 
     /// <summary>The service that a token must be able to read to see the subject; empty if there is none.</summary>
     public string Service { get; init; } = string.Empty;

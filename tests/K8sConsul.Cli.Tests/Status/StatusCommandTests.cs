@@ -114,12 +114,32 @@ public sealed class StatusCommandTests
     [InlineData("Gateways", "entry-without-gateway", 0, "Notice: No gateway of this datacenter serves east.")]
     [InlineData("Replicas", "replica-differs", 1, "Before it becomes the leader, replace east by a server with an empty data directory.")]
     [InlineData("Replicas", "replicas-disagree", 1, "no majority shows which is right. Cause: These tables differ at the same log index")]
-    [InlineData("Replicas", "server-of-another-cluster", 1, "The gossip pool has servers of another cluster, which serve other data: east.")]
     [InlineData("Replicas", "later", 1, "The leader reports later for east.")]
     [InlineData("Gateways", "later", 1, "The leader reports later for east.")]
     public async Task A_finding_of_the_leader_is_explained(string part, string kind, int exitCode, string text)
     {
         Change("s1", $$"""{"{{part}}":{"Count":2,"Findings":[{"Kind":"{{kind}}","Subject":"east","Detail":"north"}]} }""");
+        await ExpectAsync(exitCode, text);
+    }
+
+    [Theory]
+    [InlineData("server-of-another-cluster", "x", "b", "", 1, "which serve other data: x. Cause: x has the cluster ID b.")]
+    [InlineData("server-of-another-cluster", "x", "", "", 1, "x has data, and is not a member of this cluster.")]
+    [InlineData("server-of-another-cluster", "x", "b", "", 1, "replication DEGRADED servers of another cluster")]
+    [InlineData("server-of-another-cluster", "x", "b", "s1 s2", 2, "which serve other data: x.")]
+    [InlineData("server-of-another-cluster", "s3", "b", "s3", 1, "Server s3 belongs to another cluster.")]
+    [InlineData("server-of-another-cluster", "s3", "b", "s1 s3", 2, "The quorum is lost. Another cluster ID is in use on s3 (b).")]
+    [InlineData("server-of-another-cluster", "s3", "b", "s1 s3", 2, "with the same names on every survivor")]
+    [InlineData("datacenter-of-two-clusters", "dc2", "requests go to a", "", 1, "requests go to a. Next: Stop the servers")]
+    public async Task Another_cluster_is_named(string kind, string subject, string detail, string silent, int exitCode, string text)
+    {
+        _cluster["OtherClusters"] =
+            JsonNode.Parse($$"""{"Findings":[{"Kind":"{{kind}}","Subject":"{{subject}}","Detail":"{{detail}}"}]}""");
+        foreach (string name in silent.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+        {
+            Change(name, """{"Role":"unknown"}""");
+        }
+
         await ExpectAsync(exitCode, text);
     }
 

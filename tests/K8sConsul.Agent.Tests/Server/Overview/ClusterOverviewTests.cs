@@ -32,6 +32,36 @@ public sealed class ClusterOverviewTests
         Assert.Equal([null, null, _start, null], overview.Members.Select(member => member.SuspectSince));
     }
 
+    [Theory]
+    [InlineData(MemberStatus.Alive, 900, false, true)]
+    [InlineData(MemberStatus.Alive, 0, true, false)]
+    [InlineData(MemberStatus.Failed, 0, false, false)]
+    public void An_outsider_of_an_earlier_release_is_a_stray_if_it_has_data(MemberStatus status, ulong last, bool isListed, bool isStray)
+    {
+        OverviewSources sources = Sources(("a", Report(ServerRole.Leader, 9, contact: 0)), ("d", Report(ServerRole.Follower, last, 0)));
+        var overview = ClusterOverview.Of(sources with
+        {
+            Gossip = [.. sources.Gossip.Select(server => server.Name == "d" ? server with { Status = status } : server)],
+            IsOutsider = static id => id == "id-d",
+        });
+
+        Assert.Equal(isListed, overview.Servers.Any(static server => server.Name == "d"));
+        Assert.Equal(isListed, overview.Members.Any(static member => member.Name == "d"));
+        Assert.Equal(isStray, overview.OtherClusters.Findings.Contains(new Finding(Finding.ServerOfAnotherCluster, "d")));
+        Assert.Equal(0UL, overview.Servers[0].Lag);
+    }
+
+    [Fact]
+    public void A_member_with_another_cluster_ID_keeps_its_name_without_a_leader()
+    {
+        OverviewSources sources = Sources(("a", Report(ServerRole.Candidate, 9, contact: 0)));
+        var overview =
+            ClusterOverview.Of(sources with { Gossip = [sources.Gossip[0]], Strangers = [sources.Gossip[1] with { Cluster = "x" }] });
+
+        Assert.Equal(["a", "b", "id-c"], overview.Servers.Select(static server => server.Name));
+        Assert.Equal([new Finding(Finding.ServerOfAnotherCluster, "b", "x")], overview.OtherClusters.Findings);
+    }
+
     [Fact]
     public void Without_a_leader_nobody_is_healthy()
     {

@@ -12,6 +12,10 @@ internal static class QuorumCheck
         "Start the missing servers with their data, and they will elect a leader. Only if they are lost for good, "
         + "run \"consul operator raft recover -h\".";
 
+    private const string FinishRecovery =
+        "If the recovery was meant to keep all of these servers, stop them, run \"consul operator raft recover\" with the same names on "
+        + "every survivor, and start them. Otherwise stop the servers that it gave up, and start them only with empty data directories.";
+
     private const string WhyCallsFail = "The usual causes are an expired certificate, a closed port 8300 and overload.";
 
     /// <summary>The default of autopilot's <c>max_trailing_logs</c>.</summary>
@@ -134,6 +138,12 @@ internal static class QuorumCheck
         }
 
         ServerStatus[] silent = [.. cluster.Servers.Where(static server => server is { IsVoter: true, Responds: false })];
+        ServerStatus[] estranged = Array.FindAll(silent, server => cluster.OtherClusterOf(server) is not null);
+        if (estranged.Length > 0)
+        {
+            return new Problem(Severity.Down, NoLeader, "The quorum is lost. " + DescribeOtherCluster(estranged, cluster), FinishRecovery);
+        }
+
         string error =
             Array.Find(silent, static server => server.Error.Length > 0) is { } first ? $" {first.Name}: {first.Error}" : string.Empty;
         string cause =
@@ -230,8 +240,23 @@ internal static class QuorumCheck
         }
     }
 
+    private static string DescribeOtherCluster(ServerStatus[] servers, ClusterReport cluster)
+    {
+        string names = Phrases.List([.. servers.Select(server => $"{server.Name} ({cluster.OtherClusterOf(server)})")]);
+        return $"Another cluster ID is in use on {names}. Usually, a recovery was run on only some of the servers.";
+    }
+
     private static Problem Silent(ServerStatus server, ClusterReport cluster, string tolerance)
     {
+        if (cluster.OtherClusterOf(server) is not null)
+        {
+            return new Problem(
+                Severity.Degraded,
+                $"Server {server.Name} belongs to another cluster. The datacenter {tolerance}.",
+                DescribeOtherCluster([server], cluster),
+                FinishRecovery);
+        }
+
         string symptom = $"Server {server.Name} does not respond. The datacenter {tolerance}.";
         if (cluster.IsAliveInGossip(server))
         {

@@ -1,18 +1,31 @@
 using K8sConsul.Cli.Commands.Status.Observing;
-using K8sConsul.Server.Identity;
 using K8sConsul.Server.Reports;
 
 namespace K8sConsul.Cli.Commands.Status.Checks;
 
 /// <summary>
 /// Whether the servers have the same data, and whether a secondary datacenter copies ACLs and config entries from the primary. The leader
-/// reports both.
+/// reports both. Servers of other clusters show without a leader too.
 /// </summary>
 internal static class ReplicationCheck
 {
     private const string Guide = "\"A server with different data\" in the recovery guide";
 
     public static PartStatus Run(Observations seen)
+    {
+        PartStatus status = OfLeader(seen);
+        List<Problem> others = seen.Cluster.Value is { } cluster ? OtherClusterProblems.Of(cluster) : [];
+        if (others.Count == 0)
+        {
+            return status;
+        }
+
+        const string Summary = "servers of another cluster";
+        return new PartStatus(
+            status.Problems.Count > 0 ? $"{status.Summary}, {Summary}" : Summary, [.. status.Problems, .. others], status.Gap);
+    }
+
+    private static PartStatus OfLeader(Observations seen)
     {
         Observed<ServerStatus> leader = seen.LeaderStatus();
         if (!leader.HasValue)
@@ -53,15 +66,6 @@ internal static class ReplicationCheck
                     $"The servers {servers} have different data, and no majority shows which is right.",
                     CauseOf(findings[0]),
                     $"Start or upgrade the other servers, and wait for the next comparison. If there are none, see {Guide}."),
-            ],
-            Finding.ServerOfAnotherCluster =>
-            [
-                new Problem(
-                    Severity.Degraded,
-                    $"The gossip pool has servers of another cluster, which serve other data: {servers}.",
-                    $"They have the cluster ID {findings[0].Detail}. A server has joined with the data of another cluster, "
-                    + "or old machines have booted after a recovery.",
-                    StrangerAdvice.TwoClusters + "."),
             ],
             _ => [Problem.OfLaterRelease(kind, servers)],
         };

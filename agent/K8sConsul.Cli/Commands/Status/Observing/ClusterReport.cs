@@ -1,4 +1,5 @@
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Server.Reports;
 using K8sConsul.Server.Settings;
 
 namespace K8sConsul.Cli.Commands.Status.Observing;
@@ -8,6 +9,9 @@ namespace K8sConsul.Cli.Commands.Status.Observing;
 internal sealed record ClusterReport(List<ServerStatus> Servers, List<MemberReport> Members, List<CertificateValidity>? MeshCertificates)
 {
     public const string Path = "operator/cluster";
+
+    /// <summary>Empty from a server before 2.2.</summary>
+    public IReadOnlyList<Finding> OtherClusters { get; init; } = [];
 
     public int VoterCount => Servers.Count(static server => server.IsVoter);
 
@@ -20,7 +24,14 @@ internal sealed record ClusterReport(List<ServerStatus> Servers, List<MemberRepo
     public static ClusterReport Of(GoJsonValue json) => new(
         json["Servers"].AsList(ServerStatus.Of),
         json["Members"].AsList(MemberReport.Of),
-        json["MeshCertificates"].IsNull ? null : CertificateList.Of(json["MeshCertificates"]));
+        json["MeshCertificates"].IsNull ? null : CertificateList.Of(json["MeshCertificates"]))
+    {
+        OtherClusters = ServerStatus.ReportOf(json["OtherClusters"])?.Findings ?? [],
+    };
+
+    /// <summary>The cluster ID of a member that runs with another one than the responding server; otherwise null.</summary>
+    public string? OtherClusterOf(ServerStatus server) =>
+        OtherClusters.FirstOrDefault(found => found.Kind == Finding.ServerOfAnotherCluster && found.Subject == server.Name)?.Detail;
 
     public bool IsAliveInGossip(ServerStatus server) =>
         Members.Exists(member => member.Name == server.Name && member is { IsAlive: true, IsSuspect: false });

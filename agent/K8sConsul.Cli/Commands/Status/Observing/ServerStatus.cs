@@ -78,7 +78,7 @@ internal sealed class ServerStatus(GoJsonValue json)
 
     public static ServerStatus Of(GoJsonValue json) => new(json);
 
-    private static FeatureReport? ReportOf(GoJsonValue report)
+    public static FeatureReport? ReportOf(GoJsonValue report)
     {
         if (report.IsNull)
         {
