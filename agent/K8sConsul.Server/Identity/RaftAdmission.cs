@@ -26,6 +26,20 @@ public sealed partial class RaftAdmission(
         return admission == Admission.Admitted ? ValueTask.CompletedTask : ReconsiderAsync(admission, message, sender, cancellationToken);
     }
 
+    /// <summary>
+    /// Ends a stream that is meant for the server that had this address. A sender of a release before 2.2 looks up that server's new
+    /// address only when the stream breaks.
+    /// </summary>
+    /// <exception cref="RpcException">The message is for another server.</exception>
+    public async ValueTask RequireRecipientAsync(RaftMessage message, CancellationToken cancellationToken)
+    {
+        if (message.To != raft.History.Self)
+        {
+            await Task.Delay(_refusalDelay, time, cancellationToken).ConfigureAwait(false);
+            throw new RpcException(new Status(StatusCode.NotFound, $"this address belongs to server {raft.History.Self}"));
+        }
+    }
+
     private async ValueTask ReconsiderAsync(
         Admission admission, RaftMessage message, SenderHistory sender, CancellationToken cancellationToken)
     {

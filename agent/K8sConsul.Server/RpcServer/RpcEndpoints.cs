@@ -94,6 +94,7 @@ public sealed partial class RpcEndpoints(
 
         await admission.RequireAsync(message, history, cancellationToken).ConfigureAwait(false);
         raft.Deliver(message);
+        await admission.RequireRecipientAsync(message, cancellationToken).ConfigureAwait(false);
     }
 
     public override async Task<ApiReply> Call(ApiCall request, ServerCallContext context)

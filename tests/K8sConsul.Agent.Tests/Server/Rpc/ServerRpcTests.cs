@@ -311,6 +311,7 @@ public sealed class ServerRpcTests : IAsyncLifetime
     [InlineData(null, "", StatusCode.InvalidArgument)]
     [InlineData("s2", "garbage", StatusCode.InvalidArgument)]
     [InlineData("s2", "another", StatusCode.PermissionDenied)]
+    [InlineData("s2", "misaddressed", StatusCode.NotFound)]
     public async Task A_raft_stream_that_is_not_its_peers_is_cut_off(string? peer, string message, StatusCode code)
     {
         TestServer server = await StartAsync("s1");
@@ -324,6 +325,10 @@ public sealed class ServerRpcTests : IAsyncLifetime
         if (message == "another")
         {
             RaftMessageCodec.Encode(new TimeoutNow(new ServerId("s3"), server.Id, new Term(1)), bytes);
+        }
+        else if (message == "misaddressed")
+        {
+            RaftMessageCodec.Encode(new TimeoutNow(new ServerId("s2"), new ServerId("s3"), new Term(1)), bytes);
         }
         else
         {
@@ -365,6 +370,28 @@ public sealed class ServerRpcTests : IAsyncLifetime
         Assert.Equal(1, transport.StreamCount);
         transport.Configure(RaftConfiguration.Empty);
         Assert.Equal(0, transport.StreamCount);
+    }
+
+    [Fact]
+    public async Task A_peer_that_has_moved_is_dialled_again_although_its_former_address_responds()
+    {
+        var heard = System.Threading.Channels.Channel.CreateUnbounded<RaftMessage>();
+        var heardElsewhere = System.Threading.Channels.Channel.CreateUnbounded<RaftMessage>();
+        await using RpcHost here = await FakePeers.StartAsync(new FakePeers.Listener(heard.Writer));
+        await using RpcHost elsewhere = await FakePeers.StartAsync(new FakePeers.Listener(heardElsewhere.Writer));
+        using var pool = new RpcPool();
+        IPEndPoint at = here.EndPoint;
+        await using var transport = new RaftTransport(
+            new ServerId("s1"), pool, (_, _) => at.ToString(), TimeProvider.System, NullLogger<RaftTransport>.Instance);
+        var message = new TimeoutNow(new ServerId("s1"), new ServerId("s2"), new Term(1));
+        transport.Send([message]);
+        Assert.Equal(message, await heard.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask().InTimeAsync());
+
+        at = elsewhere.EndPoint;
+        transport.Send([message]);
+
+        Assert.Equal(message, await heardElsewhere.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask().InTimeAsync());
+        Assert.Equal(1, transport.StreamCount);
     }
 
     /// <summary>A peer restarts while there is nothing to say to it. Goal: the first message after that, such as a vote asked for, is not lost.</summary>
