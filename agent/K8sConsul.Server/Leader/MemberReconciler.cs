@@ -308,11 +308,16 @@ public sealed partial class MemberReconciler(
         LogNotAdded(server.Name, obstacle.Reason);
         if (obstacle.RetryAfter is { } pause)
         {
-            TimeSpan due = time.GetElapsedTime(_start) + pause;
-            _firstGraceEnd = _firstGraceEnd < due ? _firstGraceEnd : due;
+            ReconcileAgainAfter(pause);
         }
 
         return false;
+    }
+
+    private void ReconcileAgainAfter(TimeSpan pause)
+    {
+        TimeSpan due = time.GetElapsedTime(_start) + pause;
+        _firstGraceEnd = _firstGraceEnd < due ? _firstGraceEnd : due;
     }
 
     /// <summary>A server that is new here receives the log first, without a vote; see <see cref="AutopilotLoop"/>.</summary>
@@ -342,6 +347,13 @@ public sealed partial class MemberReconciler(
         }
 
         RaftServer? other = configuration.Servers.FirstOrDefault(s => s.Id != id && string.Equals(s.Address, address, StringComparison.Ordinal));
+        if (other is { IsVoter: true } && (configuration.Find(id) is not null || HasMoved(other)))
+        {
+            await TakeAddressAsync(server, other, cancellationToken).ConfigureAwait(false);
+            return;
+        }
+
+        // A new server at the address of a silent voter is its replacement, as after a wiped data directory.
         if (other is { IsVoter: true } && configuration.VoterCount - configuration.QuorumSize < 1)
         {
             LogTooMany(server.Name, other.Id.ToString());
@@ -355,7 +367,7 @@ public sealed partial class MemberReconciler(
         }
 
         LogAddingServer(server.Name, address);
-        await raft.ChangeAsync(new ConfigurationChange(ConfigurationChangeKind.AddNonvoter, id, address), cancellationToken).ConfigureAwait(false);
+        await SetAddressAsync(id, server.RpcAddress, cancellationToken).ConfigureAwait(false);
         OnServerAdded?.Invoke();
     }
 

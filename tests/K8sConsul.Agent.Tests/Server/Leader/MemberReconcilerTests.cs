@@ -310,6 +310,28 @@ public sealed class MemberReconcilerTests
     }
 
     [Theory]
+    [InlineData("10.0.0.2", MemberStatus.Alive, "10.0.0.3:8300", "10.0.0.2:8300")]
+    [InlineData("10.0.0.9", MemberStatus.Alive, "10.0.0.3:8300", "10.0.0.9:8300")]
+    [InlineData("10.0.0.3", MemberStatus.Failed, "10.0.0.3:8300", "10.0.0.3:0")]
+    [InlineData("10.0.0.3", MemberStatus.Alive, "10.0.0.2:8300", "10.0.0.3:8300")]
+    public async Task A_voter_keeps_its_vote_when_a_restarted_peer_gets_its_address(string ip, MemberStatus status, string s2, string s3)
+    {
+        await ReconcileAsync(_self, Members.Server("s2", "10.0.0.3"), Members.Server("s3", ip, status));
+
+        Assert.Equal(["10.0.0.1:8300", s2, s3], _raft.Configuration.Servers.Select(server => server.Address));
+        Assert.Equal(3, _raft.Configuration.VoterCount);
+    }
+
+    [Fact]
+    public async Task A_voter_that_has_moved_keeps_its_vote_when_a_new_server_gets_its_address()
+    {
+        await ReconcileAsync(Members.Server("s0", "10.0.0.3"), _self, Members.Server("s3", "10.0.0.9"));
+
+        Assert.Equal("[(id-s0) id-s1 id-s2 id-s3]", _raft.Configuration.ToString());
+        Assert.Equal("10.0.0.9:8300", _raft.Configuration.Find(new ServerId("id-s3"))?.Address);
+    }
+
+    [Theory]
     [InlineData(MemberStatus.Failed, true, 0, "id-s3 id-s2")]
     [InlineData(MemberStatus.Failed, false, 0, "id-s2")]
     [InlineData(MemberStatus.Failed, true, 3, "id-s2")]
