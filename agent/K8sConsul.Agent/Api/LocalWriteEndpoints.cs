@@ -98,7 +98,7 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
                 CatalogAuthorizerOf(request)?.ChangeService(nodeName, sidecar.Id);
             }
 
-            registry.DeregisterService(request.Argument);
+            registry.DeregisterService(request.Argument, request.Token);
         }
 
         return ApiResponse.Empty();
@@ -137,7 +137,7 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
         lock (_lock)
         {
             CatalogAuthorizerOf(request)?.ChangeCheck(nodeName, request.Argument);
-            registry.DeregisterCheck(request.Argument);
+            registry.DeregisterCheck(request.Argument, request.Token);
         }
 
         return ApiResponse.Empty();
@@ -201,7 +201,7 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
             CatalogAuthorizerOf(request)?.ChangeCheck(nodeName, MaintenanceMode.ServiceCheckId(id));
             Refusal? refusal = Enable(request)
                 ? registry.EnableServiceMaintenance(id, request.Query["reason"], request.Token)
-                : registry.DisableServiceMaintenance(id);
+                : registry.DisableServiceMaintenance(id, request.Token);
             return refusal is null ? ApiResponse.Empty() : ApiResponse.Text(404, refusal.Text);
         }
     }
@@ -215,7 +215,7 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
         }
         else
         {
-            registry.DisableNodeMaintenance();
+            registry.DisableNodeMaintenance(request.Token);
         }
 
         return ApiResponse.Empty();

@@ -58,7 +58,7 @@ public sealed partial class LocalRegistry
                     if (!kept.Contains(old.Id))
                     {
                         _store?.CleanUpCheck(old.Id);
-                        DropCheck(old);
+                        DropCheck(old, service.Token);
                     }
                 }
             }

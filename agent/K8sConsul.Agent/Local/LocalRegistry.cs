@@ -79,20 +79,20 @@ public sealed partial class LocalRegistry
     }
 
     /// <summary>Removes a service with its checks and its sidecar; false when there is none.</summary>
-    public bool DeregisterService(string id)
+    public bool DeregisterService(string id, string? removalToken = null)
     {
         lock (_lock)
         {
-            return DeregisterServiceLocked(id);
+            return DeregisterServiceLocked(id, removalToken);
         }
     }
 
     /// <summary>Removes a check; false when there is none.</summary>
-    public bool DeregisterCheck(string id)
+    public bool DeregisterCheck(string id, string? removalToken = null)
     {
         lock (_lock)
         {
-            return DeregisterCheckLocked(id);
+            return DeregisterCheckLocked(id, removalToken);
         }
     }
 
@@ -148,7 +148,7 @@ public sealed partial class LocalRegistry
         }
     }
 
-    public Refusal? DisableServiceMaintenance(string serviceId)
+    public Refusal? DisableServiceMaintenance(string serviceId, string? removalToken = null)
     {
         lock (_lock)
         {
@@ -157,7 +157,7 @@ public sealed partial class LocalRegistry
                 return new Refusal(RefusalKind.NotFound, $"No service registered with ID \"{serviceId}\"");
             }
 
-            if (DeregisterCheckLocked(MaintenanceMode.ServiceCheckId(serviceId)))
+            if (DeregisterCheckLocked(MaintenanceMode.ServiceCheckId(serviceId), removalToken))
             {
                 LogServiceMaintenanceLeft(_logger, serviceId);
             }
@@ -187,11 +187,11 @@ public sealed partial class LocalRegistry
         }
     }
 
-    public void DisableNodeMaintenance()
+    public void DisableNodeMaintenance(string? removalToken = null)
     {
         lock (_lock)
         {
-            if (DeregisterCheckLocked(MaintenanceMode.NodeCheckId))
+            if (DeregisterCheckLocked(MaintenanceMode.NodeCheckId, removalToken))
             {
                 LogNodeMaintenanceLeft(_logger);
             }
@@ -216,11 +216,11 @@ public sealed partial class LocalRegistry
         }
     }
 
-    private bool DeregisterServiceLocked(string id)
+    private bool DeregisterServiceLocked(string id, string? removalToken = null)
     {
         if (_state.Current.SidecarOf(id) is { } sidecar)
         {
-            DeregisterServiceLocked(sidecar.Id);
+            DeregisterServiceLocked(sidecar.Id, removalToken);
         }
 
         if (!_state.Current.Services.ContainsKey(id))
@@ -230,7 +230,7 @@ public sealed partial class LocalRegistry
         }
 
         _store?.RemoveService(id);
-        foreach (string check in _state.RemoveService(id) ?? [])
+        foreach (string check in _state.RemoveService(id, removalToken) ?? [])
         {
             _runner.Stop(check);
             _store?.CleanUpCheck(check);
@@ -241,7 +241,7 @@ public sealed partial class LocalRegistry
         return true;
     }
 
-    private bool DeregisterCheckLocked(string id)
+    private bool DeregisterCheckLocked(string id, string? removalToken = null)
     {
         if (!_state.Current.Checks.TryGetValue(id, out LocalCheck? check))
         {
@@ -249,14 +249,14 @@ public sealed partial class LocalRegistry
         }
 
         _store?.RemoveCheck(id);
-        DropCheck(check);
+        DropCheck(check, removalToken);
         return true;
     }
 
     /// <summary>Removes a check from the state and stops it. Its files are the caller's.</summary>
-    private void DropCheck(LocalCheck check)
+    private void DropCheck(LocalCheck check, string? removalToken)
     {
-        _state.RemoveCheck(check.Id);
+        _state.RemoveCheck(check.Id, removalToken);
         _runner.Stop(check.Id);
         ReviewExposedChecks(check.ServiceId);
         LogCheckRemoved(_logger, check.Id);

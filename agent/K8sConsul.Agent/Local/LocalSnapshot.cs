@@ -76,12 +76,13 @@ public sealed record LocalSnapshot
     }
 
     /// <summary>Takes the check out; it stays to be deregistered from the catalog.</summary>
-    internal LocalSnapshot WithoutCheck(LocalCheck check) => this with
+    internal LocalSnapshot WithoutCheck(LocalCheck check, string? removalToken) => this with
     {
         Checks = Checks.Remove(check.Id),
         CheckIdsByService = Unindex(CheckIdsByService, check),
         DeletedChecks = DeletedChecks.SetItem(check.Id, check.ServiceId),
-        DeletedCheckOwners = DeletedCheckOwners.SetItem(check.Id, new RegistrationOwner(check.Token, check.Source)),
+        DeletedCheckOwners = DeletedCheckOwners.SetItem(
+            check.Id, new RegistrationOwner(check.Token, check.Source) { RemovalToken = removalToken }),
     };
 
     internal LocalSnapshot WithService(LocalService service) => this with
@@ -91,11 +92,12 @@ public sealed record LocalSnapshot
         DeletedServiceOwners = DeletedServiceOwners.Remove(service.Id),
     };
 
-    internal LocalSnapshot WithoutService(string id) => this with
+    internal LocalSnapshot WithoutService(string id, string? removalToken) => this with
     {
         Services = Services.Remove(id),
         DeletedServices = DeletedServices.Add(id),
-        DeletedServiceOwners = DeletedServiceOwners.SetItem(id, new RegistrationOwner(Services[id].Token, Services[id].Source)),
+        DeletedServiceOwners = DeletedServiceOwners.SetItem(
+            id, new RegistrationOwner(Services[id].Token, Services[id].Source) { RemovalToken = removalToken }),
     };
 
     private static ImmutableDictionary<string, ImmutableSortedSet<string>> Unindex(ImmutableDictionary<string, ImmutableSortedSet<string>> index, LocalCheck check)

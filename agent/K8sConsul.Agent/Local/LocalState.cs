@@ -170,7 +170,7 @@ public sealed partial class LocalState : IDisposable
 
     /// <summary>Removes a service and all its checks.</summary>
     /// <returns>The removed checks' ids, or null when there is no such service.</returns>
-    public IReadOnlyList<string>? RemoveService(string id)
+    public IReadOnlyList<string>? RemoveService(string id, string? removalToken = null)
     {
         List<TaskCompletionSource>? woken = null;
         List<string> removed = [];
@@ -185,10 +185,10 @@ public sealed partial class LocalState : IDisposable
             foreach (LocalCheck check in next.ChecksOf(id))
             {
                 removed.Add(check.Id);
-                next = Remove(next, check);
+                next = Remove(next, check, removalToken);
             }
 
-            next = next.WithoutService(id);
+            next = next.WithoutService(id, removalToken);
             TakeWaiters(id, ref woken);
             _current = SettleAliases(next, id);
         }
@@ -199,7 +199,7 @@ public sealed partial class LocalState : IDisposable
     }
 
     /// <summary>Removes a check; false when there is none.</summary>
-    public bool RemoveCheck(string id)
+    public bool RemoveCheck(string id, string? removalToken = null)
     {
         lock (_lock)
         {
@@ -208,7 +208,7 @@ public sealed partial class LocalState : IDisposable
                 return false;
             }
 
-            _current = SettleAliases(Remove(_current, check), check.ServiceId);
+            _current = SettleAliases(Remove(_current, check, removalToken), check.ServiceId);
         }
 
         _syncNeeded();
@@ -257,10 +257,10 @@ public sealed partial class LocalState : IDisposable
         return snapshot.WithCheck(check);
     }
 
-    private LocalSnapshot Remove(LocalSnapshot snapshot, LocalCheck check)
+    private LocalSnapshot Remove(LocalSnapshot snapshot, LocalCheck check, string? removalToken)
     {
         CancelDeferral(check.Id);
         IndexAlias(check, added: null);
-        return snapshot.WithoutCheck(check);
+        return snapshot.WithoutCheck(check, removalToken);
     }
 }

@@ -176,6 +176,28 @@ public sealed class AntiEntropyTests : IAsyncDisposable
         Assert.Empty(_state.Current.DeletedCheckOwners);
     }
 
+    [Theory]
+    [InlineData("operator", "agent own operator")]
+    [InlineData("", "agent own user")]
+    [InlineData("own", "agent own")]
+    [InlineData(null, "agent own")]
+    public async Task A_removal_that_both_tokens_are_denied_is_sent_with_the_token_of_its_request(string? removalToken, string tried)
+    {
+        _state.PutService(Service(Record("web"), token: "own"), [Check("c", "web", token: "own")]);
+        await StartAndSettle();
+        Deny(CatalogOutcome.AclNotFound, "agent", "own");
+        _catalog.Requests.Clear();
+
+        _state.RemoveCheck("c", removalToken);
+        await Settled();
+        _state.RemoveService("web", removalToken);
+        await Settled();
+
+        Assert.Equal([.. RequestsFor("check=c"), .. RequestsFor("service=web")], _catalog.Requests);
+
+        IEnumerable<string> RequestsFor(string what) => tried.Split(' ').Select(token => $"deregister {what} token={token}");
+    }
+
     [Fact]
     public async Task Without_the_agent_token_a_full_sync_repeats_only_what_was_denied()
     {

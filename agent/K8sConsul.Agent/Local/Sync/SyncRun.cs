@@ -283,7 +283,10 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
         }
     }
 
-    /// <summary>Tries the agent token first, because an application's token often ends with the application.</summary>
+    /// <summary>
+    /// Tries the agent token first, because an application's token often ends with the application. The owner's token is next, and then
+    /// that of the request that removed it.
+    /// </summary>
     /// <param name="owner">Null for what only the catalog had.</param>
     private async ValueTask<CatalogAnswer> DeregisterAsync(CatalogDeregistration request, RegistrationOwner? owner, CancellationToken stop)
     {
@@ -293,10 +296,22 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
             return answer;
         }
 
-        string token = Token(owner.Token, owner.Source);
-        return string.Equals(token, request.Token, StringComparison.Ordinal)
-            ? answer
-            : await catalog.DeregisterAsync(request with { Token = token }, stop).ConfigureAwait(false);
+        List<string> others = [Token(owner.Token, owner.Source)];
+        if (owner.RemovalToken is { } removalToken)
+        {
+            others.Add(Token(removalToken, RegistrationSource.Api));
+        }
+
+        foreach (string token in others.Except([request.Token], StringComparer.Ordinal))
+        {
+            answer = await catalog.DeregisterAsync(request with { Token = token }, stop).ConfigureAwait(false);
+            if (!answer.IsDenied)
+            {
+                break;
+            }
+        }
+
+        return answer;
     }
 
     private string ServiceToken(LocalSnapshot snapshot, string id)
