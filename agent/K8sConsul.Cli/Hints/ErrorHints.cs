@@ -104,6 +104,8 @@ internal static class ErrorHints
         429 or 503 when Has(body, "rate limit exceeded, try") =>
             "The server's rate limit was reached. Try again later, or raise limits.request_limits on the servers.",
         429 => "A limit of the agent was reached. Try again later, or raise limits.rpc_rate or limits.http_max_conns_per_client.",
+        >= 500 when Has(body, "the server's storage failed") =>
+            "The server has stopped, and the write may or may not be stored. Repair its disk or data directory, and start it again.",
         >= 500 when Has(body, "the server's data directory is full") =>
             $"Free disk space on the server; writes then resume by themselves. {RunStatus} to see which server it is.",
         >= 500 when Has(body, "No known Consul servers") =>

@@ -1,5 +1,6 @@
 using K8sConsul.Contracts.Client;
 using K8sConsul.Raft;
+using K8sConsul.Storage;
 
 namespace K8sConsul.Server.Consensus;
 
@@ -46,7 +47,11 @@ public sealed class ConsensusException(ConsensusFailure failure, string text) : 
     public bool IsLackOfResources =>
         Failure is ConsensusFailure.Overloaded or ConsensusFailure.OutOfSpace or ConsensusFailure.OutOfSpaceAfterProposal;
 
-    internal static ConsensusException Of(ConsensusFailure failure) => new(failure, failure switch
+    /// <param name="cause">What stopped the server, if its storage did. It follows Consul's text, which clients match on.</param>
+    internal static ConsensusException Of(ConsensusFailure failure, StorageException? cause = null) =>
+        new(failure, cause is null ? TextOf(failure) : $"{TextOf(failure)}: the server's storage failed: {cause.Message}");
+
+    private static string TextOf(ConsensusFailure failure) => failure switch
     {
         ConsensusFailure.NoLeader => "No cluster leader",
         ConsensusFailure.NotLeader => "node is not the leader",
@@ -58,5 +63,5 @@ public sealed class ConsensusException(ConsensusFailure failure, string text) : 
             "no space left on device: the server's data directory is full; the outcome of this write is unknown, and it may still be stored",
         ConsensusFailure.Behind => "this server is behind its leader",
         _ => "raft is already shutdown",
-    });
+    };
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Threading.Tasks.Sources;
 using K8sConsul.Raft;
 using K8sConsul.State.Commands;
+using K8sConsul.Storage;
 
 namespace K8sConsul.Server.Consensus;
 
@@ -38,7 +39,8 @@ internal sealed class PendingProposal : IValueTaskSource<ApplyOutcome>
 
     public void Complete(ApplyOutcome outcome) => _source.SetResult(outcome);
 
-    public void Fail(ConsensusFailure failure) => _source.SetException(ConsensusException.Of(failure));
+    public void Fail(ConsensusFailure failure, StorageException? cause = null) =>
+        _source.SetException(ConsensusException.Of(failure, cause));
 
     ApplyOutcome IValueTaskSource<ApplyOutcome>.GetResult(short token) => _source.GetResult(token);
 

@@ -53,7 +53,7 @@ public sealed partial class RaftHost
     {
         while (_placed.TryDequeue(out PendingProposal? proposal))
         {
-            proposal.Fail(failure);
+            proposal.Fail(failure, _storageFailure);
         }
     }
 
@@ -69,7 +69,7 @@ public sealed partial class RaftHost
             switch (input.Subject)
             {
                 case PendingProposal proposal:
-                    proposal.Fail(ConsensusFailure.Stopping);
+                    proposal.Fail(ConsensusFailure.Stopping, _storageFailure);
                     break;
                 case PendingCall call:
                     call.Fail(ConsensusFailure.Stopping);
@@ -127,11 +127,11 @@ public sealed partial class RaftHost
     }
 
     /// <summary>They are committed, but this server will not see them any more.</summary>
-    private static void FailWork(in ApplyWork work)
+    private void FailWork(in ApplyWork work)
     {
         foreach (PendingProposal? proposal in work.Proposals)
         {
-            proposal?.Fail(ConsensusFailure.LeadershipLost);
+            proposal?.Fail(ConsensusFailure.LeadershipLost, _storageFailure);
         }
     }
 

@@ -109,6 +109,7 @@ public sealed partial class RaftHost
         catch (Exception failure)
         {
             ReportIfOutOfMemory(failure);
+            _storageFailure ??= failure as StorageException;
             LogStopped(failure);
             throw;
         }
@@ -403,6 +404,7 @@ public sealed partial class RaftHost
     private void Stop(Exception failure)
     {
         ReportIfOutOfMemory(failure);
+        _storageFailure ??= failure as StorageException;
         _hasEnded = true;
         _inputs.Writer.TryComplete(failure);
     }

@@ -93,7 +93,7 @@ public sealed partial class RaftHost
     {
         foreach (PendingChange change in _changesUnderWay)
         {
-            change.Committed.TrySetException(ConsensusException.Of(ConsensusFailure.LeadershipLost));
+            change.Committed.TrySetException(ConsensusException.Of(ConsensusFailure.LeadershipLost, _storageFailure));
         }
 
         _changesUnderWay.Clear();

@@ -41,6 +41,9 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
 
     /// <summary>The loop takes nothing more: it was stopped, or the disk or an invariant has failed.</summary>
     private volatile bool _hasEnded;
+
+    /// <summary>Why the loop has ended, if the storage failed. It is set before <see cref="_hasEnded"/>.</summary>
+    private volatile StorageException? _storageFailure;
     private ulong _lastIndex;
 
     public RaftHost(
@@ -190,7 +193,7 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
     {
         if (!_inputs.Writer.TryWrite(RaftInput.Propose(proposal)))
         {
-            proposal.Fail(WhyNotTaken);
+            proposal.Fail(WhyNotTaken, _storageFailure);
         }
 
         return proposal.Task;

@@ -17,6 +17,7 @@ public sealed class HintTests
     [InlineData(500, "No path to datacenter", "consul catalog datacenters")]
     [InlineData(500, "no space left on device: the server's data directory is full", "Free disk space")]
     [InlineData(500, "leadership lost while committing log", "may or may not")]
+    [InlineData(500, "leadership lost while committing log: the server's storage failed: flush /data/wal: I/O error", "Repair its disk")]
     [InlineData(400, "Client sent an HTTP request to an HTTPS server.\n", "https://")]
     [InlineData(401, "ACL support disabled", "acl.enabled")]
     [InlineData(403, "ACL not found", "has expired")]

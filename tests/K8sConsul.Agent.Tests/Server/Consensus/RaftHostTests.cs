@@ -327,7 +327,9 @@ public sealed class RaftHostTests
         Task<ApplyOutcome>[] writes = [.. Enumerable.Range(0, 20).Select(i => peer.Host.ApplyAsync(TestPeer.Put($"k{i}")).AsTask())];
         foreach (Task<ApplyOutcome> write in writes)
         {
-            await Assert.ThrowsAsync<ConsensusException>(write.InTimeAsync);
+            ConsensusException failure = await Assert.ThrowsAsync<ConsensusException>(write.InTimeAsync);
+            Assert.Matches(
+                "^(leadership lost while committing log|raft is already shutdown): the server's storage failed: flush ", failure.Message);
         }
 
         await Assert.ThrowsAnyAsync<StorageException>(peer.Host.Completed.InTimeAsync);
