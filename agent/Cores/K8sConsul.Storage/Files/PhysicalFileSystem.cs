@@ -1,3 +1,5 @@
+using Microsoft.Win32.SafeHandles;
+
 namespace K8sConsul.Storage;
 
 /// <summary>The real disk.</summary>
@@ -135,11 +137,13 @@ public sealed class PhysicalFileSystem : IFileSystem
 
     private sealed class PhysicalFile(string path, FileStream stream) : IStorageFile
     {
+        // The stream's property costs a seek each time that it is read.
+        private readonly SafeFileHandle _handle = stream.SafeFileHandle;
         private readonly FileIdentity? _identity = stream.CanWrite ? FileIdentity.Of(path) : null;
 
         public string Path => path;
 
-        public long Length => Guard("measure", path, () => RandomAccess.GetLength(stream.SafeFileHandle));
+        public long Length => Guard("measure", path, () => RandomAccess.GetLength(_handle));
 
         public int Read(long offset, Span<byte> into)
         {
@@ -148,7 +152,7 @@ public sealed class PhysicalFileSystem : IFileSystem
                 int total = 0;
                 while (total < into.Length)
                 {
-                    int read = RandomAccess.Read(stream.SafeFileHandle, into[total..], offset + total);
+                    int read = RandomAccess.Read(_handle, into[total..], offset + total);
                     if (read == 0)
                     {
                         break;
@@ -169,7 +173,7 @@ public sealed class PhysicalFileSystem : IFileSystem
         {
             try
             {
-                RandomAccess.Write(stream.SafeFileHandle, data, offset);
+                RandomAccess.Write(_handle, data, offset);
             }
             catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
             {
@@ -181,7 +185,7 @@ public sealed class PhysicalFileSystem : IFileSystem
         {
             try
             {
-                NativeFlush.Data(stream.SafeFileHandle);
+                NativeFlush.Data(_handle);
             }
             catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
             {
@@ -191,7 +195,7 @@ public sealed class PhysicalFileSystem : IFileSystem
             RequireSameFileAtPath();
         }
 
-        public void SetLength(long length) => Guard("resize", path, () => RandomAccess.SetLength(stream.SafeFileHandle, length));
+        public void SetLength(long length) => Guard("resize", path, () => RandomAccess.SetLength(_handle, length));
 
         public void Dispose() => stream.Dispose();
 
