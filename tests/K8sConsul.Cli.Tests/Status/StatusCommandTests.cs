@@ -130,6 +130,8 @@ public sealed class StatusCommandTests
     [InlineData("server-of-another-cluster", "s3", "b", "s3", 1, "Server s3 belongs to another cluster.")]
     [InlineData("server-of-another-cluster", "s3", "b", "s1 s3", 2, "The quorum is lost. Another cluster ID is in use on s3 (b).")]
     [InlineData("server-of-another-cluster", "s3", "b", "s1 s3", 2, "with the same names on every survivor")]
+    [InlineData("server-of-another-cluster", "s3", "b", "s1 s3", 2, "If the other missing servers still have their data, start them")]
+    [InlineData("server-of-another-cluster", "s3", "b", "s3", 1, "To keep the data of this cluster, stop that server")]
     [InlineData("datacenter-of-two-clusters", "dc2", "requests go to a", "", 1, "requests go to a. Next: Stop the servers")]
     public async Task Another_cluster_is_named(string kind, string subject, string detail, string silent, int exitCode, string text)
     {

@@ -16,6 +16,10 @@ internal static class QuorumCheck
         "If the recovery was meant to keep all of these servers, stop them, run \"consul operator raft recover\" with the same names on "
         + "every survivor, and start them. Otherwise stop the servers that it gave up, and start them only with empty data directories.";
 
+    private const string RejoinEmpty =
+        "To keep the data of this cluster, stop that server and start it with an empty data directory. Save a snapshot of it first "
+        + "if it has accepted writes.";
+
     private const string WhyCallsFail = "The usual causes are an expired certificate, a closed port 8300 and overload.";
 
     /// <summary>The default of autopilot's <c>max_trailing_logs</c>.</summary>
@@ -141,7 +145,10 @@ internal static class QuorumCheck
         ServerStatus[] estranged = Array.FindAll(silent, server => cluster.OtherClusterOf(server) is not null);
         if (estranged.Length > 0)
         {
-            return new Problem(Severity.Down, NoLeader, "The quorum is lost. " + DescribeOtherCluster(estranged, cluster), FinishRecovery);
+            string next = cluster.VoterCount - estranged.Length >= cluster.QuorumSize
+                ? "If the other missing servers still have their data, start them, and they will elect a leader. " + FinishRecovery
+                : FinishRecovery;
+            return new Problem(Severity.Down, NoLeader, "The quorum is lost. " + DescribeOtherCluster(estranged, cluster), next);
         }
 
         string error =
@@ -254,7 +261,7 @@ internal static class QuorumCheck
                 Severity.Degraded,
                 $"Server {server.Name} belongs to another cluster. The datacenter {tolerance}.",
                 DescribeOtherCluster([server], cluster),
-                FinishRecovery);
+                RejoinEmpty);
         }
 
         string symptom = $"Server {server.Name} does not respond. The datacenter {tolerance}.";
