@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Server.Datacenters;
@@ -19,6 +20,12 @@ public sealed partial class DatacenterWatch(
     ILogger<DatacenterWatch> logger)
 {
     private static readonly TimeSpan _retryInterval = TimeSpan.FromSeconds(2);
+
+    /// <summary>A move to another cluster is not undone, so the restart of a server or a short outage must not cause one.</summary>
+    private static readonly TimeSpan _silenceMax = TimeSpan.FromSeconds(30);
+
+    /// <summary>For each datacenter, when only the servers of its other cluster began to respond.</summary>
+    private readonly ConcurrentDictionary<string, long> _silentSince = new(StringComparer.Ordinal);
 
     private Dictionary<string, RemoteDatacenter> _logged = new(StringComparer.Ordinal);
 
@@ -42,7 +49,12 @@ public sealed partial class DatacenterWatch(
     /// <returns>Whether a datacenter must be asked again.</returns>
     public async Task<bool> ReviewAsync(CancellationToken cancellationToken)
     {
-        IEnumerable<RemoteDatacenter> undecided = area.Review().Where(static datacenter => datacenter.AwaitsLeader);
+        List<RemoteDatacenter> undecided = [.. area.Review().Where(static datacenter => datacenter.AwaitsLeader)];
+        foreach (string decided in _silentSince.Keys.Except(undecided.Select(static datacenter => datacenter.Name), StringComparer.Ordinal))
+        {
+            _silentSince.TryRemove(decided, out _);
+        }
+
         await Task.WhenAll(undecided.Select(datacenter => AskAsync(datacenter, cancellationToken))).ConfigureAwait(false);
 
         IReadOnlyList<RemoteDatacenter> datacenters = area.Review();
@@ -57,14 +69,18 @@ public sealed partial class DatacenterWatch(
         {
             area.NoteResponse(datacenter, hasLeader: true);
         }
-        else if (Array.TrueForAll(own, static leads => leads is null))
+
+        // If the other cluster is silent too, the fault may be on this side.
+        bool isSilent = Array.TrueForAll(own, static leads => leads is null)
+            && Array.Exists(await AskAllAsync(datacenter.Ignored).ConfigureAwait(false), static leads => leads == true);
+        if (!isSilent)
         {
-            // If the other cluster is silent too, the fault may be on this side.
-            bool?[] others = await AskAllAsync(datacenter.Ignored).ConfigureAwait(false);
-            if (Array.Exists(others, static leads => leads == true))
-            {
-                area.NoteResponse(datacenter, hasLeader: false);
-            }
+            _silentSince.TryRemove(datacenter.Name, out _);
+        }
+        else if (time.GetElapsedTime(_silentSince.GetOrAdd(datacenter.Name, time.GetTimestamp())) >= _silenceMax)
+        {
+            _silentSince.TryRemove(datacenter.Name, out _);
+            area.NoteResponse(datacenter, hasLeader: false);
         }
 
         Task<bool?[]> AskAllAsync(IEnumerable<ServerParts> servers) =>

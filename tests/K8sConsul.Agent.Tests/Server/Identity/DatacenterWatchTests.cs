@@ -21,7 +21,9 @@ public sealed class DatacenterWatchTests
     [InlineData("the old server boots after a rebuild", "1b > 1", "1b- 2a > 2", "1b 2a > 2", "1b 2a- > 2", "1b 2a > 2")]
     [InlineData("the old server boots while the new one is down", "1b > 1", "1b- 2a > 2", "1b- 2a- > 2", "1b 2a- > 2")]
     [InlineData("the operator keeps the old cluster", "1b > 1", "1b- 2a > 2", "1b 2a > 2", "1b 2a~ > 1")]
-    [InlineData("gossip has not noticed the loss yet", "1b > 1", "1b? 2a > 2", "1b 2a > 2")]
+    [InlineData("gossip has not noticed the loss yet", "1b > 1", "1b? 2a > 1", "1b? 2a > 2", "1b 2a > 2")]
+    [InlineData("a short silence", "1b > 1", "1b? 2a > 1", "1b 2a > 1", "1b? 2a > 1", "1b? 2a > 1")]
+    [InlineData("a silence that is broken", "1b > 1", "1b? 2a > 1", "1b! 2a > 1", "1b? 2a > 1")]
     [InlineData("nobody responds", "1a > 1", "1a? 2b? > 1", "1a 2b > 1")]
     [InlineData("one server is silent", "1a 2a > 1 2", "1a? 2a 3b > 1 2")]
     [InlineData("a rebuild beside a server without a quorum", "1a > 1", "1a! 2b > 1", "1a- 2b > 2")]
@@ -30,12 +32,13 @@ public sealed class DatacenterWatchTests
     public async Task Requests_go_to(string scenario, params string[] steps)
     {
         var area = new WideArea(Wan, "me", "dc1");
-        var watch = new DatacenterWatch(
-            area, Members.Gossip(MemberList.Empty), HasLeaderAsync, TimeProvider.System, NullLogger<DatacenterWatch>.Instance);
+        var time = new FakeTimeProvider();
+        var watch = new DatacenterWatch(area, Members.Gossip(MemberList.Empty), HasLeaderAsync, time, NullLogger<DatacenterWatch>.Instance);
         foreach (string step in steps)
         {
             string pool = step.Split(" > ")[0];
             _pool = pool.Split(' ');
+            time.Advance(TimeSpan.FromSeconds(30));
             await watch.ReviewAsync(TestContext.Current.CancellationToken);
 
             IEnumerable<char> used = area.ServersOf("dc2")!.Select(static address => address["10.0.0.".Length]);
