@@ -16,7 +16,7 @@ internal sealed class DatacenterChoice(string name)
     public RemoteDatacenter Choose(List<ServerParts> known)
     {
         List<ServerParts> alive = known.FindAll(static server => server.Status == MemberStatus.Alive);
-        if (!known.Exists(_choice.IsOwn))
+        if (!known.Exists(_choice.IsOwn) && !alive.Exists(_choice.IsSuccessor))
         {
             _choice = new ClusterChoice(remembered: null);
             if (alive.Count == 0)

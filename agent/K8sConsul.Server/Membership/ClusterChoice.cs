@@ -72,6 +72,10 @@ public sealed class ClusterChoice(ClusterId? remembered)
     /// <summary>Whether a server, in any state, belongs to the agent's cluster.</summary>
     public bool IsOwn(ServerParts server) => IdOf(server) is { } id ? id == Cluster : _servers.Contains(server.Id);
 
+    /// <summary>Whether a server has an ID that the agent's cluster can have got in an upgrade or a recovery.</summary>
+    public bool IsSuccessor(ServerParts server) =>
+        IdOf(server) is { } id && (Cluster is null ? _servers.Contains(server.Id) : id.Succeeds(Cluster));
+
     private static ClusterId? IdOf(ServerParts server) => ClusterId.Parse(server.Cluster);
 
     /// <summary>

@@ -28,6 +28,7 @@ public sealed class DatacenterWatchTests
     [InlineData("one server is silent", "1a 2a > 1 2", "1a? 2a 3b > 1 2")]
     [InlineData("a rebuild beside a server without a quorum", "1a > 1", "1a! 2b > 1", "1a- 2b > 2")]
     [InlineData("an outage beside a larger stranger", "1a > 1", "1a 2b 3b > 1", "1a? 2b 3b > 1", "1a- 2b 3b > 1")]
+    [InlineData("a recovery beside a larger stranger", "1a > 1", "1a 2b 3b > 1", "1r 2b 3b > 1")]
     [InlineData("a restarted server takes the larger cluster", "1b 2a 3a > 2 3")]
     public async Task Requests_go_to(string scenario, params string[] steps)
     {
@@ -89,7 +90,12 @@ public sealed class DatacenterWatchTests
             _ => MemberStatus.Alive,
         };
         Member member = Members.Server(server[..1], "10.0.0." + server[0], status, "dc2");
-        string cluster = server[1] == '0' ? ConsulTags.NoCluster : server[1..2].PadLeft(16, '0');
+        string cluster = server[1] switch
+        {
+            '0' => ConsulTags.NoCluster,
+            'r' => "000000000000000a.1.00000001",
+            _ => server[1..2].PadLeft(16, '0'),
+        };
         return new(member with { Tags = member.Tags.SetItem(ConsulTags.ClusterTag, cluster) }, Coordinate: null);
     }
 
