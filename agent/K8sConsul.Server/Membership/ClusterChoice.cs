@@ -88,6 +88,12 @@ public sealed class ClusterChoice(ClusterId? remembered)
         _strays.IntersectWith(known.Where(server => hasServers && !IsOwn(server)).Select(static server => server.Id));
 
         List<string> outsiders = [.. alive.Where(server => IdOf(server) is null && !IsOwn(server)).Select(static server => server.Id)];
+        if (outsiders.Count > known.Count(server => IsOwn(server) && server.Status != MemberStatus.Left))
+        {
+            // A rollback that replaces the machines one by one has given them the quorum.
+            _strays.ExceptWith(outsiders);
+        }
+
         bool hasId = Cluster is not null && alive.Exists(server => IdOf(server) == Cluster);
         _outsiders = hasId && outsiders.Count <= alive.Count(IsOwn) ? outsiders : [];
     }
