@@ -13,6 +13,7 @@ internal sealed partial class ClientCluster
 {
     private readonly Lock _lock = new();
     private readonly ChangeSignal _changed = new();
+    private readonly string _dataDirectory;
     private readonly ClusterIdFile? _file;
     private readonly ClusterChoice _choice;
     private readonly ClusterId? _remembered;
@@ -30,6 +31,7 @@ internal sealed partial class ClientCluster
     public ClientCluster(string dataDirectory, ILogger logger)
     {
         _logger = logger;
+        _dataDirectory = dataDirectory;
         _file = dataDirectory.Length == 0 ? null : new ClusterIdFile(PhysicalFileSystem.Instance, dataDirectory);
         _remembered = Load();
         _choice = new ClusterChoice(_remembered);
@@ -137,7 +139,7 @@ internal sealed partial class ClientCluster
     {
         try
         {
-            return _file?.Read()?.Id;
+            return Directory.Exists(_dataDirectory) ? _file?.Read()?.Id : null;
         }
         catch (StorageDamagedException)
         {
@@ -154,9 +156,16 @@ internal sealed partial class ClientCluster
 
     private void Store(ClusterId cluster)
     {
+        if (_file is null)
+        {
+            return;
+        }
+
         try
         {
-            _file?.Write(new ClusterIdentity(cluster));
+            // An agent that is given its node ID may not have written anything yet.
+            PhysicalFileSystem.Instance.CreateDirectory(_dataDirectory);
+            _file.Write(new ClusterIdentity(cluster));
         }
         catch (StorageException failure)
         {
