@@ -23,6 +23,9 @@ public static class LaterOutput
         // The gossip tag of the release, in JSON and in the detailed list of members, also with one tag on each line.
         (Pattern(@"\s*""release"": ?""[\d.]+"",|(?<=,)release=[\d.]+,|^release=[\d.]+\n"), ""),
 
+        // The gossip tag of a server's cluster, in the same forms.
+        (Pattern(@"\s*""cluster"": ?""[\w.]+"",|(?<=,)cluster=[\w.]+,|^cluster=[\w.]+\n"), ""),
+
         // The version is one character wider in the table of members.
         (Pattern("Build   Protocol"), "Build  Protocol"),
         (Pattern(@"\b(v?)1\.22\.0\b"), "${1}1.8.7"),

@@ -53,12 +53,15 @@ public sealed class MismatchedPeerTests : IAsyncDisposable
         await using var second = new AgentProcess("second", _directory, "-server", "-bootstrap", "-retry-join=" + first.LanAddress);
         first.Start();
         second.Start();
+
+        // Which refusal comes first depends on whether the other server already has data.
+        string[] refusals = ["not adding server: server=", "Only one node should be in bootstrap mode, not adding Raft peer.: node_to_add="];
         foreach (AgentProcess server in (AgentProcess[])[first, second])
         {
             AgentProcess other = server == first ? second : first;
             await Eventually.TrueAsync(
                 "the other one is refused",
-                () => Task.FromResult(server.Log.Contains("Two nodes are in bootstrap mode. Only one node should be in bootstrap mode, not adding Raft peer.: node_to_add=" + other.Name, StringComparison.Ordinal)),
+                () => Task.FromResult(Array.Exists(refusals, refusal => server.Log.Contains(refusal + other.Name, StringComparison.Ordinal))),
                 () => server.Log);
         }
 

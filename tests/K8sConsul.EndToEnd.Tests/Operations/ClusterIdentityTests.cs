@@ -60,7 +60,8 @@ public sealed class ClusterIdentityTests : IAsyncLifetime
         foreach (AgentProcess server in cluster.Servers)
         {
             await Eventually.TrueAsync(
-                $"{server.Name} has every write", async () => !load.Acknowledged.Except(await KeysAsync(server), StringComparer.Ordinal).Any());
+                $"{server.Name} has every write",
+                async () => !load.Acknowledged.Except(await KeysAsync(server), StringComparer.Ordinal).Any());
             Assert.DoesNotContain(await KeysAsync(server), static key => key.StartsWith("of-", StringComparison.Ordinal));
         }
 
@@ -248,7 +249,8 @@ public sealed class ClusterIdentityTests : IAsyncLifetime
         () => observer.Log);
 
     private static string? TagOf(JsonArray members, AgentProcess server) =>
-        (string?)members.FirstOrDefault(member => (string?)member!["Name"] == server.Name && (int?)member["Status"] == 1)?["Tags"]?["cluster"];
+        (string?)members
+            .FirstOrDefault(member => (string?)member!["Name"] == server.Name && (int?)member["Status"] == 1)?["Tags"]?["cluster"];
 
     private static Task JoinAsync(AgentProcess agent, AgentProcess other) => agent.PutAsync("agent/join/" + other.LanAddress, string.Empty);
 

@@ -26,7 +26,8 @@ public sealed class ScheduleTests
     public void Only_what_is_wanted_happens()
     {
         var schedule = new Schedule(new ChaosOptions { Only = ["pause-leader"] }, Everything);
-        Assert.Equal(["pause-leader-shorter-than-lease", "pause-leader", "pause-leader-again-and-again"], schedule.Possible.Select(f => f.Name));
+        Assert.Equal(
+            ["pause-leader-shorter-than-lease", "pause-leader", "pause-leader-again-and-again"], schedule.Possible.Select(f => f.Name));
     }
 
     [Fact]
@@ -61,6 +62,7 @@ public sealed class ScheduleTests
     private static List<string> First(int count, int seed)
     {
         var schedule = new Schedule(new ChaosOptions { Seed = seed }, Everything);
-        return [.. Enumerable.Range(0, count).Select(_ => schedule.Next()).Select(n => $"{n.Fault.Name} {n.Duration} {n.Calm} {n.Draw} {n.Within?.Name}")];
+        var faults = Enumerable.Range(0, count).Select(_ => schedule.Next());
+        return [.. faults.Select(n => $"{n.Fault.Name} {n.Duration} {n.Calm} {n.Draw} {n.Within?.Name}")];
     }
 }
