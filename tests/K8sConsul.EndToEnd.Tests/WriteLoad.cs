@@ -77,6 +77,10 @@ internal sealed class WriteLoad(IReadOnlyList<AgentProcess> agents, string prefi
                     continue;
                 }
             }
+            catch (OperationCanceledException) when (_stop.IsCancellationRequested)
+            {
+                return;
+            }
             catch (Exception failure) when (failure is HttpRequestException or SocketException or IOException or OperationCanceledException)
             {
                 // Not acknowledged: it may or may not be there. (A connection that ends while it is made is a SocketException as it is.)

@@ -58,7 +58,7 @@ public sealed class AgentProcess : IAsyncDisposable
     public string Executable { get; set; } = Program;
 
     /// <summary>A program that starts the agent, e.g. as another user, and becomes it.</summary>
-    public IReadOnlyList<string> Launcher { get; init; } = [];
+    public IReadOnlyList<string> Launcher { get; set; } = [];
 
     public string Name { get; }
 

@@ -33,6 +33,18 @@ public sealed class Cluster : IAsyncDisposable
     public static Task<Cluster> StartWithAsync(string program, int servers, int clients, params string[] arguments) =>
         StartAgentsAsync(new Cluster(servers, clients, program, arguments));
 
+    /// <summary>Starts a cluster whose agents hand their work over before they stop, as those of the operator do.</summary>
+    public static Task<Cluster> StartWithShutdownDelayAsync(string program, int servers, int clients, params string[] arguments)
+    {
+        var cluster = new Cluster(servers, clients, program, arguments);
+        foreach (AgentProcess agent in cluster.All)
+        {
+            agent.Launcher = ["env", "K8SCONSUL_SHUTDOWN_DELAY=3s"];
+        }
+
+        return StartAgentsAsync(cluster);
+    }
+
     /// <summary>Starts a cluster whose ACLs deny by default. Each <see cref="AgentProcess.Http"/> sends the management token.</summary>
     public static Task<Cluster> StartWithAclsAsync(string program, int servers, int clients, params string[] arguments)
     {

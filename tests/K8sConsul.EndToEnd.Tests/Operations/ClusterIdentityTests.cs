@@ -26,7 +26,7 @@ public sealed class ClusterIdentityTests : IAsyncLifetime
     [Fact]
     public async Task After_a_rolling_upgrade_under_writes_a_stray_of_each_release_joins_and_no_write_fails()
     {
-        await using Cluster cluster = await Cluster.StartWithAsync(
+        await using Cluster cluster = await Cluster.StartWithShutdownDelayAsync(
             Release.Previous.Program, servers: 3, clients: 1, "-hcl=leave_on_terminate = false performance { raft_multiplier = 5 }");
         await cluster.WaitForVotersAsync();
         AgentProcess client = cluster.Clients[0];
