@@ -7,6 +7,7 @@ namespace K8sConsul.Simulation.World;
 internal sealed partial class SimulatedServer
 {
     private PeerGate? _gate;
+    private Term? _proposedIdIn;
 
     /// <summary>Counts from the next start on.</summary>
     public bool HasGate { get; set; }
@@ -42,9 +43,19 @@ internal sealed partial class SimulatedServer
         }
     }
 
+    /// <summary>The real leader waits for its proposal with a barrier, so it puts at most one ID into the log in a term.</summary>
     public void ProposeClusterId(ClusterId id)
     {
-        Node!.ProposeClusterId(id);
+        if (_proposedIdIn == Node!.Term)
+        {
+            return;
+        }
+
+        if (Node.ProposeClusterId(id).Refusal == Refusal.None)
+        {
+            _proposedIdIn = Node.Term;
+        }
+
         Work();
     }
 
