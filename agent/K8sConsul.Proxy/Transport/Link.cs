@@ -88,7 +88,7 @@ internal class Link : IDisposable
     {
         if (Stream is SslStream tls)
         {
-            await tls.ShutdownAsync();
+            await TlsShutdown.SendAsync(tls);
         }
 
         Socket.Shutdown(SocketShutdown.Send);
