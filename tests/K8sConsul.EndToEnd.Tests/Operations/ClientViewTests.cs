@@ -16,11 +16,10 @@ public sealed class ClientViewTests
         await RegisterAndWatchAsync(cluster.Servers[0], client, "10.0.0.1", isStreamed: true);
         Assert.Equal(await (await cluster.LeaderAsync()).Http.GetStringAsync(Watch), await client.Http.GetStringAsync(Watch));
 
-        AgentProcess source = await Eventually.GetAsync("the client logs its server", () => Task.FromResult(
-            cluster.Servers.Find(server => client.Log.Contains("stream opened: server=" + server.RpcAddress, StringComparison.Ordinal))));
+        AgentProcess source = await Eventually.GetAsync("the client logs its server", () => Task.FromResult(SourceOf(client, cluster)));
         await source.SendSignalAsync("STOP");
         Assert.Equal("10.0.0.1", await ResolveAsync(client));
-        await Eventually.TrueAsync(() => client.Log.Contains("did not respond in time", StringComparison.Ordinal), "the stream times out");
+        await Eventually.TrueAsync(() => SourceOf(client, cluster) != source, "the client streams from another server");
         await source.KillAsync();
         await RegisterAndWatchAsync(cluster.Servers.First(server => server != source), client, "10.0.0.2", isStreamed: true);
 
@@ -60,6 +59,13 @@ public sealed class ClientViewTests
         server.Executable = program;
         await server.StartWithLeaderAsync();
         await RegisterAndWatchAsync(server, client, "10.0.0.2", isStreamed);
+    }
+
+    /// <summary>The server of the stream that the client has opened last.</summary>
+    private static AgentProcess? SourceOf(AgentProcess client, Cluster cluster)
+    {
+        string? line = client.Log.Split('\n').LastOrDefault(static line => line.Contains("stream opened:", StringComparison.Ordinal));
+        return cluster.Servers.Find(server => line?.Contains("server=" + server.RpcAddress, StringComparison.Ordinal) == true);
     }
 
     private static async Task RegisterAndWatchAsync(AgentProcess server, AgentProcess client, string address, bool isStreamed)
