@@ -101,7 +101,7 @@ public sealed class CertificateAuthority : IDisposable
         // Not the overload that takes the issuer's certificate: it refuses what outlives the authority, which Consul allows.
         X509Certificate2 issued = request.Create(
             _certificate.SubjectName, _signer, now, now.AddDays(wish.Days), RandomNumberGenerator.GetBytes(SerialBytes));
-        error = FindError(issued, now);
+        error = new TrustedAuthorities([_certificate]).FindError(issued, [], now) ?? string.Empty;
         if (error.Length == 0)
         {
             return issued;
@@ -115,30 +115,6 @@ public sealed class CertificateAuthority : IDisposable
     {
         _key.Dispose();
         _certificate.Dispose();
-    }
-
-    private string FindError(X509Certificate2 issued, DateTimeOffset now)
-    {
-        using var chain = new X509Chain();
-        chain.ChainPolicy.VerificationTime = now.UtcDateTime;
-        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.CustomTrustStore.Add(_certificate);
-        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
-        chain.ChainPolicy.DisableCertificateDownloads = true;
-
-        // The authority may have one above itself, which is not here.
-        chain.ChainPolicy.VerificationFlags = X509VerificationFlags.AllowUnknownCertificateAuthority;
-        if (chain.Build(issued))
-        {
-            return string.Empty;
-        }
-
-        X509ChainStatusFlags flags = chain.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, (all, status) => all | status.Status);
-        const X509ChainStatusFlags Forbidden = X509ChainStatusFlags.HasNotPermittedNameConstraint | X509ChainStatusFlags.HasExcludedNameConstraint
-            | X509ChainStatusFlags.InvalidNameConstraints;
-        return flags.HasFlag(X509ChainStatusFlags.NotTimeValid) ? "x509: certificate has expired or is not yet valid"
-            : (flags & Forbidden) != X509ChainStatusFlags.NoError ? "x509: a root or intermediate certificate is not authorized to sign for this name"
-            : $"x509: {string.Join("; ", chain.ChainStatus.Select(status => status.StatusInformation))}";
     }
 
     private static X500DistinguishedName NameOf(byte[] serial, string commonName)

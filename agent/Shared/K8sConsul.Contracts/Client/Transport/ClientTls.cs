@@ -9,20 +9,15 @@ namespace K8sConsul.Contracts.Client.Transport;
 internal sealed class ClientTls
 {
     private readonly ConsulClientOptions _options;
-
-    /// <summary>Null trusts the system's authorities.</summary>
-    private readonly TrustedAuthorities? _authorities;
-
+    private readonly TrustedAuthorities _authorities;
     private readonly SslStreamCertificateContext? _certificate;
 
     private ClientTls(ConsulClientOptions options, X509Certificate2Collection? authorities, SslStreamCertificateContext? certificate)
     {
         _options = options;
-        _authorities = authorities is null ? null : new TrustedAuthorities(authorities);
+        _authorities = authorities is null ? TrustedAuthorities.SystemRoots : new TrustedAuthorities(authorities);
         _certificate = certificate;
     }
-
-    private TrustedAuthorities Trusted => _authorities ?? TrustedAuthorities.None;
 
     public static bool IsWanted(ConsulClientOptions options)
     {
@@ -37,9 +32,7 @@ internal sealed class ClientTls
         error = string.Empty;
         if (options.ClientCertFile.Length > 0 && options.ClientKeyFile.Length > 0)
         {
-            X509Certificate2? own = CertificateFiles.TryReadPair(
-                options.ClientCertFile, options.ClientKeyFile, out X509Certificate2Collection intermediates, out error);
-            certificate = own is null ? null : SslStreamCertificateContext.Create(own, intermediates, offline: true);
+            certificate = TlsIdentity.TryRead(options.ClientCertFile, options.ClientKeyFile, out error);
         }
         else if (options.ClientCertFile.Length > 0 || options.ClientKeyFile.Length > 0)
         {
@@ -69,42 +62,29 @@ internal sealed class ClientTls
         {
             TargetHost = _options.TlsServerName.Length > 0 ? _options.TlsServerName : host,
             ClientCertificateContext = _certificate,
-            CertificateChainPolicy = _authorities?.Policy(),
+            CertificateChainPolicy = _authorities.Policy(),
         };
         string name = options.TargetHost;
         options.RemoteCertificateValidationCallback = (_, certificate, chain, all) =>
         {
-            SslPolicyErrors errors = Trusted.Judge(chain, all);
+            SslPolicyErrors errors = _authorities.Judge(chain, all);
             return errors == SslPolicyErrors.None || _options.SkipTlsVerification
                 ? true
-                : throw new CertificateRefusedException(Reason(name, certificate as X509Certificate2, chain, errors));
+                : throw new CertificateRefusedException(Reason(name, certificate as X509Certificate2, chain));
         };
         return options;
     }
 
-    private string Reason(string name, X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors)
+    private static string Reason(string name, X509Certificate2? certificate, X509Chain? chain)
     {
         if (certificate is null)
         {
             return "tls: server sent no certificate";
         }
 
-        foreach (X509ChainStatus status in chain?.ChainStatus ?? [])
+        if (chain is not null && TrustedAuthorities.Explain(chain) is { } untrusted)
         {
-            if (status.Status.HasFlag(X509ChainStatusFlags.NotTimeValid))
-            {
-                return "x509: certificate has expired or is not yet valid";
-            }
-        }
-
-        if (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors))
-        {
-            const X509ChainStatusFlags Untrusted =
-                X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.NotSignatureValid;
-            X509ChainStatusFlags flags = chain is null ? Untrusted : Trusted.ErrorsOf(chain);
-            return (flags & Untrusted) != X509ChainStatusFlags.NoError ? "x509: certificate signed by unknown authority"
-                : flags.HasFlag(X509ChainStatusFlags.NotValidForUsage) ? "x509: certificate specifies an incompatible key usage"
-                : $"x509: invalid certificate chain: {flags}";
+            return untrusted;
         }
 
         bool isIp = IPAddress.TryParse(name, out _);
@@ -129,7 +109,7 @@ internal sealed class ClientTls
         var authorities = new X509Certificate2Collection();
         if (options.CaPem.Length > 0)
         {
-            return Import(options.CaPem, "Error loading CA PEM", "the given text", authorities, out error) ? authorities : null;
+            return Import(new PemText(options.CaPem, "the given text"), "Error loading CA PEM", authorities, out error) ? authorities : null;
         }
 
         if (options.CaFile.Length > 0)
@@ -175,22 +155,19 @@ internal sealed class ClientTls
 
     private static bool LoadFile(string path, string failed, X509Certificate2Collection target, out string error)
     {
-        byte[]? pem = GoFile.TryReadAll(path, CertificateFiles.BytesMax, out error);
+        PemText? pem = PemText.TryRead(path, out error);
         if (pem is null)
         {
             error = $"{failed}: {error}";
             return false;
         }
 
-        return Import(System.Text.Encoding.UTF8.GetString(pem), failed, path, target, out error);
+        return Import(pem, failed, target, out error);
     }
 
-    private static bool Import(string pem, string failed, string origin, X509Certificate2Collection target, out string error)
+    private static bool Import(PemText pem, string failed, X509Certificate2Collection target, out string error)
     {
-        // What cannot be read counts as absent, as in Go.
-        int before = target.Count;
-        _ = CertificateFiles.TryAddAuthorities(pem, target);
-        error = target.Count > before ? string.Empty : $"{failed}: Couldn't parse PEM in: {origin}";
+        error = CertificateFiles.TryAddAuthorities(pem, target) ? string.Empty : $"{failed}: Couldn't parse PEM in: {pem.Name}";
         return error.Length == 0;
     }
 }

@@ -1,0 +1,123 @@
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace K8sConsul.Contracts.Client;
+
+/// <summary>
+/// Certificates at which a chain may end. As in Go, each is a trust anchor, self-signed or not, and vouches only for what is below it.
+/// .NET alone would also want the root above an intermediate CA, and would then trust all CAs under that root.
+/// </summary>
+/// <remarks>Verification never downloads a certificate or a revocation list: a peer's certificate would choose the address.</remarks>
+public sealed class TrustedAuthorities(X509Certificate2Collection certificates)
+{
+    private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
+    private const string ClientAuthentication = "1.3.6.1.5.5.7.3.2";
+
+    /// <summary>Has no CA. It can judge a chain that was built with another policy, and adds no trust to it.</summary>
+    public static TrustedAuthorities None { get; } = new([]);
+
+    /// <summary>The roots of the operating system.</summary>
+    public static TrustedAuthorities SystemRoots { get; } = new([]) { TrustMode = X509ChainTrustMode.System };
+
+    private X509ChainTrustMode TrustMode { get; init; } = X509ChainTrustMode.CustomRootTrust;
+
+    /// <summary>Options of a client that accepts any certificate.</summary>
+    public static SslClientAuthenticationOptions UnverifiedClientOptions() => new()
+    {
+        // .NET builds the chain whatever the callback does.
+        CertificateChainPolicy = None.Policy(),
+        RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null,
+    };
+
+    /// <summary>Why a handshake's chain is not trusted, in Go's words.</summary>
+    /// <returns>Null if it is trusted.</returns>
+    public static string? Explain(X509Chain chain) =>
+        chain is { ChainStatus.Length: 0, ChainElements.Count: > 0 } ? null : ErrorOf(chain, chain.ChainPolicy.CustomTrustStore);
+
+    /// <summary>Options of a client that verifies servers against these CAs.</summary>
+    public SslClientAuthenticationOptions ClientOptions() => new()
+    {
+        CertificateChainPolicy = Policy(),
+        RemoteCertificateValidationCallback = (_, _, chain, errors) => Judge(chain, errors) == SslPolicyErrors.None,
+    };
+
+    /// <summary>For connections to one peer, whose validation callback must call <see cref="Judge"/>.</summary>
+    public X509ChainPolicy Policy()
+    {
+        X509ChainPolicy policy = OfflinePolicy(TrustMode);
+        policy.CustomTrustStore.AddRange(certificates);
+        return policy;
+    }
+
+    /// <summary>The same for one handshake, with the caller's clock.</summary>
+    public X509ChainPolicy Policy(DateTimeOffset now)
+    {
+        X509ChainPolicy policy = Policy();
+        policy.VerificationTime = now.UtcDateTime;
+        return policy;
+    }
+
+    /// <summary>What is left of a handshake's errors when a chain that ends here counts as whole.</summary>
+    /// <param name="chain">Built with <see cref="Policy()"/>.</param>
+    public SslPolicyErrors Judge(X509Chain? chain, SslPolicyErrors errors)
+    {
+        bool isValid = errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors)
+            && chain is not null
+            && ChainErrors.Of(chain, certificates) == X509ChainStatusFlags.NoError;
+        return isValid ? errors & ~SslPolicyErrors.RemoteCertificateChainErrors : errors;
+    }
+
+    /// <summary>Verifies a certificate for any usage. Its names are not checked.</summary>
+    /// <returns>Why it is not trusted, in Go's words; null if it is trusted.</returns>
+    /// <exception cref="CryptographicException">The platform cannot process one of the certificates.</exception>
+    public string? FindError(X509Certificate2 leaf, IEnumerable<X509Certificate2> intermediates, DateTimeOffset now) =>
+        FindError(leaf, intermediates, Policy(now));
+
+    /// <summary>The same for a certificate that must authenticate both a server and a client.</summary>
+    public string? FindMutualTlsError(X509Certificate2 leaf, IEnumerable<X509Certificate2> intermediates, DateTimeOffset now)
+    {
+        X509ChainPolicy policy = Policy(now);
+        policy.ApplicationPolicy.Add(new Oid(ServerAuthentication));
+        policy.ApplicationPolicy.Add(new Oid(ClientAuthentication));
+        return FindError(leaf, intermediates, policy);
+    }
+
+    /// <summary>The same for the peer of a handshake that was made with other CAs.</summary>
+    /// <param name="handshake">Supplies the intermediates that the peer has sent, the usage and the time, but no trust.</param>
+    public string? FindError(X509Certificate2 leaf, X509Chain handshake)
+    {
+        X509ChainPolicy policy = handshake.ChainPolicy.Clone();
+        policy.TrustMode = TrustMode;
+        policy.CustomTrustStore.Clear();
+        policy.CustomTrustStore.AddRange(certificates);
+        return FindError(leaf, [], policy);
+    }
+
+    internal static X509ChainPolicy OfflinePolicy(X509ChainTrustMode trustMode) => new()
+    {
+        TrustMode = trustMode,
+        RevocationMode = X509RevocationMode.NoCheck,
+        DisableCertificateDownloads = true,
+    };
+
+    private static string? ErrorOf(X509Chain failed, X509Certificate2Collection anchors)
+    {
+        X509ChainStatusFlags errors = ChainErrors.Of(failed, anchors);
+        return errors == X509ChainStatusFlags.NoError ? null : ChainErrors.Describe(errors);
+    }
+
+    private string? FindError(X509Certificate2 leaf, IEnumerable<X509Certificate2> intermediates, X509ChainPolicy policy)
+    {
+        policy.ExtraStore.AddRange(intermediates.ToArray());
+        using var chain = new X509Chain { ChainPolicy = policy };
+        try
+        {
+            return chain.Build(leaf) ? null : ErrorOf(chain, certificates);
+        }
+        finally
+        {
+            ChainErrors.DisposeElements(chain);
+        }
+    }
+}
