@@ -60,7 +60,8 @@ public static class ServerModules
         modules.Add((server, cluster) => new PeeringModule(server, cluster, RouterOf(server, modules.Get<CatalogModule>())));
         modules.Add((server, cluster) => new PreparedQueryModule(
             server, cluster, RemoteApi(server, cluster, modules.Get<PeeringModule>().Read)));
-        modules.Add((server, cluster) => new CaModule(server, cluster.Dispatcher.InvokeAsync, cluster.Gate.FindAuthorizerAsync));
+        modules.Add((server, cluster) => new CaModule(
+            server, cluster.Dispatcher.InvokeAsync, cluster.Gate.FindAuthorizerAsync, () => cluster.Gossip.Lan().All));
         modules.Add((server, cluster) => new ConfigEntryModule(server, modules.Get<CaModule>().Endpoints.EnsureInitializedAsync));
         modules.Add((server, cluster) => new ReplicaModule(server, cluster));
         modules.Add((server, cluster) => new OverviewModule(

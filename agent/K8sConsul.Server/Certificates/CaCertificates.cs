@@ -1,5 +1,4 @@
 using System.Formats.Asn1;
-using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -63,14 +62,8 @@ public static class CaCertificates
 
     /// <summary>Verifies that the certificate chains to one of the roots. As in Go, a root need not be self-signed.</summary>
     public static bool Verify(
-        X509Certificate2 certificate, X509Certificate2Collection intermediates, X509Certificate2Collection roots, DateTimeOffset now)
-    {
-        var trusted = new TrustedAuthorities(roots);
-        using var chain = new X509Chain { ChainPolicy = trusted.Policy() };
-        chain.ChainPolicy.ExtraStore.AddRange(intermediates);
-        chain.ChainPolicy.VerificationTime = now.UtcDateTime;
-        return chain.Build(certificate) || trusted.Judge(chain, SslPolicyErrors.RemoteCertificateChainErrors) == SslPolicyErrors.None;
-    }
+        X509Certificate2 certificate, X509Certificate2Collection intermediates, X509Certificate2Collection roots, DateTimeOffset now) =>
+        new TrustedAuthorities(roots).FindError(certificate, intermediates, now) is null;
 
     internal static string Concat(IEnumerable<string> texts) => string.Concat(texts.Select(static pem => pem.TrimEnd() + "\n"));
 

@@ -129,6 +129,7 @@ internal sealed partial class CaManager(
 
         await ChangeAsync(ca => PruneAsync(ca, primary?.Roots ?? [], cancellationToken), cancellationToken).ConfigureAwait(false);
         await RecordFailureAsync(ReconcileVaultAsync(cancellationToken)).ConfigureAwait(false);
+        await RecordFailureAsync(FollowVaultRootAsync(cancellationToken)).ConfigureAwait(false);
         return primary;
     }
 
@@ -220,6 +221,23 @@ internal sealed partial class CaManager(
         }
     }
 
+    /// <summary>Follows a rotation of Vault's own root. A missing root is no failure here, because only a renewal needs it.</summary>
+    private async Task FollowVaultRootAsync(CancellationToken cancellationToken)
+    {
+        if (primaryCa is not null || states.Current is not { UsesVault: true, ActiveRoot: { } active } seen)
+        {
+            return;
+        }
+
+        CaRootRecord? root = await vault.ReadRootAsync(seen.Settings, seen.ClusterId, cancellationToken).ConfigureAwait(false);
+        if (root is not null && root.Id != active.Id)
+        {
+            await ChangeAsync(
+                ca => ca.Index == seen.Index ? planner.FollowVaultRootAsync(ca, root, cancellationToken) : default,
+                cancellationToken).ConfigureAwait(false);
+        }
+    }
+
     private TimeSpan UntilNextCheck()
     {
         // The extra second covers a timer that fires slightly early.
@@ -307,6 +325,10 @@ internal sealed partial class CaManager(
         if (outcome.Result.Succeeded && states.Current is { ActiveRoot: { } root } stored)
         {
             LogChanged(stored.ClusterId, root.Id, root.SigningKeyId, stored.Roots.Count);
+            if (root.Id != ca.ActiveRoot?.Id && MeshRoots.HasParent(root))
+            {
+                LogRootHasParent(OlderProxies.Advice);
+            }
         }
 
         return outcome.Result.Succeeded;
@@ -331,4 +353,7 @@ internal sealed partial class CaManager(
 
     [LoggerMessage(1173, LogLevel.Warning, "{Warning}")]
     private partial void LogInitialSettings(string warning);
+
+    [LoggerMessage(1178, LogLevel.Warning, "the new root of the mesh is not self-signed, which older proxies cannot use; {Advice}")]
+    private partial void LogRootHasParent(string advice);
 }

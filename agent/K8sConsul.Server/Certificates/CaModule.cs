@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Gossip;
 using K8sConsul.Server.Certificates.Vault;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Settings;
@@ -21,10 +22,12 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
 
     /// <param name="dispatch">Dispatches this server's own request for a route, which takes it to the leader.</param>
     /// <param name="findAuthorizer">Resolves a token; returns null for an unknown one.</param>
+    /// <param name="members">The members of the LAN pool.</param>
     public CaModule(
         ServerContext server,
         Func<ApiRequest, ApiRoute, CancellationToken, ValueTask<ApiResponse>> dispatch,
-        Func<string, CancellationToken, ValueTask<Authorizer?>> findAuthorizer)
+        Func<string, CancellationToken, ValueTask<Authorizer?>> findAuthorizer,
+        Func<IEnumerable<Member>> members)
     {
         _server = server;
         _options = server.Options;
@@ -35,7 +38,7 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
         Signers = new CaSigners(_vaultClients, _vaultMonitor, server.Time);
         var vault = new VaultProvider(_vaultClients, _vaultMonitor, server.Time, server.Loggers.CreateLogger<VaultProvider>());
         PrimaryCaClient? primary = server.Options.Acl.HasPrimaryElsewhere ? new(server) : null;
-        Manager = new CaManager(server, States, new CaPlanner(server, Signers, vault, primary), vault, primary);
+        Manager = new CaManager(server, States, new CaPlanner(server, Signers, vault, primary, members), vault, primary);
         ApiRoute initialize = InitializeRoute(new RouteBinder<CaModule>(this, _options.Routes));
         Endpoints = new CaEndpoints(
             server, States, Manager, ingressNames, (request, cancellationToken) => dispatch(request, initialize, cancellationToken));

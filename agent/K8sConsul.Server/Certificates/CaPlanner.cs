@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Api;
+using K8sConsul.Gossip;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Certificates.Vault;
 using K8sConsul.Server.Modules;
@@ -13,7 +14,9 @@ namespace K8sConsul.Server.Certificates;
 /// two steps. Each failure is an <see cref="ApiRefusedException"/>.
 /// </remarks>
 /// <param name="primary">Null in the primary datacenter.</param>
-internal sealed class CaPlanner(ServerContext server, CaSigners signers, VaultProvider vault, PrimaryCaClient? primary)
+/// <param name="members">The members of the LAN pool.</param>
+internal sealed class CaPlanner(
+    ServerContext server, CaSigners signers, VaultProvider vault, PrimaryCaClient? primary, Func<IEnumerable<Member>> members)
 {
     private DateTimeOffset Now => server.Time.GetUtcNow();
 
@@ -39,7 +42,7 @@ internal sealed class CaPlanner(ServerContext server, CaSigners signers, VaultPr
         }
 
         return await TryKeepKeyAsync(ca, config, settings, cancellationToken).ConfigureAwait(false)
-            ?? await RotateToBuiltInAsync(ca, config, !config.ForceWithoutCrossSigning, cancellationToken).ConfigureAwait(false);
+            ?? await RotateToBuiltInAsync(ca, config, config.ForceWithoutCrossSigning, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>In the primary datacenter, replaces a generated root or Vault's intermediate before it expires.</summary>
@@ -54,11 +57,11 @@ internal sealed class CaPlanner(ServerContext server, CaSigners signers, VaultPr
 
         return ca.Records.Configuration is { } config
             && await server.Clock.IsDueAsync(now => CaTransitions.IsRootDue(ca, now), cancellationToken).ConfigureAwait(false)
-            ? await RotateToBuiltInAsync(ca, config, mustCrossSign: false, cancellationToken).ConfigureAwait(false)
+            ? await RotateToBuiltInAsync(ca, config, isForced: true, cancellationToken).ConfigureAwait(false)
             : null;
     }
 
-    /// <summary>Creates a new intermediate in Vault. In the primary datacenter, the root stays.</summary>
+    /// <summary>Creates a new intermediate in Vault. In the primary datacenter, it is below the root that Vault has now.</summary>
     public async ValueTask<CaRecords?> ReplaceIntermediateAsync(CaState ca, CancellationToken cancellationToken)
     {
         if (ca is not { UsesVault: true, Records.Configuration: { } config, ActiveRoot: { } root })
@@ -72,8 +75,34 @@ internal sealed class CaPlanner(ServerContext server, CaSigners signers, VaultPr
         }
 
         await RequireReadersAsync(config, cancellationToken).ConfigureAwait(false);
-        await vault.RequireRootAsync(ca.Settings, root, cancellationToken).ConfigureAwait(false);
-        return await AddIntermediateAsync(ca, config, root, cancellationToken).ConfigureAwait(false);
+        CaRootRecord inVault = await vault.ReadRootAsync(ca.Settings, ca.ClusterId, cancellationToken).ConfigureAwait(false)
+            ?? throw NotActiveRoot(ca, "restore it, or set the configuration again with ForceWithoutCrossSigning");
+        return inVault.Id == root.Id
+            ? await AddIntermediateAsync(ca, config, root, cancellationToken).ConfigureAwait(false)
+            : await FollowVaultRootAsync(ca, inVault, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Rotates to the root that has become the default issuer of <c>RootPKIPath</c>.</summary>
+    /// <remarks>
+    /// This is never forced, whatever the stored configuration says. The cross-signature keeps traffic flowing, and it proves that this
+    /// Vault has the key of the active root. A Vault that has lost its data must not supply a new root unasked.
+    /// </remarks>
+    public async ValueTask<CaRecords?> FollowVaultRootAsync(CaState ca, CaRootRecord root, CancellationToken cancellationToken)
+    {
+        if (ca.Records.Configuration is not { } config)
+        {
+            return null;
+        }
+
+        try
+        {
+            await RequireReadersAsync(config, cancellationToken).ConfigureAwait(false);
+            return await RotateToVaultAsync(ca, config, root, isForced: false, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ApiRefusedException refused)
+        {
+            throw NotActiveRoot(ca, "the rotation to it failed: " + refused.Message);
+        }
     }
 
     /// <summary>In a secondary datacenter, creates a key and has the primary's active root sign it.</summary>
@@ -83,24 +112,30 @@ internal sealed class CaPlanner(ServerContext server, CaSigners signers, VaultPr
         CaSettings.RequireSupported(config.Provider);
         await RequireReadersAsync(config, cancellationToken).ConfigureAwait(false);
         CaStatus status = await primary.GetStatusAsync(initialize: true, cancellationToken).ConfigureAwait(false);
-        CaRootRecord root = status.ActiveRoot ?? throw ApiRefusedException.Failed("the primary datacenter has no active root");
+        CaRootRecord root =
+            MeshRoots.WithoutParents(status.ActiveRoot ?? throw ApiRefusedException.Failed("the primary datacenter has no active root"));
         var settings = CaSettings.ReadStored(config.Config);
         if (config.Provider == CaSettings.VaultProvider)
         {
             var order = new IntermediateOrder(settings, status.ClusterId, root.RootCert, primary.SignIntermediateAsync);
-            return await vault.CreateIssuerAsync(order, Follow, cancellationToken).ConfigureAwait(false);
+            return await vault.CreateIssuerAsync(order, TriesAgentLeaf(ca, root), Follow, cancellationToken).ConfigureAwait(false);
         }
 
         var key = CaKey.Generate(settings);
         string intermediate = await primary.SignIntermediateAsync(key.CreateSigningRequest(), cancellationToken).ConfigureAwait(false);
         var record = new AgentCaRecord { Certificate = root.RootCert, IntermediateCertificate = intermediate, Key = key.Pem };
-        CaSigner? signer = CaSigner.TryOpen(record, status.ClusterId);
-        return signer?.ChainsTo(root.RootCert, [intermediate], Now) == true
-            ? CaTransitions.Follow(ca, config, status, root, record, Now)
-            : throw ApiRefusedException.Failed("the intermediate from the primary datacenter is not valid for its active root");
+        CaSigner signer = CaSigner.TryOpen(record, status.ClusterId)
+            ?? throw ApiRefusedException.Failed("the intermediate from the primary datacenter is not for the key of the request");
+        return Follow(NewIssuer.Of(record, signer, TriesAgentLeaf(ca, root), Now));
 
-        CaRecords Follow(NewIssuer issuer) => CaTransitions.Follow(ca, config, status, root, issuer.Key, Now);
+        CaRecords Follow(NewIssuer issuer) => CaTransitions.Follow(ca, config, status, root, issuer, Now);
     }
+
+    private static ApiRefusedException NotActiveRoot(CaState ca, string detail) =>
+        ApiRefusedException.Failed($"the default issuer of {ca.Settings.Vault.Root.Path} in Vault is not the active root; {detail}");
+
+    /// <summary>Only for another root. Refusing a renewal would not help the agents, and would stop the mesh too.</summary>
+    private bool TriesAgentLeaf(CaState ca, CaRootRecord root) => server.Options.SignsForClients && root.Id != ca.ActiveRoot?.Id;
 
     /// <summary>Checked before Vault is changed, so that a refused configuration leaves nothing there.</summary>
     private ValueTask RequireReadersAsync(CaConfigurationRecord config, CancellationToken cancellationToken) =>
@@ -139,33 +174,55 @@ internal sealed class CaPlanner(ServerContext server, CaSigners signers, VaultPr
                 ?? await AddIntermediateAsync(ca, config, active, cancellationToken).ConfigureAwait(false);
         }
 
-        bool mustCrossSign = !config.ForceWithoutCrossSigning;
-        string? crossSigned = await CrossSignAsync(ca, root, mustCrossSign, cancellationToken).ConfigureAwait(false);
-        return await vault.CreateIssuerAsync(
-            vault.OrderFromRoot(settings, config.ClusterId, root.RootCert),
-            issuer => CaTransitions.Rotate(ca, config, root, issuer, crossSigned, mustCrossSign, Now),
-            cancellationToken).ConfigureAwait(false);
+        return await RotateToVaultAsync(ca, config, root, config.ForceWithoutCrossSigning, cancellationToken).ConfigureAwait(false);
     }
 
     private Task<CaRecords> AddIntermediateAsync(
         CaState ca, CaConfigurationRecord config, CaRootRecord root, CancellationToken cancellationToken) => vault.CreateIssuerAsync(
             vault.OrderFromRoot(CaSettings.ReadStored(config.Config), config.ClusterId, root.RootCert),
-            issuer => CaTransitions.Activate(ca, config, CaTransitions.WithIntermediate(root, issuer.Key), issuer.Key, Now),
+            TriesAgentLeaf(ca, root),
+            issuer => CaTransitions.ActivateNew(ca, config, root, issuer, Now),
             cancellationToken);
 
-    private async ValueTask<CaRecords> RotateToBuiltInAsync(
-        CaState ca, CaConfigurationRecord config, bool mustCrossSign, CancellationToken cancellationToken)
+    private async ValueTask<CaRecords> RotateToVaultAsync(
+        CaState ca, CaConfigurationRecord config, CaRootRecord root, bool isForced, CancellationToken cancellationToken)
     {
-        NewIssuer issuer = CaTransitions.CreateRoot(CaSettings.ReadStored(config.Config), config.ClusterId, Now);
+        string? crossSigned = await PrepareRotationAsync(ca, root, isForced, cancellationToken).ConfigureAwait(false);
+        return await vault.CreateIssuerAsync(
+            vault.OrderFromRoot(CaSettings.ReadStored(config.Config), config.ClusterId, root.RootCert),
+            TriesAgentLeaf(ca, root),
+            issuer => CaTransitions.Rotate(ca, config, root, issuer, crossSigned, mustCrossSign: !isForced, Now),
+            cancellationToken).ConfigureAwait(false);
+    }
+
+    private async ValueTask<CaRecords> RotateToBuiltInAsync(
+        CaState ca, CaConfigurationRecord config, bool isForced, CancellationToken cancellationToken)
+    {
+        var settings = CaSettings.ReadStored(config.Config);
+        NewIssuer issuer = CaTransitions.CreateRoot(settings, config.ClusterId, server.Options.SignsForClients, Now);
         CaRootRecord root = CaCertificates.Describe(issuer.Key.Certificate, config.ClusterId);
-        string? crossSigned = await CrossSignAsync(ca, root, mustCrossSign, cancellationToken).ConfigureAwait(false);
-        return CaTransitions.Rotate(ca, config, root, issuer, crossSigned, mustCrossSign, Now);
+        string? crossSigned = await PrepareRotationAsync(ca, root, isForced, cancellationToken).ConfigureAwait(false);
+        return CaTransitions.Rotate(ca, config, root, issuer, crossSigned, mustCrossSign: !isForced, Now);
+    }
+
+    /// <param name="isForced">Whether running proxies may fail because of the rotation.</param>
+    /// <returns>The cross-signed copy of the next root, if there is one.</returns>
+    private ValueTask<string?> PrepareRotationAsync(CaState ca, CaRootRecord next, bool isForced, CancellationToken cancellationToken)
+    {
+        if (!isForced)
+        {
+            OlderProxies.RequireNone(ca, next, members(), server.Store.Current);
+        }
+
+        return CrossSignAsync(ca, next, isRequired: !isForced, cancellationToken);
     }
 
     /// <returns>Null if no cross-signing is needed, or if it is impossible and not required.</returns>
     private async ValueTask<string?> CrossSignAsync(CaState ca, CaRootRecord next, bool isRequired, CancellationToken cancellationToken)
     {
-        if (ca.ActiveRoot is not { } previous || previous.Id == next.Id)
+        // A root that was only issued again, with its name and key, needs no cross-signature.
+        using X509Certificate2 certificate = CaCertificates.Parse(next.RootCert)[0];
+        if (ca.ActiveRoot is not { } previous || CaCertificates.Parse(previous.RootCert).Any(old => MeshRoots.AreSameCa(old, certificate)))
         {
             return null;
         }
@@ -178,7 +235,6 @@ internal sealed class CaPlanner(ServerContext server, CaSigners signers, VaultPr
 
         try
         {
-            using var certificate = X509Certificate2.CreateFromPem(next.RootCert);
             return await signers.Of(ca).CrossSignAsync(certificate, cancellationToken).ConfigureAwait(false);
         }
         catch (ApiRefusedException refused)

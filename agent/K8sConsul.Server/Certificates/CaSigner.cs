@@ -46,12 +46,15 @@ internal sealed class CaSigner(X509Certificate2 certificate, CaKey key, string c
     /// <summary>
     /// The copy of the next root that Vault is to cross-sign. Vault keeps the lifetime of its input, which for a root is years.
     /// </summary>
-    public static string CrossSigningTemplate(X509Certificate2 next, DateTimeOffset now)
+    /// <param name="issuer">The root that will sign.</param>
+    public static string CrossSigningTemplate(X509Certificate2 next, X509Certificate2 issuer, DateTimeOffset now)
     {
+        // If both roots have the same name, Vault does not add the issuer's key ID, and verifiers would take the copy for self-signed.
+        CertificateRequest request = CopyOf(next);
+        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier(CaCertificates.KeyId(issuer)));
         X509SignatureGenerator anyKey = CaKey.Generate(new CaSettings()).Generator;
         DateTimeOffset start = now - ClockSkew;
-        using X509Certificate2 copy =
-            CopyOf(next).Create(next.SubjectName, anyKey, start, start + CrossSignedTtl, SerialBytes(serial: null));
+        using X509Certificate2 copy = request.Create(next.SubjectName, anyKey, start, start + CrossSignedTtl, SerialBytes(serial: null));
         return copy.ExportCertificatePem();
     }
 
@@ -83,18 +86,6 @@ internal sealed class CaSigner(X509Certificate2 certificate, CaKey key, string c
 
     /// <summary>Signs a copy of the next root, through which the leaves of the next root chain to this root.</summary>
     public string CrossSign(X509Certificate2 next, DateTimeOffset now) => Sign(CopyOf(next), CrossSignedTtl, serial: null, now);
-
-    /// <summary>Whether a leaf of this signer is valid now for a peer that trusts only <paramref name="root"/>.</summary>
-    public bool ChainsTo(string root, IEnumerable<string> intermediates, DateTimeOffset now)
-    {
-        if (now >= Lifetime.NotAfter)
-        {
-            return false;
-        }
-
-        using var probe = X509Certificate2.CreateFromPem(SignLeaf(LeafProfile.Probe(TrustDomain), now));
-        return CaCertificates.Verify(probe, CaCertificates.Parse(intermediates), CaCertificates.Parse(root), now);
-    }
 
     private string Sign(CertificateRequest request, TimeSpan ttl, ulong? serial, DateTimeOffset now)
     {

@@ -27,7 +27,7 @@ internal sealed class CaState
         AgentOnlySigner = AgentOnlyKey is null ? null : CaSigner.TryOpen(AgentOnlyKey, ClusterId);
         if (records.Configuration is { } config && records.Roots.FirstOrDefault(static root => root.Active) is { } active)
         {
-            ActiveRoot = active;
+            ActiveRoot = MeshRoots.WithoutParents(active);
             ClusterId = config.ClusterId;
 
             // Consul's releases derive the key's ID in different ways, so the key is found by its root.
@@ -41,7 +41,7 @@ internal sealed class CaState
                     : Signer?.Certificate;
                 Signing = signing is null ? null : Lifetime.Of(signing);
                 Chain = CaCertificates.Concat(
-                    CrossSignedOf(active).Prepend(Key.IntermediateCertificate).Where(static pem => pem.Length > 0));
+                    CrossSignedOf(ActiveRoot).Prepend(Key.IntermediateCertificate).Where(static pem => pem.Length > 0));
             }
         }
 
@@ -52,7 +52,8 @@ internal sealed class CaState
                 CreateIndex = key.CreateIndex,
                 ModifyIndex = key.ModifyIndex,
             });
-        Roots = [.. records.Roots.Concat(agentOnly).DistinctBy(static root => root.Id, StringComparer.Ordinal)];
+        IEnumerable<CaRootRecord> stored = records.Roots.Select(MeshRoots.WithoutParents);
+        Roots = [.. stored.Concat(agentOnly).DistinctBy(static root => root.Id, StringComparer.Ordinal)];
         _roots = CaCertificates.Parse(Roots.Select(static root => root.RootCert));
         _intermediates = CaCertificates.Parse(Roots.SelectMany(static root => root.IntermediateCerts));
     }
@@ -68,7 +69,7 @@ internal sealed class CaState
     /// <summary>Empty while there is no root.</summary>
     public string ClusterId { get; }
 
-    /// <summary>All trusted roots, including those of agent-only keys.</summary>
+    /// <summary>All trusted roots, including those of agent-only keys, as they may be published.</summary>
     public IReadOnlyList<CaRootRecord> Roots { get; }
 
     /// <summary>The root of new service leaves; null until the mesh is first used.</summary>
@@ -117,7 +118,7 @@ internal sealed class CaState
     /// </summary>
     public string AgentIssuers(DateTimeOffset now) =>
         (CanSign(now) ? Key : AgentOnlyKey) is { } key
-            ? CaCertificates.Concat([key.Certificate, key.IntermediateCertificate])
+            ? CaCertificates.Concat([MeshRoots.FirstOf(key.Certificate), MeshRoots.FirstOf(key.IntermediateCertificate)])
             : string.Empty;
 
     public bool CanSign(DateTimeOffset now) => now < Signing?.NotAfter;

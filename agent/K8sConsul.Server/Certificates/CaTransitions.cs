@@ -62,24 +62,28 @@ internal static class CaTransitions
 
     /// <summary>Adopts the primary's trust domain and roots, with a key whose intermediate the primary's active root has signed.</summary>
     public static CaRecords Follow(
-        CaState ca, CaConfigurationRecord config, CaStatus primary, CaRootRecord root, AgentCaRecord key, DateTimeOffset now)
+        CaState ca, CaConfigurationRecord config, CaStatus primary, CaRootRecord root, NewIssuer issuer, DateTimeOffset now)
     {
         CaRootRecord known = ca.Roots.FirstOrDefault(own => own.Id == root.Id) ?? root with { CreateIndex = 0 };
         root = known with { IntermediateCerts = [.. root.IntermediateCerts.Union(known.IntermediateCerts, StringComparer.Ordinal)] };
-        CaRecords next = Activate(ca, config with { ClusterId = primary.ClusterId }, WithIntermediate(root, key), key, now);
+        CaRecords next = ActivateNew(ca, config with { ClusterId = primary.ClusterId }, root, issuer, now);
         return next with { Roots = Union(next.Roots, primary.Roots.Select(static other => other with { CreateIndex = 0 })) };
     }
 
-    /// <summary>Adds the key's intermediate. Earlier ones stay until they expire: servers verify agents' certificates with them.</summary>
-    public static CaRootRecord WithIntermediate(CaRootRecord root, AgentCaRecord key) => root with
+    /// <summary>Every new key becomes active here, and only if its trial leaves are valid with the chain that will be sent.</summary>
+    /// <exception cref="ApiRefusedException">Peers would refuse the issuer's leaves.</exception>
+    public static CaRecords ActivateNew(CaState ca, CaConfigurationRecord config, CaRootRecord root, NewIssuer issuer, DateTimeOffset now)
     {
-        IntermediateCerts = [.. root.IntermediateCerts.TakeLast(IntermediatesMax - 1), key.IntermediateCertificate],
-        SigningKeyId = CaCertificates.Hex(CaCertificates.KeyId(CaCertificates.Parse(key.IntermediateCertificate)[0])),
-    };
+        issuer.RequireValid(root.RootCert, [.. CaState.CrossSignedOf(root)], now);
+        AgentCaRecord key = issuer.Key;
+        return Activate(ca, config, key.IntermediateCertificate.Length > 0 ? WithIntermediate(root, key) : root, key, now);
+    }
 
     /// <summary>Makes the given root the active root, and the given key the only key. All other roots stay trusted.</summary>
     public static CaRecords Activate(CaState ca, CaConfigurationRecord config, CaRootRecord root, AgentCaRecord key, DateTimeOffset now)
     {
+        // The key is found by the text of its root, which may have been stored with the CAs above it.
+        key = key with { Certificate = root.RootCert };
         if (key.VaultIssuerId is null)
         {
             // Consul 1.8 finds the key by this ID, and later releases migrate from it.
@@ -160,7 +164,7 @@ internal static class CaTransitions
 
     /// <summary>Makes a new root the active one.</summary>
     /// <param name="crossSigned">The copy of the new root that the active root has signed, or null.</param>
-    /// <exception cref="ApiRefusedException">There are too many roots, or a required cross-signature is not valid.</exception>
+    /// <exception cref="ApiRefusedException">There are too many roots, or peers would refuse the new leaves.</exception>
     public static CaRecords Rotate(
         CaState ca,
         CaConfigurationRecord config,
@@ -178,22 +182,19 @@ internal static class CaTransitions
         // The root may be one that was rotated out, and whose intermediates have signed certificates that are still valid.
         CaRootRecord known = ca.Roots.FirstOrDefault(own => own.Id == root.Id) ?? root;
         IEnumerable<string> intermediates = known.IntermediateCerts.Union(root.IntermediateCerts, StringComparer.Ordinal);
+        string? crossSigningError = null;
         if (ca.ActiveRoot is { } previous && previous.Id != root.Id)
         {
-            intermediates = intermediates.Except(CaState.CrossSignedOf(known), StringComparer.Ordinal);
-            if (crossSigned is not null && issuer.ChainsTo(previous.RootCert, [crossSigned], now))
-            {
-                intermediates = intermediates.Append(crossSigned);
-            }
-            else if (mustCrossSign)
-            {
-                throw CannotCrossSign();
-            }
+            string[] link = crossSigned is null ? [] : [crossSigned];
+            crossSigningError = issuer.FindServiceError(previous.RootCert, link, now);
+            intermediates = intermediates
+                .Except(CaState.CrossSignedOf(known), StringComparer.Ordinal)
+                .Concat(crossSigningError is null ? link : []);
         }
 
-        root = root with { IntermediateCerts = [.. intermediates] };
-        AgentCaRecord key = issuer.Key;
-        return Activate(ca, config, key.IntermediateCertificate.Length > 0 ? WithIntermediate(root, key) : root, key, now);
+        // A fault of the new CA itself is reported first, because forcing the rotation would not help.
+        CaRecords next = ActivateNew(ca, config, root with { IntermediateCerts = [.. intermediates] }, issuer, now);
+        return mustCrossSign && crossSigningError is not null ? throw CannotCrossSign(crossSigningError) : next;
     }
 
     public static ApiRefusedException CannotCrossSign(string? cause = null) => ApiRefusedException.Failed(
@@ -202,7 +203,7 @@ internal static class CaTransitions
 
     /// <summary>Creates a root of the built-in provider.</summary>
     /// <exception cref="ApiRefusedException">The key or the certificate of the settings cannot be used.</exception>
-    public static NewIssuer CreateRoot(CaSettings settings, string clusterId, DateTimeOffset now)
+    public static NewIssuer CreateRoot(CaSettings settings, string clusterId, bool withAgentLeaf, DateTimeOffset now)
     {
         CaKey? key = settings.PrivateKey.Length == 0 ? CaKey.Generate(settings) : CaKey.TryImport(settings.PrivateKey);
         if (key is null || !CaKey.IsSupported(key.PublicKey))
@@ -215,15 +216,25 @@ internal static class CaTransitions
         string root = settings.RootCert.Length > 0 ? settings.RootCert : CaSigner.CreateRoot(key, clusterId, settings.RootTtl, now);
         if (root.AsSpan().Count("-----BEGIN") != 1 || CaCertificates.Parse(root) is not [var certificate] || !key.Matches(certificate))
         {
-            throw CaSettings.Invalid("RootCert must be one PEM certificate, for the key in PrivateKey");
+            throw CaSettings.Invalid("RootCert must be one PEM certificate, for the key in PrivateKey, without the CAs above it");
         }
 
         var signer = new CaSigner(certificate, key, clusterId);
+        if (now < signer.Lifetime.NotBefore || now >= signer.Lifetime.NotAfter)
+        {
+            throw CaSettings.Invalid("RootCert has expired or is not valid yet");
+        }
+
         var record = new AgentCaRecord { Certificate = certificate.ExportCertificatePem() + "\n", Key = key.Pem };
-        return signer.ChainsTo(root, [], now)
-            ? new NewIssuer(record, signer.SignLeaf(LeafProfile.Probe(signer.TrustDomain), now))
-            : throw CaSettings.Invalid("RootCert is not valid now, or may not sign certificates for " + signer.TrustDomain);
+        return NewIssuer.Of(record, signer, withAgentLeaf, now);
     }
+
+    /// <summary>Adds the key's intermediate. Earlier ones stay until they expire: servers verify agents' certificates with them.</summary>
+    private static CaRootRecord WithIntermediate(CaRootRecord root, AgentCaRecord key) => root with
+    {
+        IntermediateCerts = [.. root.IntermediateCerts.TakeLast(IntermediatesMax - 1), key.IntermediateCertificate],
+        SigningKeyId = CaCertificates.Hex(CaCertificates.KeyId(CaCertificates.Parse(key.IntermediateCertificate)[0])),
+    };
 
     /// <summary>
     /// Returns all roots, marked as rotated out. Each records when its last leaf expires, because the leaf TTL may be lowered later.
@@ -233,7 +244,8 @@ internal static class CaTransitions
         .. ca.Roots.Select(root =>
         {
             DateTimeOffset rotatedOut = root.Active || root.RotatedOutAt == default ? now : root.RotatedOutAt;
-            DateTimeOffset lastLeaf = rotatedOut + (ca.Records.Roots.Contains(root) ? ca.Settings.LeafTtl : CaState.AgentTtlMax);
+            bool isOfMesh = ca.Records.Roots.Any(stored => stored.Id == root.Id);
+            DateTimeOffset lastLeaf = rotatedOut + (isOfMesh ? ca.Settings.LeafTtl : CaState.AgentTtlMax);
             return root with
             {
                 Active = false,

@@ -26,7 +26,8 @@ public static class InitialCaSettings
 
             // Only creating a CA shows whether the key and the certificate can be used together.
             string clusterId = config.ClusterId.Length > 0 ? config.ClusterId : Uuid.Create();
-            _ = CaTransitions.CreateRoot(CaSettings.ReadStored(config.Config), clusterId, now);
+            NewIssuer issuer = CaTransitions.CreateRoot(CaSettings.ReadStored(config.Config), clusterId, withAgentLeaf: false, now);
+            issuer.RequireValid(issuer.Key.Certificate, [], now);
             return null;
         }
         catch (ApiRefusedException refused)

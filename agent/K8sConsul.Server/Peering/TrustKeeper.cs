@@ -44,7 +44,7 @@ internal sealed partial class TrustKeeper(ServerContext server) : IDisposable
         return new TrustBundle
         {
             TrustDomain = CaSigner.TrustDomainOf(configuration.ClusterId),
-            Roots = CaCertificates.Concat(ca.Roots.Select(static root => root.RootCert)),
+            Roots = CaCertificates.Concat(ca.Roots.Select(static root => MeshRoots.FirstOf(root.RootCert))),
             HasMeshGateway = state.MeshGatewayHealth(watches).Instances.Count > 0,
         };
     }

@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Net.Http.Json;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using K8sConsul.EndToEnd.Tests.MeshProxy;
 
@@ -57,6 +58,7 @@ public sealed class VaultTrafficTests : IAsyncLifetime
         [
             async () => name = await RotateWithKillsAsync(),
             () => RenewTwiceAsync(name),
+            () => RotateInVaultAsync(name),
             () => LetTokensLapseAsync(name),
             InterruptVaultAsync,
             async () => await (await _cluster.LeaderAsync()).PutAsync("connect/ca/configuration", """{"Provider": "consul"}"""),
@@ -136,6 +138,20 @@ public sealed class VaultTrafficTests : IAsyncLifetime
         await (await StartCallerAsync(AgentProcess.Program)).Proxy.KillAsync();
         await _vault.WriteAsync($"sys/mounts/{name}-root/tune", new { max_lease_ttl = "87600h" });
         await ConfigureAsync(await _cluster.LeaderAsync(), name, Token(VaultServer.RootToken));
+    }
+
+    /// <summary>The next root has the name of the last one. A new leader looks at once, where the old one would within a minute.</summary>
+    private async Task RotateInVaultAsync(string name)
+    {
+        JsonNode before = await ActiveRootAsync();
+        using var root = X509Certificate2.CreateFromPem((string)before["RootCert"]!);
+        var next = new { common_name = root.GetNameInfo(X509NameType.SimpleName, forIssuer: false), key_type = "ec", ttl = "87000h" };
+        JsonNode created = await _vault.WriteAsync($"{name}-root/root/rotate/internal", next);
+        await _vault.WriteAsync($"{name}-root/root/replace", new { @default = created["data"]!["issuer_id"] });
+        AgentProcess leader = await _cluster.LeaderAsync();
+        await leader.KillAsync();
+        await RestartAsync(leader);
+        await Eventually.TrueAsync("the root is followed", async () => (string?)(await ActiveRootAsync())["ID"] != (string?)before["ID"]);
     }
 
     /// <summary>A given token is reported at its maximum lifetime. A login is repeated instead.</summary>

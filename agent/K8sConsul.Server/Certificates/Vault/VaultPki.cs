@@ -15,6 +15,9 @@ namespace K8sConsul.Server.Certificates.Vault;
 /// </remarks>
 internal sealed class VaultPki(VaultClient client, VaultMount mount)
 {
+    /// <summary>Bounds the requests of one walk through the issuers or keys of a mount.</summary>
+    public const int IssuersMax = 256;
+
     /// <summary>
     /// Consul's role <c>leaf-cert</c> takes the names from the signing request, and ours must not. With a name of its own, the servers of
     /// both products can use one mount during a migration.
@@ -46,10 +49,6 @@ internal sealed class VaultPki(VaultClient client, VaultMount mount)
         await FindAsync("ca/pem", query: "", cancellationToken).ConfigureAwait(false) is { StatusCode: 200 } ca
             ? CertificateIn(ca.Text)
             : null;
-
-    /// <summary>The default issuer's certificate, and those above it that Vault knows.</summary>
-    public async Task<X509Certificate2Collection> ReadChainAsync(CancellationToken cancellationToken) =>
-        CaCertificates.Parse((await FindAsync("ca_chain", query: "", cancellationToken).ConfigureAwait(false))?.Text ?? string.Empty);
 
     public Task GenerateRootAsync(CaSettings settings, string clusterId, CancellationToken cancellationToken)
     {
@@ -89,8 +88,14 @@ internal sealed class VaultPki(VaultClient client, VaultMount mount)
     }
 
     /// <summary>Vault keeps all of the template but its issuer, and does not check its signature.</summary>
-    public Task<X509Certificate2> SignSelfIssuedAsync(string template, CancellationToken cancellationToken) =>
-        SignAsync("root/sign-self-issued", new JsonObject { ["certificate"] = template }, cancellationToken);
+    /// <param name="root">The issuer that is to sign. After a rotation in Vault, it is no longer the default.</param>
+    public async Task<X509Certificate2> SignSelfIssuedAsync(X509Certificate2 root, string template, CancellationToken cancellationToken)
+    {
+        string issuer = await FindIssuerPathAsync(root, cancellationToken).ConfigureAwait(false)
+            ?? throw ApiRefusedException.Failed($"{mount.Path} in Vault no longer has the active root");
+        var body = new JsonObject { ["certificate"] = template };
+        return await SignAsync(issuer + "/sign-self-issued", body, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <returns>The ID of the new issuer.</returns>
     public async Task<string> ImportAsync(string certificate, string keyId, CancellationToken cancellationToken)
@@ -214,6 +219,28 @@ internal sealed class VaultPki(VaultClient client, VaultMount mount)
         {
             throw ApiRefusedException.Failed(failure.Message);
         }
+    }
+
+    /// <summary>Reads only paths that need no policy. The default issuer has a path of its own, which existing policies name.</summary>
+    private async Task<string?> FindIssuerPathAsync(X509Certificate2 wanted, CancellationToken cancellationToken)
+    {
+        using X509Certificate2? current = await ReadCaAsync(cancellationToken).ConfigureAwait(false);
+        if (current is not null && MeshRoots.AreSameCa(current, wanted))
+        {
+            return "root";
+        }
+
+        foreach (string id in (await ListIssuersAsync(cancellationToken).ConfigureAwait(false)).Take(IssuersMax))
+        {
+            JsonElement issuer = await SendAsync(HttpMethod.Get, $"issuer/{id}/json", body: null, cancellationToken).ConfigureAwait(false);
+            using X509Certificate2 certificate = CertificateIn(issuer.Text("certificate"));
+            if (MeshRoots.AreSameCa(certificate, wanted))
+            {
+                return "issuer/" + id;
+            }
+        }
+
+        return null;
     }
 
     private X509Certificate2 CertificateIn(string pem) => CaCertificates.Parse(pem) is [var first, ..]

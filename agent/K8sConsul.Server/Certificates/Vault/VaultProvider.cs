@@ -12,12 +12,6 @@ namespace K8sConsul.Server.Certificates.Vault;
 /// <remarks>It never unmounts a path, and deletes only keys that it has named itself, and their issuers.</remarks>
 internal sealed partial class VaultProvider(VaultClients clients, VaultMonitor monitor, TimeProvider time, ILogger<VaultProvider> logger)
 {
-    /// <summary>Bounds the chain above a root, which every proxy is sent.</summary>
-    private const int ParentsMax = 8;
-
-    /// <summary>Bounds the requests of one cleanup.</summary>
-    private const int IssuersMax = 256;
-
     /// <summary>A younger key without an issuer may belong to a renewal that is still running.</summary>
     private static readonly TimeSpan AbandonedKeyAge = TimeSpan.FromHours(1);
 
@@ -28,10 +22,7 @@ internal sealed partial class VaultProvider(VaultClients clients, VaultMonitor m
         : throw CaSettings.Invalid(CaSettings.RootPathMissing);
 
     /// <summary>Returns the CA at the root's path, which is mounted and generated if necessary.</summary>
-    /// <remarks>
-    /// That CA may itself be an intermediate. Its parents are then published, for programs that need a complete chain, but proxies do not
-    /// trust them: whatever else they sign would become an identity of the mesh.
-    /// </remarks>
+    /// <remarks>That CA may itself be an intermediate. The CAs above it, which Vault has in <c>ca_chain</c>, are never read.</remarks>
     public async Task<CaRootRecord> EnsureRootAsync(CaSettings settings, string clusterId, CancellationToken cancellationToken)
     {
         VaultPki pki = RootPki(clients.For(settings.Vault), settings);
@@ -43,30 +34,15 @@ internal sealed partial class VaultProvider(VaultClients clients, VaultMonitor m
             root = await pki.ReadCaAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        if (root is null || !CaKey.IsSupported(root.PublicKey))
-        {
-            throw CaSettings.Invalid("RootPKIPath needs a default issuer with an ECDSA key, or an RSA key of 2048 to 8192 bits");
-        }
-
-        X509Certificate2Collection chain = await pki.ReadChainAsync(cancellationToken).ConfigureAwait(false);
-        IEnumerable<X509Certificate2> parents = chain.Where(one => one.Subject != root.Subject).Take(ParentsMax);
-        return CaCertificates.Describe(root.ExportCertificatePem() + "\n", clusterId) with
-        {
-            Name = "Vault CA Root Cert",
-            IntermediateCerts = [.. parents.Select(static one => one.ExportCertificatePem() + "\n")],
-        };
+        return Describe(root, clusterId);
     }
 
-    /// <summary>Only an operator may change the root. A Vault that lost its data must not get a new one unasked.</summary>
-    public async Task RequireRootAsync(CaSettings settings, CaRootRecord active, CancellationToken cancellationToken)
+    /// <returns>The default issuer at the root's path, or null if there is none.</returns>
+    public async Task<CaRootRecord?> ReadRootAsync(CaSettings settings, string clusterId, CancellationToken cancellationToken)
     {
-        X509Certificate2? root = await RootPki(clients.For(settings.Vault), settings).ReadCaAsync(cancellationToken).ConfigureAwait(false);
-        if (root is null || CaCertificates.Hex(root.GetCertHash()) != active.Id)
-        {
-            throw ApiRefusedException.Failed(
-                $"the default issuer of {settings.Vault.Root.Path} in Vault is not the active root; "
-                + "restore it, or set the configuration again with ForceWithoutCrossSigning");
-        }
+        VaultPki pki = RootPki(clients.For(settings.Vault), settings);
+        using X509Certificate2? root = await pki.ReadCaAsync(cancellationToken).ConfigureAwait(false);
+        return root is null ? null : Describe(root, clusterId);
     }
 
     public IntermediateOrder OrderFromRoot(CaSettings settings, string clusterId, string root)
@@ -79,10 +55,10 @@ internal sealed partial class VaultProvider(VaultClients clients, VaultMonitor m
             (request, cancellationToken) => signer.SignIntermediateAsync(KeyOf(request), request, cancellationToken).AsTask());
     }
 
-    /// <summary>Creates an issuer, and signs a leaf with it. If a step fails, it deletes what it has created.</summary>
+    /// <summary>Creates an issuer, and signs trial leaves with it. If a step fails, it deletes what it has created.</summary>
     /// <param name="activate">Computes the next version of the CA. It may refuse the issuer.</param>
     public async Task<CaRecords> CreateIssuerAsync(
-        IntermediateOrder order, Func<NewIssuer, CaRecords> activate, CancellationToken cancellationToken)
+        IntermediateOrder order, bool withAgentLeaf, Func<NewIssuer, CaRecords> activate, CancellationToken cancellationToken)
     {
         CaSettings settings = order.Settings;
         var pki = new VaultPki(clients.For(settings.Vault), settings.Vault.Intermediate);
@@ -103,10 +79,13 @@ internal sealed partial class VaultProvider(VaultClients clients, VaultMonitor m
                 Certificate = order.Root,
                 IntermediateCertificate = intermediate,
             };
-            var issuer = new NewIssuer(key, await ProbeAsync(settings, order.ClusterId, key, cancellationToken).ConfigureAwait(false));
-            return issuer.ChainsTo(order.Root, [], Now)
-                ? activate(issuer)
-                : throw ApiRefusedException.Failed("the leaves of the new intermediate are not valid for the root; check its constraints");
+            VaultSigner signer = SignerOf(settings, order.ClusterId, key);
+            string trustDomain = CaSigner.TrustDomainOf(order.ClusterId);
+            string ofService = await signer.SignLeafAsync(LeafProfile.Probe(trustDomain), cancellationToken).ConfigureAwait(false);
+            string? ofAgent = withAgentLeaf
+                ? await signer.SignLeafAsync(LeafProfile.AgentProbe(trustDomain), cancellationToken).ConfigureAwait(false)
+                : null;
+            return activate(new NewIssuer(key, ofService, ofAgent));
         }
         catch (ApiRefusedException)
         {
@@ -151,7 +130,7 @@ internal sealed partial class VaultProvider(VaultClients clients, VaultMonitor m
             IReadOnlyList<string> issuers = await pki.ListIssuersAsync(cancellationToken).ConfigureAwait(false);
             string defaultId = await pki.ReadDefaultIssuerAsync(cancellationToken).ConfigureAwait(false);
             var unused = keys.Keys.ToHashSet(StringComparer.Ordinal);
-            foreach (string issuerId in issuers.Take(IssuersMax))
+            foreach (string issuerId in issuers.Take(VaultPki.IssuersMax))
             {
                 (string keyId, Lifetime lifetime) = await pki.ReadIssuerAsync(issuerId, cancellationToken).ConfigureAwait(false);
                 unused.Remove(keyId);
@@ -171,7 +150,7 @@ internal sealed partial class VaultProvider(VaultClients clients, VaultMonitor m
                 }
             }
 
-            foreach (string keyId in unused.Where(id => IsAbandoned(keys[id], Now)).Take(IssuersMax))
+            foreach (string keyId in unused.Where(id => IsAbandoned(keys[id], Now)).Take(VaultPki.IssuersMax))
             {
                 if (await clock.IsDueAsync(now => IsAbandoned(keys[keyId], now), cancellationToken).ConfigureAwait(false))
                 {
@@ -184,6 +163,10 @@ internal sealed partial class VaultProvider(VaultClients clients, VaultMonitor m
             LogNotCleanedUp(refused.Message);
         }
     }
+
+    private static CaRootRecord Describe(X509Certificate2? root, string clusterId) => root is not null && CaKey.IsSupported(root.PublicKey)
+        ? CaCertificates.Describe(root.ExportCertificatePem() + "\n", clusterId) with { Name = "Vault CA Root Cert" }
+        : throw CaSettings.Invalid("RootPKIPath needs a default issuer with an ECDSA key, or an RSA key of 2048 to 8192 bits");
 
     private static PublicKey KeyOf(byte[] signingRequest)
     {
@@ -209,14 +192,14 @@ internal sealed partial class VaultProvider(VaultClients clients, VaultMonitor m
         }
     }
 
-    private ValueTask<string> ProbeAsync(CaSettings settings, string clusterId, AgentCaRecord key, CancellationToken cancellationToken)
-    {
-        var signer = new VaultSigner(clients.For(settings.Vault), settings, clusterId, key.Certificate, key, time)
+    private ValueTask<string> ProbeAsync(CaSettings settings, string clusterId, AgentCaRecord key, CancellationToken cancellationToken) =>
+        SignerOf(settings, clusterId, key).SignLeafAsync(LeafProfile.Probe(CaSigner.TrustDomainOf(clusterId)), cancellationToken);
+
+    private VaultSigner SignerOf(CaSettings settings, string clusterId, AgentCaRecord key) =>
+        new(clients.For(settings.Vault), settings, clusterId, key.Certificate, key, time)
         {
             Report = refusal => monitor.ReportSigning(settings.Vault, refusal),
         };
-        return signer.SignLeafAsync(LeafProfile.Probe(CaSigner.TrustDomainOf(clusterId)), cancellationToken);
-    }
 
     /// <summary>What cannot be deleted now is left to a later <see cref="CleanUpAsync"/>.</summary>
     private async Task DiscardAsync(VaultPki pki, string? issuerId, string keyId, CancellationToken cancellationToken)

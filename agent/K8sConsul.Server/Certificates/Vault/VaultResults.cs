@@ -2,6 +2,7 @@ using System.Formats.Asn1;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Contracts.Client;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Certificates.Vault;
@@ -11,7 +12,6 @@ namespace K8sConsul.Server.Certificates.Vault;
 internal static class VaultResults
 {
     private const string OtherKey = "is for another key";
-    private const string OtherIssuer = "is not valid now for the CA's root; check the clocks, and the default issuer of RootPKIPath";
 
     /// <summary>How far Vault's clock may be ahead before a lifetime looks too long.</summary>
     private static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(5);
@@ -33,7 +33,8 @@ internal static class VaultResults
     {
         _ when !HasKey(signed, key) => OtherKey,
         _ when !IsCa(signed) => "is not a CA",
-        _ when !CaCertificates.Verify(signed, [], CaCertificates.Parse(root), now) => OtherIssuer,
+        _ when new TrustedAuthorities(CaCertificates.Parse(root)).FindError(signed, [], now) is { } error =>
+            $"is not valid now for the CA's root: {error}; check the clocks, and the default issuer of RootPKIPath",
         _ => null,
     };
 

@@ -40,7 +40,7 @@ internal sealed class VaultSigner(
         TimeSpan left = Lifetime.Of(CaCertificates.Parse(root)[0]).NotAfter - time.GetUtcNow() - CaSigner.ClockSkew;
         if (left < CaSigner.ClockSkew)
         {
-            throw ApiRefusedException.Failed("the root in Vault has expired; change RootPKIPath to rotate it");
+            throw ApiRefusedException.Failed("the root in Vault has expired; rotate it in Vault, or change RootPKIPath");
         }
 
         TimeSpan ttl = settings.IntermediateTtl < left ? settings.IntermediateTtl : left;
@@ -51,8 +51,9 @@ internal sealed class VaultSigner(
 
     public async ValueTask<string> CrossSignAsync(X509Certificate2 next, CancellationToken cancellationToken)
     {
-        string template = CaSigner.CrossSigningTemplate(next, time.GetUtcNow());
-        using X509Certificate2 signed = await RootPki().SignSelfIssuedAsync(template, cancellationToken).ConfigureAwait(false);
+        using X509Certificate2 active = CaCertificates.Parse(root)[0];
+        string template = CaSigner.CrossSigningTemplate(next, active, time.GetUtcNow());
+        using X509Certificate2 signed = await RootPki().SignSelfIssuedAsync(active, template, cancellationToken).ConfigureAwait(false);
         return Accept(signed, VaultResults.FindCaError(signed, next.PublicKey, root, time.GetUtcNow()));
     }
 

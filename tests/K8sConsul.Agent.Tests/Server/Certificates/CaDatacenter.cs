@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Gossip;
 using K8sConsul.Mesh;
 using K8sConsul.Metrics;
 using K8sConsul.Raft;
@@ -60,7 +61,7 @@ internal sealed class CaDatacenter : IDisposable
             NullLoggerFactory.Instance,
             new(_metrics));
         _source = context.Source;
-        Module = new CaModule(context, (request, _, stop) => InvokeAsync(request, stop), static (_, _) => default);
+        Module = new CaModule(context, (request, _, stop) => InvokeAsync(request, stop), static (_, _) => default, () => Members);
         _router = new ApiRouter(CaModule.Routes(new(Module, options.Routes)));
     }
 
@@ -69,6 +70,8 @@ internal sealed class CaDatacenter : IDisposable
     public CaModule Module { get; }
 
     public CaState State => Module.States.Current;
+
+    public List<Member> Members { get; } = [];
 
     public bool HasOldServer { get; set; }
 

@@ -30,6 +30,7 @@ public sealed class VaultCaTests : IAsyncLifetime
         ToOtherRoot,
         ToBuiltIn,
         Renewal,
+        RotationInVault,
         Secondary,
     }
 
@@ -127,6 +128,7 @@ public sealed class VaultCaTests : IAsyncLifetime
     [InlineData(Change.ToOtherRoot)]
     [InlineData(Change.ToBuiltIn)]
     [InlineData(Change.Renewal)]
+    [InlineData(Change.RotationInVault)]
     [InlineData(Change.Secondary)]
     public async Task A_failure_between_any_two_steps_leaves_a_CA_that_signs_and_a_change_that_can_be_repeated(Change change)
     {
@@ -168,12 +170,9 @@ public sealed class VaultCaTests : IAsyncLifetime
     [Fact]
     public async Task A_prepared_root_below_another_CA_needs_only_the_documented_policy_and_its_parent_is_not_trusted()
     {
-        await MountAsync("company", "a-root", "a-mesh");
-        await _vault.WriteAsync("company/root/generate/internal", new { common_name = "company", key_type = "ec", ttl = "700h" });
-        JsonNode request = await _vault.WriteAsync("a-root/intermediate/generate/internal", new { common_name = "mesh", key_type = "ec" });
-        JsonNode signed = await _vault.WriteAsync(
-            "company/root/sign-intermediate", new { csr = request["data"]!["csr"], ttl = "600h", format = "pem_bundle" });
-        await _vault.WriteAsync("a-root/intermediate/set-signed", new { certificate = signed["data"]!["certificate"] });
+        await MountAsync("a-root", "a-mesh");
+        await CreateCompanyAsync();
+        await ImportBelowCompanyAsync("a-root", "mesh");
         string token = await _vault.CreateTokenAsync("""
             path "a-root/root/sign-intermediate" { capabilities = ["update"] }
             path "a-mesh/*" { capabilities = ["create", "read", "update", "delete", "list"] }
@@ -186,7 +185,8 @@ public sealed class VaultCaTests : IAsyncLifetime
 
         Assert.True(dc.Verifies(await dc.LeafAsync()));
         Assert.DoesNotContain(dc.State.Roots, static root => CaCertificates.Parse(root.RootCert).Any(one => one.Subject == "CN=company"));
-        Assert.Contains(CaCertificates.Parse(await dc.SendAsync("GET", "roots", query: "pem=true")), one => one.Subject == "CN=company");
+        string bundle = await dc.SendAsync("GET", "roots", query: "pem=true");
+        Assert.DoesNotContain(CaCertificates.Parse(bundle), static one => one.Subject == "CN=company");
         ApiRefusedException refused = await Assert.ThrowsAsync<ApiRefusedException>(() => dc.ConfigureAsync("{}"));
         Assert.Contains("sign-self-issued: status 403", refused.Message);
         Assert.Equal(500, refused.Status);
@@ -194,7 +194,68 @@ public sealed class VaultCaTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_lost_issuer_or_role_is_replaced_but_a_changed_root_is_not_adopted()
+    public async Task A_root_whose_path_length_allows_no_intermediate_is_refused_and_leaves_no_key()
+    {
+        await MountAsync("a-root", "a-mesh");
+        await CreateCompanyAsync();
+        await ImportBelowCompanyAsync("a-root", "mesh", pathLength: 0);
+
+        // Vault does not list an empty mount.
+        await _vault.WriteAsync("a-mesh/keys/generate/internal", new { key_name = "theirs", key_type = "ec" });
+        CaDatacenter dc = Start();
+
+        await Assert.ThrowsAsync<ApiRefusedException>(() => dc.ConfigureAsync(Config("a"), provider: "vault"));
+
+        Assert.False(dc.State.IsInitialized);
+        Assert.Single((await _vault.ReadAsync("a-mesh/keys?list=true"))["data"]!["keys"]!.AsArray());
+    }
+
+    /// <summary>Vault's own guide gives the next root the name of the last one.</summary>
+    [Theory]
+    [InlineData("next", false)]
+    [InlineData("mesh", false)]
+    [InlineData("next", true)]
+    [InlineData("mesh", true)]
+    public async Task A_rotation_in_Vault_is_followed_as_soon_as_the_policy_allows_cross_signing(string name, bool isBelowCompany)
+    {
+        const string Rules = """
+            path "a-root/root/sign-intermediate" { capabilities = ["update"] }
+            path "a-mesh/*" { capabilities = ["create", "read", "update", "delete", "list"] }
+
+            """;
+        await MountAsync("a-root", "a-mesh");
+        await CreateCompanyAsync();
+        await AddRootAsync("mesh");
+        string policy = await _vault.CreatePolicyAsync(Rules);
+        JsonNode created = await _vault.WriteAsync("auth/token/create", new { policies = new[] { policy } });
+        CaDatacenter dc1 = Start();
+        CaDatacenter dc2 = Start(dc1);
+        await dc1.ConfigureAsync(Config("a", $$""" ,"Token":"{{created["auth"]!["client_token"]}}" """), force: true, provider: "vault");
+        (string near, string far, CaState before) = (await dc1.LeafAsync(), await dc2.LeafAsync(), dc1.State);
+
+        await _vault.WriteAsync("a-root/root/replace", new { @default = await AddRootAsync(name) });
+
+        await Assert.ThrowsAsync<ApiRefusedException>(dc1.ReconcileAsync);
+        Assert.Contains("sign-self-issued: status 403", dc1.Module.VaultProblem);
+        Assert.Equal(before.ActiveRoot!.Id, dc1.State.ActiveRoot!.Id);
+        Assert.True(dc2.Verifies(await dc1.LeafAsync()));
+
+        const string CrossSigning = """path "a-root/issuer/+/sign-self-issued" { capabilities = ["update"] }""";
+        await _vault.WriteAsync("sys/policies/acl/" + policy, new { policy = Rules + CrossSigning });
+        await dc1.ReconcileAsync();
+        await dc2.ReconcileAsync();
+
+        Assert.NotEqual(before.ActiveRoot.Id, dc1.State.ActiveRoot.Id);
+        Assert.Equal(dc1.State.ActiveRoot.Id, dc2.State.ActiveRoot!.Id);
+        Assert.All([near, far], old => Assert.True(dc1.Verifies(old)));
+        Assert.All([await dc1.LeafAsync(), await dc2.LeafAsync()], leaf => Assert.True(dc1.Verifies(leaf, before) && dc1.Verifies(leaf)));
+
+        Task<string> AddRootAsync(string commonName) =>
+            isBelowCompany ? ImportBelowCompanyAsync("a-root", commonName) : GenerateRootAsync("a-root", commonName);
+    }
+
+    [Fact]
+    public async Task A_lost_issuer_or_role_is_replaced_but_a_root_that_cannot_be_cross_signed_is_not_adopted()
     {
         CaDatacenter dc = Start();
         await dc.ConfigureAsync(Config("a"), provider: "vault");
@@ -213,6 +274,8 @@ public sealed class VaultCaTests : IAsyncLifetime
         await _vault.DeleteAsync("a-root/root");
         await _vault.DeleteAsync("sys/mounts/a-mesh");
         Assert.Contains("is not the active root", (await Assert.ThrowsAsync<ApiRefusedException>(dc.ReconcileAsync)).Message);
+        await GenerateRootAsync("a-root", "unrelated");
+        Assert.Contains("no longer has the active root", (await Assert.ThrowsAsync<ApiRefusedException>(dc.ReconcileAsync)).Message);
         Assert.Equal(root, dc.State.ActiveRoot!.Id);
     }
 
@@ -291,6 +354,31 @@ public sealed class VaultCaTests : IAsyncLifetime
     private Task MountAsync(params string[] paths) =>
         Task.WhenAll(paths.Select(path => _vault.WriteAsync("sys/mounts/" + path, new { type = "pki" })));
 
+    /// <returns>The ID of the issuer. Only the first one of a mount becomes its default.</returns>
+    private async Task<string> GenerateRootAsync(string mount, string name)
+    {
+        var root = new { common_name = name, key_type = "ec", ttl = "700h" };
+        return (string)(await _vault.WriteAsync(mount + "/root/rotate/internal", root))["data"]!["issuer_id"]!;
+    }
+
+    private async Task CreateCompanyAsync()
+    {
+        await MountAsync("company");
+        await GenerateRootAsync("company", "company");
+    }
+
+    /// <returns>The ID of the issuer. The mount also gets the company's root, for its <c>ca_chain</c>.</returns>
+    private async Task<string> ImportBelowCompanyAsync(string mount, string name, int pathLength = 2)
+    {
+        JsonNode request = await _vault.WriteAsync(mount + "/intermediate/generate/internal", new { common_name = name, key_type = "ec" });
+        JsonNode signed = await _vault.WriteAsync(
+            "company/root/sign-intermediate",
+            new { csr = request["data"]!["csr"], common_name = name, ttl = "600h", format = "pem_bundle", max_path_length = pathLength });
+        JsonNode imported =
+            await _vault.WriteAsync(mount + "/intermediate/set-signed", new { certificate = signed["data"]!["certificate"] });
+        return imported["data"]!["mapping"]!.AsObject().Single(pair => (string?)pair.Value == (string?)request["data"]!["key_id"]).Key;
+    }
+
     /// <summary>The mount's limit cuts the first intermediate to six minutes. Later ones get a long lifetime again.</summary>
     private async Task ConfigureShortIntermediateAsync(CaDatacenter dc, string name)
     {
@@ -353,6 +441,13 @@ public sealed class VaultCaTests : IAsyncLifetime
         {
             await ConfigureShortIntermediateAsync(dc, name);
             _time.Shift = TimeSpan.FromMinutes(3);
+            return static (leader, cancellationToken) => leader.Module.Manager.ReconcileAsync(cancellationToken);
+        }
+
+        if (change == Change.RotationInVault)
+        {
+            await dc.ConfigureAsync(Config(name), provider: "vault");
+            await _vault.WriteAsync(name + "-root/root/replace", new { @default = await GenerateRootAsync(name + "-root", name) });
             return static (leader, cancellationToken) => leader.Module.Manager.ReconcileAsync(cancellationToken);
         }
 
