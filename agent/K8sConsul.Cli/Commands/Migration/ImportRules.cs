@@ -6,6 +6,7 @@ using K8sConsul.Server.Certificates;
 using K8sConsul.State.Codec;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Migration;
+using K8sConsul.State.Records;
 
 namespace K8sConsul.Cli.Commands.Migration;
 
@@ -42,10 +43,29 @@ internal static class ImportRules
             {
                 findings.Add(Severity.Loss, new ItemId(ItemId.CaConfig, string.Empty), $"the CA could not sign with Vault: {error}");
             }
+
+            if (record.Type == CommandType.ConnectCa)
+            {
+                CheckRoot(CaCodec.ReadRoot(ref reader), findings);
+            }
         }
 
         CheckSessions(archive, restored, findings);
         return restored;
+    }
+
+    private static void CheckRoot(CaRootRecord root, Findings findings)
+    {
+        var id = new ItemId(ItemId.CaRoot, root.Id);
+        if (ImportedCaSettings.HasParent(root))
+        {
+            findings.Add(Severity.Note, id, "is not self-signed, so all mesh proxies must be of K8sConsul 2.2 or later");
+        }
+
+        if (ImportedCaSettings.HasFurtherCertificates(root))
+        {
+            findings.Add(Severity.Note, id, "has several certificates; only the first stays trusted, and not the CAs above it");
+        }
     }
 
     private static void CheckItem(ItemId id, Fields item, Findings findings)
