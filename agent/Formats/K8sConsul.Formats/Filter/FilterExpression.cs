@@ -66,6 +66,59 @@ public sealed class FilterExpression
         return filter is not null;
     }
 
+    /// <summary>
+    /// Tells whether the result for a row depends on a term whose truth is unknown, by three-valued logic: <c>false and unknown</c> is
+    /// false, and <c>true or unknown</c> is true. If it does not, the predicate of <see cref="TryBind{T}"/> gives the right result.
+    /// </summary>
+    /// <param name="schema">One to which the expression can be bound.</param>
+    /// <param name="row">The row to test.</param>
+    /// <param name="isUnknown">True for a term that reads something that is not known of the row.</param>
+    /// <returns>The first such term, or null if the other terms decide.</returns>
+    public FilterTerm? FindUndecided<T>(FilterSchema<T> schema, T row, Predicate<FilterTerm> isUnknown)
+    {
+        ArgumentNullException.ThrowIfNull(schema);
+        ArgumentNullException.ThrowIfNull(isUnknown);
+        return Evaluate(_root).Unknown;
+
+        (bool Holds, FilterTerm? Unknown) Evaluate(FilterNode node)
+        {
+            switch (node)
+            {
+                case FilterNode.Not not:
+                    (bool holds, FilterTerm? unknown) = Evaluate(not.Operand);
+                    return (!holds, unknown);
+                case FilterNode.All all:
+                    return EvaluateEach(all.Operands, stopOn: false);
+                case FilterNode.Any any:
+                    return EvaluateEach(any.Operands, stopOn: true);
+                case FilterNode.Match match:
+                    var term = new FilterTerm(match.Selector.Path, match.Value);
+                    Binding<T> binding = Bind(match, schema);
+                    Predicate<T> test = binding.Test ?? throw new ArgumentException(binding.Error, nameof(schema));
+                    return isUnknown(term) ? (false, term) : (test(row), null);
+                default:
+                    throw new System.Diagnostics.UnreachableException();
+            }
+        }
+
+        (bool Holds, FilterTerm? Unknown) EvaluateEach(IReadOnlyList<FilterNode> operands, bool stopOn)
+        {
+            FilterTerm? firstUnknown = null;
+            foreach (FilterNode operand in operands)
+            {
+                (bool holds, FilterTerm? unknown) = Evaluate(operand);
+                if (unknown is null && holds == stopOn)
+                {
+                    return (stopOn, null);
+                }
+
+                firstUnknown ??= unknown;
+            }
+
+            return (!stopOn, firstUnknown);
+        }
+    }
+
     private static Binding<T> Bind<T>(FilterNode node, FilterSchema<T> schema)
     {
         switch (node)
