@@ -1,0 +1,132 @@
+using K8sConsul.Timing;
+
+namespace K8sConsul.Outside;
+
+/// <summary>
+/// The copy of a document that an outside service publishes, such as its signing keys. However many callers there are, at most one
+/// fetch runs at a time, and their rate is bounded. The copy outlasts an outage of the service. Thread-safe.
+/// </summary>
+/// <param name="fetch">Must have a timeout of its own. It is shared, so no caller may cancel it.</param>
+/// <param name="onFailure">Told of each failed fetch, which callers do not see while there is a usable copy.</param>
+public sealed class CachedDocument<T>(Func<Task<T>> fetch, DocumentSchedule schedule, TimeProvider time, Action<Exception> onFailure)
+    where T : class
+{
+    private readonly Lock _gate = new();
+    private readonly RateLimiter _refreshes = new(time);
+
+    private T? _copy;
+    private long _fetchedAt;
+
+    /// <summary>The running fetch, or else the last one.</summary>
+    private Task<T>? _fetch;
+    private long _startedAt;
+    private long _failedAt;
+
+    /// <summary>Returns a fresh document if the service gives one in time, and otherwise the usable copy.</summary>
+    /// <remarks>Without a usable copy, it throws the exception of the last fetch.</remarks>
+    public async Task<T> GetAsync(CancellationToken cancellationToken)
+    {
+        T? usable;
+        Task<T> next;
+        TimeSpan wait;
+        lock (_gate)
+        {
+            TimeSpan age = time.GetElapsedTime(_fetchedAt);
+            if (_copy is not null && age < schedule.FreshFor)
+            {
+                return _copy;
+            }
+
+            usable = age < schedule.UsableFor ? _copy : null;
+            next = JoinOrStart(usable is null ? schedule.PauseWithoutCopy : schedule.PauseWithCopy);
+            wait = schedule.WaitMax - time.GetElapsedTime(_startedAt);
+        }
+
+        if (usable is null)
+        {
+            return await next.WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        // Returning the copy at once would let the first caller after a quiet day use a key that was withdrawn hours ago.
+        if (wait > TimeSpan.Zero)
+        {
+            Task waiting = next.WaitAsync(wait, time, cancellationToken);
+            await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+
+        return next.IsCompletedSuccessfully ? await next.ConfigureAwait(false) : usable;
+    }
+
+    /// <summary>Replaces a document that lacks what the caller needs, such as a new key. It throws if that fetch fails.</summary>
+    /// <param name="outdated">From <see cref="GetAsync"/>.</param>
+    /// <returns>Null if the rate of fetches allows none now.</returns>
+    public async Task<T?> RefreshAsync(T outdated, CancellationToken cancellationToken)
+    {
+        Task<T> next;
+        lock (_gate)
+        {
+            if (!ReferenceEquals(_copy, outdated))
+            {
+                return _copy;
+            }
+
+            if (_fetch is { IsCompleted: false })
+            {
+                next = _fetch;
+            }
+            else if (_refreshes.TryTake(1 / schedule.RefreshInterval.TotalSeconds, schedule.RefreshBurst))
+            {
+                next = Start();
+            }
+            else
+            {
+                return null;
+            }
+        }
+
+        return await next.WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    private Task<T> JoinOrStart(TimeSpan pauseAfterFailure)
+    {
+        if (_fetch is null || _fetch.IsCompletedSuccessfully)
+        {
+            return Start();
+        }
+
+        return _fetch.IsCompleted && time.GetElapsedTime(_failedAt) >= pauseAfterFailure ? Start() : _fetch;
+    }
+
+    private Task<T> Start()
+    {
+        _startedAt = time.GetTimestamp();
+        _fetch = Task.Run(FetchAsync, CancellationToken.None);
+        return _fetch;
+    }
+
+    private async Task<T> FetchAsync()
+    {
+        try
+        {
+            T document = await fetch().ConfigureAwait(false);
+            lock (_gate)
+            {
+                _copy = document;
+                _fetchedAt = time.GetTimestamp();
+            }
+
+            return document;
+        }
+        catch (Exception failure)
+        {
+            lock (_gate)
+            {
+                _failedAt = time.GetTimestamp();
+            }
+
+            onFailure(failure);
+            throw;
+        }
+    }
+}
