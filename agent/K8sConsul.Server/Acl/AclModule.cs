@@ -2,6 +2,7 @@ using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Raft;
 using K8sConsul.Server.Acl.Endpoints;
+using K8sConsul.Server.Acl.Login;
 using K8sConsul.Server.Acl.Replication;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Modules;
@@ -47,8 +48,9 @@ internal sealed class AclModule : IServerModule<AclModule>
         _roles = new RoleEndpoints(server.Reader, server.Log);
         _authMethods = new AuthMethodEndpoints(server.Reader, server.Log, options.Acl, server.Time);
         _bindingRules = new BindingRuleEndpoints(server.Reader, server.Log, server.Time);
-        _logins = new LoginEndpoints(server.Reader, server.Log, authorizers, options.Datacenter, server.Time);
-        _oidc = new OidcEndpoints(server.Reader, _logins, server.Time, server.Loggers.CreateLogger<OidcEndpoints>());
+        var methods = new AuthMethodCache(server.Time, server.Loggers.CreateLogger<AuthMethodCache>());
+        _logins = new LoginEndpoints(server.Reader, server.Log, authorizers, methods, options.Datacenter, server.Time);
+        _oidc = new OidcEndpoints(server.Reader, _logins, methods, server.Time, server.Loggers.CreateLogger<OidcEndpoints>());
         _system = new AclSystemEndpoints(
             server.Reader, server.Log, authorizers, options.DataDirectory, server.Time, options.Datacenter, _replication);
         _replica = new AclReplicaEndpoints(server.Reader);

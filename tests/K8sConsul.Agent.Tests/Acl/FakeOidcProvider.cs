@@ -33,6 +33,19 @@ internal sealed class FakeOidcProvider : IAsyncDisposable
 
     public string UserInfo { get; set; } = """{"sub":"ada"}""";
 
+    public int UserInfoStatus { get; set; } = StatusCodes.Status200OK;
+
+    public bool SignsUserInfo { get; set; }
+
+    /// <summary>Whether the client is registered for <c>client_secret_post</c>, which the discovery document does not tell.</summary>
+    public bool WantsSecretInBody { get; set; }
+
+    /// <summary>Paths that respond with 307, and their targets.</summary>
+    public ConcurrentDictionary<string, string> Redirects { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The path of each request.</summary>
+    public ConcurrentQueue<string> Requests { get; } = new();
+
     /// <summary>Runs before each response of the token endpoint.</summary>
     public Func<Task> BeforeTokenResponse { get; set; } = static () => Task.CompletedTask;
 
@@ -41,7 +54,6 @@ internal sealed class FakeOidcProvider : IAsyncDisposable
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
 
-        // The shared agents cache discovery documents by URL, and the kernel could choose the port of an earlier test's provider.
         builder.WebHost.ConfigureKestrel(static kestrel => kestrel.Listen(IPAddress.Loopback, Ports.Take()));
         var provider = new FakeOidcProvider(builder.Build());
         provider._server.Run(provider.RespondAsync);
@@ -78,14 +90,28 @@ internal sealed class FakeOidcProvider : IAsyncDisposable
 
     private async Task RespondAsync(HttpContext context)
     {
+        Requests.Enqueue(context.Request.Path.Value!);
+        if (Redirects.TryGetValue(context.Request.Path.Value!, out string? target))
+        {
+            context.Response.Redirect(target, permanent: false, preserveMethod: true);
+            return;
+        }
+
         RSAParameters key = Key.ExportParameters(includePrivateParameters: false);
         await context.Response.WriteAsync(context.Request.Path.Value switch
         {
             "/token" => await TokenAsync(context),
-            "/userinfo" => UserInfo,
+            "/userinfo" => UserInfoBody(context.Response),
             "/keys" => $$"""{"keys":[{"kty":"RSA","n":"{{Base64Url.EncodeToString(key.Modulus)}}","e":"AQAB"}]}""",
             _ => Discovery(),
         });
+    }
+
+    private string UserInfoBody(HttpResponse response)
+    {
+        response.StatusCode = UserInfoStatus;
+        response.ContentType = SignsUserInfo ? "application/jwt; charset=utf-8" : "application/json";
+        return SignsUserInfo && UserInfo.StartsWith('{') ? Sign(UserInfo) : UserInfo;
     }
 
     private string Discovery()
@@ -102,8 +128,16 @@ internal sealed class FakeOidcProvider : IAsyncDisposable
         await BeforeTokenResponse();
         IFormCollection form = await context.Request.ReadFormAsync();
         string challenge = Base64Url.EncodeToString(SHA256.HashData(Encoding.ASCII.GetBytes(form["code_verifier"].ToString())));
-        if (context.Request.Headers.Authorization != "Basic " + Convert.ToBase64String("consul:top%20secret%3A%2B"u8)
-            || !_codes.TryRemove(form["code"].ToString(), out (NameValueCollection Request, JsonObject Claims) grant)
+        bool knowsClient = WantsSecretInBody
+            ? form["client_id"] == ClientId && form["client_secret"] == ClientSecret && context.Request.Headers.Authorization.Count == 0
+            : context.Request.Headers.Authorization == "Basic " + Convert.ToBase64String("consul:top%20secret%3A%2B"u8);
+        if (!knowsClient)
+        {
+            context.Response.StatusCode = StatusCodes.Status401Unauthorized;
+            return """{"error":"invalid_client"}""";
+        }
+
+        if (!_codes.TryRemove(form["code"].ToString(), out (NameValueCollection Request, JsonObject Claims) grant)
             || grant.Request["code_challenge"] != challenge
             || grant.Request["redirect_uri"] != form["redirect_uri"])
         {
@@ -111,9 +145,14 @@ internal sealed class FakeOidcProvider : IAsyncDisposable
             return $$"""{"error":"invalid_grant","error_description":"no such code for {{ClientSecret}}"}""";
         }
 
-        string payload = Base64Url.EncodeToString(Encoding.UTF8.GetBytes(grant.Claims.ToJsonString()));
+        return $$"""{"access_token":"a","id_token":"{{Sign(grant.Claims.ToJsonString())}}"}""";
+    }
+
+    private static string Sign(string claims)
+    {
+        string payload = Base64Url.EncodeToString(Encoding.UTF8.GetBytes(claims));
         string signed = $"{Base64Url.EncodeToString("""{"alg":"RS256"}"""u8)}.{payload}";
         byte[] signature = Key.SignData(Encoding.ASCII.GetBytes(signed), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
-        return $$"""{"access_token":"a","id_token":"{{signed}}.{{Base64Url.EncodeToString(signature)}}"}""";
+        return $"{signed}.{Base64Url.EncodeToString(signature)}";
     }
 }

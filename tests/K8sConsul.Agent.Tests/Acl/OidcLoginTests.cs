@@ -79,6 +79,74 @@ public sealed class OidcLoginTests(SecuredAgents agents) : IAsyncLifetime
         Assert.Equal("db", JsonNode.Parse(body)!["ServiceIdentities"]![0].Text("ServiceName"));
     }
 
+    [Theory]
+    [InlineData("""{"sub":"ada","team":"db"}""", null)]
+    [InlineData("""{"sub":"ada","team":"db","aud":["consul"]}""", null)]
+    [InlineData("""{"sub":"ada","team":"db","aud":"other"}""", "(iss, aud)")]
+    [InlineData("""{"sub":"ada","team":"db","iss":"other"}""", "(iss, aud)")]
+    [InlineData("""{"sub":"eve","team":"db"}""", "another subject")]
+    [InlineData("eyJhbGciOiJSUzI1NiJ9.eyJzdWIiOiJhZGEiLCJ0ZWFtIjoiZGIifQ.AAAA", "no known key")]
+    [InlineData("eyJhbGciOiJub25lIn0.eyJzdWIiOiJhZGEiLCJ0ZWFtIjoiZGIifQ.", "algorithm \"none\"")]
+    public async Task Signed_UserInfo_is_verified(string userInfo, string? reason)
+    {
+        await CreateAsync();
+        _provider.SignsUserInfo = true;
+        _provider.UserInfo = userInfo;
+
+        (int Status, string Body) response = await LoginAsync("""{"team":null}""");
+
+        Assert.Equal(reason is null, response.Status == 200);
+        Assert.Contains(reason ?? "\"db\"", response.Body, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("value.team == web", true)]
+    [InlineData("guest not in list.groups and value.team == db", true)]
+    [InlineData("ops in list.groups", false)]
+    [InlineData("guest not in list.groups", false)]
+    public async Task A_refused_UserInfo_request_fails_the_login_only_if_a_rule_needs_it(string selector, bool succeeds)
+    {
+        await CreateAsync("""{"ListClaimMappings":{"groups":"groups"}}""");
+        await _agent.JsonAsync("PUT acl/binding-rule", new { AuthMethod = _name, Selector = selector, BindType = "node", BindName = "n" });
+        _provider.UserInfoStatus = 401;
+
+        (int Status, string Body) response = await LoginAsync();
+
+        Assert.Equal(succeeds, response.Status == 200);
+        Assert.Contains(succeeds ? "SecretID" : "/userinfo answered 401", response.Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_place_of_the_client_secret_is_found_and_remembered()
+    {
+        await CreateAsync();
+        _provider.WantsSecretInBody = true;
+        Assert.Equal(200, (await LoginAsync()).Status);
+        Assert.Equal(200, (await LoginAsync()).Status);
+        AssertRefused(await CompleteAsync((_provider.Authorize(await BeginAsync()).State, "wrong")), "(invalid_grant)");
+        Assert.Equal(["/.well-known/openid-configuration", "/token", "/token", "/keys", "/token", "/token"], _provider.Requests);
+
+        _provider.WantsSecretInBody = false;
+        Assert.Equal(200, (await LoginAsync()).Status);
+    }
+
+    [Theory]
+    [InlineData("/token", false)]
+    [InlineData("/userinfo", false)]
+    [InlineData("/keys", true)]
+    public async Task Only_a_request_without_credentials_follows_a_redirect_to_another_origin(string path, bool follows)
+    {
+        await CreateAsync();
+        await using FakeOidcProvider other = await FakeOidcProvider.StartAsync();
+        _provider.Redirects[path] = other.Issuer + path;
+        _provider.UserInfo = """{"sub":"ada","team":"db"}""";
+
+        (int Status, string Body) response = await LoginAsync("""{"team":null}""");
+
+        Assert.Contains(follows ? "SecretID" : "is not followed", response.Body, StringComparison.Ordinal);
+        Assert.Equal(follows ? 1 : 0, other.Requests.Count);
+    }
+
     [Fact]
     public async Task Only_the_caller_who_began_a_login_completes_it_with_its_own_code_and_method()
     {
@@ -186,6 +254,9 @@ public sealed class OidcLoginTests(SecuredAgents agents) : IAsyncLifetime
         await _agent.JsonAsync("PUT acl/auth-method", Method(changes, locality: locality));
         await _agent.JsonAsync("PUT acl/binding-rule", new { AuthMethod = _name, BindType = "service", BindName = "${value.team}" });
     }
+
+    private async Task<(int Status, string Body)> LoginAsync(string claims = "{}") =>
+        await CompleteAsync(_provider.Authorize(await BeginAsync(), claims));
 
     private async Task<string> BeginAsync(string query = "")
     {

@@ -17,13 +17,14 @@ namespace K8sConsul.Server.Acl.Endpoints;
 /// <c>/v1/acl/login</c> and <c>logout</c>. A caller whom an auth method verifies gets a token with the permissions that the method's
 /// binding rules grant.
 /// </summary>
-public sealed class LoginEndpoints(StateReader reader, ICommandLog log, TokenAuthorizers authorizers, string datacenter, TimeProvider time)
+internal sealed class LoginEndpoints(
+    StateReader reader, ICommandLog log, TokenAuthorizers authorizers, AuthMethodCache methods, string datacenter, TimeProvider time)
 {
     internal async ValueTask<ApiResponse> LoginAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         (string methodName, string bearer, StringMap? meta) = Decode(request);
         AuthMethodRecord record = reader.Current.AclAuthMethod(methodName).Method ?? throw AclDenial.UnknownToken;
-        var method = AuthMethod.Of(record, time);
+        AuthMethod method = methods.Get(record);
         VerifiedIdentity identity = await method.VerifyAsync(bearer, cancellationToken).ConfigureAwait(false);
         return await IssueAsync(request, record, method, identity, Describe("token created via login", meta)).ConfigureAwait(false);
     }

@@ -1,7 +1,6 @@
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
 using K8sConsul.Api.Tokens;
-using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Server.Acl.Login;
 using K8sConsul.Server.Reading;
@@ -15,7 +14,8 @@ namespace K8sConsul.Server.Acl.Endpoints;
 /// <c>/v1/acl/oidc/auth-url</c> starts a login, and <c>callback</c> completes it. Both run at the leader, because a load balancer may send
 /// them to different servers. Neither needs a token, so the first writes nothing to the log.
 /// </summary>
-internal sealed partial class OidcEndpoints(StateReader reader, LoginEndpoints logins, TimeProvider time, ILogger<OidcEndpoints> logger)
+internal sealed partial class OidcEndpoints(
+    StateReader reader, LoginEndpoints logins, AuthMethodCache methods, TimeProvider time, ILogger<OidcEndpoints> logger)
 {
     /// <summary>Some providers issue codes of a few kilobytes. A request of this size waits outside the memory budget.</summary>
     public const long BodyBytesMax = 16 * 1024;
@@ -24,7 +24,6 @@ internal sealed partial class OidcEndpoints(StateReader reader, LoginEndpoints l
     private const int DescriptionMax = 1024;
 
     private readonly PendingLogins _pending = new(time);
-    private readonly OidcDiscoveryCache _providers = new(time);
 
     /// <summary>The methods that the web UI offers to anonymous callers, who see only their names.</summary>
     public ValueTask<ApiResponse> ListAsync(ApiRequest request, CancellationToken cancellationToken) => reader.ReadAsync(
@@ -65,7 +64,7 @@ internal sealed partial class OidcEndpoints(StateReader reader, LoginEndpoints l
                 $"Bad request: ClientNonce may have {ClientNonceMax} characters, and the description with Meta {DescriptionMax}");
         }
 
-        OidcDiscovery provider = await _providers.GetAsync(method.Settings.IdToken, cancellationToken).ConfigureAwait(false);
+        OidcDiscovery provider = await method.DiscoverAsync(cancellationToken).ConfigureAwait(false);
         var login = new PendingLogin
         {
             MethodName = record.Name,
@@ -105,21 +104,27 @@ internal sealed partial class OidcEndpoints(StateReader reader, LoginEndpoints l
             throw StartAgain("it began with another ClientNonce");
         }
 
-        OidcDiscovery provider = await _providers.GetAsync(method.Settings.IdToken, cancellationToken).ConfigureAwait(false);
-        GoJsonValue claims = await method.RedeemAsync(provider, login, body.Code, cancellationToken).ConfigureAwait(false);
-        if (method.Settings.LogsClaims && logger.IsEnabled(LogLevel.Debug))
+        VerifiedClaims claims = await method.RedeemAsync(login, body.Code, cancellationToken).ConfigureAwait(false);
+        if (claims.UserInfoFailure is { } failure)
         {
-            string text = ServiceBody.Compact(claims);
-            LogClaims(logger, record.Name, text);
+            LogUserInfoFailure(logger, record.Name, failure);
         }
 
-        return await logins.IssueAsync(request, record, method, method.Identify(claims), login.Description).ConfigureAwait(false);
+        if (method.Settings.LogsClaims && logger.IsEnabled(LogLevel.Debug))
+        {
+            string token = ServiceBody.Compact(claims.Token);
+            string userInfo = ServiceBody.Compact(claims.UserInfo);
+            LogClaims(logger, record.Name, token, userInfo);
+        }
+
+        VerifiedIdentity identity = claims.Identify(method.Settings.IdToken);
+        return await logins.IssueAsync(request, record, method, identity, login.Description).ConfigureAwait(false);
     }
 
     private (AuthMethodRecord Record, OidcMethod Method) FindMethod(string name)
     {
         AuthMethodRecord record = reader.Current.AclAuthMethod(name).Method ?? throw AclDenial.UnknownToken;
-        return AuthMethod.Of(record, time) is OidcMethod method
+        return methods.Get(record) is OidcMethod method
             ? (record, method)
             : throw ApiRefusedException.BadRequest($"Bad request: the auth method {GoText.Quote(name)} is not of type \"oidc\"");
     }
@@ -127,6 +132,9 @@ internal sealed partial class OidcEndpoints(StateReader reader, LoginEndpoints l
     private static ApiRefusedException StartAgain(string reason) =>
         ApiRefusedException.BadRequest($"Bad request: start the login again: {reason}");
 
-    [LoggerMessage(1244, LogLevel.Debug, "OIDC login: method={Method} claims={Claims}")]
-    private static partial void LogClaims(ILogger logger, string method, string claims);
+    [LoggerMessage(1244, LogLevel.Debug, "OIDC login: method={Method} claims={Claims} userinfo={UserInfo}")]
+    private static partial void LogClaims(ILogger logger, string method, string claims, string userInfo);
+
+    [LoggerMessage(1246, LogLevel.Warning, "OIDC login has only the claims of the ID token: method={Method} error={Error}")]
+    private static partial void LogUserInfoFailure(ILogger logger, string method, string error);
 }

@@ -1,77 +1,59 @@
-using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using K8sConsul.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
+using K8sConsul.Outside;
 
 namespace K8sConsul.Server.Acl.Login;
 
-/// <summary>Speaks to whoever vouches for identities: the address and the authorities of its certificate are those of the auth method.</summary>
-internal static class IdentityProviderClient
+/// <summary>Sends the requests of an auth method to whoever vouches for identities.</summary>
+/// <param name="authorities">The CAs to trust, in PEM; empty for those of the system.</param>
+internal sealed class IdentityProviderClient(string authorities, TimeProvider time)
 {
-    private const int AnswerBytesMax = 4 * 1024 * 1024;
-
-    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
-
-    /// <summary>RFC 6749, section 5.2.</summary>
-    private static readonly string[] OAuthErrors =
-        ["invalid_request", "invalid_client", "invalid_grant", "unauthorized_client", "unsupported_grant_type", "invalid_scope"];
-
+    /// <summary>Sends a request that changes nothing at the provider, and so may be repeated.</summary>
     /// <param name="url">From the auth method, or from its discovery document.</param>
-    /// <param name="authorities">PEM; empty for those of the system.</param>
     /// <param name="bearer">Empty for none.</param>
     /// <param name="body">A JSON object to post; null to get.</param>
-    /// <param name="cancellationToken">The caller is gone.</param>
-    /// <exception cref="ApiRefusedException">500: there was no answer, or none that is JSON.</exception>
-    public static Task<GoJsonValue> AskAsync(
-        string url, string authorities, string bearer, string? body, CancellationToken cancellationToken) => SendAsync(
-        url,
-        authorities,
-        bearer.Length > 0 ? new AuthenticationHeaderValue("Bearer", bearer) : null,
-        body is null ? null : new StringContent(body, Encoding.UTF8, "application/json"),
-        cancellationToken);
-
-    /// <summary>Posts the content, or sends a GET if there is none.</summary>
-    /// <exception cref="ApiRefusedException">500: there was no response, or none that is JSON.</exception>
-    public static async Task<GoJsonValue> SendAsync(
-        string url, string authorities, AuthenticationHeaderValue? credentials, HttpContent? content, CancellationToken cancellationToken)
+    /// <exception cref="ApiRefusedException">500: there was no response, it is a refusal, or it is not JSON.</exception>
+    public async Task<GoJsonValue> AskAsync(string url, string bearer, string? body, CancellationToken cancellationToken)
     {
-        if (!Uri.TryCreate(url, UriKind.Absolute, out Uri? address) || address.Scheme is not ("http" or "https"))
+        var request = new OutsideRequest(body is null ? HttpMethod.Get : HttpMethod.Post, ParseUrl(url))
         {
-            throw ApiRefusedException.Failed($"{GoText.Quote(url)} is not an HTTP or HTTPS URL");
-        }
+            Headers = [("Authorization", bearer.Length > 0 ? "Bearer " + bearer : string.Empty)],
+            Body = body is null ? null : OutsideBody.Json(body),
+            IsRepeatable = true,
+        };
+        return (await SendAsync(request, cancellationToken).ConfigureAwait(false)).RequireJson();
+    }
 
-        using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, ConnectTimeout = RequestTimeout };
-        using HttpClient client = new(handler) { Timeout = RequestTimeout, MaxResponseContentBufferSize = AnswerBytesMax };
+    /// <exception cref="ApiRefusedException">500: there was no response.</exception>
+    public async Task<ProviderResponse> SendAsync(OutsideRequest request, CancellationToken cancellationToken)
+    {
+        string source = OutsideUrl.Origin(request.Url) + request.Url.AbsolutePath;
         try
         {
-            if (authorities.Length > 0)
+            var options = new OutsideOptions
             {
-                handler.SslOptions = new TrustedAuthorities(Read(authorities)).ClientOptions();
-            }
+                Tls = authorities.Length > 0 ? new TrustedAuthorities(Read(authorities)).ClientOptions() : null,
 
-            using var request = new HttpRequestMessage(content is null ? HttpMethod.Get : HttpMethod.Post, address) { Content = content };
-            request.Headers.Accept.Add(new MediaTypeWithQualityHeaderValue("application/json"));
-            request.Headers.Authorization = credentials;
-            using HttpResponseMessage answer = await client.SendAsync(request, cancellationToken).ConfigureAwait(false);
-            byte[] body = await answer.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
-            if (!answer.IsSuccessStatusCode)
-            {
-                throw ApiRefusedException.Failed(
-                    $"{address.GetLeftPart(UriPartial.Path)} answered {(int)answer.StatusCode}{ReasonIn(body)}");
-            }
-
-            return GoJsonParser.Parse(body);
+                // Earlier releases read the proxy variables by the rules of .NET. Go's rules would change some routes.
+                Proxy = HttpClient.DefaultProxy,
+            };
+            using var client = new OutsideClient(options, time);
+            return new ProviderResponse(source, await client.SendAsync(request, cancellationToken).ConfigureAwait(false));
         }
-        catch (Exception failure) when (failure is HttpRequestException or GoJsonException or CryptographicException
-            || (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested))
+        catch (Exception failure) when (failure is OutsideException or CryptographicException)
         {
-            throw ApiRefusedException.Failed($"cannot ask {address.GetLeftPart(UriPartial.Path)}: {failure.Message}");
+            throw ApiRefusedException.Failed($"cannot ask {source}: {failure.Message}");
         }
     }
+
+    /// <exception cref="ApiRefusedException">500: the text is not an HTTP or HTTPS URL.</exception>
+    public static Uri ParseUrl(string text) => OutsideUrl.TryParse(text, out Uri? url)
+        ? url
+        : throw ApiRefusedException.Failed($"{GoText.Quote(text)} is not an HTTP or HTTPS URL");
 
     /// <summary>Whether there is anybody to trust in <paramref name="authorities"/>.</summary>
     public static bool HasCertificate(string authorities)
@@ -84,13 +66,6 @@ internal static class IdentityProviderClient
         {
             return false;
         }
-    }
-
-    /// <summary>Anonymous callers see our errors, and a provider may quote the request. So only a standard code is passed on.</summary>
-    private static string ReasonIn(byte[] body)
-    {
-        string text = Encoding.UTF8.GetString(body);
-        return Array.Find(OAuthErrors, code => text.Contains($"\"{code}\"", StringComparison.Ordinal)) is { } found ? $" ({found})" : "";
     }
 
     private static X509Certificate2Collection Read(string authorities)

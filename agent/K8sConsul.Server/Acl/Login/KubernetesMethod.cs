@@ -9,7 +9,7 @@ using K8sConsul.State.Acl;
 namespace K8sConsul.Server.Acl.Login;
 
 /// <summary>Kubernetes says which service account a pod's token belongs to (TokenReview).</summary>
-internal sealed class KubernetesMethod(string host, string authorities, string serviceAccountToken) : AuthMethod
+internal sealed class KubernetesMethod(string host, IdentityProviderClient client, string serviceAccountToken) : AuthMethod
 {
     private const string Prefix = "serviceaccount.";
     private const string Namespace = "namespace";
@@ -30,7 +30,7 @@ internal sealed class KubernetesMethod(string host, string authorities, string s
 
     public override IEnumerable<FilterSchema<VerifiedIdentity>> Schemas => [Schema];
 
-    public static KubernetesMethod Read(GoJsonValue config)
+    public static KubernetesMethod Read(GoJsonValue config, TimeProvider time)
     {
         string host = string.Empty;
         string authorities = string.Empty;
@@ -59,7 +59,7 @@ internal sealed class KubernetesMethod(string host, string authorities, string s
             : token.Length == 0 ? throw Missing("ServiceAccountJWT")
             : host.StartsWith("https:", StringComparison.OrdinalIgnoreCase) && !IdentityProviderClient.HasCertificate(authorities)
                 ? throw ApiRefusedException.Failed("Invalid Auth Method: error parsing kubernetes ca cert: data does not contain any valid RSA or ECDSA certificates")
-            : new KubernetesMethod(host.TrimEnd('/'), authorities, token);
+            : new KubernetesMethod(host.TrimEnd('/'), new IdentityProviderClient(authorities, time), token);
     }
 
     public override async Task<VerifiedIdentity> VerifyAsync(string bearerToken, CancellationToken cancellationToken)
@@ -88,7 +88,7 @@ internal sealed class KubernetesMethod(string host, string authorities, string s
     }
 
     private Task<GoJsonValue> AskAsync(string path, string? body, CancellationToken cancellationToken) =>
-        IdentityProviderClient.AskAsync(host + path, authorities, serviceAccountToken, body, cancellationToken);
+        client.AskAsync(host + path, serviceAccountToken, body, cancellationToken);
 
     private static GoJsonValue Member(GoJsonValue value, string name) =>
         value.Members.FirstOrDefault(member => string.Equals(member.Key, name, StringComparison.Ordinal)).Value ?? GoJsonValue.Null;

@@ -61,6 +61,20 @@ public sealed class JwtMethodTests
     }
 
     [Theory]
+    [InlineData("""{"alg":"HS256"}""", "{}", "algorithm \"HS256\", but JWTSupportedAlgs accepts only RS256, ")]
+    [InlineData("{", "{}", "malformed")]
+    [InlineData("""{"alg":"RS256"}""", "[]", "malformed")]
+    [InlineData("""{"alg":"RS256"}""", """{"iss":"i","aud":"a","exp":9999999999,"nbf":"9999999990"}""", "not valid yet")]
+    [InlineData("""{"alg":"RS256"}""", """{"iss":"i","aud":"a","iat":1,"exp":9999999999,"nbf":[9999999990]}""", "error ")]
+    [InlineData("""{"alg":"RS256"}""", """{"iss":"i","aud":["a",{}],"iat":1,"exp":9999999999}""", "error ")]
+    public async Task A_header_or_standard_claim_that_cannot_be_used_is_refused(string header, string claims, string reason)
+    {
+        string token = Signed(claims, header: header);
+        ApiRefusedException refused = await Assert.ThrowsAsync<ApiRefusedException>(() => Method().VerifyAsync(token, default));
+        Assert.Contains(reason, refused.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("user in value and groups in list", true)]
     [InlineData("value.team matches `^admins$` or value.team != ``", false)]
     [InlineData("team in value", false)]
@@ -137,9 +151,9 @@ public sealed class JwtMethodTests
             _time);
     }
 
-    private string Signed(string claims, RSA? key = null)
+    private string Signed(string claims, RSA? key = null, string header = """{"alg":"RS256","typ":"JWT"}""")
     {
-        string text = $"{Encode("""{"alg":"RS256","typ":"JWT"}""")}.{Encode(claims)}";
+        string text = $"{Encode(header)}.{Encode(claims)}";
         return $"{text}.{Encode((key ?? _key).SignData(Encoding.ASCII.GetBytes(text), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1))}";
     }
 
