@@ -12,8 +12,11 @@ public class DiscoveryPermissionTests : AgentScenario
 {
     private const string Management = "5f0c1b0e-7a55-4a0b-9d55-0d1c6f1f3a02";
     private const string AnonymousId = "00000000-0000-0000-0000-000000000002";
-    private const string ServiceRule = """service "api" { policy = "read" } """;
+    private const string ServiceRule = """service "Api" { policy = "read" } """;
     private const string NodeRule = """node "host" { policy = "read" } """;
+
+    /// <summary>As a URL spells it. The rule and the registration have a capital.</summary>
+    private readonly ServiceTarget _api = new("api", Datacenter: null);
 
     public DiscoveryPermissionTests()
         : base($$"""-hcl=acl { enabled = true default_policy = "deny" tokens { master = "{{Management}}" agent = "{{Management}}" } }""") =>
@@ -31,12 +34,12 @@ public class DiscoveryPermissionTests : AgentScenario
         JsonNode token = await PutAsync(tokenPath, new { Policies = new[] { new { ID = policy } } });
         var options = new ConsulOptions { Address = AgentAddress, Token = isAnonymous ? null : (string)token["SecretID"]! };
         using var agent = new AgentConnection(options, TimeProvider.System);
-        var query = new InstanceQuery(agent, "api", new ConsulDiscoveryOptions());
+        var query = new InstanceQuery(agent, _api, new ConsulDiscoveryOptions());
         int port = 1;
         await RegisterAsync(port);
         Assert.Single(await query.NextAsync(default));
 
-        foreach ((string rules, string lost) in new[] { (NodeRule, "service:read for api"), (ServiceRule, "node:read for host") })
+        foreach ((string rules, string lost) in new[] { (NodeRule, "service:read for Api"), (ServiceRule, "node:read for host") })
         {
             await PutAsync("acl/policy/" + policy, new { Name = "app", Rules = rules });
 
@@ -46,7 +49,7 @@ public class DiscoveryPermissionTests : AgentScenario
             Assert.Contains(lost, (await Assert.ThrowsAsync<ConsulException>(() => query.NextAsync(default))).Message);
             if (MarksFilteredLists && !isAnonymous)
             {
-                await Assert.ThrowsAsync<ConsulException>(() => new InstanceQuery(agent, "api", new()).NextAsync(default));
+                await Assert.ThrowsAsync<ConsulException>(() => new InstanceQuery(agent, _api, new()).NextAsync(default));
             }
 
             await PutAsync("acl/policy/" + policy, new { Name = "app", Rules = ServiceRule + NodeRule });
@@ -57,11 +60,11 @@ public class DiscoveryPermissionTests : AgentScenario
         Assert.Empty(await query.NextAsync(default));
 
         // A name that is no service is left to DNS, although the token has no permission for it.
-        Assert.Empty(await new InstanceQuery(agent, "other", new()).NextAsync(default));
+        Assert.Empty(await new InstanceQuery(agent, _api with { Name = "other" }, new()).NextAsync(default));
     }
 
     private Task<JsonNode> RegisterAsync(int port) =>
-        PutAsync("catalog/register", new { Node = "host", Address = "127.0.0.1", Service = new { Service = "api", Port = port } });
+        PutAsync("catalog/register", new { Node = "host", Address = "127.0.0.1", Service = new { Service = "Api", Port = port } });
 }
 
 [Tier(Tier.Full)]

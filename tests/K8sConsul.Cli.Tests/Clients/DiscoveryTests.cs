@@ -100,6 +100,34 @@ public class DiscoveryTests : AgentScenario
     }
 
     [Fact]
+    public async Task Every_registered_name_can_be_called_but_none_diverts_a_host()
+    {
+        await using WebApplication api = await StartApiAsync("a");
+        var address = new Uri(api.Urls.Single());
+        foreach (string name in new[] { "Shop.Api", "order service" })
+        {
+            var service = new { Service = name, address.Port };
+            await PutAsync("catalog/register", new { Node = "host", Address = address.Host, Service = service });
+        }
+
+        WebApplicationBuilder builder = NewBuilder();
+        builder.Services.AddServiceDiscovery().AddConsulServiceDiscovery(options => options.Aliases["orders"] = "order service");
+        await using WebApplication caller = builder.Build();
+        var resolver = caller.Services.GetRequiredService<ServiceEndpointResolver>();
+        foreach (string url in new[] { "http://Shop.Api.service.consul", "http://shop.api.service.dc1.consul", "http://orders" })
+        {
+            Assert.Equal(address.ToString(), Assert.Single((await resolver.GetEndpointsAsync(url, default)).Endpoints).ToString());
+        }
+
+        Assert.Contains("shop.api", Assert.Single((await resolver.GetEndpointsAsync("http://shop.api", default)).Endpoints).ToString());
+
+        await using WebApplication withoutDns = Caller();
+        ServiceEndpointSource found =
+            await withoutDns.Services.GetRequiredService<ServiceEndpointResolver>().GetEndpointsAsync("http://Shop.Api", default);
+        Assert.Equal(address.ToString(), Assert.Single(found.Endpoints).ToString());
+    }
+
+    [Fact]
     public async Task A_gRPC_client_finds_its_service()
     {
         WebApplicationBuilder builder = NewBuilder();

@@ -25,11 +25,33 @@ public sealed class InstanceQueryTests
         await mock.StartAsync();
         var options = new ConsulOptions { Address = new Uri(mock.Urls.Single()).Authority, RequestTimeout = Eventually.Timeout };
         using var agent = new AgentConnection(options, TimeProvider.System);
-        var query = new InstanceQuery(agent, "api", new ConsulDiscoveryOptions());
+        var query = new InstanceQuery(agent, new ServiceTarget("api", Datacenter: null), new ConsulDiscoveryOptions());
         Assert.Equal(100, (await query.NextAsync(default)).Count);
 
         Assert.Empty(await query.NextAsync(default));
 
         Assert.Equal(InstanceQuery.ProbedNodesMax, probes);
+    }
+
+    [Fact]
+    public async Task Every_request_goes_to_the_datacenter_of_the_URL_and_probes_the_registered_spelling()
+    {
+        string list = """[{"Node": {"Node": "host"}, "Service": {"Service": "Shop.Api"}}]""";
+        List<string> requests = [];
+        await using WebApplication mock = TestApplication.Builder().Build();
+        mock.MapGet("/v1/{**path}", (string path, string dc) =>
+        {
+            requests.Add($"{dc} {path}");
+            return path.StartsWith("health/") ? Results.Text(Interlocked.Exchange(ref list, "[]")) : Results.NotFound();
+        });
+        await mock.StartAsync();
+        using var agent = new AgentConnection(new ConsulOptions { Address = mock.Urls.Single() }, TimeProvider.System);
+        var query = new InstanceQuery(agent, new ServiceTarget("shop.api", "dc2"), new ConsulDiscoveryOptions { Datacenter = "dc3" });
+
+        Assert.Single(await query.NextAsync(default));
+        Assert.Empty(await query.NextAsync(default));
+
+        Assert.Equal(
+            ["dc2 health/service/shop.api", "dc2 config/service-defaults/Shop.Api", "dc2 coordinate/node/host"], requests.Distinct());
     }
 }

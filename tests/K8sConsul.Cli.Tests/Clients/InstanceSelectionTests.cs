@@ -7,21 +7,6 @@ namespace K8sConsul.Clients.Tests;
 public sealed class InstanceSelectionTests
 {
     [Theory]
-    [InlineData("http://api", "api")]
-    [InlineData("https+http://api", "api")]
-    [InlineData("api", "api")]
-    [InlineData("http://_grpc.api", "api")]
-    [InlineData("http://api.service.consul", "api")]
-    [InlineData("http://v1.api.service.consul", null)]
-    [InlineData("http://api:8080", null)]
-    [InlineData("https://example.org", null)]
-    [InlineData("http://localhost", null)]
-    [InlineData("http://10.0.0.1", null)]
-    [InlineData("http://[::1]", null)]
-    public void Only_names_of_services_are_looked_up(string url, string? service) =>
-        Assert.Equal(service, InstanceSelection.ServiceOf(Query(url)));
-
-    [Theory]
     [InlineData("http://api", "http://10.0.0.1:1/ http://10.0.0.2:2/")]
     [InlineData("https://api", "https://10.0.0.1:1/ https://10.0.0.3:3/")]
     [InlineData("https+http://api", "https://10.0.0.3:3/")]

@@ -25,7 +25,10 @@ public sealed class WatchLimitTests
         await agent.StartAsync();
         using var connection = new AgentConnection(new ConsulOptions { Address = agent.Urls.Single() }, TimeProvider.System);
         await using var factory = new ConsulEndpointProviderFactory(
-            connection, Options.Create(new ConsulDiscoveryOptions { MaxWatchedServices = 2 }), NullLogger<ConsulEndpointProvider>.Instance);
+            connection,
+            Options.Create(new ConsulDiscoveryOptions { MaxWatchedServices = 2 }),
+            agent.Services,
+            NullLogger<ConsulEndpointProvider>.Instance);
 
         await LookUpAsync(Provider(factory, "http://a"));
         IServiceEndpointProvider b = Provider(factory, "http://b");

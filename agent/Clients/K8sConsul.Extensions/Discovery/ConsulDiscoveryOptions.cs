@@ -5,8 +5,14 @@ namespace K8sConsul.Extensions.Discovery;
 /// <summary>Which instances service discovery uses.</summary>
 public sealed class ConsulDiscoveryOptions
 {
-    /// <summary>The datacenter of the services. Default: the agent's.</summary>
+    /// <summary>The datacenter of services whose URL names none. Default: the agent's.</summary>
     public string? Datacenter { get; set; }
+
+    /// <summary>
+    /// Hosts of URLs, and the services that they stand for. With <c>Aliases["shop.api"] = "Shop.Api"</c>, <c>http://shop.api/</c> calls
+    /// that service, and not a host in the domain <c>api</c>. An alias also reaches a service whose name no URL can hold.
+    /// </summary>
+    public IDictionary<string, string> Aliases { get; } = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>A filter expression that the instances of every service must match, such as <c>"v2" in Service.Tags</c>.</summary>
     public string? Filter { get; set; }
@@ -27,5 +33,12 @@ public sealed class ConsulDiscoveryOptions
     /// </summary>
     public int MaxWatchedServices { get; set; } = 128;
 
-    internal void Check() => ArgumentOutOfRangeException.ThrowIfLessThan(MaxWatchedServices, 1);
+    internal void Check()
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(MaxWatchedServices, 1);
+        foreach (string service in Aliases.Values)
+        {
+            ArgumentException.ThrowIfNullOrWhiteSpace(service, nameof(Aliases));
+        }
+    }
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using K8sConsul.Extensions.Agent;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.ServiceDiscovery;
@@ -7,7 +8,7 @@ using Microsoft.Extensions.ServiceDiscovery;
 namespace K8sConsul.Extensions.Discovery;
 
 internal sealed class ConsulEndpointProviderFactory(
-    AgentConnection agent, IOptions<ConsulDiscoveryOptions> options, ILogger<ConsulEndpointProvider> logger)
+    AgentConnection agent, IOptions<ConsulDiscoveryOptions> options, IServiceProvider services, ILogger<ConsulEndpointProvider> logger)
     : IServiceEndpointProviderFactory, IAsyncDisposable, IDisposable
 {
     /// <summary>Each watch holds one of the 200 connections that an agent allows a client by default.</summary>
@@ -23,7 +24,9 @@ internal sealed class ConsulEndpointProviderFactory(
 
     public bool TryCreateProvider(ServiceEndpointQuery query, [NotNullWhen(true)] out IServiceEndpointProvider? provider)
     {
-        if (InstanceSelection.ServiceOf(query) is not { } service)
+        // The constructor cannot take this list, because this factory is in it.
+        bool hasOtherProviders = services.GetServices<IServiceEndpointProviderFactory>().Any(factory => factory != this);
+        if (ServiceTarget.Of(query, options.Value, hasOtherProviders) is not { } service)
         {
             provider = null;
             return false;
@@ -39,7 +42,7 @@ internal sealed class ConsulEndpointProviderFactory(
     public void Dispose() => StopAll();
 
     /// <exception cref="HttpRequestException">The service has no watch, and as many as are allowed are in use.</exception>
-    private ServiceWatch Acquire(string service)
+    private ServiceWatch Acquire(ServiceTarget service)
     {
         ServiceWatch? watch;
         ServiceWatch? evicted = null;
@@ -63,7 +66,7 @@ internal sealed class ConsulEndpointProviderFactory(
         return watch;
     }
 
-    private static HttpRequestException TooManyServices(string service) => new(
+    private static HttpRequestException TooManyServices(ServiceTarget service) => new(
         HttpRequestError.NameResolutionError,
         $"Cannot look up the service {service} in Consul: the application already uses as many services as "
         + $"{nameof(ConsulDiscoveryOptions)}.{nameof(ConsulDiscoveryOptions.MaxWatchedServices)} allows.");

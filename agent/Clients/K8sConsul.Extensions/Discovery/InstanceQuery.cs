@@ -11,15 +11,17 @@ namespace K8sConsul.Extensions.Discovery;
 /// So when the last instances leave the list, the permissions for them are tried with reads that an agent refuses with 403.
 /// A list with instances is always used: a token may be meant to see only some nodes.
 /// </remarks>
-internal sealed class InstanceQuery(AgentConnection agent, string service, ConsulDiscoveryOptions options)
+internal sealed class InstanceQuery(AgentConnection agent, ServiceTarget service, ConsulDiscoveryOptions options)
 {
     /// <summary>Each client of a large service would otherwise send a request for each of its nodes, all at the same moment.</summary>
     public const int ProbedNodesMax = 4;
 
+    private const int ProbedSpellingsMax = 4;
+
     private readonly BlockingQuery<List<ServiceEntry>> _list = new(
         agent,
-        next => HealthApi.Service(service, options: next),
-        new QueryOptions { AllowStale = true, Datacenter = options.Datacenter, Filter = options.Filter });
+        next => HealthApi.Service(service.Name, options: next),
+        new QueryOptions { AllowStale = true, Datacenter = service.Datacenter, Filter = options.Filter });
 
     private List<ServiceEntry> _instances = [];
 
@@ -48,9 +50,16 @@ internal sealed class InstanceQuery(AgentConnection agent, string service, Consu
 
     private async Task RequirePermissionsAsync(CancellationToken cancellationToken)
     {
-        var read = new QueryOptions { AllowStale = true, Datacenter = options.Datacenter };
-        await RequireAsync(ConfigEntryApi.Get("service-defaults", service, read), $"service:read for {service}", cancellationToken)
-            .ConfigureAwait(false);
+        var read = new QueryOptions { AllowStale = true, Datacenter = service.Datacenter };
+
+        // ACL rules apply to the registered spelling, which a URL has lost.
+        IEnumerable<string> names = _instances.Select(static instance => instance.Service.Service).Distinct(StringComparer.Ordinal);
+        foreach (string name in names.Take(ProbedSpellingsMax))
+        {
+            await RequireAsync(ConfigEntryApi.Get("service-defaults", name, read), $"service:read for {name}", cancellationToken)
+                .ConfigureAwait(false);
+        }
+
         IEnumerable<string> nodes = _instances.Select(static instance => instance.Node.Node).Distinct(StringComparer.Ordinal);
         foreach (string node in nodes.Take(ProbedNodesMax))
         {

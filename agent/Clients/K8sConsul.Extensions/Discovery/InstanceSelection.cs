@@ -3,27 +3,11 @@ using Microsoft.Extensions.ServiceDiscovery;
 
 namespace K8sConsul.Extensions.Discovery;
 
-/// <summary>Which names belong to Consul, and which URLs a list of instances gives. Pure.</summary>
+/// <summary>Which URLs a list of instances gives. Pure.</summary>
 internal static class InstanceSelection
 {
     /// <summary>The key of a service's metadata that names the scheme of its port.</summary>
     public const string SchemeKey = "scheme";
-
-    private const string Suffix = ".service.consul";
-
-    /// <returns>Null for the name of a host: one with a port or another domain, an IP address, or <c>localhost</c>.</returns>
-    public static string? ServiceOf(ServiceEndpointQuery query)
-    {
-        string name = query.ServiceName;
-        if (name.EndsWith(Suffix, StringComparison.OrdinalIgnoreCase))
-        {
-            name = name[..^Suffix.Length];
-        }
-
-        bool hasPort = query.ToString()?.Split("://")[^1].Contains(':', StringComparison.Ordinal) == true;
-        bool isHost = name.Contains('.', StringComparison.Ordinal) || name.Equals("localhost", StringComparison.OrdinalIgnoreCase);
-        return name.Length == 0 || hasPort || isHost ? null : name;
-    }
 
     /// <summary>The healthy instances with the first of the query's schemes that any of them has, in a stable order.</summary>
     public static Uri[] Select(IEnumerable<ServiceEntry> instances, ServiceEndpointQuery query, bool onlyPassing)

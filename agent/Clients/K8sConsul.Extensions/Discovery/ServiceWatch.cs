@@ -18,7 +18,7 @@ internal sealed partial class ServiceWatch
     private volatile Result? _result;
     private volatile ConsulException? _failure;
 
-    public ServiceWatch(string service, ConsulDiscoveryOptions options, AgentConnection agent, ILogger logger)
+    public ServiceWatch(ServiceTarget service, ConsulDiscoveryOptions options, AgentConnection agent, ILogger logger)
     {
         Service = service;
         _logger = logger;
@@ -26,7 +26,7 @@ internal sealed partial class ServiceWatch
         _following = Task.Run(() => agent.FollowAsync(query.NextAsync, Update, Fail, _stop.Token));
     }
 
-    public string Service { get; }
+    public ServiceTarget Service { get; }
 
     /// <summary>The providers that read this watch. Guarded by the lock of the factory.</summary>
     public int Users { get; set; }
@@ -102,13 +102,13 @@ internal sealed partial class ServiceWatch
     }
 
     [LoggerMessage(EventId = 100, Message = "Cannot read the instances of {Service}; the last known ones stay in use: {Reason}")]
-    private partial void LogFailed(LogLevel level, string service, string reason);
+    private partial void LogFailed(LogLevel level, ServiceTarget service, string reason);
 
     [LoggerMessage(101, LogLevel.Information, "The instances of {Service} can be read again")]
-    private partial void LogRecovered(string service);
+    private partial void LogRecovered(ServiceTarget service);
 
     [LoggerMessage(102, LogLevel.Error, "A subscriber to the instances of {Service} has failed")]
-    private partial void LogSubscriberFailed(Exception exception, string service);
+    private partial void LogSubscriberFailed(Exception exception, ServiceTarget service);
 
     private sealed record Result(List<ServiceEntry> Instances, CancellationTokenSource Replaced);
 }
