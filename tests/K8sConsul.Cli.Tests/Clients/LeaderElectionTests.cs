@@ -63,6 +63,24 @@ public class LeaderElectionTests : AgentScenario
         two.End.SetResult();
     }
 
+    /// <summary>The session outlives the test, so the lock is free only if the instance releases it.</summary>
+    [Fact]
+    public async Task After_a_restart_of_the_agent_an_instance_does_not_wait_behind_its_own_lock()
+    {
+        await using WebApplication application = await StartAsync("only", sessionTtl: TimeSpan.FromHours(1));
+        Term one = await NextTermAsync();
+        await Agent.KillAsync();
+        await one.Cancelled.InTimeAsync();
+        one.End.SetResult();
+        await Eventually.TrueAsync(() => _log.Lines.Any(line => line.Contains("Cannot release")), "the first release fails");
+
+        await StartAgentAsync();
+
+        Term two = await NextTermAsync();
+        Assert.Single((await GetAsync("session/list")).AsArray());
+        two.End.SetResult();
+    }
+
     [Fact]
     public async Task A_blocked_logger_does_not_delay_the_cancellation()
     {
@@ -96,13 +114,14 @@ public class LeaderElectionTests : AgentScenario
 
     private async Task<JsonNode> GetAsync(string path) => JsonNode.Parse(await Agent.Http.GetStringAsync("/v1/" + path))!;
 
-    private async Task<WebApplication> StartAsync(string identity, ILogger<LeaderElection>? logger = null)
+    private async Task<WebApplication> StartAsync(string identity, ILogger<LeaderElection>? logger = null, TimeSpan? sessionTtl = null)
     {
         WebApplicationBuilder builder = NewBuilder();
         builder.Services.AddSingleton(_terms.Writer).AddSingleton<ILogger<LeaderElection>>(logger ?? _log);
         builder.Services.AddConsulLeaderElection<ReportingTask>(Key, options =>
         {
             options.Identity = identity;
+            options.SessionTtl = sessionTtl ?? options.SessionTtl;
             options.LockDelay = TimeSpan.FromSeconds(1);
         });
         WebApplication application = builder.Build();

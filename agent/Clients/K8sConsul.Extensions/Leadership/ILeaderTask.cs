@@ -6,7 +6,7 @@ public interface ILeaderTask
     /// <summary>Runs for one term of leadership.</summary>
     /// <remarks>
     /// If the task returns before it is cancelled, this instance releases the lock and stops competing. If it throws,
-    /// the host treats that like the failure of any background service, and by default stops.
+    /// the application stops with exit code 1, unless <see cref="LeaderElectionOptions.RetryOnFailure"/> is set.
     /// </remarks>
     /// <param name="term">The lock that this instance holds.</param>
     /// <param name="cancellationToken">Cancelled as soon as the lock may be lost, and when the application stops.</param>

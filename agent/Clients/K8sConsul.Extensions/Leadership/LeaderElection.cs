@@ -3,6 +3,7 @@ using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Extensions.Agent;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -22,21 +23,69 @@ internal sealed partial class LeaderElection(
     /// <summary>The end of a lock delay changes no key, so it cannot be watched.</summary>
     private static readonly TimeSpan _lockDelayPoll = TimeSpan.FromSeconds(1);
 
+    /// <summary>The pause after a failed task, in which another instance can take the lock.</summary>
+    private static readonly ExponentialBackoff _taskBackoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
+
     private readonly byte[] _identity = Encoding.UTF8.GetBytes(options.Identity);
 
     /// <summary>Attempts since the lock could last be read.</summary>
     private int _failures;
 
+    /// <summary>Failed tasks since one last ran for as long as the longest pause.</summary>
+    private int _taskFailures;
+
+    /// <summary>The session of an ended attempt, while it may still hold the lock. Nobody could lead until it has expired.</summary>
+    private string? _unreleased;
+
+    private enum Outcome
+    {
+        /// <summary>The lock was not acquired or may be lost, or the application stops.</summary>
+        Interrupted,
+        TaskFinished,
+        TaskFailed,
+    }
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        while (!stoppingToken.IsCancellationRequested && !await AttemptAsync(stoppingToken).ConfigureAwait(false))
+        try
         {
-            await agent.PauseAsync(_failures++, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await CompeteAsync(stoppingToken).ConfigureAwait(false);
+        }
+        catch (Exception)
+        {
+            // The host logs the exception and stops, but with exit code 0, after which a supervisor does not start it again.
+            Environment.ExitCode = 1;
+            throw;
+        }
+        finally
+        {
+            await TryReleaseAsync(isLastTry: true).ConfigureAwait(false);
         }
     }
 
-    /// <returns>Whether the task has finished its work.</returns>
-    private async Task<bool> AttemptAsync(CancellationToken stoppingToken)
+    private async Task CompeteAsync(CancellationToken stoppingToken)
+    {
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            Outcome outcome = await AttemptAsync(stoppingToken).ConfigureAwait(false);
+            while (!stoppingToken.IsCancellationRequested && !await TryReleaseAsync(isLastTry: false).ConfigureAwait(false))
+            {
+                await agent.PauseAsync(_failures++, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            if (outcome == Outcome.TaskFinished)
+            {
+                return;
+            }
+
+            Task pause = outcome == Outcome.TaskFailed
+                ? Task.Delay(_taskBackoff.PauseWithJitter(_taskFailures++, Random.Shared), agent.Time, stoppingToken)
+                : agent.PauseAsync(_failures++, stoppingToken);
+            await pause.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task<Outcome> AttemptAsync(CancellationToken stoppingToken)
     {
         Session? session = null;
         try
@@ -56,7 +105,7 @@ internal sealed partial class LeaderElection(
                     LogCannotCompete(_failures == 0 ? LogLevel.Warning : LogLevel.Debug, key, reason);
                 }
 
-                return false;
+                return Outcome.Interrupted;
             }
 
             return await LeadAsync(session, query, new LeaderTerm(key, held.ModifyIndex), stoppingToken).ConfigureAwait(false);
@@ -65,7 +114,8 @@ internal sealed partial class LeaderElection(
         {
             if (session is not null)
             {
-                await ReleaseAsync(session).ConfigureAwait(false);
+                await session.StopRenewingAsync().ConfigureAwait(false);
+                _unreleased = session.Id;
             }
         }
     }
@@ -105,7 +155,7 @@ internal sealed partial class LeaderElection(
         }
     }
 
-    private async Task<bool> LeadAsync(Session session, BlockingQuery<KvPair?> query, LeaderTerm term, CancellationToken stoppingToken)
+    private async Task<Outcome> LeadAsync(Session session, BlockingQuery<KvPair?> query, LeaderTerm term, CancellationToken stoppingToken)
     {
         using var leading = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
         using var watching = new CancellationTokenSource();
@@ -116,19 +166,30 @@ internal sealed partial class LeaderElection(
             LogInDoubt(key, session.Reason);
         });
         Task watch = WatchAsync(session, query, watching.Token);
+        long startedAt = agent.Time.GetTimestamp();
         try
         {
             leading.Token.ThrowIfCancellationRequested();
             LogLeading(key, term.FencingToken);
             await task(term, leading.Token).ConfigureAwait(false);
-            return !leading.IsCancellationRequested;
+            return leading.IsCancellationRequested ? Outcome.Interrupted : Outcome.TaskFinished;
         }
         catch (OperationCanceledException) when (leading.IsCancellationRequested)
         {
-            return false;
+            return Outcome.Interrupted;
+        }
+        catch (Exception failure) when (options.RetryOnFailure)
+        {
+            LogTaskFailed(failure, key);
+            return Outcome.TaskFailed;
         }
         finally
         {
+            if (agent.Time.GetElapsedTime(startedAt) >= _taskBackoff.Longest)
+            {
+                _taskFailures = 0;
+            }
+
             await watching.CancelAsync().ConfigureAwait(false);
             await watch.ConfigureAwait(false);
         }
@@ -158,28 +219,43 @@ internal sealed partial class LeaderElection(
     }
 
     /// <summary>Called only after the task has ended. A released lock has no lock delay, so the next leader starts at once.</summary>
-    private async Task ReleaseAsync(Session session)
+    /// <returns>False if the session may still hold the lock.</returns>
+    private async Task<bool> TryReleaseAsync(bool isLastTry)
     {
-        await session.StopRenewingAsync().ConfigureAwait(false);
-        try
+        if (_unreleased is not { } session)
         {
-            // Not cancellable: this also runs while the application stops. The release changes nothing if the session holds no lock.
-            var release = new KvWriteOptions { Release = session.Id, Flags = LockFlags };
-            await agent.SendAsync(KvApi.Put(key, ReadOnlyMemory<byte>.Empty, release), CancellationToken.None).ConfigureAwait(false);
-        }
-        catch (ConsulException failure)
-        {
-            LogCannotRelease(_failures == 0 ? LogLevel.Warning : LogLevel.Debug, key, failure.Message);
+            return true;
         }
 
         try
         {
-            await agent.SendAsync(SessionApi.Destroy(session.Id), CancellationToken.None).ConfigureAwait(false);
+            // Not cancellable: this also runs while the application stops. The release changes nothing if the session holds no lock.
+            var release = new KvWriteOptions { Release = session, Flags = LockFlags };
+            await agent.SendAsync(KvApi.Put(key, ReadOnlyMemory<byte>.Empty, release), CancellationToken.None).ConfigureAwait(false);
+            _unreleased = null;
+        }
+        catch (ConsulException failure)
+        {
+            LogCannotRelease(_failures == 0 ? LogLevel.Warning : LogLevel.Debug, key, failure.Message);
+
+            // Destroying a session that holds the lock starts the lock delay, so do it only if no later release can be expected.
+            if (!isLastTry && failure.StatusCode != 403)
+            {
+                return false;
+            }
+        }
+
+        try
+        {
+            await agent.SendAsync(SessionApi.Destroy(session), CancellationToken.None).ConfigureAwait(false);
+            _unreleased = null;
         }
         catch (ConsulException failure)
         {
             LogCannotRelease(LogLevel.Debug, key, failure.Message);
         }
+
+        return _unreleased is null;
     }
 
     [LoggerMessage(200, LogLevel.Information, "This instance holds the lock {Key}, with the fencing token {FencingToken}")]
@@ -191,6 +267,9 @@ internal sealed partial class LeaderElection(
     [LoggerMessage(EventId = 202, Message = "Cannot compete for the lock {Key}; retrying: {Reason}")]
     private partial void LogCannotCompete(LogLevel level, string key, string reason);
 
-    [LoggerMessage(EventId = 203, Message = "Cannot release the lock {Key}; it stays held until its session ends: {Reason}")]
+    [LoggerMessage(EventId = 203, Message = "Cannot release the lock {Key}; it may stay held until its session ends: {Reason}")]
     private partial void LogCannotRelease(LogLevel level, string key, string reason);
+
+    [LoggerMessage(204, LogLevel.Error, "The leader's task has failed, so this instance releases the lock {Key} and competes again later")]
+    private partial void LogTaskFailed(Exception exception, string key);
 }

@@ -17,6 +17,12 @@ public sealed class LeaderElectionOptions
     /// <summary>The value of the key while this instance leads, for others to read. Default: the machine's name.</summary>
     public string Identity { get; set; } = Environment.MachineName;
 
+    /// <summary>
+    /// Whether this instance logs the exception of a failed task, releases the lock, and competes again after a pause that grows from
+    /// a second to a minute. By default, the failure stops the application, with <see cref="Environment.ExitCode"/> set to 1.
+    /// </summary>
+    public bool RetryOnFailure { get; set; }
+
     internal void Check()
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(SessionTtl, TimeSpan.FromSeconds(10));
