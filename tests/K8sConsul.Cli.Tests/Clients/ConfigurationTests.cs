@@ -36,6 +36,46 @@ public class ConfigurationTests : AgentScenario
     }
 
     [Fact]
+    public async Task An_agent_that_comes_back_empty_does_not_wipe_a_required_source()
+    {
+        await Agent.PutKeyAsync("app/a", "1");
+        await Agent.PutKeyAsync("app.json", """{"b": 1}""");
+        await Agent.PutKeyAsync("optional/c", "1");
+        using var configuration = new ConfigurationManager();
+        configuration.AddConsul("app", Configure).AddConsulJson("app.json", Configure).AddConsul("optional", source =>
+        {
+            Configure(source);
+            source.Optional = true;
+        });
+
+        await ReplaceAgentAsync();
+        await Eventually.TrueAsync(() => _errors.Count(error => error.Contains("is gone")) == 2, "both losses are reported");
+        await Eventually.TrueAsync(() => configuration["c"] is null, "the optional source is empty");
+        Assert.Equal(("1", "1"), (configuration["a"], configuration["b"]));
+
+        await Agent.PutKeyAsync("app/a", "2");
+        await Eventually.TrueAsync(() => configuration["a"] == "2", "the new key arrives");
+        await Agent.Http.DeleteAsync("/v1/kv/app/a");
+        await Eventually.TrueAsync(() => configuration["a"] is null, "the deletion of the last key arrives");
+    }
+
+    [Fact]
+    public async Task The_last_key_can_be_deleted_directly_after_a_restart_of_the_agent()
+    {
+        await UntilAsync(
+            "the server is in the catalog", async () => (await Agent.Http.GetStringAsync("/v1/catalog/service/consul")).Contains("node"));
+        await Agent.PutKeyAsync("app/a", "1");
+        using var configuration = new ConfigurationManager();
+        configuration.AddConsul("app", Configure);
+
+        await Agent.KillAsync();
+        await StartAgentAsync();
+        await Agent.Http.DeleteAsync("/v1/kv/app/a");
+
+        await Eventually.TrueAsync(() => configuration["a"] is null, "the deletion arrives");
+    }
+
+    [Fact]
     public async Task Invalid_JSON_is_reported_and_changes_nothing()
     {
         await Agent.PutKeyAsync("app.json", """{"a": {"b": 1}}""");

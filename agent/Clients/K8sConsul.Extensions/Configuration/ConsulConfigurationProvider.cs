@@ -25,6 +25,11 @@ internal sealed class ConsulConfigurationProvider(ConsulConfigurationSource sour
         }
 
         Func<CancellationToken, Task<List<KvPair>>> next = NewQuery();
+        if (source is { Optional: false, ReloadOnChange: true })
+        {
+            next = new DataLossGuard(agent, next, ReportLoss).NextAsync;
+        }
+
         try
         {
             // This interface is synchronous. The thread pool keeps the read away from the caller's synchronization context.
@@ -126,6 +131,9 @@ internal sealed class ConsulConfigurationProvider(ConsulConfigurationSource sour
             source.OnError(Explain(failure));
         }
     }
+
+    private void ReportLoss() => source.OnError(new InvalidOperationException(
+        $"The configuration {source.Key} is gone from Consul, which may have lost its data. The last settings stay until it is back."));
 
     private InvalidOperationException Explain(Exception failure)
     {

@@ -23,15 +23,16 @@ public sealed class ConsulConfigurationSource : IConfigurationSource
     /// Whether the application may start without these settings, because the agent is away or there is no such key.
     /// By default, loading the configuration then throws an <see cref="InvalidOperationException"/>.
     /// </summary>
+    /// <remarks>A source that is not optional also keeps its settings when Consul comes back without its data.</remarks>
     public bool Optional { get; set; }
 
     /// <summary>Whether changed and deleted keys take effect in the running application. Default: true.</summary>
     public bool ReloadOnChange { get; set; } = true;
 
     /// <summary>
-    /// Reports a failed read, a key that the token may no longer read, or an invalid value, after which the last valid settings stay.
-    /// It is called once for each outage, and must not throw. By default it writes a line to standard error, because configuration has
-    /// no logger.
+    /// Reports a failed read, a key that the token may no longer read, lost data, or an invalid value, after which the last valid settings
+    /// stay. It is called once for each outage, and must not throw. By default it writes a line to standard error, because configuration
+    /// has no logger.
     /// </summary>
     public Action<Exception> OnError { get; set; } = static failure => Console.Error.WriteLine(failure.Message);
 
