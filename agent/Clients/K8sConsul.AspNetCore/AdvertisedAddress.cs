@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Extensions.Agent;
 using Microsoft.AspNetCore.Http;
 
 namespace K8sConsul.AspNetCore;
@@ -77,6 +79,41 @@ internal static class AdvertisedAddress
         catch (SocketException failure)
         {
             throw new ConsulException($"There is no route to the agent at {agentAddress}: {failure.Message}", failure);
+        }
+    }
+
+    /// <summary>Whether the address is a loopback address, although callers may run on other machines.</summary>
+    /// <returns>False also if the agent does not say.</returns>
+    public static async Task<bool> IsUnreachableAsync(string? address, AgentConnection agent, CancellationToken cancellationToken)
+    {
+        if (!IPAddress.TryParse(address, out IPAddress? own) || !IPAddress.IsLoopback(own))
+        {
+            return false;
+        }
+
+        try
+        {
+            string? node = await NodeAddressAsync(agent, cancellationToken).ConfigureAwait(false);
+            return IPEndPoint.TryParse(node ?? string.Empty, out IPEndPoint? endpoint) && !IPAddress.IsLoopback(endpoint.Address);
+        }
+        catch (ConsulException)
+        {
+            // This only decides on a warning. If the agent is away, the registration reports that.
+            return false;
+        }
+    }
+
+    /// <returns>The address of the agent's node or of another in its cluster, with or without a port.</returns>
+    private static async Task<string?> NodeAddressAsync(AgentConnection agent, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await agent.SendAsync(AgentApi.Self(), cancellationToken).ConfigureAwait(false)).Value.Member?.Addr;
+        }
+        catch (ConsulException refusal) when (refusal.StatusCode == 403)
+        {
+            // An application's token seldom has agent:read. The leader's address needs no permission.
+            return (await agent.SendAsync(StatusApi.Leader(), cancellationToken).ConfigureAwait(false)).Value;
         }
     }
 }

@@ -14,6 +14,7 @@ public sealed class ConsulRegistrationOptions
     /// The address at which others reach this instance. Default: the address that it listens on. If it listens on all addresses,
     /// the default is the node's address for an agent on this machine, and otherwise the address from which it reaches the agent.
     /// </summary>
+    /// <remarks>A default that is a loopback address causes a warning, unless the agent's node has such an address too.</remarks>
     public string? Address { get; set; }
 
     /// <summary>

@@ -28,6 +28,7 @@ internal sealed partial class ServiceRegistrar(
     private Task<HealthReport>? _checking;
     private string _id = string.Empty;
     private bool _isRegistered;
+    private bool _hasWarnedOfLoopback;
 
     /// <summary>Whether any registration was sent and not refused. One without a response may have arrived.</summary>
     private bool _mayBeRegistered;
@@ -168,6 +169,12 @@ internal sealed partial class ServiceRegistrar(
         }
 
         ServiceRegistration registration = await DescribeAsync(listener, update.Status).ConfigureAwait(false);
+        if (options.Address is null && !_hasWarnedOfLoopback
+            && await AdvertisedAddress.IsUnreachableAsync(registration.Address, agent, _stop.Token).ConfigureAwait(false))
+        {
+            _hasWarnedOfLoopback = true;
+            LogLoopback(_id, registration.Address);
+        }
 
         // Not cancellable: a registration that arrived after the deregistration would stay in the catalog.
         _stop.Token.ThrowIfCancellationRequested();
@@ -231,4 +238,11 @@ internal sealed partial class ServiceRegistrar(
     [LoggerMessage(
         305, LogLevel.Warning, "{Service} is not registered: its server has no listener, and ConsulRegistrationOptions.Port is not set")]
     private partial void LogNoListener(string service);
+
+    [LoggerMessage(
+        306,
+        LogLevel.Warning,
+        "{Id} registers the loopback address {Address}, which callers on other machines cannot reach. "
+        + "Listen on another address, as with --urls http://*:8080, or set ConsulRegistrationOptions.Address")]
+    private partial void LogLoopback(string id, string? address);
 }
