@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Agent.Checks;
 using K8sConsul.Agent.Checks.Probes;
+using K8sConsul.Outside;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Tests.Checks;

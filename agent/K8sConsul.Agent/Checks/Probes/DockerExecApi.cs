@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using K8sConsul.Outside;
 
 namespace K8sConsul.Agent.Checks.Probes;
 

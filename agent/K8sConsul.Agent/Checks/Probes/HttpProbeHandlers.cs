@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Outside;
 using K8sConsul.State.Records;
 using K8sConsul.Grpc.Net;
 

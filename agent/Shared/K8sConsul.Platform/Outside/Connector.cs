@@ -21,7 +21,8 @@ internal sealed class Connector(OutsideOptions options) : IDisposable
 
     public void Dispose() => _tunnels.Dispose();
 
-    public SocketsHttpHandler CreateHandler()
+    /// <param name="connectionLifetime">Zero gives each request a new connection.</param>
+    public SocketsHttpHandler CreateHandler(TimeSpan connectionLifetime)
     {
         var handler = new SocketsHttpHandler
         {
@@ -32,9 +33,7 @@ internal sealed class Connector(OutsideOptions options) : IDisposable
             MaxConnectionsPerServer = ConnectionsMax,
             SslOptions = options.Tls ?? new SslClientAuthenticationOptions(),
             Proxy = options.Proxy,
-
-            // A new connection resolves the name and loads the TLS options again.
-            PooledConnectionLifetime = TimeSpan.FromMinutes(5),
+            PooledConnectionLifetime = connectionLifetime,
         };
         if (options.UnixSocket.Length > 0)
         {

@@ -7,26 +7,30 @@ namespace K8sConsul.Outside;
 /// <remarks><see cref="RedirectRule"/> decides which redirects it follows, and <see cref="RetryRule"/> which requests it repeats.</remarks>
 public sealed class OutsideClient : IDisposable
 {
+    /// <summary>A new connection resolves the name and loads the TLS options again.</summary>
+    private static readonly TimeSpan _connectionLifetime = TimeSpan.FromMinutes(5);
+
     private readonly OutsideOptions _options;
     private readonly TimeProvider _time;
     private readonly Connector _connector;
-    private readonly HttpClient _http;
+    private readonly HttpClient _pooled;
+
+    /// <summary>For requests that cannot be repeated: they would be lost on an idle connection that the server is just closing.</summary>
+    private readonly HttpClient _unpooled;
 
     public OutsideClient(OutsideOptions options, TimeProvider time)
     {
         _options = options;
         _time = time;
         _connector = new Connector(options);
-        _http = new HttpClient(_connector.CreateHandler())
-        {
-            Timeout = Timeout.InfiniteTimeSpan,
-            MaxResponseContentBufferSize = options.ResponseBytesMax,
-        };
+        _pooled = CreateClient(_connectionLifetime);
+        _unpooled = CreateClient(TimeSpan.Zero);
     }
 
     public void Dispose()
     {
-        _http.Dispose();
+        _pooled.Dispose();
+        _unpooled.Dispose();
         _connector.Dispose();
     }
 
@@ -67,6 +71,12 @@ public sealed class OutsideClient : IDisposable
         }
     }
 
+    private HttpClient CreateClient(TimeSpan connectionLifetime) => new(_connector.CreateHandler(connectionLifetime))
+    {
+        Timeout = Timeout.InfiniteTimeSpan,
+        MaxResponseContentBufferSize = _options.ResponseBytesMax,
+    };
+
     /// <summary>Each attempt starts at the request's own URL, because the target of a redirect may be the server that failed.</summary>
     private async Task<OutsideResponse> RetryAsync(OutsideRequest request, CancellationToken cancellationToken)
     {
@@ -101,11 +111,12 @@ public sealed class OutsideClient : IDisposable
 
     private async Task<OutsideResponse> FollowAsync(OutsideRequest request, CancellationToken cancellationToken)
     {
+        HttpClient http = request.IsRepeatable ? _pooled : _unpooled;
         Uri url = request.Url;
         for (int followed = 0; ; followed++)
         {
             using HttpRequestMessage message = CreateMessage(request, url);
-            using HttpResponseMessage received = await _http.SendAsync(message, cancellationToken).ConfigureAwait(false);
+            using HttpResponseMessage received = await http.SendAsync(message, cancellationToken).ConfigureAwait(false);
             int status = (int)received.StatusCode;
             if (!RedirectRule.IsRedirect(status) || !Uri.TryCreate(url, received.Headers.Location, out Uri? target))
             {

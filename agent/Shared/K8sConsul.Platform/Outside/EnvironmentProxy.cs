@@ -1,13 +1,13 @@
 using System.Globalization;
 using System.Net;
 
-namespace K8sConsul.Agent.Checks.Probes;
+namespace K8sConsul.Outside;
 
 /// <summary>
 /// The proxy that the environment names, by the rules of Go's <c>net/http</c>: never for this host itself, and <c>NO_PROXY</c> may list
 /// networks and ports. .NET's own sends requests for 127.0.0.1 to the proxy, and knows only names.
 /// </summary>
-internal sealed class EnvironmentProxy : IWebProxy
+public sealed class EnvironmentProxy : IWebProxy
 {
     private readonly Uri? _http;
     private readonly Uri? _https;
