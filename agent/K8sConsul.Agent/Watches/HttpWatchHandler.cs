@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Http.Headers;
 using K8sConsul.Agent.Checks;
 using K8sConsul.Go;
+using K8sConsul.Outside;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
@@ -67,6 +68,11 @@ internal sealed partial class HttpWatchHandler(HttpHandlerSettings settings, Tim
                 content.Headers.Remove(name);
                 content.Headers.TryAddWithoutValidation(name, values);
             }
+        }
+
+        if (!request.Headers.NonValidated.Contains("User-Agent"))
+        {
+            request.Headers.Add("User-Agent", OutsideOptions.DefaultUserAgent);
         }
 
         return request;
