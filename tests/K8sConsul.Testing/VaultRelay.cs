@@ -67,6 +67,9 @@ public sealed class VaultRelay : IAsyncDisposable
             if (!Admits(path))
             {
                 context.Response.StatusCode = 503;
+
+                // A pause that outlasts the client's timeout keeps it from trying again.
+                context.Response.Headers["Retry-After"] = "3600";
                 context.Response.Close([], willBlock: false);
                 return;
             }

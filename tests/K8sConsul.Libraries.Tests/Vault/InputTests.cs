@@ -7,6 +7,7 @@ public sealed class InputTests
     [InlineData("")]
     [InlineData("localhost:8200")]
     [InlineData("/run/vault.sock")]
+    [InlineData("unix://")]
     [InlineData("https://user:password@localhost")]
     [InlineData("https://localhost?x=1")]
     public void An_address_must_be_a_plain_HTTP_URL(string address)

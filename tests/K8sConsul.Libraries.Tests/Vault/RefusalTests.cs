@@ -40,8 +40,8 @@ public sealed class RefusalTests : IDisposable
     }
 
     [Fact]
-    public async Task A_redirect_is_not_followed() =>
-        Assert.Equal(307, (await RefuseAsync(VaultCredentials.Token(Secret), 307, string.Empty)).StatusCode);
+    public async Task Only_the_redirect_of_a_standby_is_followed() =>
+        Assert.Contains("is not followed", (await RefuseAsync(VaultCredentials.Token(Secret), 302, string.Empty)).Message);
 
     private async Task<VaultException> RefuseAsync(VaultCredentials credentials, int status, string body)
     {

@@ -17,4 +17,41 @@ public sealed class TokenLeaseTests
 
         static JsonElement Lookup(int ttl) => JsonElement.Parse($$"""{"expire_time": "set", "ttl": {{ttl}}, "creation_ttl": 60}""");
     }
+
+    [Theory]
+    [InlineData(false, 60, 60)]
+    [InlineData(false, 40)]
+    [InlineData(false, 40, 40, 40)]
+    [InlineData(false, 40, 40, 30)]
+    [InlineData(false, 40, 37, 60)]
+    [InlineData(true, 40, 37)]
+    [InlineData(true, 40, 40, 30, 27, 13)]
+    [InlineData(true, 1, 0)]
+    public void A_token_is_at_its_maximum_only_while_each_grant_is_shorter_than_the_last(bool isAtMaximum, params int[] grants)
+    {
+        TokenLease lease = TokenLease.FromLogin(Auth(60), DateTimeOffset.UnixEpoch);
+
+        foreach (int grant in grants)
+        {
+            lease = lease.Renewed(Auth(grant), lease.DueAt!.Value);
+        }
+
+        Assert.Equal(isAtMaximum, lease.IsAtMaximum);
+    }
+
+    [Fact]
+    public void A_period_above_the_limit_of_Vault_is_confirmed_within_seconds_and_then_renewed_halfway()
+    {
+        DateTimeOffset start = DateTimeOffset.UnixEpoch;
+        var lookup = JsonElement.Parse("""{"expire_time": "set", "ttl": 3600, "period": 86400, "renewable": true}""");
+
+        TokenLease first = TokenLease.FromLookup(lookup, start).Renewed(Auth(3600), start);
+        TokenLease second = first.Renewed(Auth(3600), start.AddSeconds(3));
+
+        Assert.Equal(start.AddSeconds(3), first.DueAt);
+        Assert.Equal(start.AddSeconds(1803), second.DueAt);
+        Assert.False(second.IsAtMaximum);
+    }
+
+    private static JsonElement Auth(int seconds) => JsonElement.Parse($$"""{"lease_duration": {{seconds}}, "renewable": true}""");
 }

@@ -5,21 +5,30 @@ namespace K8sConsul.Vault;
 /// <summary>The lifetime of a token, as Vault last stated it.</summary>
 /// <param name="Start">When the request was sent, so that the token is never believed to last longer than it does.</param>
 /// <param name="Duration">Zero for a token that does not expire.</param>
-/// <param name="FullDuration">What a renewal grants until the token nears its maximum lifetime.</param>
-internal sealed record TokenLease(DateTimeOffset Start, TimeSpan Duration, TimeSpan FullDuration, bool IsRenewable)
+/// <param name="LastGrant">What Vault granted at the last renewal, or at the token's creation.</param>
+internal sealed record TokenLease(DateTimeOffset Start, TimeSpan Duration, TimeSpan LastGrant, bool IsRenewable)
 {
+    /// <summary>Vault counts whole seconds. After this time, a token at its maximum lifetime is sure to get less again.</summary>
+    private static readonly TimeSpan _confirmationDelay = TimeSpan.FromSeconds(3);
+
     public DateTimeOffset? End => Duration > TimeSpan.Zero ? Start + Duration : null;
 
     /// <summary>When to renew or replace the token. The other half of the lease is left for retries.</summary>
     public DateTimeOffset? DueAt { get; init; } = Duration > TimeSpan.Zero ? Start + (Duration / 2) : null;
 
-    /// <summary>Vault never refuses a renewal at the maximum lifetime. It only grants less than before.</summary>
-    public bool IsAtMaximum { get; init; }
+    /// <summary>
+    /// Vault refuses no renewal at the maximum lifetime: it grants less each time. One shorter grant proves nothing, because a role's
+    /// period may have been lowered, or may exceed <c>max_lease_ttl</c>.
+    /// </summary>
+    public bool IsAtMaximum { get; private init; }
+
+    /// <summary>The last grant was shorter than the one before it.</summary>
+    private bool HasShrunk { get; init; }
 
     public static TokenLease FromLogin(JsonElement auth, DateTimeOffset start) =>
         new(start, auth.Seconds("lease_duration"), auth.Seconds("lease_duration"), auth.Flag("renewable"));
 
-    /// <summary>A token of unknown age is due at once: only a renewal shows whether it is at its maximum.</summary>
+    /// <summary>A token of unknown age is due at once: only renewals show whether it is at its maximum.</summary>
     public static TokenLease FromLookup(JsonElement data, DateTimeOffset start)
     {
         bool expires = data.Text("expire_time").Length > 0;
@@ -40,7 +49,16 @@ internal sealed record TokenLease(DateTimeOffset Start, TimeSpan Duration, TimeS
     public TokenLease Renewed(JsonElement auth, DateTimeOffset start)
     {
         TimeSpan granted = AtLeastASecond(auth.Seconds("lease_duration"));
-        return new(start, granted, FullDuration, auth.Flag("renewable")) { IsAtMaximum = granted < FullDuration };
+
+        // A grant cannot fall below one second.
+        bool hasShrunk = granted < LastGrant || (HasShrunk && granted <= TimeSpan.FromSeconds(1));
+        var renewed = new TokenLease(start, granted, granted, auth.Flag("renewable"))
+        {
+            HasShrunk = hasShrunk,
+            IsAtMaximum = hasShrunk && HasShrunk,
+        };
+        bool isInDoubt = hasShrunk && !renewed.IsAtMaximum;
+        return isInDoubt && start + _confirmationDelay < renewed.DueAt ? renewed with { DueAt = start + _confirmationDelay } : renewed;
     }
 
     /// <summary>Vault rounds the last moments of a token to zero, which would otherwise mean that it never expires.</summary>

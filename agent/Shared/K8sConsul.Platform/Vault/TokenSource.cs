@@ -56,7 +56,7 @@ internal sealed class TokenSource(VaultTransport transport, VaultOptions options
                 failures = 0;
                 DateTimeOffset? endsAt = held.Lease is { } lease && !LogsIn && !CanExtend(lease) ? lease.End : null;
                 report(new VaultTokenStatus(Failure: null, endsAt, held.Generation));
-                DateTimeOffset? next = endsAt ?? held.Lease?.DueAt;
+                DateTimeOffset? next = endsAt is not null && !ShouldRenew(held.Lease) ? endsAt : held.Lease?.DueAt;
                 pause = next - Now ?? options.TokenCheckInterval;
             }
             catch (VaultException failure)
@@ -75,6 +75,9 @@ internal sealed class TokenSource(VaultTransport transport, VaultOptions options
 
     private bool CanExtend(TokenLease lease) => options.RenewToken && lease is { IsRenewable: true, IsAtMaximum: false };
 
+    /// <summary>Nothing replaces a given token, so it is renewed even at what seems to be its maximum.</summary>
+    private bool ShouldRenew(TokenLease? lease) => options.RenewToken && lease is { IsRenewable: true } && !(LogsIn && lease.IsAtMaximum);
+
     /// <summary>Does what is due for the token. If nothing is due, it asks whether Vault still accepts the token.</summary>
     private async Task<Held> MaintainAsync(CancellationToken cancellationToken)
     {
@@ -88,11 +91,11 @@ internal sealed class TokenSource(VaultTransport transport, VaultOptions options
         bool isNew = held.Lease is null;
         held.Lease ??= TokenLease.FromLookup((await LookUpAsync(held, cancellationToken).ConfigureAwait(false)).Data, start);
         bool isDue = Now >= held.Lease.DueAt;
-        if (isDue && CanExtend(held.Lease))
+        if (isDue && ShouldRenew(held.Lease))
         {
             try
             {
-                var renewal = new VaultRequest(HttpMethod.Post, "auth/token/renew-self") { Body = [] };
+                var renewal = new VaultRequest(HttpMethod.Post, "auth/token/renew-self") { Body = [], IsRepeatable = true };
                 VaultResponse renewed = await transport.SendAsync(renewal, held.Token, cancellationToken).ConfigureAwait(false);
                 held.Lease = held.Lease.Renewed(renewed.Auth, start);
                 return held;

@@ -5,7 +5,7 @@ namespace K8sConsul.Vault;
 /// <summary>A client for Vault's HTTP API. Thread-safe. Paths are relative to <c>/v1/</c>.</summary>
 /// <remarks>
 /// Every failure is a <see cref="VaultException"/>. The client logs in at its first request, and again if its token has expired or was
-/// revoked. It repeats no other request.
+/// revoked. <see cref="Outside.OutsideClient"/> repeats requests where that is safe, and follows the redirect of a standby.
 /// </remarks>
 public sealed class VaultClient : IDisposable
 {
@@ -74,6 +74,9 @@ public sealed class VaultClient : IDisposable
     }
 
     /// <returns>The new lease, without data. It is shorter than before when the lease nears its maximum.</returns>
-    public Task<VaultResponse> RenewLeaseAsync(string leaseId, CancellationToken cancellationToken) =>
-        WriteAsync("sys/leases/renew", new JsonObject { ["lease_id"] = leaseId }, cancellationToken);
+    public Task<VaultResponse> RenewLeaseAsync(string leaseId, CancellationToken cancellationToken)
+    {
+        var body = new JsonObject { ["lease_id"] = leaseId };
+        return SendAsync(new VaultRequest(HttpMethod.Put, "sys/leases/renew") { Body = body, IsRepeatable = true }, cancellationToken);
+    }
 }

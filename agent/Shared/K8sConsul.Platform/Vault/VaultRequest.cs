@@ -18,6 +18,9 @@ public sealed class VaultRequest(HttpMethod method, string path)
     /// <summary>Replaces <see cref="VaultOptions.Namespace"/> unless it is empty.</summary>
     public string Namespace { get; init; } = string.Empty;
 
+    /// <summary>Whether the request is sent again after a server's error. By default, only reads are.</summary>
+    public bool IsRepeatable { get; init; } = method == HttpMethod.Get;
+
     /// <summary>The secrets in the body of a login. Vault quotes them in some errors, from which they must be removed.</summary>
     internal IReadOnlyList<string> Credentials { get; init; } = [];
 }

@@ -6,9 +6,9 @@ namespace K8sConsul.Vault;
 /// <summary>A response of Vault. Members that it lacks are empty, zero or <see cref="JsonValueKind.Undefined"/>.</summary>
 public sealed class VaultResponse
 {
-    private readonly byte[] _body;
+    private readonly ReadOnlyMemory<byte> _body;
 
-    internal VaultResponse(int statusCode, byte[] body)
+    internal VaultResponse(int statusCode, ReadOnlyMemory<byte> body)
     {
         StatusCode = statusCode;
         _body = body;
@@ -18,7 +18,7 @@ public sealed class VaultResponse
     public int StatusCode { get; }
 
     /// <summary>The whole body, for the few paths that respond with PEM.</summary>
-    public string Text => Encoding.UTF8.GetString(_body);
+    public string Text => Encoding.UTF8.GetString(_body.Span);
 
     /// <summary>The whole body. <see cref="VaultJson"/> reads its members.</summary>
     public JsonElement Json { get; }
@@ -35,9 +35,9 @@ public sealed class VaultResponse
 
     public IReadOnlyList<string> Warnings => Json.Texts("warnings");
 
-    private static JsonElement Parse(byte[] body)
+    private static JsonElement Parse(ReadOnlyMemory<byte> body)
     {
-        if (!body.AsSpan().TrimStart(" \t\r\n"u8).StartsWith("{"u8))
+        if (!body.Span.TrimStart(" \t\r\n"u8).StartsWith("{"u8))
         {
             return default;
         }

@@ -1,7 +1,4 @@
-using System.Net.Security;
-using System.Net.Sockets;
-using System.Text;
-using K8sConsul.Timing;
+using K8sConsul.Outside;
 
 namespace K8sConsul.Vault;
 
@@ -12,71 +9,57 @@ internal sealed class VaultTransport : IDisposable
     private const int ResponseBytesMax = 32 * 1024 * 1024;
 
     private const int ErrorLengthMax = 500;
-    private const int ConnectionsMax = 64;
 
     private readonly VaultOptions _options;
-    private readonly TimeProvider _time;
     private readonly Uri _address;
-    private readonly HttpClient _http;
+    private readonly OutsideClient _client;
 
     public VaultTransport(VaultOptions options, TimeProvider time)
     {
-        _options = options;
-        _time = time;
-        _address = VaultOptions.IsValidAddress(options.Address)
-            ? new Uri(options.Address)
-            : throw new VaultException("the address of Vault must be a URL such as https://vault.example.com:8200");
-        var handler = new SocketsHttpHandler
+        if (!VaultOptions.IsValidAddress(options.Address))
         {
-            AllowAutoRedirect = false,
-            UseProxy = false,
-            UseCookies = false,
-            ConnectCallback = ConnectAsync,
-            ConnectTimeout = options.Timeout,
-            MaxConnectionsPerServer = ConnectionsMax,
+            throw new VaultException("the address of Vault must be a URL such as https://vault.example.com:8200");
+        }
 
-            // A new connection resolves the name and reads the TLS files again.
-            PooledConnectionLifetime = TimeSpan.FromMinutes(5),
+        string? socket = VaultOptions.SocketOf(options.Address);
+        _options = options;
+        _address = new Uri(socket is null ? options.Address : "http://localhost");
+        var outside = new OutsideOptions
+        {
+            UserAgent = options.UserAgent,
+            Timeout = options.Timeout,
+            ResponseBytesMax = ResponseBytesMax,
+            LoadTls = host => VaultTls.Load(options.Tls, options.Files, host),
+            Proxy = options.Proxy,
+            UnixSocket = socket ?? string.Empty,
         };
-        _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = ResponseBytesMax };
+        _client = new OutsideClient(outside, time);
     }
 
-    public void Dispose() => _http.Dispose();
+    public void Dispose() => _client.Dispose();
 
     /// <param name="token">Empty for none.</param>
     /// <exception cref="VaultException">There was no response, or its status is not 2xx.</exception>
     public async Task<VaultResponse> SendAsync(VaultRequest request, string token, CancellationToken cancellationToken)
     {
         string what = $"Vault: {request.Method} {request.Path}";
-        using HttpRequestMessage message = CreateMessage(request, token);
-        using var deadline = new Deadline(_options.Timeout, _time, cancellationToken);
         try
         {
-            using HttpResponseMessage received = await _http.SendAsync(message, deadline.Token).ConfigureAwait(false);
-            byte[] body = await received.Content.ReadAsByteArrayAsync(deadline.Token).ConfigureAwait(false);
-            var response = new VaultResponse((int)received.StatusCode, body);
-            return received.IsSuccessStatusCode
+            OutsideResponse received = await _client.SendAsync(CreateRequest(request, token), cancellationToken).ConfigureAwait(false);
+            var response = new VaultResponse(received.StatusCode, received.Body);
+            return received.IsSuccess
                 ? response
                 : throw new VaultException(
                     $"{what}: status {response.StatusCode}{Explain(response, request.Credentials.Append(token))}", response.StatusCode);
         }
-        catch (HttpRequestException failure)
+        catch (OutsideException failure)
         {
-            throw new VaultException($"{what}: {failure.GetBaseException().Message}");
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw new VaultException($"{what}: no response within {(long)_options.Timeout.TotalSeconds} s");
+            throw new VaultException($"{what}: {failure.Message}");
         }
     }
 
     private static string Explain(VaultResponse response, IEnumerable<string> secrets)
     {
-        if (response.StatusCode is >= 300 and < 400)
-        {
-            return ": redirects are not followed; use the address of the active Vault server";
-        }
-
         string text = string.Join(' ', response.Json.Texts("errors").Concat(response.Warnings));
         foreach (string secret in secrets.Where(static secret => secret.Length > 0))
         {
@@ -88,67 +71,21 @@ internal sealed class VaultTransport : IDisposable
         return text.Length == 0 ? string.Empty : ": " + text[..Math.Min(text.Length, ErrorLengthMax)];
     }
 
-    private static void AddHeader(HttpRequestMessage message, string name, string value)
-    {
-        if (value.AsSpan().ContainsAnyExceptInRange(' ', '~'))
+    private OutsideRequest CreateRequest(VaultRequest request, string token) =>
+        new(request.Method, OutsideUrl.Join(_address, "v1/" + request.Path, request.Query))
         {
-            throw new VaultException($"the value for {name} contains characters that are not printable ASCII");
-        }
+            // Some paths respond with PEM.
+            Accept = string.Empty,
+            Headers =
+            [
+                ("X-Vault-Token", token),
+                ("X-Vault-Namespace", request.Namespace.Length > 0 ? request.Namespace : _options.Namespace),
 
-        if (value.Length > 0)
-        {
-            message.Headers.TryAddWithoutValidation(name, value);
-        }
-    }
-
-    private HttpRequestMessage CreateMessage(VaultRequest request, string token)
-    {
-        string[] segments = request.Path.TrimStart('/').Split('/');
-        if (segments.Any(static segment => segment is "." or ".."))
-        {
-            throw new VaultException($"the Vault path {request.Path} must not contain . or .. as a segment");
-        }
-
-        string path = string.Join('/', segments.Select(Uri.EscapeDataString));
-        string query = request.Query.Length > 0 ? "?" + request.Query : string.Empty;
-        var message = new HttpRequestMessage(request.Method, $"{_address.AbsoluteUri.TrimEnd('/')}/v1/{path}{query}");
-        AddHeader(message, "X-Vault-Token", token);
-        AddHeader(message, "X-Vault-Namespace", request.Namespace.Length > 0 ? request.Namespace : _options.Namespace);
-        AddHeader(message, "User-Agent", _options.UserAgent);
-
-        // Vault Agent and Vault Proxy can be set to require this header.
-        AddHeader(message, "X-Vault-Request", "true");
-        if (request.Body is not null)
-        {
-            message.Content = new StringContent(request.Body.ToJsonString(), Encoding.UTF8, "application/json");
-        }
-
-        return message;
-    }
-
-    /// <summary>The handler accepts a finished TLS stream, which lets each connection have its own certificates.</summary>
-    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
-    {
-        SslClientAuthenticationOptions? tls =
-            _address.Scheme == Uri.UriSchemeHttps ? VaultTls.Load(_options.Tls, _options.Files, _address.IdnHost) : null;
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            await socket.ConnectAsync(context.DnsEndPoint, cancellationToken).ConfigureAwait(false);
-            var stream = new NetworkStream(socket, ownsSocket: true);
-            if (tls is null)
-            {
-                return stream;
-            }
-
-            var secured = new SslStream(stream);
-            await secured.AuthenticateAsClientAsync(tls, cancellationToken).ConfigureAwait(false);
-            return secured;
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
+                // Vault Agent and Vault Proxy can be set to require this header.
+                ("X-Vault-Request", "true"),
+            ],
+            Body = request.Body is null ? null : OutsideBody.Json(request.Body.ToJsonString()),
+            IsRepeatable = request.IsRepeatable,
+            CheckActiveServer = _options.CheckActiveServer,
+        };
 }

@@ -88,6 +88,9 @@ public sealed class SealedVaultTests : IDisposable
         using var reader = new StreamReader(context.Request.InputStream);
         string body = await reader.ReadToEndAsync();
         context.Response.StatusCode = status;
+
+        // A pause that outlasts the client's timeout keeps it from trying again.
+        context.Response.Headers["Retry-After"] = "3600";
         context.Response.Close([], willBlock: true);
         return body;
     }
