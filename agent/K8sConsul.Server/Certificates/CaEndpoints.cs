@@ -3,6 +3,7 @@ using System.Text;
 using K8sConsul.Api;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
+using K8sConsul.Server.Certificates.Vault;
 using K8sConsul.Server.Modules;
 using K8sConsul.State;
 using K8sConsul.State.Radix;
@@ -133,10 +134,9 @@ internal sealed class CaEndpoints(
     private CaConfigurationRecord ReadConfiguration(ApiRequest request, CaConfigurationRecord? stored)
     {
         CaConfigurationRecord config = CaConfigurationJson.Read(request.Body.Span, stored);
-        CaSecrets.RequireAllowedAddress(
+        new AllowedAddresses(server.Options.Mesh).CheckChange(
             CaSettings.Parse(config.Provider, config.Config).Vault,
-            CaSettings.ReadStored(stored?.Config ?? string.Empty).Vault,
-            server.Options.Mesh.VaultAddresses);
+            CaSettings.ReadStored(stored?.Config ?? string.Empty).Vault);
         return config;
     }
 }

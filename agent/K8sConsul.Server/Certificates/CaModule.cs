@@ -33,7 +33,7 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
         _options = server.Options;
         var ingressNames = new IngressDnsNames(server.Options.Mesh.Domains, server.Options.Datacenter);
         States = new CaStateCache(server.Store);
-        _vaultClients = new VaultClients(States, server.Options.Mesh.VaultCredentialDirs, server.Time);
+        _vaultClients = new VaultClients(States, server.Options.Mesh, server.Time);
         _vaultMonitor = new VaultMonitor(server, States, _vaultClients);
         Signers = new CaSigners(_vaultClients, _vaultMonitor, server.Time);
         var vault = new VaultProvider(_vaultClients, _vaultMonitor, server.Time, server.Loggers.CreateLogger<VaultProvider>());

@@ -21,21 +21,6 @@ internal static class CaSecrets
         _ => value.Text.Contains("PRIVATE KEY", StringComparison.Ordinal) ? GoJsonValue.Of(Hidden) : value,
     };
 
-    /// <summary>
-    /// Keeps <c>operator:write</c> from having a credential file, such as the servers' service account token, sent to a server of its own.
-    /// The stored login may stay: it has passed this check, or comes from the servers' files or from a snapshot.
-    /// </summary>
-    /// <exception cref="ApiRefusedException">A new login would send a file to an address that is not allowed.</exception>
-    public static void RequireAllowedAddress(VaultSettings given, VaultSettings stored, IReadOnlyList<string> addresses)
-    {
-        bool isStoredLogin = given.AuthMethod == stored.AuthMethod && given.HasSameServer(stored);
-        bool isAllowed = addresses.Any(address => address.TrimEnd('/') == given.Address.TrimEnd('/'));
-        if (given.AuthMethod is { SendsFiles: true } && !isStoredLogin && !isAllowed)
-        {
-            throw CaSettings.Invalid($"the auth method sends a file, and connect.vault_addresses of this server lacks {given.Address}");
-        }
-    }
-
     /// <param name="given">The settings of a request, under the API's names.</param>
     /// <exception cref="ApiRefusedException">400: a stored credential would be sent to another server.</exception>
     public static List<Member> Reveal(IReadOnlyList<Member> given, CaSettings stored)

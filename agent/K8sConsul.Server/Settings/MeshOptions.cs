@@ -23,4 +23,7 @@ public sealed record MeshOptions
 
     /// <summary><c>connect.vault_addresses</c>: the only addresses to which a request can make the CA send a credential file.</summary>
     public IReadOnlyList<string> VaultAddresses { get; init; } = [];
+
+    /// <summary><c>connect.vault_use_proxy</c>: the CA reaches Vault through the proxy that the environment names.</summary>
+    public bool VaultUseProxy { get; init; }
 }

@@ -24,6 +24,7 @@ internal sealed partial class RuntimeConfigBuilder
             CaConfig = OpaqueJson.Of(_settings.Section("connect").Tree("ca_config")),
             VaultCredentialDirs = _settings.Section("connect").Texts("vault_credential_dirs"),
             VaultAddresses = _settings.Section("connect").Texts("vault_addresses"),
+            VaultUseProxy = _settings.Section("connect").Flag("vault_use_proxy") ?? false,
             RotationSpread = RotationSpread(),
         };
     }

@@ -27,6 +27,9 @@ public sealed record MeshConfig
     /// <summary><c>connect.vault_addresses</c>: the only addresses to which a request can make the CA send a credential file.</summary>
     public IReadOnlyList<string> VaultAddresses { get; init; } = [];
 
+    /// <summary><c>connect.vault_use_proxy</c>: the CA reaches Vault through the proxy that the environment names.</summary>
+    public bool VaultUseProxy { get; init; }
+
     /// <summary><c>connect.test_ca_leaf_root_change_spread</c>: the period after a rotation in which leaves are renewed.</summary>
     public TimeSpan RotationSpread { get; init; }
 }

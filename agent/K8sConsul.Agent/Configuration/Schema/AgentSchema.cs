@@ -157,7 +157,7 @@ internal static partial class AgentSchema
     {
         return Object(
             [
-                .. All(_flag, "enabled enable_mesh_gateway_wan_federation"),
+                .. All(_flag, "enabled enable_mesh_gateway_wan_federation vault_use_proxy"),
                 .. All(_text, "ca_provider test_ca_leaf_root_change_spread"),
                 Key("ca_config", _opaque),
                 Key("vault_addresses", _texts),

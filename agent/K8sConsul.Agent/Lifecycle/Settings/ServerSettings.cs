@@ -83,6 +83,7 @@ internal static class ServerSettings
         CaConfig = config.Mesh.CaConfig,
         VaultCredentialDirs = config.Mesh.VaultCredentialDirs,
         VaultAddresses = config.Mesh.VaultAddresses,
+        VaultUseProxy = config.Mesh.VaultUseProxy,
     };
 
     /// <summary>Client agents need these too, for the routes that they forward.</summary>

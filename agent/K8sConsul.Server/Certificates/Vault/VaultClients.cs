@@ -1,17 +1,20 @@
 using K8sConsul.Api;
+using K8sConsul.Outside;
+using K8sConsul.Server.Settings;
 using K8sConsul.Vault;
 
 namespace K8sConsul.Server.Certificates.Vault;
 
 /// <summary>Keeps one client for the stored settings and one for settings that are being tried, so that requests share a login.</summary>
 /// <remarks>A replaced client may still serve a request, so it is not disposed. Its idle connections close by themselves.</remarks>
-internal sealed class VaultClients(CaStateCache states, IReadOnlyList<string> allowedFolders, TimeProvider time) : IDisposable
+internal sealed class VaultClients(CaStateCache states, MeshOptions mesh, TimeProvider time) : IDisposable
 {
     /// <summary>Well below the 30 s that an agent waits for a leaf, so that it gets the reason of a failure.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(8);
 
     private static readonly TimeSpan TokenCheckInterval = TimeSpan.FromSeconds(5);
 
+    private readonly AllowedAddresses _addresses = new(mesh);
     private readonly Lock _lock = new();
     private Entry? _stored;
     private Entry? _candidate;
@@ -22,10 +25,13 @@ internal sealed class VaultClients(CaStateCache states, IReadOnlyList<string> al
         _candidate?.Client.Dispose();
     }
 
+    /// <returns>Null if this server can use the settings.</returns>
+    public string? FindError(VaultSettings settings) => settings.FindError() ?? _addresses.FindSocketError(settings);
+
     /// <exception cref="ApiRefusedException">The settings are invalid, which those of a restored snapshot can be.</exception>
     public VaultClient For(VaultSettings settings)
     {
-        if (settings.FindError() is { } error)
+        if (FindError(settings) is { } error)
         {
             throw CaSettings.Invalid(error);
         }
@@ -63,7 +69,9 @@ internal sealed class VaultClients(CaStateCache states, IReadOnlyList<string> al
             Tls = settings.Tls,
             Timeout = RequestTimeout,
             TokenCheckInterval = TokenCheckInterval,
-            Files = new AllowedFiles(allowedFolders),
+            Files = new AllowedFiles(mesh.VaultCredentialDirs),
+            Proxy = mesh.VaultUseProxy ? new EnvironmentProxy(Environment.GetEnvironmentVariable) : null,
+            CheckActiveServer = target => _addresses.FindRedirectError(settings, target),
         };
         return new VaultClient(options, settings.AuthMethod?.ToCredentials() ?? VaultCredentials.Token(settings.Token), time);
     }

@@ -84,7 +84,7 @@ internal sealed partial class VaultMonitor(ServerContext server, CaStateCache st
 
     /// <returns>Null unless the CA uses Vault. <see cref="CaManager"/> reports invalid settings.</returns>
     private VaultSettings? StoredSettings() =>
-        states.Current is { UsesVault: true, Settings.Vault: var settings } && settings.FindError() is null ? settings : null;
+        states.Current is { UsesVault: true, Settings.Vault: var settings } && clients.FindError(settings) is null ? settings : null;
 
     private async Task WaitForOtherSettingsAsync(VaultSettings? known, CancellationToken cancellationToken)
     {

@@ -144,7 +144,9 @@ internal sealed class VaultPki(VaultClient client, VaultMount mount)
             ["ttl"] = Seconds(leaf.Ttl - CaSigner.ClockSkew),
         };
         string path = $"{mount.Path}/issuer/{issuerId}/sign/{Role}";
-        var request = new VaultRequest(HttpMethod.Post, path) { Body = body, Namespace = mount.Namespace };
+
+        // A leaf whose response was lost does no harm: it is for the same key, and Vault does not store it.
+        var request = new VaultRequest(HttpMethod.Post, path) { Body = body, Namespace = mount.Namespace, IsRepeatable = true };
         try
         {
             VaultResponse response = await client.SendAsync(request, cancellationToken).ConfigureAwait(false);
