@@ -32,6 +32,14 @@ internal static partial class Builtins
         };
     }
 
+    /// <returns>Null unless the value is a string, or is compared as one.</returns>
+    private static string? TextOf(Value value) => value.Data switch
+    {
+        string text when BasicOf(value) == Basic.Text => text,
+        ITemplateText { ComparesAsText: true } own => own.ToTemplateText(),
+        _ => null,
+    };
+
     /// <summary>Whether the first equals any of the others.</summary>
     private static bool AreEqual(TemplateCall call, Value first, ReadOnlySpan<Value> others)
     {
@@ -54,6 +62,11 @@ internal static partial class Builtins
 
     private static bool AreEqual(TemplateCall call, Value left, Value right)
     {
+        if (TextOf(left) is { } leftText && TextOf(right) is { } rightText)
+        {
+            return leftText == rightText;
+        }
+
         Basic kind = BasicOf(left);
         if (kind != BasicOf(right))
         {
@@ -137,6 +150,11 @@ internal static partial class Builtins
         left = left.Unwrapped;
         Basic kind = OrderedKindOf(left);
         right = right.Unwrapped;
+        if (TextOf(left) is { } leftText && TextOf(right) is { } rightText)
+        {
+            return Utf8Text.Compare(leftText, rightText) < 0;
+        }
+
         if (kind != OrderedKindOf(right))
         {
             return TryOrderWhole(left, right, out int order) ? order < 0 : throw Incompatible();
@@ -147,7 +165,6 @@ internal static partial class Builtins
             Basic.Signed => Numbers.Signed(left.Data) < Numbers.Signed(right.Data),
             Basic.Unsigned => Numbers.Unsigned(left.Data) < Numbers.Unsigned(right.Data),
             Basic.Real => Numbers.Real(left.Data) < Numbers.Real(right.Data),
-            Basic.Text => Utf8Text.Compare((string)left.Data!, (string)right.Data!) < 0,
             _ => throw Unordered(),
         };
     }

@@ -10,5 +10,8 @@ public interface ITemplateText
     /// <summary>The number that it is by other verbs and in comparisons. Null: none, as of a structure.</summary>
     object? Value => null;
 
+    /// <summary>With a string, or with another such value, it is compared by its text, as Go's <c>json.Number</c> is.</summary>
+    bool ComparesAsText => false;
+
     string ToTemplateText();
 }

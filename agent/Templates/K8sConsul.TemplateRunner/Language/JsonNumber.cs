@@ -5,8 +5,8 @@ using K8sConsul.Template;
 namespace K8sConsul.TemplateRunner.Language;
 
 /// <summary>
-/// A number in a secret. Like Go's <c>json.Number</c> it prints as Vault wrote it, and never with an exponent. Unlike that type, it is
-/// compared as a number.
+/// A number in a secret. Like Go's <c>json.Number</c> it prints as Vault wrote it, and it is compared as that text. Unlike
+/// that type, it can also be compared with a number.
 /// </summary>
 internal sealed class JsonNumber(string literal) : ITemplateText, ITemplateMethods
 {
@@ -18,6 +18,8 @@ internal sealed class JsonNumber(string literal) : ITemplateText, ITemplateMetho
     public GoType Type => _whole is null ? Real : Whole;
 
     public object? Value => (object?)_whole ?? ToReal();
+
+    public bool ComparesAsText => true;
 
     public string ToTemplateText() => literal;
 
