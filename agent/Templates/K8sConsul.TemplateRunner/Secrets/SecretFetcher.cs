@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using K8sConsul.Outside;
 using K8sConsul.TemplateRunner.Data;
 using K8sConsul.TemplateRunner.Dependencies;
 using K8sConsul.TemplateRunner.Watching;
@@ -36,7 +37,7 @@ internal sealed class SecretFetcher(VaultSource source, Dependency dependency) :
     private async Task<VaultResponse> ReadAsync(CancellationToken cancellationToken)
     {
         string[] parts = Dependency.Name.Split('?', 2);
-        string path = Uri.UnescapeDataString(parts[0]);
+        string path = OutsideUrl.CleanPath(Uri.UnescapeDataString(parts[0]));
         KvMount? mount = await FindKvMountAsync(path, cancellationToken).ConfigureAwait(false);
         var read = new VaultRequest(HttpMethod.Get, mount?.PathOfSecret(path) ?? path) { Query = parts.Length > 1 ? parts[1] : "" };
         return await Source.Session.Client.FindAsync(read, cancellationToken).ConfigureAwait(false)
@@ -45,7 +46,7 @@ internal sealed class SecretFetcher(VaultSource source, Dependency dependency) :
 
     private async Task<VaultResponse> WriteAsync(CancellationToken cancellationToken)
     {
-        string path = Dependency.Name;
+        string path = OutsideUrl.CleanPath(Dependency.Name);
         KvMount? mount = await FindKvMountAsync(path, cancellationToken).ConfigureAwait(false);
         JsonObject body = mount is null ? Parameters() : new JsonObject { ["data"] = Parameters() };
         return await Source.Session.Client.WriteAsync(mount?.PathOfSecret(path) ?? path, body, cancellationToken).ConfigureAwait(false);

@@ -1,3 +1,4 @@
+using K8sConsul.Outside;
 using K8sConsul.TemplateRunner.Data;
 using K8sConsul.TemplateRunner.Dependencies;
 
@@ -8,7 +9,7 @@ internal sealed class SecretListFetcher(VaultSource source, Dependency dependenc
 {
     protected override async Task<(VaultData Data, SecretStep Next)> GetAsync(CancellationToken cancellationToken)
     {
-        string path = Dependency.Name;
+        string path = OutsideUrl.CleanPath(Dependency.Name);
         KvMount? mount = await FindKvMountAsync(path, cancellationToken).ConfigureAwait(false);
         IReadOnlyList<string> names =
             await Source.Session.Client.ListAsync(mount?.PathOfList(path) ?? path, cancellationToken).ConfigureAwait(false);

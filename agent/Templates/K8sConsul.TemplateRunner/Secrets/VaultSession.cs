@@ -1,4 +1,5 @@
 using K8sConsul.Go;
+using K8sConsul.Outside;
 using K8sConsul.TemplateRunner.Configuration;
 using K8sConsul.Timing;
 using K8sConsul.Vault;
@@ -66,7 +67,8 @@ internal sealed partial class VaultSession : IAsyncDisposable
     public async Task<VaultResponse> RenewTokenAsync(string token, CancellationToken cancellationToken)
     {
         using var client = new VaultClient(_options, VaultCredentials.Token(token), _time);
-        return await client.WriteAsync("auth/token/renew-self", [], cancellationToken).ConfigureAwait(false);
+        var renewal = new VaultRequest(HttpMethod.Put, "auth/token/renew-self") { Body = [], IsRepeatable = true };
+        return await client.SendAsync(renewal, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask DisposeAsync()
@@ -93,6 +95,7 @@ internal sealed partial class VaultSession : IAsyncDisposable
             Namespace = config.Namespace,
             UserAgent = config.UserAgent,
             RenewToken = config.RenewToken,
+            Proxy = new EnvironmentProxy(Environment.GetEnvironmentVariable),
             Tls = new VaultTlsOptions
             {
                 CaPem = config.Ssl.CaCertBytes,
