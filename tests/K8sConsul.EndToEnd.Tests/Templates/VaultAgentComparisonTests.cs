@@ -19,6 +19,8 @@ public sealed class VaultAgentComparisonTests(VaultFixture peers) : IClassFixtur
         """{{ with secret "old/web" }}{{ .Data | toTOML }}{{ end }}""",
         """{{ with secret "old/web" }}{{ printf "%s %v %q" .Data.port .Data.ratio .Data.port }} {{ add 1 .Data.port.Int64 }}{{ end }}""",
         """{{ with secret "old/web" }}{{ index .Data "a b" | base64Encode }} {{ if .Data.on }}{{ len .Data.list }}{{ end }}{{ end }}""",
+        """{{ with secret "old/web" }}{{ eq .Data.port "123456789" }} {{ lt .Data.port "2" }} {{ gt .Data.port .Data.ratio }}{{ end }}""",
+        """{{ with secret "secret//team//a" }}{{ .Data.data.v }}{{ end }}""",
         """{{ secrets "secret" }} {{ secrets "secret/metadata/team" }} {{ secrets "old/" }} {{ secrets "old/none" }}""",
         """{{ range secrets "secret/team/" }}{{ . }}={{ with secret (print "secret/team/" .) }}{{ .Data.data.v }}{{ end }};{{ end }}""",
         """{{ with secret "transit/hmac/k" "input=aGVsbG8=" }}{{ .Data.hmac }} {{ key "name" }}{{ end }}""",

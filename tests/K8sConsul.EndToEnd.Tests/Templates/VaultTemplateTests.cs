@@ -87,6 +87,27 @@ public sealed class VaultTemplateTests(VaultFixture peers) : IClassFixture<Vault
     }
 
     [Fact]
+    public async Task A_reload_and_a_restart_keep_a_certificate_whose_key_is_written_by_writeToFile()
+    {
+        const string Template = """{{ with pkiCert "pki/issue/web" "common_name=kept" }}{{ .Cert }}"""
+            + """{{ .Key | writeToFile (print "web" ".key") "" "" "0600" }}{{ end }}""";
+        string first;
+        await using (TemplateProcess runner = Start(RootToken, ("cert", Template)))
+        {
+            await runner.SaysAsync("all templates rendered");
+            first = Read("cert") + Read("web.key");
+            await runner.SendAsync("HUP");
+            await runner.SaysAsync("all templates rendered", times: 2);
+            Assert.Equal(first, Read("cert") + Read("web.key"));
+        }
+
+        await using TemplateProcess next = Start(RootToken, ["-once"], ("cert", Template));
+
+        Assert.True(await next.EndAsync() == 0, next.Log);
+        Assert.Equal(first, Read("cert") + Read("web.key"));
+    }
+
+    [Fact]
     public async Task A_short_certificate_is_replaced_once_in_each_lifetime()
     {
         await using TemplateProcess runner =

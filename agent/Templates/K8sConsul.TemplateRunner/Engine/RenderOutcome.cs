@@ -20,5 +20,8 @@ public sealed record RenderOutcome
     /// </summary>
     public IReadOnlyCollection<Dependency> Missing { get; init; } = [];
 
+    /// <summary>The files that the template writes once <c>pkiCert</c> has its results. Empty unless it waits for Vault.</summary>
+    public IReadOnlyList<WrittenFile> CertificateFiles { get; init; } = [];
+
     public bool IsComplete => Error.Length == 0 && Missing.Count == 0;
 }

@@ -106,14 +106,35 @@ public sealed class GoTemplateEngine : ITemplateEngine
 
     private sealed class ParsedTemplate(TemplateSet set, TemplateSource source) : IParsedTemplate
     {
+        private readonly bool _mayWriteCertificates =
+            source.Text.Contains("pkiCert", StringComparison.Ordinal) && source.Text.Contains("writeToFile", StringComparison.Ordinal);
+
         public RenderOutcome Render(IDependencyView view, CancellationToken cancellationToken)
         {
-            var pass = new RenderPass(view)
+            RenderPass pass = CreatePass(view, isTrial: false);
+            RenderOutcome outcome = Execute(pass, cancellationToken);
+            if (!pass.AwaitsSecret || !_mayWriteCertificates)
             {
-                Text = source.Text,
-                MinInstances = source.MinInstances,
-                KeepLastOnEmpty = source.KeepLastOnEmpty,
-            };
+                return outcome;
+            }
+
+            // The calls of writeToFile are usually inside "with pkiCert", and their paths may be computed, so only an execution finds
+            // them. If the trial fails, it has found fewer files, which at worst causes a new certificate.
+            RenderPass trial = CreatePass(view, isTrial: true);
+            _ = Execute(trial, cancellationToken);
+            return outcome with { CertificateFiles = trial.TrialFiles };
+        }
+
+        private RenderPass CreatePass(IDependencyView view, bool isTrial) => new(view)
+        {
+            Text = source.Text,
+            MinInstances = source.MinInstances,
+            KeepLastOnEmpty = source.KeepLastOnEmpty,
+            IsTrial = isTrial,
+        };
+
+        private RenderOutcome Execute(RenderPass pass, CancellationToken cancellationToken)
+        {
             MissingKey missingKey = source.ErrorOnMissingKey ? MissingKey.Error : MissingKey.Zero;
             try
             {

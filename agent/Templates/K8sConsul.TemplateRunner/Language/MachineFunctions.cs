@@ -33,7 +33,7 @@ internal sealed class MachineFunctions(EngineHost host, TemplateSource source)
     /// </summary>
     private string Plugin(TemplateCall call, string program, IReadOnlyList<string> arguments)
     {
-        if (program.Length == 0)
+        if (program.Length == 0 || call.State is RenderPass { IsTrial: true })
         {
             return string.Empty;
         }
@@ -79,6 +79,12 @@ internal sealed class MachineFunctions(EngineHost host, TemplateSource source)
         }
 
         string[] texts = [.. arguments.Select(static argument => (string?)argument ?? string.Empty)];
+        if (call.State is RenderPass { IsTrial: true } trial)
+        {
+            trial.AddTrialFile(texts[0]);
+            return string.Empty;
+        }
+
         string[] flags = texts.Length == 6 ? texts[4].Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) : [];
         if (Array.Find(flags, static flag => flag is not ("append" or "newline")) is { } unknown)
         {

@@ -8,9 +8,12 @@ namespace K8sConsul.TemplateRunner.Language;
 /// <summary>One execution of a template: what it asks for, what of that is not known, and what it keeps while it lasts.</summary>
 internal sealed class RenderPass(IDependencyView view) : IScratchHolder
 {
+    private const int TrialFilesMax = 1024;
+
     private readonly HashSet<Dependency> _used = [];
     private readonly HashSet<Dependency> _missing = [];
     private readonly List<Action> _effects = [];
+    private readonly List<WrittenFile> _trialFiles = [];
 
     public IReadOnlyCollection<Dependency> Used => _used;
 
@@ -24,6 +27,14 @@ internal sealed class RenderPass(IDependencyView view) : IScratchHolder
     public int MinInstances { get; init; }
 
     public bool KeepLastOnEmpty { get; init; }
+
+    /// <summary>
+    /// The execution only finds out which files the template writes. A missing certificate has a placeholder, no program runs, and
+    /// nothing is written or asked for.
+    /// </summary>
+    public bool IsTrial { get; init; }
+
+    public IReadOnlyList<WrittenFile> TrialFiles => _trialFiles;
 
     /// <summary>The execution has received data from Vault.</summary>
     public bool HasSecrets { get; private set; }
@@ -91,6 +102,14 @@ internal sealed class RenderPass(IDependencyView view) : IScratchHolder
         }
 
         return items;
+    }
+
+    public void AddTrialFile(string path)
+    {
+        if (_trialFiles.Count < TrialFilesMax)
+        {
+            _trialFiles.Add(new WrittenFile(path, MayBeSecret(path)));
+        }
     }
 
     /// <summary>To be done after an execution that lacked nothing, in the order of the calls; else never.</summary>

@@ -8,6 +8,8 @@ namespace K8sConsul.TemplateRunner.Language;
 /// <param name="hasVault">Whether Vault is configured. If not, the functions fail.</param>
 internal sealed class VaultFunctions(bool hasVault)
 {
+    private static readonly VaultCertificateData _placeholder = new("certificate", "key", ["ca"]);
+
     public static TemplateFunctions Create(bool hasVault)
     {
         var functions = new VaultFunctions(hasVault);
@@ -26,8 +28,15 @@ internal sealed class VaultFunctions(bool hasVault)
     private List<string> Secrets(TemplateCall call, string path) =>
         [.. Ask<VaultListData>(call, DependencyKind.VaultList, [path])?.Names ?? []];
 
-    private ITemplateObject? Certificate(TemplateCall call, IReadOnlyList<string> arguments) =>
-        Ask<VaultCertificateData>(call, DependencyKind.VaultCertificate, arguments) is { } issued ? VaultShapes.View(issued) : null;
+    private ITemplateObject? Certificate(TemplateCall call, IReadOnlyList<string> arguments)
+    {
+        if (Ask<VaultCertificateData>(call, DependencyKind.VaultCertificate, arguments) is { } issued)
+        {
+            return VaultShapes.View(issued);
+        }
+
+        return call.State is RenderPass { IsTrial: true } ? VaultShapes.View(_placeholder) : null;
+    }
 
     private T? Ask<T>(TemplateCall call, DependencyKind kind, IReadOnlyList<string> arguments)
         where T : VaultData

@@ -80,7 +80,8 @@ internal sealed partial class TemplateRun : IAsyncDisposable, ISharingEvents
             IsOnce = config.Once,
         };
         var turns = new QueryTurns(config.Consul.Transport.MaxConnsPerHost, config.BlockQueryWait);
-        var files = new RenderedCertificates(units.Select(static unit => (unit.Text, unit.Configs[0].Destination)));
+        var files = new RenderedCertificates(units.Select(
+            static unit => new CertificateTemplate(unit.Text, unit.Configs[0].Destination) { OtherFiles = () => unit.CertificateFiles }));
         var source = new DependencySource(client, turns, config.Consul.AgentCache, time)
         {
             Vault = vault is null ? null : new VaultSource(vault, config.Vault, files, time, logger),

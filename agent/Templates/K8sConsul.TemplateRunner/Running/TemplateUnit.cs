@@ -9,6 +9,8 @@ namespace K8sConsul.TemplateRunner.Running;
 /// <summary>Blocks of the configuration that are the same template: rendered once, written for each.</summary>
 internal sealed class TemplateUnit(string id, string name, IReadOnlyList<TemplateConfig> configs, IParsedTemplate parsed, WaitConfig wait)
 {
+    private volatile IReadOnlyList<WrittenFile> _certificateFiles = [];
+
     /// <summary>SHA-256 in hexadecimal of source, contents and destination with a zero byte between.</summary>
     public string Id { get; } = id;
 
@@ -44,6 +46,13 @@ internal sealed class TemplateUnit(string id, string name, IReadOnlyList<Templat
     public HashSet<Dependency> Used { get; set; } = [];
 
     public HashSet<Dependency> UsedWhenGood { get; set; } = [];
+
+    /// <summary>Of the last execution. The fetchers of certificates read it from their own threads.</summary>
+    public IReadOnlyList<WrittenFile> CertificateFiles
+    {
+        get => _certificateFiles;
+        set => _certificateFiles = value;
+    }
 
     public static string IdOf(TemplateConfig config)
     {

@@ -9,27 +9,34 @@ namespace K8sConsul.TemplateRunner.Secrets;
 /// The rendered files that may hold the result of a <c>pkiCert</c> call, often the certificate in one and its key in another. They are
 /// chosen by the text of their templates, because a template that still waits for other data has not reached its call.
 /// </summary>
-internal sealed class RenderedCertificates(IEnumerable<(string Template, string Destination)> files)
+internal sealed class RenderedCertificates(IEnumerable<CertificateTemplate> templates)
 {
     private const int FileBytesMax = 4 * 1024 * 1024;
 
-    private readonly (string Template, string Destination)[] _files = [.. files.Where(static file => Mentions(file.Template, "pkiCert"))];
+    private readonly CertificateTemplate[] _templates = [.. templates.Where(static template => template.Mentions("pkiCert"))];
 
     /// <returns>Null if a new certificate is needed.</returns>
     public PkiCertificate? Find(Dependency call)
     {
         // No template mentions a path that is computed.
-        (string Template, string Destination)[] chosen =
-            Array.FindAll(_files, file => Mentions(file.Template, call.Name + '"')) is { Length: > 0 } named ? named : _files;
-        string text = string.Join('\n', chosen.Select(static file => Read(file.Destination)));
-        return CertificateSearch.Find(text, call.Parameters, needsCa: chosen.Any(static file => Mentions(file.Template, ".CA")));
+        CertificateTemplate[] named = Array.FindAll(_templates, template => template.Mentions(call.Name + '"'));
+        CertificateTemplate[] chosen = named.Length > 0 ? named : _templates;
+        bool needsCa = Array.Exists(chosen, static template => template.Mentions(".CA"));
+
+        // The destinations come first, because a file that writeToFile appends to also has earlier certificates.
+        return Search(chosen.Select(static template => template.Destination))
+            ?? Search(chosen.SelectMany(static template => template.AllFiles).Select(static file => file.Path));
+
+        PkiCertificate? Search(IEnumerable<string> paths) =>
+            CertificateSearch.Find(string.Join('\n', paths.Distinct(StringComparer.Ordinal).Select(Read)), call.Parameters, needsCa);
     }
 
-    /// <returns>The files that contain the certificate.</returns>
-    public IEnumerable<string> FilesWith(PkiCertificate certificate) =>
-        _files.Select(static file => file.Destination).Where(path => PemBlock.IsIn(Read(path), certificate.Data.Certificate));
-
-    private static bool Mentions(string template, string word) => template.Contains(word, StringComparison.Ordinal);
+    /// <returns>The files that contain the certificate, as a log may name them.</returns>
+    public IEnumerable<string> FilesWith(PkiCertificate certificate) => _templates
+        .SelectMany(static template => template.AllFiles)
+        .Where(file => PemBlock.IsIn(Read(file.Path), certificate.Data.Certificate))
+        .Select(static file => file.ToString())
+        .Distinct(StringComparer.Ordinal);
 
     /// <summary>A file that cannot be read counts as empty. The failure is reported when the file is written.</summary>
     private static string Read(string path) =>

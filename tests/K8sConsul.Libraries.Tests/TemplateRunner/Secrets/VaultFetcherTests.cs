@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.TemplateRunner.Configuration;
 using K8sConsul.TemplateRunner.Dependencies;
+using K8sConsul.TemplateRunner.Engine;
 using K8sConsul.TemplateRunner.Secrets;
 using K8sConsul.TemplateRunner.Watching;
 using Microsoft.AspNetCore.Builder;
@@ -48,7 +49,7 @@ public sealed class VaultFetcherTests
             string keyFile = Path.Combine(folder.FullName, "web.key");
             await File.WriteAllTextAsync(certificateFile, leaf.ExportCertificatePem());
             await File.WriteAllTextAsync(keyFile, key.ExportECPrivateKeyPem());
-            var files = new RenderedCertificates([("pkiCert", certificateFile), ("pkiCert", keyFile)]);
+            var files = new RenderedCertificates([new("pkiCert", certificateFile), new("pkiCert", keyFile)]);
             await using var session = new VaultSession(new(), TimeProvider.System, new CollectingLogger<VaultSession>());
 
             await Open(session, files, DependencyKind.VaultCertificate, "pki/issue/web", "common_name=web")
@@ -60,6 +61,24 @@ public sealed class VaultFetcherTests
         {
             folder.Delete(recursive: true);
         }
+    }
+
+    [Fact]
+    public void A_certificate_and_its_key_are_found_in_files_of_writeToFile_and_a_hidden_path_is_not_named()
+    {
+        using var authority = new TestAuthority();
+        using X509Certificate2 leaf = authority.Issue("web");
+        var template = new CertificateTemplate("pkiCert", authority.PathOf("absent"));
+        WrittenFile[] written = [new(authority.PathOf("web.pem"), IsHidden: true), new(authority.PathOf("web-key.pem"))];
+        var files = new RenderedCertificates([template with { OtherFiles = () => written }]);
+        Dependency call = VaultDependencies.TryCreate(
+            DependencyKind.VaultCertificate, "pki/issue/web", ["common_name=web", "alt_names=localhost", "ip_sans=127.0.0.1"])!;
+
+        PkiCertificate? found = files.Find(call);
+
+        Assert.Null(new RenderedCertificates([template]).Find(call));
+        Assert.NotNull(found);
+        Assert.Equal(["a file of writeToFile"], files.FilesWith(found));
     }
 
     private IDependencyFetcher Open(VaultSession session, RenderedCertificates files, DependencyKind kind, params string[] call) =>

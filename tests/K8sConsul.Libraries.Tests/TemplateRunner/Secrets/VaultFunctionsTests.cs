@@ -113,6 +113,39 @@ public sealed class VaultFunctionsTests
         Assert.Equal((awaited, awaited), (outcome.Used.Single().ToString(), outcome.Missing.Single().ToString()));
     }
 
+    [Theory]
+    [InlineData("""eq .pin "73519" """, true)]
+    [InlineData("""eq "1" .pin "73519" """, false)]
+    [InlineData("""ne .pin "073519" """, true)]
+    [InlineData("""eq .password .pin""", false)]
+    [InlineData("""lt .pin "8" """, true)]
+    [InlineData("""ge .pin "73519" """, true)]
+    [InlineData("""eq .pin 73519""", true)]
+    [InlineData("""lt .pin 8""", false)]
+    public void A_number_is_compared_as_text_with_a_string_and_as_a_number_with_a_number(string comparison, bool holds)
+    {
+        RenderOutcome outcome = Render("""{{ with (secret "db").Data }}{{ """ + comparison + " }}{{ end }}");
+
+        Assert.Equal((string.Empty, holds ? "true" : "false"), (outcome.Error, outcome.Text));
+    }
+
+    [Fact]
+    public void The_files_of_a_certificate_are_known_before_it_is_and_nothing_is_written_run_or_asked_for()
+    {
+        using var folder = new TempFolder();
+        string key = folder.Path("key");
+
+        RenderOutcome outcome = Render($$$"""
+            {{ with pkiCert "pki/issue/web" "common_name=web" }}{{ plugin "{{{folder.Path("absent")}}}" }}{{ key "a" }}
+            {{ if .Key }}{{ .Key | writeToFile "{{{key}}}" "" "" "0600" }}{{ end }}
+            {{ range .CAChain }}{{ . | writeToFile (print "{{{key}}}" ".ca") "" "" "0600" "append" }}{{ end }}{{ end }}
+            """);
+
+        Assert.Equal([new WrittenFile(key), new WrittenFile(key + ".ca", IsHidden: true)], outcome.CertificateFiles);
+        Assert.Equal(DependencyKind.VaultCertificate, Assert.Single(outcome.Used).Kind);
+        Assert.False(File.Exists(key));
+    }
+
     [Fact]
     public void An_empty_path_asks_for_nothing()
     {
