@@ -36,6 +36,29 @@ public sealed class IdentityTests : MeshTest
         Assert.Contains(Log.Lines, line => line.Contains("TLS handshake failed: the peer's certificate"));
     }
 
+    [Fact]
+    public async Task A_root_below_a_company_root_vouches_for_its_own_leaves_and_not_for_a_siblings()
+    {
+        var company = new TestCa();
+        TestCa mesh = company.Subordinate();
+        Sidecar db = await AddServiceAsync();
+        Web.Credentials = mesh.Credentials("web");
+        db.Credentials = mesh.Credentials("db");
+        Apply();
+        Assert.StartsWith("200", await CallAsync());
+
+        foreach ((Sidecar holder, string name) in new[] { (Web, "web"), (db, "db") })
+        {
+            Credentials good = holder.Credentials;
+            holder.Credentials = company.Subordinate().Credentials(name, trusted: mesh);
+            Apply();
+            Assert.Equal("closed", await CallAsync());
+            holder.Credentials = good;
+        }
+
+        Assert.Contains(Log.Lines, line => line.Contains("signed by unknown authority"));
+    }
+
     [Theory]
     [InlineData("cache", "dc1")]
     [InlineData("db", "dc2")]

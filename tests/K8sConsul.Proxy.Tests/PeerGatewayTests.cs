@@ -97,7 +97,7 @@ public sealed class PeerGatewayTests : MeshGatewayTest
         {
             TargetHost = serverName,
             ClientCertificateContext = TestPeer.East.Credentials("web").Certificate,
-            CertificateChainPolicy = Web.Credentials.ChainPolicy(DateTimeOffset.UtcNow),
+            CertificateChainPolicy = Web.Credentials.Roots.Policy(DateTimeOffset.UtcNow),
             RemoteCertificateValidationCallback = (_, _, _, errors) => !errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors),
         });
         return tls;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net.Security;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Posix;
 
@@ -21,7 +21,7 @@ internal static class PemFiles
     /// <param name="field">The entry's field that has the path, for errors.</param>
     /// <param name="directories">From <c>-tls-dir</c>.</param>
     /// <exception cref="IOException">The file is not permitted, or cannot be read.</exception>
-    public static byte[] Read(string field, string path, IEnumerable<string> directories)
+    public static PemText Read(string field, string path, IEnumerable<string> directories)
     {
         // The path that was checked is the one that is opened, so no ".." follows a symbolic link.
         string? full = path.Length == 0 || path.Contains('\0', StringComparison.Ordinal) ? null : Path.GetFullPath(path);
@@ -36,25 +36,15 @@ internal static class PemFiles
             throw new IOException($"{field} {path} is not a regular file");
         }
 
-        return GoFile.TryReadAll(full, FileBytesMax, out string error) ?? throw new IOException($"{field}: {error}");
+        byte[] content = GoFile.TryReadAll(full, FileBytesMax, out string error) ?? throw new IOException($"{field}: {error}");
+        return PemText.Decode(content, path);
     }
 
-    /// <param name="chain">The leaf comes first.</param>
-    /// <exception cref="CryptographicException">One of them is malformed, or the key belongs to another certificate.</exception>
-    public static SslStreamCertificateContext ParseIdentity(string chain, string key)
+    /// <summary>Changes when a block of one of the files does.</summary>
+    public static byte[] Digest(params IEnumerable<PemText> files)
     {
-        try
-        {
-            var leaf = X509Certificate2.CreateFromPem(chain, key);
-            var intermediates = new X509Certificate2Collection();
-            intermediates.ImportFromPem(chain);
-            intermediates.RemoveAt(0);
-            return SslStreamCertificateContext.Create(leaf, intermediates, offline: true);
-        }
-        catch (Exception failure) when (failure is ArgumentException or NotSupportedException)
-        {
-            throw new CryptographicException("the key does not belong to the certificate, or cannot be used for TLS", failure);
-        }
+        IEnumerable<string> texts = files.Select(static file => string.Concat(file.Sections.Select(static section => section.Text)));
+        return SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', texts)));
     }
 
     /// <returns>Why a peer would refuse the leaf at this time; null if it is valid.</returns>

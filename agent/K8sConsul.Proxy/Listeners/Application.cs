@@ -1,5 +1,5 @@
 using System.Net;
-using System.Net.Security;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Http;
 using K8sConsul.Proxy.Telemetry;
@@ -74,12 +74,7 @@ internal sealed class Application
             if (_config.UsesTls)
             {
                 // Only for HTTPS probes, on loopback. The kubelet does not verify the certificate either.
-                var options = new SslClientAuthenticationOptions
-                {
-                    CertificateChainPolicy = new() { DisableCertificateDownloads = true, RevocationMode = default },
-                    RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null,
-                };
-                await link.StartTls().AuthenticateAsClientAsync(options, cancellationToken);
+                await link.StartTls().AuthenticateAsClientAsync(TrustedAuthorities.UnverifiedClientOptions(), cancellationToken);
             }
 
             return new PeerLink(link);

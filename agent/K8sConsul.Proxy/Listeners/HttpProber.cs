@@ -1,7 +1,7 @@
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Go;
 
 namespace K8sConsul.Proxy.Listeners;
@@ -121,11 +121,7 @@ internal sealed class HttpProber(Probe probe, ProbeRequest declared, IPAddress p
         RequestHeaderEncodingSelector = static (_, _) => Encoding.UTF8,
 
         // The kubelet does not verify the certificate either.
-        SslOptions = new SslClientAuthenticationOptions
-        {
-            CertificateChainPolicy = new() { DisableCertificateDownloads = true, RevocationMode = default },
-            RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null,
-        },
+        SslOptions = TrustedAuthorities.UnverifiedClientOptions(),
 
         // Only the probed port is tried on loopback, where a redirect could reach upstreams and the admin port.
         ConnectCallback = (context, cancellationToken) => ConnectAsync(

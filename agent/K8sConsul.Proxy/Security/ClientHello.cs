@@ -5,7 +5,7 @@ using K8sConsul.Proxy.Transport;
 
 namespace K8sConsul.Proxy.Security;
 
-/// <summary>Finds the server name and the ALPN names that a client sends (RFC 8446 §4.1.2, RFC 7301). TLS validates the message.</summary>
+/// <summary>Finds a client's server name, ALPN names and algorithms (RFC 8446 §4.1.2, RFC 7301). TLS validates the message.</summary>
 /// <remarks>
 /// .NET fails a handshake without a common name, and does not tell the offer beforehand. Consul's built-in proxy offers only
 /// <c>h2</c> whatever it carries, so it must get no ALPN response at all.
@@ -13,7 +13,10 @@ namespace K8sConsul.Proxy.Security;
 internal static class ClientHello
 {
     private const int ServerNameExtension = 0;
+    private const int GroupsExtension = 10;
+    private const int SignatureSchemesExtension = 13;
     private const int AlpnExtension = 16;
+    private const int VersionsExtension = 43;
     private const int ServerNameBytesMax = 255;
 
     /// <summary>Type, length, version and random.</summary>
@@ -100,8 +103,33 @@ internal static class ClientHello
         return null;
     }
 
+    public static ushort[] CipherSuites(ReadOnlySpan<byte> record)
+    {
+        Take(ref record, HelloRecords.HeaderBytes + FixedBytes);
+        Vector(ref record, 1); // Session ID.
+        return Codes(Vector(ref record, 2));
+    }
+
+    public static ushort[] Groups(ReadOnlySpan<byte> record) => Codes(List(record, GroupsExtension));
+
+    public static ushort[] SignatureSchemes(ReadOnlySpan<byte> record) => Codes(List(record, SignatureSchemesExtension));
+
+    /// <summary>Empty from a client that does not know TLS 1.3.</summary>
+    public static ushort[] Versions(ReadOnlySpan<byte> record) => Codes(List(record, VersionsExtension, lengthBytes: 1));
+
+    private static ushort[] Codes(ReadOnlySpan<byte> list)
+    {
+        ushort[] codes = new ushort[list.Length / 2];
+        for (int index = 0; index < codes.Length; index++)
+        {
+            codes[index] = BinaryPrimitives.ReadUInt16BigEndian(list[(index * 2)..]);
+        }
+
+        return codes;
+    }
+
     /// <summary>The list that is the content of an extension; empty without that extension.</summary>
-    private static ReadOnlySpan<byte> List(ReadOnlySpan<byte> record, int type)
+    private static ReadOnlySpan<byte> List(ReadOnlySpan<byte> record, int type, int lengthBytes = 2)
     {
         Take(ref record, HelloRecords.HeaderBytes + FixedBytes);
         Vector(ref record, 1); // Session ID.
@@ -113,7 +141,7 @@ internal static class ClientHello
             ReadOnlySpan<byte> extension = Vector(ref extensions, 2);
             if (isWanted)
             {
-                return Vector(ref extension, 2);
+                return Vector(ref extension, lengthBytes);
             }
         }
 

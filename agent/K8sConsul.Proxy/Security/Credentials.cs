@@ -2,6 +2,7 @@ using System.Formats.Asn1;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Mesh;
 
@@ -14,21 +15,19 @@ internal sealed class Credentials
 
     private static readonly Asn1Tag _uriName = new(TagClass.ContextSpecific, 6);
 
-    private readonly X509Certificate2[] _roots;
     private readonly string _trustDomain;
 
     /// <exception cref="CryptographicException">A certificate or the key is malformed.</exception>
     public Credentials(ConnectRoots roots, ConnectLeaf leaf)
     {
-        _roots = [.. (roots.Roots ?? []).Select(static root => X509Certificate2.CreateFromPem(root.RootCert))];
+        // An imported root may be followed by the CAs above it, which must not become anchors.
+        Roots = new TrustedAuthorities([.. (roots.Roots ?? []).Select(static root => new PemText(root.RootCert).FirstCertificate())]);
         _trustDomain = roots.TrustDomain;
-        var certificate = X509Certificate2.CreateFromPem(leaf.CertPEM, leaf.PrivateKeyPEM);
 
         // Includes the cross-signed root during a rotation, for peers that know only the old root.
-        var intermediates = new X509Certificate2Collection();
-        intermediates.ImportFromPem(leaf.CertPEM);
-        intermediates.RemoveAt(0);
-        Certificate = SslStreamCertificateContext.Create(certificate, intermediates, offline: true);
+        Certificate = TlsIdentity.TryLoad(new PemText(leaf.CertPEM), new PemText(leaf.PrivateKeyPEM), out string error)
+            ?? throw new CryptographicException(error);
+        X509Certificate2 certificate = Certificate.TargetCertificate;
         Expires = new DateTimeOffset(certificate.NotAfter.ToUniversalTime());
         Uri = leaf.ServiceURI;
         Datacenter = ServiceOf(certificate)?.Datacenter;
@@ -36,25 +35,13 @@ internal sealed class Credentials
 
     public SslStreamCertificateContext Certificate { get; }
 
+    public TrustedAuthorities Roots { get; }
+
     public DateTimeOffset Expires { get; }
 
     public string Uri { get; }
 
     public string? Datacenter { get; }
-
-    public X509ChainPolicy ChainPolicy(DateTimeOffset now)
-    {
-        var policy = new X509ChainPolicy
-        {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
-            DisableCertificateDownloads = true,
-            VerificationTime = now.UtcDateTime,
-            VerificationTimeIgnored = false,
-        };
-        policy.CustomTrustStore.AddRange(_roots);
-        return policy;
-    }
 
     /// <summary>The service that a verified certificate names. Agents and servers have the same CA, and are no services.</summary>
     /// <returns>Null unless the certificate has exactly one URI, of a service in this trust domain.</returns>

@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Gateways.Mesh;
@@ -82,7 +83,7 @@ internal static class MeshTls
         int? targetPort = ClientHello.PortAfter(hello.Span, _targetPortPrefix);
         SpiffeId? peer = null;
         options.ClientCertificateRequired = true;
-        options.CertificateChainPolicy = credentials.ChainPolicy(time.GetUtcNow());
+        options.CertificateChainPolicy = credentials.Roots.Policy(time.GetUtcNow());
         options.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
         {
             peer = VerifyCaller(credentials, listener.Importers, certificate, chain, errors);
@@ -118,7 +119,7 @@ internal static class MeshTls
         {
             TargetHost = Uri.CheckHostName(cluster.Sni) == UriHostNameType.Dns ? cluster.Sni : string.Empty,
             ClientCertificateContext = credentials.Certificate,
-            CertificateChainPolicy = credentials.ChainPolicy(time.GetUtcNow()),
+            CertificateChainPolicy = credentials.Roots.Policy(time.GetUtcNow()),
             EnabledSslProtocols = service.Config.OutgoingTls.Versions,
             CipherSuitesPolicy = service.Config.OutgoingTls.CipherSuites(),
             AllowTlsResume = false,
@@ -249,10 +250,9 @@ internal static class MeshTls
             throw new AuthenticationException("the peer sent no certificate");
         }
 
-        if (errors is not (SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateNameMismatch))
+        if (credentials.Roots.Judge(chain, errors) is not (SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateNameMismatch))
         {
-            string reasons = string.Join(", ", chain.ChainStatus.Select(static status => status.StatusInformation));
-            throw new AuthenticationException($"the peer's certificate is not trusted: {reasons}");
+            throw new AuthenticationException($"the peer's certificate is not trusted: {TrustedAuthorities.Explain(chain)}");
         }
 
         return credentials.ServiceOf(leaf) ?? throw new AuthenticationException("the peer's certificate names no service of this mesh");

@@ -28,6 +28,11 @@ internal sealed record TlsPolicy(SslProtocols Versions, string Tls12Suites)
         return new TlsPolicy(versions, string.Join(',', config.CipherSuites));
     }
 
+    /// <summary>Whether a cipher suite of TLS 1.2 is enabled. Without a list, .NET enables only suites with ECDHE.</summary>
+    public bool Allows(TlsCipherSuite suite) => Tls12Suites.Length == 0
+        ? suite.ToString().StartsWith("TLS_ECDHE_", StringComparison.Ordinal)
+        : Tls12Suites.Split(',').Contains(suite.ToString(), StringComparer.Ordinal);
+
     /// <summary>As in Consul, the list does not restrict TLS 1.3.</summary>
     public CipherSuitesPolicy? CipherSuites() => Tls12Suites.Length == 0 || OperatingSystem.IsWindows() ? null : new(
     [

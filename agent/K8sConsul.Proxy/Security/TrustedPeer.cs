@@ -1,6 +1,7 @@
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
 
 namespace K8sConsul.Proxy.Security;
@@ -10,7 +11,7 @@ namespace K8sConsul.Proxy.Security;
 internal sealed class TrustedPeer(FeedPeer peer) : IEquatable<TrustedPeer>
 {
     private readonly FeedPeer _peer = peer with { Exports = [] };
-    private readonly Lazy<X509Certificate2Collection> _roots = new(() => Parse(peer.Roots));
+    private readonly Lazy<TrustedAuthorities> _roots = new(() => new TrustedAuthorities(new PemText(peer.Roots).Certificates()));
 
     public string Name => _peer.Name;
 
@@ -38,36 +39,15 @@ internal sealed class TrustedPeer(FeedPeer peer) : IEquatable<TrustedPeer>
             throw new AuthenticationException($"the certificate names no service of the peer {Name}");
         }
 
-        using var chain = new X509Chain { ChainPolicy = handshake.ChainPolicy.Clone() };
-        chain.ChainPolicy.CustomTrustStore.Clear();
         try
         {
-            chain.ChainPolicy.CustomTrustStore.AddRange(_roots.Value);
-            if (chain.Build(leaf))
-            {
-                return id;
-            }
-
-            string reasons = string.Join(", ", chain.ChainStatus.Select(static status => status.StatusInformation));
-            throw new AuthenticationException($"the certificate is not trusted by the roots of the peer {Name}: {reasons}");
+            return _roots.Value.FindError(leaf, handshake) is { } error
+                ? throw new AuthenticationException($"the certificate is not trusted by the roots of the peer {Name}: {error}")
+                : id;
         }
         catch (CryptographicException failure)
         {
             throw new AuthenticationException($"the certificate or the roots of the peer {Name} cannot be read", failure);
         }
-        finally
-        {
-            foreach (X509ChainElement element in chain.ChainElements)
-            {
-                element.Certificate.Dispose();
-            }
-        }
-    }
-
-    private static X509Certificate2Collection Parse(string pem)
-    {
-        X509Certificate2Collection roots = [];
-        roots.ImportFromPem(pem);
-        return roots;
     }
 }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Gateways.Api;
 
@@ -40,6 +41,6 @@ internal static class Models
     public static ServerCertificate Certificate(string subject, string dnsName)
     {
         (byte[] chain, byte[] key) = Pem(subject, dnsName);
-        return ServerCertificate.Load(chain, key);
+        return ServerCertificate.Load(PemText.Decode(chain, "crt"), PemText.Decode(key, "key"));
     }
 }

@@ -1,5 +1,8 @@
 using System.Diagnostics;
 using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Gateways.Api;
 using K8sConsul.Proxy.Security;
@@ -32,6 +35,40 @@ public sealed class TlsTests : GatewayTest
 
         Assert.Equal("closed", await GetAsync());
         await Eventually.TrueAsync(() => Runtime.Metrics.HandshakeFailures.WithLabels("web").Value == 4, "the failures are counted");
+    }
+
+    [Theory]
+    [InlineData("-tls1_3", "shop rsa", "shop")]
+    [InlineData("-tls1_3", "rsa shop", "rsa")]
+    [InlineData("-tls1_3 -sigalgs rsa_pss_rsae_sha256", "shop rsa", "rsa")]
+    [InlineData("-tls1_3 -sigalgs ecdsa_secp384r1_sha384:rsa_pss_rsae_sha256", "shop rsa", "rsa")]
+    [InlineData("-tls1_3 -sigalgs ecdsa_secp256r1_sha256:rsa_pkcs1_sha256", "rsa apps shop", "shop")]
+    [InlineData("-tls1_2 -cipher ECDHE-RSA-AES128-GCM-SHA256", "shop rsa", "rsa")]
+    [InlineData("-tls1_2 -cipher ECDHE-ECDSA-AES128-GCM-SHA256", "rsa shop", "shop")]
+    [InlineData("-tls1_2 -cipher ECDHE-ECDSA-AES128-GCM-SHA256:AES128-SHA", "rsa shop", "shop")]
+    [InlineData("-tls1_2 -groups P-384", "shop rsa", "rsa")]
+    public async Task Of_two_certificates_for_a_name_a_client_gets_the_first_that_it_supports(string client, string listed, string served)
+    {
+        using var key = RSA.Create(2048);
+        var request = new CertificateRequest("CN=rsa", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddDnsName("shop.test");
+        request.CertificateExtensions.Add(names.Build());
+        using X509Certificate2 rsa = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        Certificates = Certificates.Add(
+            "rsa", ServerCertificate.Load(new PemText(rsa.ExportCertificatePem()), new PemText(key.ExportPkcs8PrivateKeyPem())));
+        Serve(Secure("", listed.Split(' ')));
+
+        using Process openssl = Process.Start(new ProcessStartInfo("openssl")
+        {
+            Arguments = $"s_client -connect 127.0.0.1:{Port} -servername shop.test {client}",
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        })!;
+        openssl.StandardInput.Close();
+
+        Assert.Matches($"subject=CN ?= ?{served}\n", await openssl.StandardOutput.ReadToEndAsync().InTimeAsync());
     }
 
     [Fact]

@@ -94,7 +94,7 @@ public abstract class MeshTest : IAsyncDisposable
         {
             ClientCertificateContext = credentials?.Certificate,
             ApplicationProtocols = [.. offers],
-            CertificateChainPolicy = TestCa.Shared.Credentials("any").ChainPolicy(DateTimeOffset.UtcNow),
+            CertificateChainPolicy = TestCa.Shared.Credentials("any").Roots.Policy(DateTimeOffset.UtcNow),
             RemoteCertificateValidationCallback = (_, _, _, errors) => !errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors),
         });
         return tls;

@@ -22,6 +22,8 @@ internal sealed class TestCa
         _crossSigned = previous?.Sign(request, days: 7) ?? "";
     }
 
+    private TestCa(X509Certificate2 root, string above) => (_root, _crossSigned) = (root, above);
+
     public static TestCa Shared { get; } = new();
 
     public static string UriOf(string service, string datacenter = "dc1") =>
@@ -29,6 +31,14 @@ internal sealed class TestCa
 
     public static ConnectRoots Roots(params TestCa[] all) =>
         new() { TrustDomain = TrustDomain, Roots = [.. all.Select(ca => new ConnectRoot { RootCert = ca._root.ExportCertificatePem() })] };
+
+    /// <summary>A CA that is not self-signed. Its leaves come with the whole chain, up to this CA.</summary>
+    public TestCa Subordinate()
+    {
+        var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        string pem = Sign(Request(key, isCa: true), days: 7);
+        return new TestCa(X509Certificate2.CreateFromPem(pem).CopyWithPrivateKey(key), pem + _root.ExportCertificatePem());
+    }
 
     public Credentials Credentials(string service, params TestCa[] trusted) =>
         new(Roots(trusted is [] ? [this] : trusted), Leaf([UriOf(service)]));

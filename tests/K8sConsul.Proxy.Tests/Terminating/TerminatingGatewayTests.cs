@@ -305,7 +305,7 @@ public sealed class TerminatingGatewayTests() : GatewayTest(outsiderBound: 4)
         {
             TargetHost = serverName,
             ClientCertificateContext = (credentials ?? Web.Credentials).Certificate,
-            CertificateChainPolicy = Web.Credentials.ChainPolicy(DateTimeOffset.UtcNow),
+            CertificateChainPolicy = Web.Credentials.Roots.Policy(DateTimeOffset.UtcNow),
             RemoteCertificateValidationCallback = (_, _, _, errors) => !errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors),
         });
         return tls;

@@ -1,4 +1,5 @@
 using System.Net;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Proxy.Gateways;
 using K8sConsul.Proxy.Gateways.Terminating;
 using K8sConsul.Proxy.Transport;
@@ -63,7 +64,7 @@ public sealed class TlsOriginationTests : GatewayTest
         site.WriteClient("client");
         File.WriteAllBytes(site.PathOf("large.pem"), new byte[PemFiles.FileBytesMax + 1]);
         string Expand(string path) => path.Replace("DIR", site.Folder);
-        var last = new TlsMaterial([], null, "last");
+        var last = new TlsMaterial(TrustedAuthorities.None, null, "last");
 
         Loaded<TlsMaterial> read = new TlsFileReader([site.Folder], Time).Read(new(Expand(ca), Expand(certificate), Expand(key)), last);
         Assert.Equal(problem is not null, ReferenceEquals(last, read.Value));

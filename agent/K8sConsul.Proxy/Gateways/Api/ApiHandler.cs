@@ -100,13 +100,15 @@ internal sealed class ApiHandler(ApiListenerConfig config, CertificateStore cert
         using var deadline = new Deadline(MeshTls.HandshakeTimeout, Service.Runtime.Time, CancellationToken.None);
         try
         {
-            if ((await connection.Link.Plain.PeekAsync(1, deadline.Token)).IsEmpty)
+            // A copy, because the handshake consumes the stream's buffer before it asks for the options.
+            byte[] hello = (await ClientHello.PeekAsync(connection.Link.Plain, deadline.Token)).ToArray();
+            if (hello.Length == 0)
             {
                 return false;
             }
 
             await connection.Link.StartTls().AuthenticateAsServerAsync(
-                (_, hello, _, _) => ValueTask.FromResult(OptionsFor(hello.ServerName)), state: null, deadline.Token);
+                (_, client, _, _) => ValueTask.FromResult(OptionsFor(client.ServerName, hello)), state: null, deadline.Token);
             return true;
         }
         catch (Exception failure) when (Link.IsFailure(failure))
@@ -156,7 +158,7 @@ internal sealed class ApiHandler(ApiListenerConfig config, CertificateStore cert
         : !config.UsesTls;
 
     /// <exception cref="AuthenticationException">No listener has this name and a certificate.</exception>
-    private SslServerAuthenticationOptions OptionsFor(string serverName)
+    private SslServerAuthenticationOptions OptionsFor(string serverName, byte[] hello)
     {
         if (config.Listeners.Find(HostNames.Of(serverName)) is not { Tls: { } policy } listener)
         {
@@ -165,7 +167,7 @@ internal sealed class ApiHandler(ApiListenerConfig config, CertificateStore cert
 
         return new SslServerAuthenticationOptions
         {
-            ServerCertificateContext = certificates.Choose(listener, serverName)?.Context
+            ServerCertificateContext = certificates.Choose(listener, serverName, policy, hello)?.Context
                 ?? throw new AuthenticationException($"the listener {listener.Name} has no usable certificate"),
             EnabledSslProtocols = policy.Versions,
             CipherSuitesPolicy = policy.CipherSuites(),

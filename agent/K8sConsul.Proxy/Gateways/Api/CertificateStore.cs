@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Security;
 
 namespace K8sConsul.Proxy.Gateways.Api;
 
@@ -41,12 +42,21 @@ internal sealed class CertificateStore(ProxyRuntime runtime) : IDisposable
         }
     }
 
-    /// <returns>The first certificate of the listener that covers the name, else its first one; null if it has none.</returns>
-    public ServerCertificate? Choose(VirtualListener listener, string serverName)
+    /// <summary>The listener's certificates that are loaded, in its order.</summary>
+    public ServerCertificate[] UsableBy(VirtualListener listener) =>
+        [.. listener.Certificates.Select(it => _current.GetValueOrDefault(it.Name)).OfType<ServerCertificate>()];
+
+    /// <summary>Prefers the certificates that cover the name, and among them the first whose key the client supports.</summary>
+    /// <param name="hello">From <see cref="ClientHello.PeekAsync"/>.</param>
+    /// <returns>Null if the listener has no certificate.</returns>
+    public ServerCertificate? Choose(VirtualListener listener, string serverName, TlsPolicy policy, ReadOnlyMemory<byte> hello)
     {
-        ServerCertificate[] usable =
-            [.. listener.Certificates.Select(it => _current.GetValueOrDefault(it.Name)).OfType<ServerCertificate>()];
-        return Array.Find(usable, certificate => certificate.Covers(serverName)) ?? usable.FirstOrDefault();
+        ServerCertificate[] usable = UsableBy(listener);
+        ServerCertificate[] covering = Array.FindAll(usable, certificate => certificate.Covers(serverName));
+        ServerCertificate[] candidates = covering.Length > 0 ? covering : usable;
+        return candidates.Length > 1
+            ? Array.Find(candidates, certificate => certificate.Key.IsSupportedBy(hello.Span, policy)) ?? candidates[0]
+            : candidates.FirstOrDefault();
     }
 
     public void Dispose() => Update([]);

@@ -41,7 +41,7 @@ internal static class GatewayReport
         string[] problems =
         [
             .. from listener in ListenersOf(ports)
-               where listener.Tls is not null && store.Choose(listener, serverName: string.Empty) is null
+               where listener.Tls is not null && store.UsableBy(listener).Length == 0
                select $"listener {listener.Name} has no usable certificate",
             .. store.Errors.Select(static error => $"certificate {error.Key}: {error.Value}").Order(StringComparer.Ordinal),
         ];

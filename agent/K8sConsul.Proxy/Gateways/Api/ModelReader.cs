@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.IO.Compression;
 using System.Security.Cryptography;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Kubernetes;
 using K8sConsul.Kubernetes.Resources;
 using K8sConsul.Mesh;
@@ -198,7 +199,9 @@ internal sealed class ModelReader(ConfigMapGateway gateway, ProxyRuntime runtime
 
         try
         {
-            _certificates = _certificates.SetItem(name, ServerCertificate.Load(chain, key, _certificates.GetValueOrDefault(name)));
+            var loaded = ServerCertificate.Load(
+                PemText.Decode(chain, $"{name}.crt"), PemText.Decode(key, $"{name}.key"), _certificates.GetValueOrDefault(name));
+            _certificates = _certificates.SetItem(name, loaded);
             _loaded.Add(certificate);
             return null;
         }

@@ -1,7 +1,8 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Proxy.Security;
 
 namespace K8sConsul.Proxy.Gateways.Api;
 
@@ -11,28 +12,30 @@ internal sealed class ServerCertificate
     private readonly byte[] _digest;
     private readonly string[] _names;
 
-    private ServerCertificate(string chain, string key, byte[] digest)
+    private ServerCertificate(PemText chain, PemText key, byte[] digest)
     {
-        Context = PemFiles.ParseIdentity(chain, key);
+        Context = TlsIdentity.TryLoad(chain, key, out string error) ?? throw new CryptographicException(error);
         X509Certificate2 leaf = Context.TargetCertificate;
         _digest = digest;
+        Key = HandshakeKey.Of(leaf);
         _names = [.. leaf.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(static names => names.EnumerateDnsNames())];
     }
 
     public SslStreamCertificateContext Context { get; }
 
+    public HandshakeKey Key { get; }
+
     public DateTimeOffset Expires => new(Context.TargetCertificate.NotAfter.ToUniversalTime());
 
-    /// <param name="chain">PEM, with the leaf first.</param>
-    /// <param name="key">PEM.</param>
+    /// <param name="chain">The leaf comes first.</param>
     /// <param name="previous">Is returned if nothing has changed, so that clients can go on resuming their sessions.</param>
     /// <exception cref="CryptographicException">One of them is malformed, or the key belongs to another certificate.</exception>
-    public static ServerCertificate Load(byte[] chain, byte[] key, ServerCertificate? previous = null)
+    public static ServerCertificate Load(PemText chain, PemText key, ServerCertificate? previous = null)
     {
-        byte[] digest = [.. SHA256.HashData(chain), .. SHA256.HashData(key)];
+        byte[] digest = PemFiles.Digest(chain, key);
         return previous is not null && previous._digest.AsSpan().SequenceEqual(digest)
             ? previous
-            : new ServerCertificate(Encoding.UTF8.GetString(chain), Encoding.UTF8.GetString(key), digest);
+            : new ServerCertificate(chain, key, digest);
     }
 
     /// <summary>Whether a client that asks for this name will accept it. A wildcard stands for one label (RFC 9525 §6.3).</summary>

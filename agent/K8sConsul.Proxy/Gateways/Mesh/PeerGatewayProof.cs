@@ -30,7 +30,7 @@ internal static class PeerGatewayProof
         var options = new SslClientAuthenticationOptions
         {
             TargetHost = Uri.CheckHostName(serverName) == UriHostNameType.Dns ? serverName : string.Empty,
-            CertificateChainPolicy = service.Credentials.ChainPolicy(time.GetUtcNow()),
+            CertificateChainPolicy = service.Credentials.Roots.Policy(time.GetUtcNow()),
             AllowTlsResume = false,
 
             // No gateway forwards a caller without a datacenter, so an address that leads back here causes no further checks.

@@ -1,7 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
-using System.Text;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
 
 namespace K8sConsul.Proxy.Gateways.Terminating;
@@ -10,21 +9,23 @@ namespace K8sConsul.Proxy.Gateways.Terminating;
 /// <param name="directories">From <c>-tls-dir</c>.</param>
 internal sealed class TlsFileReader(IReadOnlyList<string> directories, TimeProvider time)
 {
+    private static readonly PemText _absent = new(string.Empty);
+
     /// <summary>Blocks. Files that are missing, invalid or only partly replaced leave the previous content in use.</summary>
     public Loaded<TlsMaterial> Read(TlsFiles files, TlsMaterial? previous)
     {
         try
         {
-            string roots = ReadText("CAFile", files.CaFile, [.. directories, .. LinkedServiceTls.SystemRootFolders]);
-            string certificate = files.CertFile.Length > 0 ? ReadText("CertFile", files.CertFile, directories) : string.Empty;
-            string key = files.KeyFile.Length > 0 ? ReadText("KeyFile", files.KeyFile, directories) : string.Empty;
-            string digest = Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', roots, certificate, key))));
+            PemText roots = PemFiles.Read("CAFile", files.CaFile, [.. directories, .. LinkedServiceTls.SystemRootFolders]);
+            PemText certificate = files.CertFile.Length > 0 ? PemFiles.Read("CertFile", files.CertFile, directories) : _absent;
+            PemText key = files.KeyFile.Length > 0 ? PemFiles.Read("KeyFile", files.KeyFile, directories) : _absent;
+            string digest = Convert.ToHexString(PemFiles.Digest(roots, certificate, key));
             if (digest == previous?.Digest)
             {
                 return new(previous);
             }
 
-            SslStreamCertificateContext? identity = files.CertFile.Length > 0 ? ParseIdentity(files, certificate, key) : null;
+            SslStreamCertificateContext? identity = files.CertFile.Length > 0 ? ParseIdentity(certificate, key) : null;
             DateTimeOffset now = time.GetUtcNow();
             if (identity is not null && PemFiles.ValidityProblem(identity, now) is { } problem
                 && previous?.Certificate is { } last && PemFiles.ValidityProblem(last, now) is null)
@@ -32,7 +33,7 @@ internal sealed class TlsFileReader(IReadOnlyList<string> directories, TimeProvi
                 return new(previous, $"CertFile {files.CertFile} {problem}");
             }
 
-            return new(new TlsMaterial(ParseRoots(files, roots), identity, digest));
+            return new(new TlsMaterial(ParseRoots(roots), identity, digest));
         }
         catch (Exception failure) when (failure is InvalidDataException or IOException)
         {
@@ -40,34 +41,21 @@ internal sealed class TlsFileReader(IReadOnlyList<string> directories, TimeProvi
         }
     }
 
-    private static string ReadText(string field, string path, IEnumerable<string> allowed) =>
-        Encoding.UTF8.GetString(PemFiles.Read(field, path, allowed));
-
-    private static X509Certificate2Collection ParseRoots(TlsFiles files, string pem)
-    {
-        var roots = new X509Certificate2Collection();
-        try
-        {
-            roots.ImportFromPem(pem);
-        }
-        catch (CryptographicException failure)
-        {
-            throw new InvalidDataException($"CAFile {files.CaFile} has an invalid certificate", failure);
-        }
-
-        return roots.Count > 0 ? roots : throw new InvalidDataException($"CAFile {files.CaFile} has no certificate in PEM format");
-    }
-
-    private static SslStreamCertificateContext ParseIdentity(TlsFiles files, string certificate, string key)
+    private static TrustedAuthorities ParseRoots(PemText file)
     {
         try
         {
-            return PemFiles.ParseIdentity(certificate, key);
+            return file.Certificates() is { Count: > 0 } roots
+                ? new TrustedAuthorities(roots)
+                : throw new InvalidDataException($"CAFile {file.Name} has no certificate in PEM format");
         }
         catch (CryptographicException failure)
         {
-            throw new InvalidDataException(
-                $"CertFile {files.CertFile} and KeyFile {files.KeyFile} are not a certificate and its key in PEM format", failure);
+            throw new InvalidDataException($"CAFile {file.Name} has an invalid certificate", failure);
         }
     }
+
+    private static SslStreamCertificateContext ParseIdentity(PemText certificate, PemText key) =>
+        TlsIdentity.TryLoad(certificate, key, out string error)
+        ?? throw new InvalidDataException($"CertFile {certificate.Name} and KeyFile {key.Name} are not a certificate and its key: {error}");
 }

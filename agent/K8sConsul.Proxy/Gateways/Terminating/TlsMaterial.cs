@@ -1,9 +1,9 @@
 using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Contracts.Client;
 
 namespace K8sConsul.Proxy.Gateways.Terminating;
 
 /// <summary>The content of <see cref="TlsFiles"/>. Not disposed, because handshakes may still use a replaced one.</summary>
 /// <param name="Certificate">Null unless TLS is mutual.</param>
 /// <param name="Digest">Of the files, to notice a change.</param>
-internal sealed record TlsMaterial(X509Certificate2Collection Roots, SslStreamCertificateContext? Certificate, string Digest);
+internal sealed record TlsMaterial(TrustedAuthorities Roots, SslStreamCertificateContext? Certificate, string Digest);

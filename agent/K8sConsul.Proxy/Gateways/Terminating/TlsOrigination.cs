@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Transport;
 using K8sConsul.Proxy.Upstreams;
@@ -17,20 +18,11 @@ internal sealed record TlsOrigination(TlsFiles Files, string Sni) : OutsideTrans
         TlsMaterial material = service.Links.Files.GetValueOrDefault(Files)?.Value
             ?? throw new ConnectException($"{Files.CaFile} is not loaded");
         string name = Sni.Length > 0 ? Sni.TrimEnd('.') : instance.HostName ?? ((IPEndPoint)instance.EndPoint).Address.ToString();
-        var policy = new X509ChainPolicy
-        {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
-            DisableCertificateDownloads = true,
-            VerificationTime = service.Runtime.Time.GetUtcNow().UtcDateTime,
-            VerificationTimeIgnored = false,
-        };
-        policy.CustomTrustStore.AddRange(material.Roots);
         return new SslClientAuthenticationOptions
         {
             TargetHost = name,
             ClientCertificateContext = material.Certificate,
-            CertificateChainPolicy = policy,
+            CertificateChainPolicy = material.Roots.Policy(service.Runtime.Time.GetUtcNow()),
             EnabledSslProtocols = TlsPolicy.Of(config: null, warnings: []).Versions,
             AllowTlsResume = false,
             AllowRenegotiation = false,
@@ -40,7 +32,7 @@ internal sealed record TlsOrigination(TlsFiles Files, string Sni) : OutsideTrans
                 Offer.Http1 => [SslApplicationProtocol.Http11],
                 _ => null,
             },
-            RemoteCertificateValidationCallback = (_, _, chain, errors) => Verify(name, chain, errors),
+            RemoteCertificateValidationCallback = (_, _, chain, errors) => Verify(name, chain, material.Roots.Judge(chain, errors)),
         };
     }
 
@@ -54,8 +46,8 @@ internal sealed record TlsOrigination(TlsFiles Files, string Sni) : OutsideTrans
 
         if (errors != SslPolicyErrors.None)
         {
-            string reasons = string.Join(", ", chain?.ChainStatus.Select(static status => status.StatusInformation) ?? []);
-            throw new AuthenticationException($"the instance's certificate is not trusted by {Files.CaFile}: {reasons}");
+            string? reason = chain is null ? "it sent none" : TrustedAuthorities.Explain(chain);
+            throw new AuthenticationException($"the instance's certificate is not trusted by {Files.CaFile}: {reason}");
         }
 
         return true;
