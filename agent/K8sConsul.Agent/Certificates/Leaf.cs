@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Certificates;
@@ -26,7 +27,7 @@ internal sealed class Leaf
     /// <param name="jitter">0 to 1.</param>
     public Leaf(SignedLeaf signed, ECDsa key, CaVersion requestedAt, DateTimeOffset now, double jitter)
     {
-        using var certificate = X509Certificate2.CreateFromPem(signed.CertPem);
+        using X509Certificate2 certificate = new PemText(signed.CertPem).FirstCertificate();
         (_signed, _requestedAt, _jitter) = (signed, requestedAt, jitter);
         _keyPem = key.ExportECPrivateKeyPem() + "\n";
         _serial = CaCertificates.Hex(certificate.SerialNumberBytes.Span.TrimStart((byte)0));

@@ -2,11 +2,12 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Agent.Watches;
+using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle;
 
 /// <summary>An agent as the command line runs it. What it consists of, and in which order it starts, is in <see cref="AgentParts"/>.</summary>
-public sealed class ConsulAgent : IAgentProcess, IAsyncDisposable
+public sealed partial class ConsulAgent : IAgentProcess, IAsyncDisposable
 {
     private readonly AgentContext _agent;
     private readonly AgentRequests _requests;
@@ -46,7 +47,10 @@ public sealed class ConsulAgent : IAgentProcess, IAsyncDisposable
         try
         {
             // Before all else, so that a mistake in a certificate changes nothing.
-            _agent.Tls.Reload(plan.Config.Tls);
+            foreach (string warning in _agent.Tls.Reload(plan.Config.Tls, _agent.Time.GetUtcNow()))
+            {
+                LogTrustChange(_agent.Logger, warning);
+            }
         }
         catch (TlsRefusedException refused)
         {
@@ -69,4 +73,7 @@ public sealed class ConsulAgent : IAgentProcess, IAsyncDisposable
     public async ValueTask DisposeAsync() => await ShutdownAsync().ConfigureAwait(false);
 
     public string DescribeMetrics() => MetricsDump.Describe(_agent.Telemetry.Registry);
+
+    [LoggerMessage(3055, LogLevel.Warning, "{Warning}")]
+    private static partial void LogTrustChange(ILogger logger, string warning);
 }

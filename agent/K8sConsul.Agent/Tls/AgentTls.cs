@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Certificates;
 using K8sConsul.Server.Rpc;
@@ -52,13 +53,18 @@ public sealed class AgentTls : IRpcTls
     /// <param name="certificate">With its key.</param>
     /// <param name="chain">Sent with it.</param>
     public void Use(X509Certificate2 certificate, X509Certificate2Collection? chain = null) =>
-        _issued = SslStreamCertificateContext.Create(certificate, chain, offline: true);
+        _issued = TlsIdentity.Of(certificate, chain ?? []);
 
     /// <summary>Reads all files again.</summary>
+    /// <returns>Warnings about a change that may cut this agent off from its cluster. The change is made nevertheless.</returns>
     /// <exception cref="TlsRefusedException">Everything stays as it was.</exception>
-    public void Reload(TlsConfig config)
+    public IReadOnlyList<string> Reload(TlsConfig config, DateTimeOffset now)
     {
-        _now = new Loaded(config);
+        var next = new Loaded(config);
+        bool verifies = config.InternalRpc.VerifyIncoming || config.InternalRpc.VerifyOutgoing || config.VerifyServerHostname;
+        IReadOnlyList<string> warnings = verifies ? TrustChange.Warnings(_now.Rpc, next.Rpc, now) : [];
+        _now = next;
+        return warnings;
     }
 
     /// <summary>Of the HTTPS port. Clients must show a certificate with <c>verify_incoming_https</c>.</summary>

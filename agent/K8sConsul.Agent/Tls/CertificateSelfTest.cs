@@ -4,6 +4,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Grpc.Net;
 
 namespace K8sConsul.Agent.Tls;
@@ -50,12 +51,7 @@ public static class CertificateSelfTest
         var client = new SslClientAuthenticationOptions
         {
             AllowTlsResume = false,
-            CertificateChainPolicy = new X509ChainPolicy
-            {
-                TrustMode = X509ChainTrustMode.CustomRootTrust,
-                RevocationMode = X509RevocationMode.NoCheck,
-                DisableCertificateDownloads = true,
-            },
+            CertificateChainPolicy = TrustedAuthorities.None.Policy(),
             RemoteCertificateValidationCallback = (_, shown, _, _) => certificate.Equals(shown),
         };
         var up = new Pipe();

@@ -1,7 +1,6 @@
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
@@ -21,9 +20,6 @@ internal sealed class TlsMaterial
         [TlsCipherSuite.TLS_AES_128_GCM_SHA256, TlsCipherSuite.TLS_AES_256_GCM_SHA384, TlsCipherSuite.TLS_CHACHA20_POLY1305_SHA256];
 
     private readonly SslStreamCertificateContext? _certificate;
-
-    /// <summary>Null trusts the system's.</summary>
-    private readonly TrustedAuthorities? _authorities;
     private readonly SslProtocols _versions;
     private readonly CipherSuitesPolicy? _suites;
     private readonly bool _verifyIncoming;
@@ -34,16 +30,17 @@ internal sealed class TlsMaterial
     {
         _certificate = ReadCertificate(config);
         X509Certificate2Collection? authorities = ReadAuthorities(config);
-        _authorities = authorities is null ? null : new TrustedAuthorities(authorities);
-        Validity = [.. ValidityOf(config, _certificate, authorities)];
+        Anchors = [.. authorities ?? []];
+        Authorities = authorities is null ? TrustedAuthorities.SystemRoots : new TrustedAuthorities(authorities);
+        Validity = [.. ValidityOf(config, Chain, authorities)];
         _versions = TlsVersion.From(config.MinVersion) ?? throw new TlsRefusedException(
             $"TLSMinVersion: value {config.MinVersion} not supported, please specify one of [tls10, tls11, tls12, tls13]");
-        if (config.VerifyOutgoing && _authorities is null)
+        if (config.VerifyOutgoing && authorities is null)
         {
             throw new TlsRefusedException("VerifyOutgoing set, and no CA certificate provided!");
         }
 
-        if (config.VerifyIncoming && _authorities is null)
+        if (config.VerifyIncoming && authorities is null)
         {
             throw new TlsRefusedException("VerifyIncoming set but no CA certificates were provided");
         }
@@ -61,6 +58,15 @@ internal sealed class TlsMaterial
     /// <summary>Whether a file has one.</summary>
     public bool HasCertificate => _certificate is not null;
 
+    /// <summary>The certificate of the file, followed by its chain; empty without one.</summary>
+    public X509Certificate2[] Chain => _certificate is { } own ? [own.TargetCertificate, .. own.IntermediateCertificates] : [];
+
+    /// <summary>The content of <c>ca_file</c> or <c>ca_path</c>; empty without them.</summary>
+    public IReadOnlyList<X509Certificate2> Anchors { get; }
+
+    /// <summary>The system's roots if there are no <see cref="Anchors"/>.</summary>
+    public TrustedAuthorities Authorities { get; }
+
     /// <summary>When the certificate and its CA end.</summary>
     public IReadOnlyList<CertificateValidity> Validity { get; }
 
@@ -77,7 +83,7 @@ internal sealed class TlsMaterial
         };
         if (_verifyIncoming)
         {
-            options.CertificateChainPolicy = _authorities!.Policy();
+            options.CertificateChainPolicy = Authorities.Policy();
 
             // ca_file may contain the root of the mesh, but service:write must not be enough to pass verify_incoming.
             options.RemoteCertificateValidationCallback = (_, certificate, chain, errors) => Judge(chain, errors) == SslPolicyErrors.None
@@ -98,18 +104,16 @@ internal sealed class TlsMaterial
         ClientCertificateContext = _certificate ?? issued,
         EnabledSslProtocols = _versions,
         CipherSuitesPolicy = _suites,
-        CertificateChainPolicy = _authorities?.Policy(),
-        CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+        CertificateChainPolicy = Authorities.Policy(),
     };
 
     /// <summary>What is wrong with a peer's certificate.</summary>
-    public SslPolicyErrors Judge(X509Chain? chain, SslPolicyErrors errors) => (_authorities ?? TrustedAuthorities.None).Judge(chain, errors);
+    public SslPolicyErrors Judge(X509Chain? chain, SslPolicyErrors errors) => Authorities.Judge(chain, errors);
 
     /// <summary>Of several CAs, the one that signed the certificate counts. The others may be left from a rotation.</summary>
     private static IEnumerable<CertificateValidity> ValidityOf(
-        TlsEndpointConfig config, SslStreamCertificateContext? own, X509Certificate2Collection? authorities)
+        TlsEndpointConfig config, X509Certificate2[] chain, X509Certificate2Collection? authorities)
     {
-        X509Certificate2[] chain = own is null ? [] : [own.TargetCertificate, .. own.IntermediateCertificates];
         if (chain.MinBy(static certificate => certificate.NotAfter) is { } first)
         {
             yield return CertificateValidity.Of(CertificateValidity.AgentCertificate, config.CertFile, first);
@@ -129,9 +133,8 @@ internal sealed class TlsMaterial
             return null;
         }
 
-        X509Certificate2 own = CertificateFiles.TryReadPair(config.CertFile, config.KeyFile, out X509Certificate2Collection intermediates, out string error)
+        return TlsIdentity.TryRead(config.CertFile, config.KeyFile, out string error)
             ?? throw new TlsRefusedException($"Failed to load cert/key pair: {error}");
-        return SslStreamCertificateContext.Create(own, intermediates, offline: true);
     }
 
     private static X509Certificate2Collection? ReadAuthorities(TlsEndpointConfig config)
@@ -161,9 +164,8 @@ internal sealed class TlsMaterial
 
     private static void Add(string path, X509Certificate2Collection authorities)
     {
-        byte[] pem = GoFile.TryReadAll(path, CertificateFiles.BytesMax, out string error)
-            ?? throw new TlsRefusedException($"Error loading from {path}: {error}");
-        if (!CertificateFiles.TryAddAuthorities(Encoding.UTF8.GetString(pem), authorities))
+        PemText pem = PemText.TryRead(path, out string error) ?? throw new TlsRefusedException($"Error loading from {path}: {error}");
+        if (!CertificateFiles.TryAddAuthorities(pem, authorities))
         {
             // Consul shows the file's text here, which may be a private key.
             throw new TlsRefusedException($"Couldn't parse PEM {path}");

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net.Http.Headers;
 using K8sConsul.Agent.Checks;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Go;
 using K8sConsul.Outside;
 using K8sConsul.Timing;
@@ -23,10 +24,9 @@ internal sealed partial class HttpWatchHandler(HttpHandlerSettings settings, Tim
 
         using var limit = new Deadline(settings.Timeout, time, stop);
         using var handler = new SocketsHttpHandler { UseCookies = false, ActivityHeadersPropagator = null };
-        if (settings.SkipsTlsVerification)
-        {
-            handler.SslOptions.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
-        }
+        handler.SslOptions = settings.SkipsTlsVerification
+            ? TrustedAuthorities.UnverifiedClientOptions()
+            : TrustedAuthorities.SystemRoots.ClientOptions();
 
         using var sender = new HttpMessageInvoker(handler);
         using HttpRequestMessage request = Request(index, json);

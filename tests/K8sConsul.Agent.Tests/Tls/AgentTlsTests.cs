@@ -55,7 +55,7 @@ public sealed class AgentTlsTests : IDisposable
     {
         var tls = new AgentTls(Config(string.Empty));
         Assert.Equal("tls: no certificates configured", Assert.Throws<AuthenticationException>(tls.HttpsServer).Message);
-        tls.Reload(Config(OfServer));
+        tls.Reload(Config(OfServer), DateTimeOffset.UtcNow);
         await ShakeHandsAsync(tls.HttpsServer(), tls.RpcClient("dc1"));
     }
 
@@ -63,8 +63,44 @@ public sealed class AgentTlsTests : IDisposable
     public void A_refused_reload_changes_nothing()
     {
         var tls = new AgentTls(Config(OfServer));
-        Assert.Throws<TlsRefusedException>(() => tls.Reload(Config("ca_file = \"none\"")));
+        Assert.Throws<TlsRefusedException>(() => tls.Reload(Config("ca_file = \"none\""), DateTimeOffset.UtcNow));
         Assert.NotNull(tls.RpcServer());
+    }
+
+    /// <summary>Each state is the CAs that are trusted, a slash, and the CA of the agent's certificate. "none" is auto_encrypt.</summary>
+    [Theory]
+    [InlineData("old/old", "old/old", "")]
+    [InlineData("old/old", "old new/old", "")]
+    [InlineData("old new/old", "old new/new", "")]
+    [InlineData("old new/new", "new/new", "")]
+    [InlineData("old/old", "new/old", "now refuses")]
+    [InlineData("old new/old", "new/new", "now refuses")]
+    [InlineData("old/old", "old new/new", "will refuse")]
+    [InlineData("old/old", "new/new", "now refuses.*will refuse")]
+    [InlineData("old/new", "old/new", "")]
+    [InlineData("old/none", "old new/none", "")]
+    [InlineData("old new/none", "new/none", "")]
+    [InlineData("old/none", "new/none", "any of its former CAs")]
+    public void A_reload_warns_if_it_skips_a_step_of_replacing_the_CA(string before, string after, string expected)
+    {
+        using var next = new TestAuthority("Next CA");
+        next.Issue("other").Dispose();
+        var tls = new AgentTls(ConfigOf(before));
+
+        string warnings = string.Join(' ', tls.Reload(ConfigOf(after), DateTimeOffset.UtcNow));
+
+        Assert.Matches(expected.Length == 0 ? "^$" : expected, warnings);
+
+        TestAuthority Named(string name) => name == "old" ? _authority : next;
+
+        TlsConfig ConfigOf(string state)
+        {
+            string[] parts = state.Split('/');
+            File.WriteAllLines(next.PathOf("bundle.pem"), parts[0].Split(' ').Select(ca => File.ReadAllText(Named(ca).PathOf("ca.pem"))));
+            string own = Named(parts[1]).PathOf("other");
+            string pair = parts[1] == "none" ? "" : $"cert_file = \"{own}.pem\" key_file = \"{own}-key.pem\"";
+            return Config($"verify_outgoing = true ca_file = \"{next.PathOf("bundle.pem")}\" {pair}");
+        }
     }
 
     /// <summary>The certificate is for <c>server.dc1.consul</c>.</summary>
@@ -176,7 +212,8 @@ public sealed class AgentTlsTests : IDisposable
         using X509Certificate2 own = request.Create(
             request.SubjectName, X509SignatureGenerator.CreateForECDsa(signer), DateTimeOffset.UnixEpoch, DateTimeOffset.UtcNow, [1]);
         File.WriteAllText(_authority.PathOf("server.dc1.consul.pem"), own.ExportCertificatePem());
-        Assert.Contains(name, Assert.Throws<TlsRefusedException>(() => new AgentTls(Config(OfServer))).Message, StringComparison.Ordinal);
+        string error = Assert.Throws<TlsRefusedException>(() => new AgentTls(Config(OfServer))).Message;
+        Assert.Contains($"server.dc1.consul.pem: tls: {name}", error, StringComparison.Ordinal);
     }
 
     [Fact]

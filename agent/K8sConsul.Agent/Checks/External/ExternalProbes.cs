@@ -1,5 +1,3 @@
-using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Agent.Checks.Probes;
 using K8sConsul.Server.Settings;
 using K8sConsul.State.Records;
@@ -14,17 +12,11 @@ internal sealed class ExternalProbes(TargetGuard guard, TimeProvider time) : IEx
 
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromMinutes(1);
 
-    /// <summary>By default, .NET downloads a missing issuer from any URL that the target's certificate names, past the guard.</summary>
-    private static readonly ProbeTls Tls = new(static () => new SslClientAuthenticationOptions
-    {
-        CertificateChainPolicy = new X509ChainPolicy { DisableCertificateDownloads = true, RevocationMode = X509RevocationMode.NoCheck },
-    });
-
-    private readonly HttpProbe _http = new(Tls, time, guard.ResolveAsync);
-    private readonly TcpProbe _tcp = new(Tls, time, guard.ResolveAsync);
+    private readonly HttpProbe _http = new(ProbeTls.System, time, guard.ResolveAsync);
+    private readonly TcpProbe _tcp = new(ProbeTls.System, time, guard.ResolveAsync);
     private readonly UdpProbe _udp = new(time, guard.ResolveAsync);
-    private readonly GrpcProbe _grpc = new(Tls, guard.ResolveAsync);
-    private readonly H2PingProbe _h2Ping = new(Tls, time, guard.ResolveAsync);
+    private readonly GrpcProbe _grpc = new(ProbeTls.System, guard.ResolveAsync);
+    private readonly H2PingProbe _h2Ping = new(ProbeTls.System, time, guard.ResolveAsync);
     private readonly NodePing _ping = new(guard.ResolveAsync, time);
 
     public async Task<(string Status, string Output)> RunAsync(CheckDefinitionRecord check, CancellationToken cancellationToken)

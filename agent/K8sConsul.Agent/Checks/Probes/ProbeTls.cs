@@ -1,5 +1,4 @@
 using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Contracts.Client;
 using K8sConsul.State.Records;
 
@@ -14,11 +13,8 @@ public sealed class ProbeTls(Func<SslClientAuthenticationOptions?> agent)
     /// <summary>Options for one handshake; the host is verified and sent as server name unless the check or the agent names another.</summary>
     internal SslClientAuthenticationOptions For(string serverName, bool skipVerify, string host)
     {
-        SslClientAuthenticationOptions options = agent() ?? new SslClientAuthenticationOptions();
+        SslClientAuthenticationOptions options = agent() ?? TrustedAuthorities.SystemRoots.ClientOptions();
         options.TargetHost = serverName.Length > 0 ? serverName : options.TargetHost ?? host;
-        options.CertificateRevocationCheckMode = X509RevocationMode.NoCheck;
-        options.RemoteCertificateValidationCallback ??=
-            static (_, _, chain, errors) => TrustedAuthorities.None.Judge(chain, errors) == SslPolicyErrors.None;
         if (skipVerify)
         {
             options.RemoteCertificateValidationCallback = static (_, _, _, _) => true;

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Grpc.Net;
 using K8sConsul.Server.Certificates;
 using K8sConsul.Server.Rpc.Wire;
@@ -114,7 +115,7 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
     /// <exception cref="CryptographicException">The answer is no certificate of the authorities that came with it.</exception>
     private Issued Join(SignReply reply, ECDsa key)
     {
-        using X509Certificate2 certificate = X509Certificate2.CreateFromPem(reply.Certificate);
+        using X509Certificate2 certificate = new PemText(reply.Certificate).FirstCertificate();
         X509Certificate2Collection chain = [.. CaCertificates.Parse(reply.Certificate).Skip(1)];
         return CaCertificates.Verify(certificate, chain, CaCertificates.Parse(reply.Roots), agent.Time.GetUtcNow())
             ? new Issued(certificate.CopyWithPrivateKey(key), chain)
