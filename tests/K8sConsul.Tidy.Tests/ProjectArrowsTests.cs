@@ -28,7 +28,7 @@ public sealed class ProjectArrowsTests
             ["Acl", "Contracts", "Fields.Generator", "Formats", "Gossip", "Platform", "Raft", "State", "Storage", "Telemetry", "Timing"],
         ["Agent"] = ["Dns", "Formats", "Platform", "Server", "Telemetry", "Timing"],
         ["Cli"] = ["Agent", "Contracts", "Formats", "Proxy", "Telemetry", "TemplateRunner"],
-        ["Controllers"] = ["Go", "Timing"],
+        ["Controllers"] = ["Contracts", "Go", "Timing"],
         ["Registrator"] = ["Contracts", "Controllers", "Formats", "Go", "Mesh", "Telemetry", "Timing"],
         ["Operator"] = ["Acl", "Contracts", "Controllers", "Mesh", "Registrator", "Telemetry"],
         ["Crds"] = ["Controllers", "Operator"],

@@ -1,6 +1,7 @@
-using System.Security.Cryptography.X509Certificates;
-using System.Text;
+using System.Net.Security;
+using System.Security.Cryptography;
 using k8s;
+using K8sConsul.Contracts.Client;
 
 namespace K8sConsul.Controllers.Api;
 
@@ -24,30 +25,8 @@ internal static class KubeConnection
 
             // A server that is replaced behind its address (an upgrade of the control plane) is found again.
             PooledConnectionLifetime = TimeSpan.FromMinutes(30),
+            SslOptions = TlsOptions(configuration),
         };
-        if (configuration.SslCaCerts is { Count: > 0 } authorities)
-        {
-            var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-            policy.CustomTrustStore.AddRange(authorities);
-            handler.SslOptions.CertificateChainPolicy = policy;
-        }
-
-        if (configuration.SkipTlsVerify)
-        {
-            // The user's own kubeconfig says insecure-skip-tls-verify.
-            handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, _) => true;
-        }
-
-        if (!string.IsNullOrEmpty(configuration.TlsServerName))
-        {
-            handler.SslOptions.TargetHost = configuration.TlsServerName;
-        }
-
-        if (ClientCertificate(configuration) is { } certificate)
-        {
-            handler.SslOptions.ClientCertificates = [certificate];
-        }
-
         return new HttpClient(handler)
         {
             BaseAddress = new Uri(configuration.Host.TrimEnd('/') + "/"),
@@ -57,20 +36,42 @@ internal static class KubeConnection
         };
     }
 
-    private static X509Certificate2? ClientCertificate(KubernetesClientConfiguration configuration)
+    private static SslClientAuthenticationOptions TlsOptions(KubernetesClientConfiguration configuration)
     {
-        string? certificate = Pem(configuration.ClientCertificateData, configuration.ClientCertificateFilePath);
-        string? key = Pem(configuration.ClientCertificateKeyData, configuration.ClientKeyFilePath);
-        return certificate is null || key is null ? null : X509Certificate2.CreateFromPem(certificate, key);
+        TrustedAuthorities trusted = configuration.SslCaCerts is { Count: > 0 } anchors ? new(anchors) : TrustedAuthorities.SystemRoots;
+
+        // Only the user's own kubeconfig can say insecure-skip-tls-verify.
+        SslClientAuthenticationOptions options =
+            configuration.SkipTlsVerify ? TrustedAuthorities.UnverifiedClientOptions() : trusted.ClientOptions();
+        if (!string.IsNullOrEmpty(configuration.TlsServerName))
+        {
+            options.TargetHost = configuration.TlsServerName;
+        }
+
+        options.ClientCertificateContext = ClientCertificate(configuration);
+        return options;
     }
 
-    private static string? Pem(string? base64, string? path)
+    private static SslStreamCertificateContext? ClientCertificate(KubernetesClientConfiguration configuration)
+    {
+        PemText? certificate = Pem(configuration.ClientCertificateData, configuration.ClientCertificateFilePath);
+        PemText? key = Pem(configuration.ClientCertificateKeyData, configuration.ClientKeyFilePath);
+        if (certificate is null || key is null)
+        {
+            return null;
+        }
+
+        return TlsIdentity.TryLoad(certificate, key, out string error)
+            ?? throw new CryptographicException($"the client certificate of the kubeconfig cannot be used: {error}");
+    }
+
+    private static PemText? Pem(string? base64, string? path)
     {
         if (!string.IsNullOrEmpty(base64))
         {
-            return Encoding.UTF8.GetString(Convert.FromBase64String(base64));
+            return PemText.Decode(Convert.FromBase64String(base64), name: string.Empty);
         }
 
-        return string.IsNullOrEmpty(path) ? null : File.ReadAllText(path);
+        return string.IsNullOrEmpty(path) ? null : PemText.Decode(File.ReadAllBytes(path), path);
     }
 }

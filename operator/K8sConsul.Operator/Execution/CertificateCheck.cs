@@ -8,9 +8,6 @@ namespace K8sConsul.Operator.Execution;
 /// <summary>Checks a certificate as the other members will, before any pod gets it.</summary>
 internal static class CertificateCheck
 {
-    private static readonly Oid ServerAuthentication = new("1.3.6.1.5.5.7.3.1");
-    private static readonly Oid ClientAuthentication = new("1.3.6.1.5.5.7.3.2");
-
     /// <param name="bundle">The trusted CAs, in PEM.</param>
     /// <returns>Why members with this bundle would reject it, or null.</returns>
     public static string? ErrorOf(IssuedCertificate pair, string bundle, DateTime now)
@@ -22,23 +19,13 @@ internal static class CertificateCheck
             return error;
         }
 
-        using var chain = new X509Chain();
-        chain.ChainPolicy = new X509ChainPolicy
-        {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
-            DisableCertificateDownloads = true,
-            VerificationTime = now,
-            ApplicationPolicy = { ServerAuthentication, ClientAuthentication },
-        };
-        chain.ChainPolicy.ExtraStore.AddRange(intermediates);
+        X509Certificate2Collection anchors = [];
         try
         {
-            chain.ChainPolicy.CustomTrustStore.ImportFromPem(bundle);
-            return chain.Build(certificate)
-                ? null
-                : "it must be valid now for server and client authentication, and lead to a root in the CA bundle "
-                    + $"({string.Join(", ", chain.ChainStatus.Select(status => status.Status))})";
+            anchors = new PemText(bundle).Certificates();
+            return new TrustedAuthorities(anchors).FindMutualTlsError(certificate, intermediates, new DateTimeOffset(now)) is { } reason
+                ? $"it must be valid now for server and client authentication, and lead to a CA in the bundle ({reason})"
+                : null;
         }
         catch (CryptographicException invalid)
         {
@@ -46,7 +33,7 @@ internal static class CertificateCheck
         }
         finally
         {
-            foreach (X509Certificate2 loaded in intermediates.Concat(chain.ChainPolicy.CustomTrustStore))
+            foreach (X509Certificate2 loaded in intermediates.Concat(anchors))
             {
                 loaded.Dispose();
             }
@@ -55,32 +42,23 @@ internal static class CertificateCheck
 
     public static bool HasName(IssuedCertificate pair, string name)
     {
-        using var certificate = X509Certificate2.CreateFromPem(pair.Certificate);
+        using X509Certificate2 certificate = new PemText(pair.Certificate).FirstCertificate();
         return certificate.MatchesHostname(name, allowWildcards: true, allowCommonName: false);
     }
 
     /// <summary>The distinct certificates of PEM texts. Anything else in them, such as a private key, is dropped.</summary>
     public static string Bundle(params string?[] texts)
     {
-        List<string> blocks = [];
-        ReadOnlySpan<char> rest = string.Join('\n', texts);
-        while (PemEncoding.TryFind(rest, out PemFields block))
-        {
-            if (rest[block.Label] is "CERTIFICATE")
-            {
-                blocks.Add($"{rest[block.Location]}\n");
-            }
-
-            rest = rest[block.Location.End..];
-        }
-
+        IEnumerable<string> blocks = new PemText(string.Join('\n', texts)).Sections
+            .Where(static section => section.IsCertificate)
+            .Select(static section => section.Text + "\n");
         return string.Concat(blocks.Distinct(StringComparer.Ordinal));
     }
 
     /// <summary>When the first certificate of a PEM text expires.</summary>
     public static DateTime ExpiryOf(string pem)
     {
-        using var certificate = X509Certificate2.CreateFromPem(pem);
+        using X509Certificate2 certificate = new PemText(pem).FirstCertificate();
         return certificate.NotAfter.ToUniversalTime();
     }
 }

@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using k8s.Models;
 using K8sConsul.Contracts.Certificates;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
 
@@ -27,8 +28,8 @@ internal sealed record CertificateInUse(string Id, string TrustedCas, Certificat
         var trusted = new X509Certificate2Collection();
         try
         {
-            using X509Certificate2 certificate = X509Certificate2.CreateFromPem(Encoding.ASCII.GetString(own));
-            trusted.ImportFromPem(trustedPem);
+            using X509Certificate2 certificate = PemText.Decode(own, ClusterCertificates.CertificateEntry).FirstCertificate();
+            trusted = new PemText(trustedPem).Certificates();
 
             // Every authority has a name of its own.
             X509Certificate2? issuer = trusted.FirstOrDefault(authority => authority.SubjectName.RawData.AsSpan().SequenceEqual(certificate.IssuerName.RawData));

@@ -275,8 +275,9 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
             using var socket = new TcpClient();
             await socket.ConnectAsync(address, port, limit.Token).ConfigureAwait(false);
             await using var stream = new SslStream(socket.GetStream());
-            await stream.AuthenticateAsClientAsync(
-                new SslClientAuthenticationOptions { TargetHost = "localhost", RemoteCertificateValidationCallback = (_, shown, _, _) => shown is not null }, limit.Token).ConfigureAwait(false);
+            SslClientAuthenticationOptions options = TrustedAuthorities.UnverifiedClientOptions();
+            options.TargetHost = "localhost";
+            await stream.AuthenticateAsClientAsync(options, limit.Token).ConfigureAwait(false);
             return stream.RemoteCertificate?.GetCertHashString(HashAlgorithmName.SHA256);
         }
         catch (Exception failure) when (failure is SocketException or IOException or AuthenticationException || (failure is OperationCanceledException && !cancellation.IsCancellationRequested))

@@ -1,11 +1,11 @@
 using System.Net.Security;
 using System.Security.Authentication;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using k8s.Models;
 using K8sConsul.Contracts.Certificates;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities.Injection;
 using K8sConsul.Listening;
@@ -30,7 +30,7 @@ internal sealed class WebhookServer(KubeApi api, PodAdmission admission, TimePro
     private static readonly TimeSpan CacheTime = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
-    private Task<X509Certificate2>? _certificate;
+    private Task<SslStreamCertificateContext>? _certificate;
     private long _loadedAt;
 
     public async Task<WebApplication> StartAsync(WebhookEndpoint endpoint, ILoggerProvider log, CancellationToken cancellation)
@@ -62,11 +62,13 @@ internal sealed class WebhookServer(KubeApi api, PodAdmission admission, TimePro
 
     private void UseTls(ListenOptions listener) => listener.UseHttps(new TlsHandshakeCallbackOptions
     {
-        OnConnection = async handshake =>
-            new SslServerAuthenticationOptions { ServerCertificate = await CertificateAsync().WaitAsync(handshake.CancellationToken) },
+        OnConnection = async handshake => new SslServerAuthenticationOptions
+        {
+            ServerCertificateContext = await CertificateAsync().WaitAsync(handshake.CancellationToken),
+        },
     });
 
-    private Task<X509Certificate2> CertificateAsync()
+    private Task<SslStreamCertificateContext> CertificateAsync()
     {
         lock (_lock)
         {
@@ -80,12 +82,13 @@ internal sealed class WebhookServer(KubeApi api, PodAdmission admission, TimePro
     }
 
     /// <summary>Handshakes share the result, so none of them cancels the request or disposes the certificate.</summary>
-    private async Task<X509Certificate2> LoadAsync()
+    private async Task<SslStreamCertificateContext> LoadAsync()
     {
         V1Secret secret = await api.GetAsync(KubeResources.Secrets, api.Namespace, WebhookCertificate.SecretName, CancellationToken.None)
             ?? throw new AuthenticationException("the webhook has no certificate until a cluster has a mesh");
         IssuedCertificate pair = WebhookCertificate.Of(secret).Pair;
-        return X509Certificate2.CreateFromPem(pair.Certificate, pair.Key);
+        return TlsIdentity.TryLoad(new PemText(pair.Certificate), new PemText(pair.Key), out string error)
+            ?? throw new AuthenticationException($"the webhook's certificate cannot be used: {error}");
     }
 
     private static RequestDelegate Review(Func<JsonObject, CancellationToken, Task<InjectionResult?>> decide) =>

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Security.Cryptography.X509Certificates;
 using k8s.Models;
 using K8sConsul.Contracts.Certificates;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
@@ -107,7 +108,7 @@ internal sealed class GeneratedCertificates(KubeApi api, CertificateStore store)
 
     private static CaCertificate? CaOf(string? pem)
     {
-        using X509Certificate2? certificate = pem is null ? null : X509Certificate2.CreateFromPem(pem);
+        using X509Certificate2? certificate = pem is null ? null : new PemText(pem).FirstCertificate();
         return certificate is null ? null : new CaCertificate(CertificateInUse.IdOf(certificate), CertificateInUse.ValidityOf(certificate));
     }
 }

@@ -58,7 +58,8 @@ internal sealed partial class ContainerCommand(Surroundings surroundings)
     private async Task<int> RunAsync(ConsulClient client, CancellationToken stop)
     {
         ILogger logger = surroundings.Log.CreateLogger("registrator");
-        using var http = new HttpClient { Timeout = HttpGetWithin };
+        using var handler = new SocketsHttpHandler { SslOptions = TrustedAuthorities.SystemRoots.ClientOptions() };
+        using var http = new HttpClient(handler) { Timeout = HttpGetWithin };
         try
         {
             var tags = new TagTemplate(_options.Tags, http);

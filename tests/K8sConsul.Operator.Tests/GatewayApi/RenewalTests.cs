@@ -22,7 +22,7 @@ public sealed class RenewalTests
     private V1Condition ResolvedRefs => _scene.Status.Listeners![0].Conditions!.Single(it => it.Type == "ResolvedRefs");
 
     [Theory]
-    [InlineData("other key", "has a tls.key that is not the private key of its certificate")]
+    [InlineData("other key", "does not hold a certificate and its key (tls: private key does not match public key)")]
     [InlineData("junk", "does not hold a PEM certificate in tls.crt")]
     [InlineData("empty", "lacks tls.crt or tls.key")]
     [InlineData("expired", "holds an expired certificate")]

@@ -1,7 +1,7 @@
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using k8s.Models;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Controllers.Api;
 
 namespace K8sConsul.Operator.GatewayApi.Core;
@@ -96,25 +96,17 @@ internal sealed record CertificateSecret
             return Unusable($"has a certificate chain or a key of more than {EntryBytesMax} bytes");
         }
 
-        string chainText = Encoding.UTF8.GetString(chain);
-        try
-        {
-            X509Certificate2.CreateFromPem(chainText).Dispose();
-        }
-        catch (CryptographicException)
+        var certificates = PemText.Decode(chain, "tls.crt");
+        if (!certificates.Sections.Any(static section => section.IsCertificate))
         {
             return Unusable("does not hold a PEM certificate in tls.crt");
         }
 
-        try
-        {
-            using var leaf = X509Certificate2.CreateFromPem(chainText, Encoding.UTF8.GetString(key));
-            return new CertificateSecret { Chain = chain, Key = key, Digest = ContentHash.Of(chain), NotAfter = new(leaf.NotAfter) };
-        }
-        catch (Exception invalid) when (invalid is CryptographicException or ArgumentException)
-        {
-            return Unusable("has a tls.key that is not the private key of its certificate");
-        }
+        using X509Certificate2? leaf =
+            TlsIdentity.TryLoad(certificates, PemText.Decode(key, "tls.key"), out string error)?.TargetCertificate;
+        return leaf is null
+            ? Unusable($"does not hold a certificate and its key ({error})")
+            : new CertificateSecret { Chain = chain, Key = key, Digest = ContentHash.Of(chain), NotAfter = new(leaf.NotAfter) };
     }
 
     /// <param name="error">It completes the sentence "the Secret NAME …".</param>
