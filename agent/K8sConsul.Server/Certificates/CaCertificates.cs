@@ -79,7 +79,7 @@ public static class CaCertificates
     /// <summary>Builds the record of an active root from its certificate.</summary>
     internal static CaRootRecord Describe(string pem, string clusterId)
     {
-        using var root = X509Certificate2.CreateFromPem(pem);
+        using X509Certificate2 root = new PemText(pem).FirstCertificate();
         (string type, int bits) = CaKey.Describe(root.PublicKey);
         return new CaRootRecord
         {

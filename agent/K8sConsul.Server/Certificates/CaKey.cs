@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Contracts.Client;
 
 namespace K8sConsul.Server.Certificates;
 
@@ -68,7 +69,7 @@ internal sealed class CaKey
     {
         try
         {
-            key.ImportFromPem(pem);
+            new PemText(pem).ImportInto(key);
             X509SignatureGenerator generator = createGenerator(key);
 
             // These fail for a public key, and for a curve without a name.

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Settings;
 using K8sConsul.State;
@@ -37,10 +38,10 @@ internal sealed class VitalsReader(
 
         try
         {
-            using X509Certificate2 certificate = X509Certificate2.CreateFromPem(pem);
+            using X509Certificate2 certificate = new PemText(pem).FirstCertificate();
 
             // After a rotation the list holds the root itself, signed by its predecessor. That one is meant to expire.
-            using X509Certificate2 rootCertificate = X509Certificate2.CreateFromPem(root.RootCert);
+            using X509Certificate2 rootCertificate = new PemText(root.RootCert).FirstCertificate();
             return certificate.GetPublicKey().AsSpan().SequenceEqual(rootCertificate.GetPublicKey())
                 ? null
                 : CertificateValidity.Of(CertificateValidity.MeshIntermediate, root.Name, certificate);

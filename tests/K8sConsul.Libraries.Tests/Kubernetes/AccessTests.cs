@@ -65,7 +65,7 @@ public sealed class AccessTests : IDisposable
         ClusterAccess access = KubeConfig.Read([file]).ToAccess();
         Assert.Equal((new Uri("https://k:6443"), "s", "shop", false), (access.Server, access.ServerName, access.Namespace, access.SkipVerify));
         Assert.Single(access.Authorities!);
-        Assert.True(access.ClientCertificate!.HasPrivateKey);
+        Assert.True(access.ClientCertificate!.TargetCertificate.HasPrivateKey);
         Assert.Equal(Path.Combine(_folder, "t"), access.TokenFile);
     }
 

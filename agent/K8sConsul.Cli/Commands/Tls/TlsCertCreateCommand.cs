@@ -80,12 +80,12 @@ internal sealed class TlsCertCreateCommand : TlsCommand
 
         string caFile = _ca.Value.Replace(DomainMark, _domain.Value, StringComparison.Ordinal);
         string keyFile = _key.Value.Replace(DomainMark, _domain.Value, StringComparison.Ordinal);
-        if (GoFile.TryReadAll(caFile, CertificateFiles.BytesMax, out string error) is not { } ca)
+        if (PemText.TryRead(caFile, out string error) is not { } ca)
         {
             return Fail($"Error reading CA: {error}");
         }
 
-        if (GoFile.TryReadAll(keyFile, CertificateFiles.BytesMax, out error) is not { } key)
+        if (PemText.TryRead(keyFile, out error) is not { } key)
         {
             return Fail($"Error reading CA key: {error}");
         }
@@ -101,7 +101,7 @@ internal sealed class TlsCertCreateCommand : TlsCommand
         }
 
         Terminal.Print($"==> Using {caFile} and {keyFile}");
-        using CertificateAuthority? authority = CertificateAuthority.TryOpen(Encoding.UTF8.GetString(ca), Encoding.UTF8.GetString(key), out error);
+        using CertificateAuthority? authority = CertificateAuthority.TryOpen(ca, key, out error);
         return authority?.TryIssue(Wish(), now, out error) is { } issued ? Save($"{free}.pem", $"{free}-key.pem", issued) : Fail(error);
     }
 

@@ -68,10 +68,5 @@ internal sealed class IdentityProviderClient(string authorities, TimeProvider ti
         }
     }
 
-    private static X509Certificate2Collection Read(string authorities)
-    {
-        var certificates = new X509Certificate2Collection();
-        certificates.ImportFromPem(authorities);
-        return certificates;
-    }
+    private static X509Certificate2Collection Read(string authorities) => new PemText(authorities).Certificates();
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using K8sConsul.Api;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Filter;
 using K8sConsul.Go;
@@ -179,7 +180,7 @@ internal sealed class JwtMethod(JwtSettings settings, TimeProvider time, Action<
             }
 
             var elliptic = ECDsa.Create();
-            elliptic.ImportFromPem(pem);
+            new PemText(pem).ImportInto(elliptic);
             return new ECDsaSecurityKey(elliptic);
         }
         catch (CryptographicException)
@@ -198,7 +199,7 @@ internal sealed class JwtMethod(JwtSettings settings, TimeProvider time, Action<
         var rsa = RSA.Create();
         try
         {
-            rsa.ImportFromPem(pem);
+            new PemText(pem).ImportInto(rsa);
         }
         catch (CryptographicException failure)
         {

@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using K8sConsul.Api;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
 using K8sConsul.Vault;
 
@@ -72,8 +73,8 @@ internal sealed class VaultPki(VaultClient client, VaultMount mount)
         };
         JsonElement data = await PostAsync("intermediate/generate/internal", body, cancellationToken).ConfigureAwait(false);
         string pem = data.Text("csr");
-        return data.Text("key_id") is { Length: > 0 } id && PemEncoding.TryFind(pem, out PemFields fields)
-            ? (id, Convert.FromBase64String(pem[fields.Base64Data]))
+        return data.Text("key_id") is { Length: > 0 } id && new PemText(pem).Sections is [var csr, ..]
+            ? (id, csr.Decode())
             : throw ApiRefusedException.Failed("Vault returned no key ID or no signing request; the CA needs Vault 1.11 or later");
     }
 

@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Contracts.Client;
 
 namespace K8sConsul.Grpc.Net;
 
@@ -62,22 +63,8 @@ public static class TlsDialer
             return NameMismatch(host, certificate);
         }
 
-        X509ChainStatusFlags flags = X509ChainStatusFlags.NoError;
-        foreach (X509ChainStatus status in chain?.ChainStatus ?? [])
-        {
-            flags |= status.Status;
-        }
-
-        // The caller may trust an intermediate CA, so that an incomplete chain need not be the cause: all errors are named.
-        const X509ChainStatusFlags Untrusted =
-            X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.NotSignatureValid;
-        return flags switch
-        {
-            _ when flags.HasFlag(X509ChainStatusFlags.NotTimeValid) => "x509: certificate has expired or is not yet valid",
-            _ when (flags & ~Untrusted) == X509ChainStatusFlags.NoError => "x509: certificate signed by unknown authority",
-            X509ChainStatusFlags.NotValidForUsage => "x509: certificate specifies an incompatible key usage",
-            _ => $"x509: invalid certificate chain: {flags}",
-        };
+        // The caller may also refuse a trusted chain, such as a service's where it expects an agent's.
+        return (chain is null ? null : TrustedAuthorities.Explain(chain)) ?? "x509: certificate signed by unknown authority";
     }
 
     private static string NameMismatch(string host, X509Certificate2 certificate)

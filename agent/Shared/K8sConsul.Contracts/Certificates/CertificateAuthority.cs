@@ -56,7 +56,11 @@ public sealed class CertificateAuthority : IDisposable
     /// <param name="certificate">PEM; its key's algorithm may be another than ours.</param>
     /// <param name="key">PEM.</param>
     /// <param name="error">Empty when they fit.</param>
-    public static CertificateAuthority? TryOpen(string certificate, string key, out string error)
+    public static CertificateAuthority? TryOpen(string certificate, string key, out string error) =>
+        TryOpen(new PemText(certificate), new PemText(key), out error);
+
+    /// <summary>The same of texts that know their files.</summary>
+    public static CertificateAuthority? TryOpen(PemText certificate, PemText key, out string error)
     {
         X509Certificate2? own = CertificateFiles.TryJoin(certificate, key, out _, out error);
         if (own?.GetECDsaPrivateKey() is { } curve)

@@ -1,8 +1,8 @@
 using System.Net.Http.Headers;
 using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Kubernetes.Access;
 using K8sConsul.Kubernetes.Resources;
 
@@ -72,22 +72,9 @@ public sealed partial class KubernetesClient : IDisposable
 
     private static SocketsHttpHandler Handler(ClusterAccess access)
     {
-        var tls = new SslClientAuthenticationOptions();
-        if (access.Authorities is { } authorities)
-        {
-            tls.CertificateChainPolicy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-            tls.CertificateChainPolicy.CustomTrustStore.AddRange(authorities);
-        }
-
-        if (access.SkipVerify)
-        {
-            tls.RemoteCertificateValidationCallback = (_, _, _, _) => true;
-        }
-
-        if (access.ClientCertificate is { } own)
-        {
-            tls.ClientCertificates = [own];
-        }
+        TrustedAuthorities trusted = access.Authorities is { } authorities ? new(authorities) : TrustedAuthorities.SystemRoots;
+        SslClientAuthenticationOptions tls = access.SkipVerify ? TrustedAuthorities.UnverifiedClientOptions() : trusted.ClientOptions();
+        tls.ClientCertificateContext = access.ClientCertificate;
 
         // The way to the API server is never by a proxy that the environment names for the world outside.
         return new SocketsHttpHandler

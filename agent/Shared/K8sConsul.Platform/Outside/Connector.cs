@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
+using K8sConsul.Contracts.Client;
 
 namespace K8sConsul.Outside;
 
@@ -17,6 +18,7 @@ internal sealed class Connector(OutsideOptions options) : IDisposable
         UseProxy = false,
         UseCookies = false,
         ActivityHeadersPropagator = null,
+        SslOptions = TrustedAuthorities.SystemRoots.ClientOptions(),
     });
 
     public void Dispose() => _tunnels.Dispose();
@@ -31,7 +33,7 @@ internal sealed class Connector(OutsideOptions options) : IDisposable
             ActivityHeadersPropagator = null,
             ConnectTimeout = options.Timeout,
             MaxConnectionsPerServer = ConnectionsMax,
-            SslOptions = options.Tls ?? new SslClientAuthenticationOptions(),
+            SslOptions = options.Tls ?? TrustedAuthorities.SystemRoots.ClientOptions(),
             Proxy = options.Proxy,
             PooledConnectionLifetime = connectionLifetime,
         };

@@ -10,14 +10,10 @@ internal static class VaultTls
     public static SslClientAuthenticationOptions Load(VaultTlsOptions tls, IVaultFiles files, string host)
     {
         X509Certificate2Collection authorities = ReadAuthorities(tls, files);
-        SslClientAuthenticationOptions options = authorities.Count > 0 ? new TrustedAuthorities(authorities).ClientOptions() : new();
+        TrustedAuthorities trusted = authorities.Count > 0 ? new(authorities) : TrustedAuthorities.SystemRoots;
+        SslClientAuthenticationOptions options = tls.SkipVerify ? TrustedAuthorities.UnverifiedClientOptions() : trusted.ClientOptions();
         options.TargetHost = tls.ServerName.Length > 0 ? tls.ServerName : host;
         options.ClientCertificateContext = ReadClientCertificate(tls, files);
-        if (tls.SkipVerify)
-        {
-            options.RemoteCertificateValidationCallback = (_, _, _, _) => tls.SkipVerify;
-        }
-
         return options;
     }
 
@@ -43,11 +39,10 @@ internal static class VaultTls
             return tls.KeyFile.Length == 0 ? null : throw new VaultException("the client key for Vault needs a client certificate");
         }
 
-        string chain = files.ReadText(tls.CertFile);
-        string key = tls.KeyFile.Length > 0 ? files.ReadText(tls.KeyFile) : chain;
-        X509Certificate2 own = CertificateFiles.TryJoin(chain, key, out X509Certificate2Collection intermediates, out string error)
+        var chain = new PemText(files.ReadText(tls.CertFile));
+        PemText key = tls.KeyFile.Length > 0 ? new PemText(files.ReadText(tls.KeyFile), tls.KeyFile) : chain;
+        return TlsIdentity.TryLoad(chain, key, out string error)
             ?? throw new VaultException($"cannot use the client certificate {tls.CertFile}: {error}");
-        return SslStreamCertificateContext.Create(own, intermediates, offline: true);
     }
 
     private static X509Certificate2Collection Parse(string pem, string origin)

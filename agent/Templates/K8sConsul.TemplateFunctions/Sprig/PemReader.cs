@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Contracts.Client;
 
 namespace K8sConsul.Template.Functions;
 
@@ -10,27 +11,27 @@ internal static class PemReader
     {
         label = "";
         data = [];
-        if (!PemEncoding.TryFind(pem, out PemFields fields))
+        if (new PemText(pem).Sections is not [var first, ..])
         {
             return false;
         }
 
-        label = pem[fields.Label];
-        data = Convert.FromBase64String(pem[fields.Base64Data]);
+        label = first.Label;
+        data = first.Decode();
         return true;
     }
 
     /// <exception cref="TemplateFunctionException">It is none.</exception>
     public static X509Certificate2 Certificate(string pem)
     {
-        if (!TryFind(pem, out _, out byte[] data))
+        if (new PemText(pem).Sections is not [var first, ..])
         {
             throw new TemplateFunctionException("unable to decode certificate");
         }
 
         try
         {
-            return X509CertificateLoader.LoadCertificate(data);
+            return first.ToCertificate();
         }
         catch (CryptographicException refused)
         {

@@ -3,6 +3,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using K8sConsul.Contracts.Client;
 
 namespace K8sConsul.TemplateRunner.Secrets;
 
@@ -52,8 +53,10 @@ internal static class CertificateSearch
         if (parameters.TryGetValue("csr", out string? csr))
         {
             // Vault takes the names from the request, so the request's key identifies the certificate.
-            byte[] key = CertificateRequest.LoadSigningRequestPem(csr, HashAlgorithmName.SHA256).PublicKey.ExportSubjectPublicKeyInfo();
-            return key.AsSpan().SequenceEqual(certificate.PublicKey.ExportSubjectPublicKeyInfo());
+            PemSection? request = new PemText(csr).Sections.FirstOrDefault(static section => section.Label == "CERTIFICATE REQUEST");
+            return request is not null
+                && CertificateRequest.LoadSigningRequest(request.Decode(), HashAlgorithmName.SHA256).PublicKey.ExportSubjectPublicKeyInfo()
+                    .AsSpan().SequenceEqual(certificate.PublicKey.ExportSubjectPublicKeyInfo());
         }
 
         string commonName = parameters.GetValueOrDefault("common_name", string.Empty);
@@ -97,15 +100,8 @@ internal static class CertificateSearch
 
     private static bool HasKey(X509Certificate2 certificate, string key)
     {
-        try
-        {
-            using var pair = X509Certificate2.CreateFromPem(PemBlock.Encode(certificate), key);
-            return true;
-        }
-        catch (Exception mismatch) when (mismatch is CryptographicException or ArgumentException)
-        {
-            return false;
-        }
+        using X509Certificate2? pair = CertificateFiles.TryJoin(PemBlock.Encode(certificate), key, out _, out _);
+        return pair is not null;
     }
 
     private static List<X509Certificate2> ChainOf(X509Certificate2 leaf, List<X509Certificate2> certificates)

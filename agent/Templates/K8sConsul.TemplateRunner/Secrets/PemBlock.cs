@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
+using K8sConsul.Contracts.Client;
 
 namespace K8sConsul.TemplateRunner.Secrets;
 
@@ -40,7 +41,7 @@ internal static partial class PemBlock
     {
         try
         {
-            return X509CertificateLoader.LoadCertificate(bytes);
+            return new PemText(Encode("CERTIFICATE", bytes)).FirstCertificate();
         }
         catch (CryptographicException)
         {

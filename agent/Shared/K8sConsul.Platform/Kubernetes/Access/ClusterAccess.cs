@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 
 namespace K8sConsul.Kubernetes.Access;
@@ -16,8 +17,7 @@ public sealed record ClusterAccess
     /// <summary>Whoever answers is believed. Only a kubeconfig can ask for this.</summary>
     public bool SkipVerify { get; init; }
 
-    /// <summary>With its key.</summary>
-    public X509Certificate2? ClientCertificate { get; init; }
+    public SslStreamCertificateContext? ClientCertificate { get; init; }
 
     public string Token { get; init; } = string.Empty;
 

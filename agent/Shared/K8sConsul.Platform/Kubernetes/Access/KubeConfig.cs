@@ -1,6 +1,7 @@
+using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
+using K8sConsul.Contracts.Client;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -109,9 +110,7 @@ public sealed class KubeConfig
 
         try
         {
-            var authorities = new X509Certificate2Collection();
-            authorities.ImportFromPem(pem);
-            return authorities;
+            return pem.Certificates();
         }
         catch (CryptographicException failure)
         {
@@ -119,33 +118,27 @@ public sealed class KubeConfig
         }
     }
 
-    private static X509Certificate2? ClientCertificate(YamlMappingNode user, ConfigFile file)
+    private static SslStreamCertificateContext? ClientCertificate(YamlMappingNode user, ConfigFile file)
     {
         if (Pem(user, file, "client-certificate") is not { } certificate)
         {
             return null;
         }
 
-        string key = Pem(user, file, "client-key") ?? throw new KubernetesException($"{file.Path}: client-certificate without client-key");
-        try
-        {
-            return X509Certificate2.CreateFromPem(certificate, key);
-        }
-        catch (CryptographicException failure)
-        {
-            throw new KubernetesException($"{file.Path}: client-certificate: {failure.Message}", failure);
-        }
+        PemText key = Pem(user, file, "client-key") ?? throw new KubernetesException($"{file.Path}: client-certificate without client-key");
+        return TlsIdentity.TryLoad(certificate, key, out string error)
+            ?? throw new KubernetesException($"{file.Path}: client-certificate: {error}");
     }
 
     /// <summary>What <c>NAME-data</c> holds, or else the file that <c>NAME</c> names.</summary>
-    private static string? Pem(YamlMappingNode node, ConfigFile file, string name)
+    private static PemText? Pem(YamlMappingNode node, ConfigFile file, string name)
     {
         string data = Text(node, name + "-data");
         string path = Text(node, name);
         try
         {
-            return data.Length > 0 ? Encoding.UTF8.GetString(Convert.FromBase64String(data))
-                : path.Length > 0 ? File.ReadAllText(file.Resolve(path))
+            return data.Length > 0 ? PemText.Decode(Convert.FromBase64String(data), name + "-data")
+                : path.Length > 0 ? PemText.Decode(File.ReadAllBytes(file.Resolve(path)), path)
                 : null;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or FormatException)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Contracts.Client;
 
 namespace K8sConsul.Kubernetes.Access;
 
@@ -28,8 +29,8 @@ internal static class ServiceAccount
 
         try
         {
-            var authorities = new X509Certificate2Collection();
-            authorities.ImportFromPemFile(Path.Combine(folder, "ca.crt"));
+            string caFile = Path.Combine(folder, "ca.crt");
+            X509Certificate2Collection authorities = PemText.Decode(File.ReadAllBytes(caFile), caFile).Certificates();
             string home = Path.Combine(folder, "namespace");
             return new ClusterAccess
             {

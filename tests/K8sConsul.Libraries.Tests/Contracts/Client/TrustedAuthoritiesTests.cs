@@ -1,0 +1,81 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Contracts.Client;
+
+namespace K8sConsul.Contracts.Tests.Client;
+
+public sealed class TrustedAuthoritiesTests
+{
+    private const string Unknown = "x509: certificate signed by unknown authority";
+    private const string Expired = "x509: certificate has expired or is not yet valid";
+
+    private readonly PkiNode _company = PkiNode.Root("company");
+
+    [Fact]
+    public void An_intermediate_vouches_only_for_what_is_below_it()
+    {
+        PkiNode mesh = _company.Ca("mesh");
+        PkiNode below = mesh.Ca("below");
+        PkiNode sibling = _company.Ca("sibling");
+        PkiNode namesake = _company.Ca("mesh");
+        TrustedAuthorities trusted = PkiNode.Trust(mesh);
+
+        Assert.Null(ErrorOf(trusted, mesh.Leaf()));
+        Assert.Null(ErrorOf(trusted, below.Leaf(), below, mesh, _company));
+        Assert.Equal(Unknown, ErrorOf(trusted, sibling.Leaf(), sibling, mesh, _company));
+        Assert.Equal(Unknown, ErrorOf(trusted, namesake.Leaf(), namesake, _company));
+        Assert.Equal(Unknown, ErrorOf(trusted, namesake.Leaf()));
+        Assert.Equal(Unknown, ErrorOf(trusted, _company.Leaf(), _company));
+    }
+
+    [Fact]
+    public void Certificates_above_the_anchor_do_not_count()
+    {
+        PkiNode expiredRoot = PkiNode.Root("company", days: -1);
+        PkiNode mesh = expiredRoot.Ca("mesh");
+
+        Assert.Null(ErrorOf(PkiNode.Trust(mesh), mesh.Leaf(), mesh, expiredRoot));
+        Assert.Null(ErrorOf(PkiNode.Trust(expiredRoot, mesh), mesh.Leaf()));
+        Assert.Equal(Expired, ErrorOf(PkiNode.Trust(expiredRoot), mesh.Leaf(), mesh));
+    }
+
+    [Fact]
+    public void An_anchor_must_be_current_and_a_CA()
+    {
+        PkiNode expired = _company.Ca("mesh", days: -1);
+        PkiNode leaf = _company.Leaf();
+
+        Assert.Equal(Expired, ErrorOf(PkiNode.Trust(expired), expired.Leaf()));
+        Assert.Equal(Expired, ErrorOf(PkiNode.Trust(expired), expired.Leaf(), _company));
+        Assert.Null(PkiNode.Trust(expired).FindError(expired.Leaf().Certificate, [], PkiNode.Now.AddDays(-2)));
+        Assert.NotNull(ErrorOf(PkiNode.Trust(leaf), leaf.Ca("below")));
+    }
+
+    [Fact]
+    public void Mutual_TLS_needs_both_usages()
+    {
+        PkiNode mesh = _company.Ca("mesh");
+        PkiNode server = mesh.Leaf(new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.1")], critical: false));
+
+        Assert.Null(PkiNode.Trust(mesh).FindMutualTlsError(mesh.Leaf().Certificate, [], PkiNode.Now));
+        Assert.Contains("key usage", PkiNode.Trust(mesh).FindMutualTlsError(server.Certificate, [], PkiNode.Now));
+    }
+
+    [Fact]
+    public void A_missing_issuer_is_not_downloaded()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        string[] urls = [$"http://{listener.LocalEndpoint}/"];
+        PkiNode leaf = _company.Ca("issuer").Leaf(new X509AuthorityInformationAccessExtension(urls, urls));
+
+        Assert.Equal(Unknown, ErrorOf(PkiNode.Trust(_company), leaf));
+        Assert.Equal(Unknown, ErrorOf(TrustedAuthorities.SystemRoots, leaf));
+        Assert.False(listener.Pending());
+    }
+
+    private static string? ErrorOf(TrustedAuthorities trusted, PkiNode leaf, params PkiNode[] sent) =>
+        trusted.FindError(leaf.Certificate, sent.Select(node => node.Certificate), PkiNode.Now);
+}
