@@ -7,13 +7,17 @@ public sealed class Cluster : IAsyncDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("k8sconsul-e2e-").FullName;
 
-    private Cluster(int servers, int clients, string program, string[] arguments)
+    private Cluster(int servers, int clients, string program, string[] arguments, string[]? serverLauncher = null)
     {
         Servers = [];
         for (int i = 1; i <= servers; i++)
         {
             string[] join = Servers.Count == 0 ? [] : ["-retry-join=" + Servers[0].LanAddress];
-            Servers.Add(new AgentProcess($"server{i}", _directory, ["-server", $"-bootstrap-expect={servers}", .. join, .. arguments]) { Executable = program });
+            Servers.Add(new AgentProcess($"server{i}", _directory, ["-server", $"-bootstrap-expect={servers}", .. join, .. arguments])
+            {
+                Executable = program,
+                Launcher = serverLauncher ?? [],
+            });
         }
 
         // The first server finds its way back by its own snapshot of the pool, and by the second one.
@@ -44,6 +48,10 @@ public sealed class Cluster : IAsyncDisposable
 
         return StartAgentsAsync(cluster);
     }
+
+    /// <summary>Starts a cluster whose servers have this <see cref="AgentProcess.Launcher"/>.</summary>
+    public static Task<Cluster> StartWithLauncherAsync(string[] serverLauncher, int servers, int clients, params string[] arguments) =>
+        StartAgentsAsync(new Cluster(servers, clients, AgentProcess.Program, arguments, serverLauncher));
 
     /// <summary>Starts a cluster whose ACLs deny by default. Each <see cref="AgentProcess.Http"/> sends the management token.</summary>
     public static Task<Cluster> StartWithAclsAsync(string program, int servers, int clients, params string[] arguments)

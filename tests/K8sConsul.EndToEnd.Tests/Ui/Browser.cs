@@ -21,7 +21,8 @@ public sealed class Browser : IAsyncDisposable
 
     /// <summary>A page that takes every error of its scripts, and every refusal of the content security policy, for a failure.</summary>
     /// <param name="token">Of who is logged in; null for nobody.</param>
-    public async Task<Tab> OpenAsync(Uri agent, string? token = null)
+    /// <param name="proxy">The URL of a proxy for all hosts but the agent's. The browser accepts any certificate of those hosts.</param>
+    public async Task<Tab> OpenAsync(Uri agent, string? token = null, string? proxy = null)
     {
         IBrowser browser = await BrowserAsync();
         IBrowserContext context = await browser.NewContextAsync(new BrowserNewContextOptions
@@ -29,6 +30,8 @@ public sealed class Browser : IAsyncDisposable
             BaseURL = agent.ToString(),
             ViewportSize = new ViewportSize { Width = 1280, Height = 800 },
             Locale = "en-GB",
+            Proxy = proxy is null ? null : new Microsoft.Playwright.Proxy { Server = proxy, Bypass = agent.Host },
+            IgnoreHTTPSErrors = proxy is not null,
             StorageState = token is null ? null : $$$"""{"cookies":[],"origins":[{"origin":"{{{agent.GetLeftPart(UriPartial.Authority)}}}","localStorage":[{"name":"consul:token","value":"{\"AccessorID\":\"\",\"SecretID\":\"{{{token}}}\"}"}]}]}""",
         });
         context.SetDefaultTimeout(TimeoutMs);
