@@ -97,7 +97,7 @@ public sealed class RouteTests : IDisposable
         await AnswerAsync(connection.GetStream(), "403 Forbidden\r\nContent-Length: 0");
 
         VaultException refusal = await Assert.ThrowsAsync<VaultException>(() => reading.InTimeAsync());
-        Assert.EndsWith("refused the connection with status 403", refusal.Message);
+        Assert.EndsWith($"through the proxy http://{_proxy.LocalEndpoint}: the tunnel was refused with status 403", refusal.Message);
         Assert.False(refusal.IsForbidden);
     }
 

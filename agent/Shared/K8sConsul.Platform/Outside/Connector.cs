@@ -53,6 +53,17 @@ internal sealed class Connector(OutsideOptions options) : IDisposable
         return handler;
     }
 
+    /// <returns>The start of an error message. Empty for a direct connection.</returns>
+    public string DescribeRoute(Uri url)
+    {
+        if (options.UnixSocket.Length > 0)
+        {
+            return $"through the socket {options.UnixSocket}: ";
+        }
+
+        return ProxyFor(url) is { } proxy ? $"through the proxy {OutsideUrl.Origin(proxy)}: " : string.Empty;
+    }
+
     private static async ValueTask<Stream> DialAsync(EndPoint target, CancellationToken cancellationToken)
     {
         Socket socket = target is UnixDomainSocketEndPoint
@@ -70,6 +81,8 @@ internal sealed class Connector(OutsideOptions options) : IDisposable
         }
     }
 
+    private Uri? ProxyFor(Uri url) => options.Proxy is { } proxies && !proxies.IsBypassed(url) ? proxies.GetProxy(url) : null;
+
     /// <summary>The handler accepts a finished TLS stream, which lets each connection have its own certificates.</summary>
     private async ValueTask<Stream> ConnectAsync(
         SocketsHttpConnectionContext context, Func<string, SslClientAuthenticationOptions> loadTls, CancellationToken cancellationToken)
@@ -81,7 +94,7 @@ internal sealed class Connector(OutsideOptions options) : IDisposable
         }
 
         SslClientAuthenticationOptions tls = loadTls(url.IdnHost);
-        Stream stream = options.Proxy is { } proxies && !proxies.IsBypassed(url) && proxies.GetProxy(url) is { } proxy
+        Stream stream = ProxyFor(url) is { } proxy
             ? await TunnelAsync(proxy, url, cancellationToken).ConfigureAwait(false)
             : await DialAsync(context.DnsEndPoint, cancellationToken).ConfigureAwait(false);
         var secured = new SslStream(stream);
@@ -102,7 +115,7 @@ internal sealed class Connector(OutsideOptions options) : IDisposable
     {
         if (!OutsideUrl.IsHttp(proxy))
         {
-            throw new OutsideException($"the proxy {OutsideUrl.Origin(proxy)} is not an HTTP or HTTPS proxy");
+            throw new OutsideException("only HTTP and HTTPS proxies are supported");
         }
 
         using var connect = new HttpRequestMessage(HttpMethod.Connect, proxy);
@@ -117,9 +130,10 @@ internal sealed class Connector(OutsideOptions options) : IDisposable
         HttpResponseMessage response = await _tunnels.SendAsync(connect, cancellationToken).ConfigureAwait(false);
         if (response.StatusCode != HttpStatusCode.OK)
         {
-            int status = (int)response.StatusCode;
+            // The handler reports the refusal of its own tunnels in the same form.
+            HttpStatusCode status = response.StatusCode;
             response.Dispose();
-            throw new OutsideException($"the proxy {OutsideUrl.Origin(proxy)} refused the connection with status {status}");
+            throw new HttpRequestException(HttpRequestError.ProxyTunnelError, "the tunnel was refused", inner: null, status);
         }
 
         return await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);

@@ -51,7 +51,10 @@ public sealed class EnvironmentProxy : IWebProxy
         set => throw new NotSupportedException("the environment names the credentials");
     }
 
-    public Uri? GetProxy(Uri destination) => IsBypassed(destination) ? null : ProxyFor(destination);
+    /// <summary>The URL has no password, because .NET quotes it in the error for a refused tunnel.</summary>
+    public Uri? GetProxy(Uri destination) => !IsBypassed(destination) && ProxyFor(destination) is { } proxy
+        ? new Uri(proxy.GetComponents(UriComponents.HttpRequestUrl, UriFormat.UriEscaped))
+        : null;
 
     public bool IsBypassed(Uri host)
     {

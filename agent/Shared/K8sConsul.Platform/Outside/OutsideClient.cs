@@ -44,19 +44,33 @@ public sealed class OutsideClient : IDisposable
         }
 
         using var deadline = new Deadline(_options.Timeout, _time, cancellationToken);
+        List<Uri> tried = [];
         try
         {
-            return await RetryAsync(request, deadline.Token).ConfigureAwait(false);
+            return await RetryAsync(request, tried, deadline.Token).ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is HttpRequestException or UriFormatException)
+        catch (UriFormatException invalid)
         {
-            throw new OutsideException(failure.GetBaseException().Message);
+            throw new OutsideException(invalid.Message);
+        }
+        catch (HttpRequestException failure)
+        {
+            throw new OutsideException(DescribeRoute(request.Url, tried[^1]) + ReasonOf(failure));
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new OutsideException($"no response within {(long)_options.Timeout.TotalSeconds} s");
+            long seconds = (long)_options.Timeout.TotalSeconds;
+            throw new OutsideException($"{DescribeRoute(request.Url, tried[^1])}no response within {seconds} s");
         }
     }
+
+    /// <summary>The message of .NET for a refused tunnel quotes the proxy's URL, including its password.</summary>
+    private static string ReasonOf(HttpRequestException failure) => failure.GetBaseException() switch
+    {
+        HttpRequestException { HttpRequestError: HttpRequestError.ProxyTunnelError } refusal =>
+            $"the tunnel was refused with status {(int?)refusal.StatusCode}",
+        var cause => cause.Message,
+    };
 
     private static void AddHeader(HttpHeaders headers, string name, string value)
     {
@@ -71,6 +85,13 @@ public sealed class OutsideClient : IDisposable
         }
     }
 
+    /// <summary>Callers name only the address that they know, but a redirect's target or a proxy may be what has failed.</summary>
+    private string DescribeRoute(Uri first, Uri last)
+    {
+        string redirect = OutsideUrl.HaveSameOrigin(first, last) ? string.Empty : $"after a redirect to {OutsideUrl.Origin(last)}: ";
+        return redirect + _connector.DescribeRoute(last);
+    }
+
     private HttpClient CreateClient(TimeSpan connectionLifetime) => new(_connector.CreateHandler(connectionLifetime))
     {
         Timeout = Timeout.InfiniteTimeSpan,
@@ -78,7 +99,7 @@ public sealed class OutsideClient : IDisposable
     };
 
     /// <summary>Each attempt starts at the request's own URL, because the target of a redirect may be the server that failed.</summary>
-    private async Task<OutsideResponse> RetryAsync(OutsideRequest request, CancellationToken cancellationToken)
+    private async Task<OutsideResponse> RetryAsync(OutsideRequest request, List<Uri> tried, CancellationToken cancellationToken)
     {
         long start = _time.GetTimestamp();
         for (int retries = 0; ; retries++)
@@ -86,7 +107,7 @@ public sealed class OutsideClient : IDisposable
             TimeSpan pause = _options.Backoff.PauseWithJitter(retries, _options.Jitter);
             try
             {
-                OutsideResponse response = await FollowAsync(request, cancellationToken).ConfigureAwait(false);
+                OutsideResponse response = await FollowAsync(request, tried, cancellationToken).ConfigureAwait(false);
                 pause = response.RetryAfter ?? pause;
                 if (!RetryRule.Allows(request, response.StatusCode) || !HasRoom(retries, start, pause))
                 {
@@ -109,12 +130,14 @@ public sealed class OutsideClient : IDisposable
     private bool HasRoom(int retries, long start, TimeSpan pause) =>
         retries < _options.RetriesMax && pause < _options.Timeout - _time.GetElapsedTime(start);
 
-    private async Task<OutsideResponse> FollowAsync(OutsideRequest request, CancellationToken cancellationToken)
+    /// <summary>Makes one attempt, and adds each URL that it requests to <paramref name="tried"/>.</summary>
+    private async Task<OutsideResponse> FollowAsync(OutsideRequest request, List<Uri> tried, CancellationToken cancellationToken)
     {
         HttpClient http = request.IsRepeatable ? _pooled : _unpooled;
         Uri url = request.Url;
         for (int followed = 0; ; followed++)
         {
+            tried.Add(url);
             using HttpRequestMessage message = CreateMessage(request, url);
             using HttpResponseMessage received = await http.SendAsync(message, cancellationToken).ConfigureAwait(false);
             int status = (int)received.StatusCode;

@@ -19,13 +19,24 @@ internal static class RetryRule
     };
 
     /// <summary>A refused certificate or a response that is too large would only fail again.</summary>
-    public static bool Allows(OutsideRequest request, HttpRequestException failure) => failure.HttpRequestError switch
+    public static bool Allows(OutsideRequest request, HttpRequestException failure)
     {
-        // Nothing has been sent.
-        HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError => failure.GetBaseException() is SocketException,
-        HttpRequestError.ResponseEnded => request.IsRepeatable,
-        _ => request.IsRepeatable && failure.GetBaseException() is SocketException,
-    };
+        Exception cause = failure.GetBaseException();
+        if (cause is HttpRequestException { HttpRequestError: HttpRequestError.ProxyTunnelError } refusal)
+        {
+            // Nothing has been sent. A proxy reports a server that it cannot reach with 502, 503 or 504.
+            return (int?)refusal.StatusCode is 429 or (>= 500 and not 501);
+        }
+
+        return failure.HttpRequestError switch
+        {
+            // Nothing has been sent. A load balancer without a healthy server accepts the connection, and ends it during the handshake.
+            HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError =>
+                cause is SocketException or IOException,
+            HttpRequestError.ResponseEnded => request.IsRepeatable,
+            _ => request.IsRepeatable && cause is SocketException,
+        };
+    }
 
     /// <summary>RFC 9110, section 10.2.3: <c>Retry-After</c> is a number of seconds or a date.</summary>
     public static TimeSpan? PauseOf(RetryConditionHeaderValue? retryAfter, DateTimeOffset now)
