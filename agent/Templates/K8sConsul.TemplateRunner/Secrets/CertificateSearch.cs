@@ -26,14 +26,21 @@ internal static class CertificateSearch
         List<X509Certificate2> certificates = PemBlock.CertificatesIn(text);
         try
         {
-            if (certificates.FindAll(certificate => !IsCa(certificate) && Satisfies(certificate, parameters)) is not [var leaf])
+            // A file that writeToFile appends to also has earlier certificates, whose keys are gone.
+            string[] keys = [.. PemBlock.KeysIn(text)];
+            (X509Certificate2 Leaf, string? Key)[] usable = certificates
+                .Where(certificate => !IsCa(certificate) && Satisfies(certificate, parameters))
+                .Select(one => (Leaf: one, Key: parameters.ContainsKey("csr") ? string.Empty : Array.Find(keys, key => HasKey(one, key))))
+                .Where(static pair => pair.Key is not null)
+                .Take(2)
+                .ToArray();
+            if (usable is not [(var leaf, { } leafKey)])
             {
                 return null;
             }
 
-            string? key = parameters.ContainsKey("csr") ? string.Empty : PemBlock.KeysIn(text).FirstOrDefault(key => HasKey(leaf, key));
             List<X509Certificate2> chain = ChainOf(leaf, certificates);
-            return key is null || (needsCa && chain.Count == 0) ? null : PkiCertificate.Of(leaf, key, chain);
+            return needsCa && chain.Count == 0 ? null : PkiCertificate.Of(leaf, leafKey, chain);
         }
         catch (Exception malformed) when (malformed is CryptographicException or AsnContentException)
         {

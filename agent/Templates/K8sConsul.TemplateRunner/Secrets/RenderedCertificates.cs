@@ -21,14 +21,9 @@ internal sealed class RenderedCertificates(IEnumerable<CertificateTemplate> temp
         // No template mentions a path that is computed.
         CertificateTemplate[] named = Array.FindAll(_templates, template => template.Mentions(call.Name + '"'));
         CertificateTemplate[] chosen = named.Length > 0 ? named : _templates;
-        bool needsCa = Array.Exists(chosen, static template => template.Mentions(".CA"));
-
-        // The destinations come first, because a file that writeToFile appends to also has earlier certificates.
-        return Search(chosen.Select(static template => template.Destination))
-            ?? Search(chosen.SelectMany(static template => template.AllFiles).Select(static file => file.Path));
-
-        PkiCertificate? Search(IEnumerable<string> paths) =>
-            CertificateSearch.Find(string.Join('\n', paths.Distinct(StringComparer.Ordinal).Select(Read)), call.Parameters, needsCa);
+        IEnumerable<string> paths = chosen.SelectMany(static template => template.AllFiles).Select(static file => file.Path);
+        string text = string.Join('\n', paths.Distinct(StringComparer.Ordinal).Select(Read));
+        return CertificateSearch.Find(text, call.Parameters, needsCa: Array.Exists(chosen, static template => template.Mentions(".CA")));
     }
 
     /// <returns>The files that contain the certificate, as a log may name them.</returns>

@@ -14,6 +14,7 @@ public sealed class CertificateSearchTests
     [Theory]
     [InlineData("cert key ca", Names, true)]
     [InlineData("ca otherKey key cert cert ca", Names + " ttl=1h", true)]
+    [InlineData("otherCert otherCa cert ca key", Names, true)]
     [InlineData("cert ca", Names, false)]
     [InlineData("cert otherKey ca", Names, false)]
     [InlineData("cert key", Names, false)]

@@ -81,6 +81,29 @@ public sealed class VaultFetcherTests
         Assert.Equal(["a file of writeToFile"], files.FilesWith(found));
     }
 
+    [Fact]
+    public void A_complete_destination_hides_neither_the_rest_of_the_chain_nor_another_certificate_in_files_of_writeToFile()
+    {
+        using var root = new TestAuthority("Root");
+        using var issuer = new TestAuthority("Issuer", root);
+        issuer.Issue("web").Dispose();
+        root.Issue("web").Dispose();
+        string destination = issuer.PathOf("bundle.pem");
+        string[] parts = ["web.pem", "web-key.pem", "ca.pem"];
+        File.WriteAllLines(destination, parts.Select(part => File.ReadAllText(issuer.PathOf(part))));
+        Dependency call = VaultDependencies.TryCreate(
+            DependencyKind.VaultCertificate, "pki/issue/web", ["common_name=web", "alt_names=localhost", "ip_sans=127.0.0.1"])!;
+
+        Assert.Equal(2, Find("ca.pem")?.Data.CaChain.Count);
+        Assert.Null(Find("web.pem", "web-key.pem"));
+
+        PkiCertificate? Find(params string[] filesOfRoot)
+        {
+            WrittenFile[] written = [.. filesOfRoot.Select(name => new WrittenFile(root.PathOf(name)))];
+            return new RenderedCertificates([new("pkiCert .CAChain", destination) { OtherFiles = () => written }]).Find(call);
+        }
+    }
+
     private IDependencyFetcher Open(VaultSession session, RenderedCertificates files, DependencyKind kind, params string[] call) =>
         new VaultSource(session, new VaultConfig(), files, TimeProvider.System, _logger)
             .Open(VaultDependencies.TryCreate(kind, call[0], call[1..])!);
