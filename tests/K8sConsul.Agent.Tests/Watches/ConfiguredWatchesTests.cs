@@ -57,6 +57,7 @@ public sealed class ConfiguredWatchesTests
         using var reader = new StreamReader(call.Request.InputStream, Encoding.UTF8);
         string body = await reader.ReadToEndAsync();
         Assert.True(ulong.Parse(call.Request.Headers["X-Consul-Index"]!) > 0);
+        Assert.Equal("K8sConsul", call.Request.UserAgent);
         call.Response.Close();
         return $"{call.Request.HttpMethod} {call.Request.RawUrl} {call.Request.ContentType} {call.Request.Headers["x-test"]} {body}";
     }

@@ -1,7 +1,6 @@
 using System.Threading.Channels;
-using K8sConsul.Outside;
 
-namespace K8sConsul.Server.Tests.Acl;
+namespace K8sConsul.Outside.Tests;
 
 public sealed class CachedDocumentTests
 {
