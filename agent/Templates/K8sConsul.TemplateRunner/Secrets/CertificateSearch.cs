@@ -128,8 +128,15 @@ internal static class CertificateSearch
     private static bool HasIssued(X509Certificate2 ca, X509Certificate2 certificate)
     {
         ReadOnlyMemory<byte>? wanted = certificate.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().FirstOrDefault()?.KeyIdentifier;
-        X509SubjectKeyIdentifierExtension? own = ca.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault();
-        return ca.Subject == certificate.Issuer
-            && (wanted is not { } id || own is null || id.Span.SequenceEqual(own.SubjectKeyIdentifierBytes.Span));
+        if (wanted is null && certificate.Subject == certificate.Issuer)
+        {
+            // RFC 5280, section 4.2.1.1: a self-signed root may omit the identifier, which would be its own.
+            wanted = KeyIdOf(certificate);
+        }
+
+        return ca.Subject == certificate.Issuer && (wanted is not { } id || KeyIdOf(ca) is not { } own || id.Span.SequenceEqual(own.Span));
     }
+
+    private static ReadOnlyMemory<byte>? KeyIdOf(X509Certificate2 certificate) =>
+        certificate.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault()?.SubjectKeyIdentifierBytes;
 }
