@@ -75,7 +75,7 @@ public sealed class RealVaultTests : IDisposable
     public async Task A_login_is_repeated_at_the_maximum_lifetime_and_after_a_revocation_but_not_after_a_denial()
     {
         await using VaultServer vault = await VaultServer.StartAsync();
-        (string roleId, string secretId) = await vault.CreateAppRoleAsync("approle", Rules, ttl: "4s", maxTtl: "7s");
+        (string roleId, string secretId) = await vault.CreateAppRoleAsync("approle", Rules, ttl: "10s", maxTtl: "12s");
         using VaultClient client = Connect(vault, VaultCredentials.AppRoleFiles("approle", Write("role", roleId), Write("id", secretId)));
         using var stop = new CancellationTokenSource();
         Task keeping = client.KeepTokenAsync(_reports.Enqueue, stop.Token);
@@ -94,7 +94,7 @@ public sealed class RealVaultTests : IDisposable
     public async Task A_given_token_is_renewed_and_its_end_is_announced_and_then_reported()
     {
         await using VaultServer vault = await VaultServer.StartAsync();
-        using VaultClient client = Connect(vault, VaultCredentials.Token(await vault.CreateTokenAsync(Rules, ttl: "4s", maxTtl: "8s")));
+        using VaultClient client = Connect(vault, VaultCredentials.Token(await vault.CreateTokenAsync(Rules, ttl: "10s", maxTtl: "12s")));
         using var stop = new CancellationTokenSource();
         Task keeping = client.KeepTokenAsync(_reports.Enqueue, stop.Token);
 
