@@ -113,6 +113,12 @@ public sealed class AgentTls : IRpcTls
 
         SslClientAuthenticationOptions options = now.Rpc.ForClient(_issued);
         options.TargetHost = now.Config.ServerName.Length > 0 ? now.Config.ServerName : now.Config.NodeName;
+        if (now.Rpc.Anchors.Count == 0)
+        {
+            // As for checks without the agent's certificate, a missing intermediate is downloaded.
+            options.CertificateChainPolicy = TrustedAuthorities.SystemRoots.Policy();
+        }
+
         return options;
     }
 

@@ -31,7 +31,7 @@ internal sealed class TlsMaterial
         _certificate = ReadCertificate(config);
         X509Certificate2Collection? authorities = ReadAuthorities(config);
         Anchors = [.. authorities ?? []];
-        Authorities = authorities is null ? TrustedAuthorities.SystemRoots : new TrustedAuthorities(authorities);
+        Authorities = authorities is null ? TrustedAuthorities.OfflineSystemRoots : new TrustedAuthorities(authorities);
         Validity = [.. ValidityOf(config, Chain, authorities)];
         _versions = TlsVersion.From(config.MinVersion) ?? throw new TlsRefusedException(
             $"TLSMinVersion: value {config.MinVersion} not supported, please specify one of [tls10, tls11, tls12, tls13]");

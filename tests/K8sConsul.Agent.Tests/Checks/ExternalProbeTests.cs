@@ -87,14 +87,16 @@ public sealed class ExternalProbeTests
         Assert.False(other.Pending());
     }
 
-    [Fact]
-    public async Task The_issuer_that_a_certificate_names_is_not_downloaded()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_issuer_that_a_certificate_names_is_not_downloaded(bool skipVerify)
     {
         using TcpListener allowed = Listen("127.0.0.1");
         using TcpListener other = Listen("127.0.0.2");
         using X509Certificate2 certificate = CertificateWithIssuerAt($"http://{other.LocalEndpoint}/issuer.crt");
         using var probes = new ExternalProbes(Guard("127.0.0.1"), TimeProvider.System);
-        var check = new CheckDefinitionRecord { Tcp = $"first.test:{PortOf(allowed)}", TcpUseTls = true, TlsSkipVerify = true };
+        var check = new CheckDefinitionRecord { Tcp = $"first.test:{PortOf(allowed)}", TcpUseTls = true, TlsSkipVerify = skipVerify };
         Task<(string Status, string)> run = probes.RunAsync(check, default);
 
         using TcpClient client = await allowed.AcceptTcpClientAsync().InTimeAsync();
@@ -108,7 +110,7 @@ public sealed class ExternalProbeTests
         // The probe may close the connection before the server has finished its side.
         await handshake.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         Assert.False(other.Pending());
-        Assert.Equal(CheckStatus.Passing, status);
+        Assert.Equal(skipVerify ? CheckStatus.Passing : CheckStatus.Critical, status);
     }
 
     [Fact]

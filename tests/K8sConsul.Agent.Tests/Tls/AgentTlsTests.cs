@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Agent.Checks.Probes;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Agent.Tls;
@@ -271,6 +272,21 @@ public sealed class AgentTlsTests : IDisposable
         Assert.Null(new AgentTls(Config(OfServer)).CheckClient());
         Assert.Equal("n1", new AgentTls(Config(OfServer + " enable_agent_tls_for_checks = true")).CheckClient()!.TargetHost);
         Assert.Equal("x", new AgentTls(Config(OfServer + " enable_agent_tls_for_checks = true server_name = \"x\"")).CheckClient()!.TargetHost);
+    }
+
+    [Theory]
+    [InlineData(false, false, false, true)]
+    [InlineData(true, false, false, true)]
+    [InlineData(false, true, false, true)]
+    [InlineData(true, true, false, false)]
+    [InlineData(false, false, true, false)]
+    public void Only_checks_that_trust_the_system_download_issuers(bool forChecks, bool hasCa, bool skipVerify, bool downloads)
+    {
+        var tls = new AgentTls(Config($"{(hasCa ? OfServer : "")} {(forChecks ? "enable_agent_tls_for_checks = true" : "")}"));
+        SslClientAuthenticationOptions check = new ProbeTls(tls.CheckClient).For(serverName: "", skipVerify, "host");
+
+        Assert.Equal(downloads, !check.CertificateChainPolicy!.DisableCertificateDownloads);
+        Assert.True(tls.RpcClient("dc1").CertificateChainPolicy!.DisableCertificateDownloads);
     }
 
     private static X509EnhancedKeyUsageExtension? Usage(string? oid) =>

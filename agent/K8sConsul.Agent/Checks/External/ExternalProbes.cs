@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Checks.Probes;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Server.Settings;
 using K8sConsul.State.Records;
 
@@ -12,11 +13,14 @@ internal sealed class ExternalProbes(TargetGuard guard, TimeProvider time) : IEx
 
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromMinutes(1);
 
-    private readonly HttpProbe _http = new(ProbeTls.System, time, guard.ResolveAsync);
-    private readonly TcpProbe _tcp = new(ProbeTls.System, time, guard.ResolveAsync);
+    /// <summary>A missing issuer would be downloaded from any URL that the target's certificate names, past the guard.</summary>
+    private static readonly ProbeTls Tls = new(TrustedAuthorities.OfflineSystemRoots.ClientOptions);
+
+    private readonly HttpProbe _http = new(Tls, time, guard.ResolveAsync);
+    private readonly TcpProbe _tcp = new(Tls, time, guard.ResolveAsync);
     private readonly UdpProbe _udp = new(time, guard.ResolveAsync);
-    private readonly GrpcProbe _grpc = new(ProbeTls.System, guard.ResolveAsync);
-    private readonly H2PingProbe _h2Ping = new(ProbeTls.System, time, guard.ResolveAsync);
+    private readonly GrpcProbe _grpc = new(Tls, guard.ResolveAsync);
+    private readonly H2PingProbe _h2Ping = new(Tls, time, guard.ResolveAsync);
     private readonly NodePing _ping = new(guard.ResolveAsync, time);
 
     public async Task<(string Status, string Output)> RunAsync(CheckDefinitionRecord check, CancellationToken cancellationToken)

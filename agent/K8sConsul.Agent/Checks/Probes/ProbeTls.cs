@@ -17,6 +17,7 @@ public sealed class ProbeTls(Func<SslClientAuthenticationOptions?> agent)
         options.TargetHost = serverName.Length > 0 ? serverName : options.TargetHost ?? host;
         if (skipVerify)
         {
+            options.CertificateChainPolicy = TrustedAuthorities.None.Policy();
             options.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
         }
 

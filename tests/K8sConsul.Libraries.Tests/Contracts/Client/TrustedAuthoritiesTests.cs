@@ -64,16 +64,26 @@ public sealed class TrustedAuthoritiesTests
     }
 
     [Fact]
-    public void A_missing_issuer_is_not_downloaded()
+    public async Task A_missing_issuer_is_downloaded_only_for_the_roots_of_the_system()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        string[] urls = [$"http://{listener.LocalEndpoint}/"];
+        string[] urls = [$"http://{listener.LocalEndpoint}/issuer.crt"];
         PkiNode leaf = _company.Ca("issuer").Leaf(new X509AuthorityInformationAccessExtension(urls, urls));
 
         Assert.Equal(Unknown, ErrorOf(PkiNode.Trust(_company), leaf));
-        Assert.Equal(Unknown, ErrorOf(TrustedAuthorities.SystemRoots, leaf));
+        Assert.Equal(Unknown, ErrorOf(TrustedAuthorities.OfflineSystemRoots, leaf));
         Assert.False(listener.Pending());
+
+        Task<string?> verifying = Task.Run(() => ErrorOf(TrustedAuthorities.SystemRoots, leaf));
+        using (TcpClient client = await listener.AcceptTcpClientAsync().InTimeAsync())
+        {
+            listener.Stop();
+            using var request = new StreamReader(client.GetStream());
+            Assert.StartsWith("GET /issuer.crt ", await request.ReadLineAsync().InTimeAsync());
+        }
+
+        Assert.Equal(Unknown, await verifying.InTimeAsync());
     }
 
     private static string? ErrorOf(TrustedAuthorities trusted, PkiNode leaf, params PkiNode[] sent) =>

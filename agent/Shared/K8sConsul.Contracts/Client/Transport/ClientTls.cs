@@ -58,22 +58,21 @@ internal sealed class ClientTls
 
     public SslClientAuthenticationOptions ToOptions(string host)
     {
-        var options = new SslClientAuthenticationOptions
-        {
-            TargetHost = _options.TlsServerName.Length > 0 ? _options.TlsServerName : host,
-            ClientCertificateContext = _certificate,
-            CertificateChainPolicy = _authorities.Policy(),
-        };
-        string name = options.TargetHost;
-        options.RemoteCertificateValidationCallback = (_, certificate, chain, all) =>
-        {
-            SslPolicyErrors errors = _authorities.Judge(chain, all);
-            return errors == SslPolicyErrors.None || _options.SkipTlsVerification
-                ? true
-                : throw new CertificateRefusedException(Reason(name, certificate as X509Certificate2, chain));
-        };
+        string name = _options.TlsServerName.Length > 0 ? _options.TlsServerName : host;
+        SslClientAuthenticationOptions options =
+            _options.SkipTlsVerification ? TrustedAuthorities.UnverifiedClientOptions() : VerifyingOptions(name);
+        options.TargetHost = name;
+        options.ClientCertificateContext = _certificate;
         return options;
     }
+
+    private SslClientAuthenticationOptions VerifyingOptions(string name) => new()
+    {
+        CertificateChainPolicy = _authorities.Policy(),
+        RemoteCertificateValidationCallback = (_, certificate, chain, errors) => _authorities.Judge(chain, errors) == SslPolicyErrors.None
+            ? true
+            : throw new CertificateRefusedException(Reason(name, certificate as X509Certificate2, chain)),
+    };
 
     private static string Reason(string name, X509Certificate2? certificate, X509Chain? chain)
     {

@@ -8,7 +8,9 @@ namespace K8sConsul.Contracts.Client;
 /// Certificates at which a chain may end. As in Go, each is a trust anchor, self-signed or not, and vouches only for what is below it.
 /// .NET alone would also want the root above an intermediate CA, and would then trust all CAs under that root.
 /// </summary>
-/// <remarks>Verification never downloads a certificate or a revocation list: a peer's certificate would choose the address.</remarks>
+/// <remarks>
+/// Revocation lists are never downloaded, and certificates only by <see cref="SystemRoots"/>: the peer's certificate chooses the address.
+/// </remarks>
 public sealed class TrustedAuthorities(X509Certificate2Collection certificates)
 {
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
@@ -17,10 +19,15 @@ public sealed class TrustedAuthorities(X509Certificate2Collection certificates)
     /// <summary>Has no CA. It can judge a chain that was built with another policy, and adds no trust to it.</summary>
     public static TrustedAuthorities None { get; } = new([]);
 
-    /// <summary>The roots of the operating system.</summary>
-    public static TrustedAuthorities SystemRoots { get; } = new([]) { TrustMode = X509ChainTrustMode.System };
+    /// <summary>The roots of the operating system. As browsers do, it downloads an intermediate that a server does not send.</summary>
+    public static TrustedAuthorities SystemRoots { get; } = new([]) { TrustMode = X509ChainTrustMode.System, DownloadsIssuers = true };
+
+    /// <summary>The same without downloads, for peers that must not cause a request to an address of their choice.</summary>
+    public static TrustedAuthorities OfflineSystemRoots { get; } = new([]) { TrustMode = X509ChainTrustMode.System };
 
     private X509ChainTrustMode TrustMode { get; init; } = X509ChainTrustMode.CustomRootTrust;
+
+    private bool DownloadsIssuers { get; init; }
 
     /// <summary>Options of a client that accepts any certificate.</summary>
     public static SslClientAuthenticationOptions UnverifiedClientOptions() => new()
@@ -46,6 +53,7 @@ public sealed class TrustedAuthorities(X509Certificate2Collection certificates)
     public X509ChainPolicy Policy()
     {
         X509ChainPolicy policy = OfflinePolicy(TrustMode);
+        policy.DisableCertificateDownloads = !DownloadsIssuers;
         policy.CustomTrustStore.AddRange(certificates);
         return policy;
     }
