@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using K8sConsul.Contracts.Client;
 
@@ -24,6 +25,7 @@ public sealed class TlsIdentityTests
     private PemText Key => new(_nodes["leaf"].KeyPem, "own.key");
 
     /// <summary>The leaf stays the same, so this also shows that the runtime does not reuse the chain of an earlier handshake.</summary>
+    /// <remarks>The chain with two paths fails on a runtime that lacks the private constructor which is used for it.</remarks>
     [Fact]
     public async Task A_peer_receives_the_chain_of_the_file()
     {
@@ -31,6 +33,18 @@ public sealed class TlsIdentityTests
         Assert.Equal("issuer cross", await ReceivedAsync("leaf issuer cross"));
         Assert.Equal("issuer new cross old", await ReceivedAsync("leaf issuer new cross old"));
         Assert.Equal("issuer cross", await ReceivedAsync("leaf leaf cross unrelated issuer issuer"));
+    }
+
+    [Theory]
+    [InlineData("", "issuer", "issuer")]
+    [InlineData("issuer", "issuer cross", "issuer cross")]
+    [InlineData("issuer new", "issuer cross", "issuer new")]
+    public void The_machine_supplies_only_issuers_that_the_file_lacks(string file, string installed, string sent)
+    {
+        Assert.Equal(Named(sent), TlsIdentity.IssuersOf(_nodes["leaf"].Certificate, [.. Named(file)], Named(installed)));
+
+        IEnumerable<X509Certificate2> Named(string names) =>
+            names.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(name => _nodes[name].Certificate);
     }
 
     [Theory]

@@ -1,6 +1,7 @@
 using System.Collections.ObjectModel;
 using System.Net.Security;
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
 namespace K8sConsul.Contracts.Client;
@@ -8,8 +9,8 @@ namespace K8sConsul.Contracts.Client;
 /// <summary>What one side of a handshake presents: a certificate, and the chain that its file has.</summary>
 /// <remarks>
 /// <see cref="SslStreamCertificateContext"/> builds a chain of its own, with this machine's roots. It drops a cross-signed root if the
-/// machine knows the self-signed one, and keeps only one of several paths. It has no option for this, so on Linux its private
-/// constructor is called, which also fetches no OCSP response.
+/// machine knows the self-signed one, and keeps only one of several paths. No public method takes a finished chain, so where the two
+/// differ, its private constructor for Linux is called. Neither way fetches an OCSP response.
 /// </remarks>
 public static class TlsIdentity
 {
@@ -32,10 +33,13 @@ public static class TlsIdentity
         {
             return Of(own, intermediates);
         }
-        catch (NotSupportedException)
+        catch (Exception failure) when (failure is NotSupportedException or CryptographicException)
         {
             own.Dispose();
-            error = certificates.Locate("tls: the key usage of the certificate does not allow signatures");
+            string reason = failure is NotSupportedException
+                ? "the key usage of the certificate does not allow signatures"
+                : failure.Message;
+            error = certificates.Locate($"tls: {reason}");
             return null;
         }
     }
@@ -44,29 +48,36 @@ public static class TlsIdentity
     /// <exception cref="NotSupportedException">It has no key that can sign a handshake.</exception>
     public static SslStreamCertificateContext Of(X509Certificate2 own, X509Certificate2Collection intermediates)
     {
-        if (OperatingSystem.IsLinux())
+        var built = SslStreamCertificateContext.Create(own, intermediates, offline: true);
+        List<X509Certificate2> issuers = IssuersOf(own, intermediates, built.IntermediateCertificates);
+        if (!OperatingSystem.IsLinux() || issuers.SequenceEqual(built.IntermediateCertificates))
         {
-            try
-            {
-                return Construct(own, IssuersOf(own, intermediates).AsReadOnly(), trust: null);
-            }
-            catch (MissingMethodException)
-            {
-                // An application may run this package on a later runtime. One path is enough for most peers.
-            }
+            return built;
         }
 
-        return SslStreamCertificateContext.Create(own, intermediates, offline: true);
+        try
+        {
+            return Construct(own, issuers.AsReadOnly(), trust: null);
+        }
+        catch (MissingMethodException)
+        {
+            // An application may run this package on a later runtime. One path is enough for most peers.
+            return built;
+        }
     }
 
     /// <summary>
     /// A correct chain stays as it is. Otherwise each issuer is moved behind a certificate that it has signed, which strict clients
     /// require, and duplicates and unrelated certificates are left out.
     /// </summary>
-    private static List<X509Certificate2> IssuersOf(X509Certificate2 own, X509Certificate2Collection intermediates)
+    /// <param name="installed">What .NET has found, also among this machine's CAs. It supplies only issuers that the file lacks.</param>
+    internal static List<X509Certificate2> IssuersOf(
+        X509Certificate2 own, X509Certificate2Collection intermediates, IEnumerable<X509Certificate2> installed)
     {
-        List<X509Certificate2> unused =
-            [.. intermediates.Prepend(own).DistinctBy(static certificate => certificate.Thumbprint, StringComparer.Ordinal).Skip(1)];
+        IEnumerable<X509Certificate2> missing = installed.ExceptBy(
+            intermediates.Select(static listed => listed.Subject), static other => other.Subject, StringComparer.OrdinalIgnoreCase);
+        IEnumerable<X509Certificate2> all = [own, .. intermediates, .. missing];
+        List<X509Certificate2> unused = [.. all.DistinctBy(static certificate => certificate.Thumbprint, StringComparer.Ordinal).Skip(1)];
         List<X509Certificate2> issuers = [];
         var path = new Stack<X509Certificate2>([own]);
         while (path.TryPeek(out X509Certificate2? signed))
