@@ -21,6 +21,7 @@ internal sealed record PkiNode(X509Certificate2 Certificate, ECDsa Key)
 
     public PkiNode Leaf(X509Extension? extension = null) => Create("leaf", this, NewKey(), isCa: false, days: 9, extension);
 
+    /// <summary>Signs the name and key of another CA, which also renews one.</summary>
     public PkiNode CrossSign(PkiNode other) => Create(other.Certificate.Subject["CN=".Length..], this, other.Key, isCa: true, days: 9);
 
     private static ECDsa NewKey() => ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -54,6 +54,20 @@ public sealed class TrustedAuthoritiesTests
     }
 
     [Fact]
+    public void An_expired_anchor_does_not_hide_a_path_to_another()
+    {
+        PkiNode expired = _company.Ca("issuer", days: -1);
+        PkiNode renewed = _company.CrossSign(expired);
+        PkiNode leaf = expired.Leaf();
+
+        Assert.Null(ErrorOf(PkiNode.Trust(expired, _company), leaf, renewed));
+        Assert.Null(ErrorOf(PkiNode.Trust(expired, renewed), leaf, expired));
+        Assert.Equal(Expired, ErrorOf(PkiNode.Trust(expired, _company), leaf, expired));
+        Assert.Equal(Expired, ErrorOf(PkiNode.Trust(expired, _company), leaf));
+        Assert.NotNull(ErrorOf(PkiNode.Trust(expired), leaf, renewed, _company));
+    }
+
+    [Fact]
     public void Mutual_TLS_needs_both_usages()
     {
         PkiNode mesh = _company.Ca("mesh");

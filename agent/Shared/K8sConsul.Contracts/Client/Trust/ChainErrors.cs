@@ -24,6 +24,11 @@ internal static class ChainErrors
 
         X509ChainStatusFlags errors = PathErrorsOf(chain, anchors);
         int anchor = IndexOfAnchor(chain, anchors);
+        if (anchor >= 0 && !IsCurrent(chain.ChainElements[anchor].Certificate, chain.ChainPolicy) && LeadsToCurrentAnchor(chain, anchors))
+        {
+            return X509ChainStatusFlags.NoError;
+        }
+
         bool continuesAboveAnchor = anchor >= 0 && anchor < chain.ChainElements.Count - 1;
         bool mayBeWrong = errors.HasFlag(X509ChainStatusFlags.NotValidForUsage) || continuesAboveAnchor;
         return errors != X509ChainStatusFlags.NoError && mayBeWrong ? VerifyAgain(chain, anchor) : errors;
@@ -57,6 +62,24 @@ internal static class ChainErrors
         foreach (X509ChainElement element in chain.ChainElements)
         {
             element.Certificate.Dispose();
+        }
+    }
+
+    /// <summary>OpenSSL tries only one path. A CA file may keep an expired intermediate next to the root that has renewed it.</summary>
+    private static bool LeadsToCurrentAnchor(X509Chain chain, X509Certificate2Collection anchors)
+    {
+        X509Certificate2Collection current = [.. anchors.Where(anchor => IsCurrent(anchor, chain.ChainPolicy))];
+        using var again = new X509Chain { ChainPolicy = chain.ChainPolicy.Clone() };
+        again.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+        again.ChainPolicy.CustomTrustStore.Clear();
+        again.ChainPolicy.CustomTrustStore.AddRange(current);
+        try
+        {
+            return again.Build(chain.ChainElements[0].Certificate) || Of(again, current) == X509ChainStatusFlags.NoError;
+        }
+        finally
+        {
+            DisposeElements(again);
         }
     }
 
