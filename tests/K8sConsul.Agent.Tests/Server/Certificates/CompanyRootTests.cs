@@ -133,7 +133,7 @@ public sealed class CompanyRootTests : IDisposable
         await _dc1.ConfigureAsync(Intermediate("mesh", X509BasicConstraintsExtension.CreateForCertificateAuthority(0)).Config);
         Assert.True(_dc1.Verifies(await _dc1.LeafAsync()));
 
-        Assert.Contains("InvalidBasicConstraints", await RefusalAsync(() => _dc2.LeafAsync()), StringComparison.Ordinal);
+        Assert.Contains("path length constraint", await RefusalAsync(() => _dc2.LeafAsync()), StringComparison.Ordinal);
         Assert.False(_dc2.State.IsInitialized);
         Assert.Contains("cannot cross-sign", await RefusalAsync(() => _dc1.ConfigureAsync("{}")), StringComparison.Ordinal);
 

@@ -17,7 +17,8 @@ internal sealed record PkiNode(X509Certificate2 Certificate, ECDsa Key)
 
     public static TrustedAuthorities Trust(params PkiNode[] anchors) => new([.. anchors.Select(anchor => anchor.Certificate)]);
 
-    public PkiNode Ca(string name, int days = 9) => Create(name, this, NewKey(), isCa: true, days);
+    public PkiNode Ca(string name, int days = 9, int? pathLength = null) =>
+        Create(name, this, NewKey(), isCa: true, days, pathLength: pathLength);
 
     public PkiNode Leaf(X509Extension? extension = null) => Create("leaf", this, NewKey(), isCa: false, days: 9, extension);
 
@@ -26,10 +27,11 @@ internal sealed record PkiNode(X509Certificate2 Certificate, ECDsa Key)
 
     private static ECDsa NewKey() => ECDsa.Create(ECCurve.NamedCurves.nistP256);
 
-    private static PkiNode Create(string name, PkiNode? issuer, ECDsa key, bool isCa, int days, X509Extension? extension = null)
+    private static PkiNode Create(
+        string name, PkiNode? issuer, ECDsa key, bool isCa, int days, X509Extension? extension = null, int? pathLength = null)
     {
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(isCa, hasPathLengthConstraint: false, 0, critical: true));
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(isCa, pathLength.HasValue, pathLength ?? 0, critical: true));
         if (extension is not null)
         {
             request.CertificateExtensions.Add(extension);

@@ -50,7 +50,21 @@ public sealed class TrustedAuthoritiesTests
         Assert.Equal(Expired, ErrorOf(PkiNode.Trust(expired), expired.Leaf()));
         Assert.Equal(Expired, ErrorOf(PkiNode.Trust(expired), expired.Leaf(), _company));
         Assert.Null(PkiNode.Trust(expired).FindError(expired.Leaf().Certificate, [], PkiNode.Now.AddDays(-2)));
-        Assert.NotNull(ErrorOf(PkiNode.Trust(leaf), leaf.Ca("below")));
+        Assert.Equal("x509: certificate is not authorized to sign other certificates", ErrorOf(PkiNode.Trust(leaf), leaf.Ca("below")));
+    }
+
+    [Fact]
+    public void An_exceeded_path_length_is_named()
+    {
+        const string TooLong = "x509: too many intermediates for path length constraint: a CA of the chain allows 1 below it";
+        PkiNode mesh = _company.Ca("mesh", pathLength: 1);
+        PkiNode first = mesh.Ca("first");
+        PkiNode second = first.Ca("second");
+
+        Assert.Null(ErrorOf(PkiNode.Trust(mesh), first.Leaf(), first));
+        Assert.Null(ErrorOf(PkiNode.Trust(first), second.Leaf(), second, first, mesh, _company));
+        Assert.Equal(TooLong, ErrorOf(PkiNode.Trust(mesh), second.Leaf(), second, first));
+        Assert.Equal(TooLong, ErrorOf(PkiNode.Trust(_company), second.Leaf(), second, first, mesh));
     }
 
     [Fact]

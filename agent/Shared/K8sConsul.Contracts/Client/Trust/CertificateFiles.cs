@@ -76,6 +76,20 @@ public static class CertificateFiles
         }
     }
 
+    /// <returns>Null unless the certificate is that of a CA.</returns>
+    internal static X509BasicConstraintsExtension? CaConstraintsOf(X509Certificate2 certificate)
+    {
+        try
+        {
+            return certificate.Extensions.OfType<X509BasicConstraintsExtension>().FirstOrDefault(static one => one.CertificateAuthority);
+        }
+        catch (CryptographicException)
+        {
+            // Extensions are parsed at their first use. A malformed one grants nothing.
+            return null;
+        }
+    }
+
     private static X509Certificate2? TryAddKey(X509Certificate2 certificate, PemText source, PemText key, out string error)
     {
         if (UnsupportedAlgorithm(certificate.PublicKey.Oid) is { } algorithm)
@@ -102,22 +116,9 @@ public static class CertificateFiles
     /// <summary>Tries only the likeliest certificate, because each attempt parses the key again, which is slow for RSA.</summary>
     private static bool IsReversed(X509Certificate2Collection others, PemText source, PemText key)
     {
-        X509Certificate2? leaf = others.LastOrDefault(static certificate => !IsCa(certificate)) ?? others.LastOrDefault();
+        X509Certificate2? leaf = others.LastOrDefault(static other => CaConstraintsOf(other) is null) ?? others.LastOrDefault();
         using X509Certificate2? own = leaf is null ? null : TryAddKey(leaf, source, key, out _);
         return own is not null;
-    }
-
-    private static bool IsCa(X509Certificate2 certificate)
-    {
-        try
-        {
-            return certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(static limits => limits.CertificateAuthority);
-        }
-        catch (CryptographicException)
-        {
-            // Extensions are parsed at their first use. A malformed one grants nothing.
-            return false;
-        }
     }
 
     /// <returns>The name of a key algorithm that .NET cannot use for TLS, or null.</returns>

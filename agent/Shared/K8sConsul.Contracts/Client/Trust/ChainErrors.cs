@@ -34,7 +34,7 @@ internal static class ChainErrors
         return errors != X509ChainStatusFlags.NoError && mayBeWrong ? VerifyAgain(chain, anchor) : errors;
     }
 
-    public static string Describe(X509ChainStatusFlags errors)
+    public static string Describe(X509ChainStatusFlags errors, X509Chain chain)
     {
         if (errors.HasFlag(X509ChainStatusFlags.NotTimeValid))
         {
@@ -51,8 +51,19 @@ internal static class ChainErrors
             return "x509: a root or intermediate certificate is not authorized to sign for this name";
         }
 
-        return errors.HasFlag(X509ChainStatusFlags.NotValidForUsage)
-            ? "x509: certificate specifies an incompatible key usage"
+        bool violatesBasicConstraints = errors.HasFlag(X509ChainStatusFlags.InvalidBasicConstraints);
+        if (violatesBasicConstraints && ExceededPathLength(chain) is { } limit)
+        {
+            return $"x509: too many intermediates for path length constraint: a CA of the chain allows {limit} below it";
+        }
+
+        if (errors.HasFlag(X509ChainStatusFlags.NotValidForUsage))
+        {
+            return "x509: certificate specifies an incompatible key usage";
+        }
+
+        return violatesBasicConstraints
+            ? "x509: certificate is not authorized to sign other certificates"
             : $"x509: invalid certificate chain: {errors}";
     }
 
@@ -133,6 +144,21 @@ internal static class ChainErrors
         // OpenSSL does not check the dates of the last certificate of an incomplete chain.
         errors &= ~Untrusted;
         return IsCurrent(chain.ChainElements[anchor].Certificate, chain.ChainPolicy) ? errors : errors | X509ChainStatusFlags.NotTimeValid;
+    }
+
+    /// <returns>The limit of the first CA that has more intermediates below it than it allows, or null.</returns>
+    private static int? ExceededPathLength(X509Chain chain)
+    {
+        for (int below = 0; below < chain.ChainElements.Count - 1; below++)
+        {
+            if (CertificateFiles.CaConstraintsOf(chain.ChainElements[below + 1].Certificate) is { HasPathLengthConstraint: true } limits
+                && limits.PathLengthConstraint < below)
+            {
+                return limits.PathLengthConstraint;
+            }
+        }
+
+        return null;
     }
 
     /// <summary>Compares all bytes. <c>Equals</c> compares only issuer and serial number, which anybody can copy.</summary>

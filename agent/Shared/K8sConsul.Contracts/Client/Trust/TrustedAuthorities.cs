@@ -112,7 +112,7 @@ public sealed class TrustedAuthorities(X509Certificate2Collection certificates)
     private static string? ErrorOf(X509Chain failed, X509Certificate2Collection anchors)
     {
         X509ChainStatusFlags errors = ChainErrors.Of(failed, anchors);
-        return errors == X509ChainStatusFlags.NoError ? null : ChainErrors.Describe(errors);
+        return errors == X509ChainStatusFlags.NoError ? null : ChainErrors.Describe(errors, failed);
     }
 
     private string? FindError(X509Certificate2 leaf, IEnumerable<X509Certificate2> intermediates, X509ChainPolicy policy)
