@@ -114,7 +114,9 @@ internal sealed class TlsMaterial
     private static IEnumerable<CertificateValidity> ValidityOf(
         TlsEndpointConfig config, X509Certificate2[] chain, X509Certificate2Collection? authorities)
     {
-        if (chain.MinBy(static certificate => certificate.NotAfter) is { } first)
+        // Peers use their own copy of a root, so the one in the certificate's file does not count.
+        IEnumerable<X509Certificate2> used = chain.Where(static (one, index) => index == 0 || one.Issuer != one.Subject);
+        if (used.MinBy(static certificate => certificate.NotAfter) is { } first)
         {
             yield return CertificateValidity.Of(CertificateValidity.AgentCertificate, config.CertFile, first);
         }

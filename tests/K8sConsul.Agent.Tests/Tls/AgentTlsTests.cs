@@ -218,6 +218,18 @@ public sealed class AgentTlsTests : IDisposable
     }
 
     [Fact]
+    public void An_expired_copy_of_the_root_in_the_certificate_file_is_not_reported()
+    {
+        DateTimeOffset now = DateTimeOffset.UtcNow;
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using X509Certificate2 former =
+            new CertificateRequest("CN=Test CA", key, HashAlgorithmName.SHA256).CreateSelfSigned(now.AddDays(-9), now.AddDays(-1));
+        File.AppendAllText(_authority.PathOf("server.dc1.consul.pem"), "\n" + former.ExportCertificatePem());
+
+        Assert.Equal([true, true], new AgentTls(Config(OfServer)).Validity().Select(validity => validity.NotAfter > now));
+    }
+
+    [Fact]
     public async Task The_self_test_names_why_a_certificate_cannot_serve()
     {
         TlsConfig config = Config(OfServer);
