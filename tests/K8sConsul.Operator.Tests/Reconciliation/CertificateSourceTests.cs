@@ -54,9 +54,9 @@ public sealed class CertificateSourceTests
         [
             (Issue(_ca, ["other"]), "needs the DNS name " + AgentName),
             (Issue(_ca, [AgentName, ServerName]), "could act as a server"),
-            (Issue(_ca, [AgentName], days: 1), "NotTimeValid"),
-            (Issue(_ca, [AgentName], usages: [new Oid("1.3.6.1.5.5.7.3.1")]), "NotValidForUsage"),
-            (Issue(CertificateAuthority.Create(1000, [], Start), [AgentName]), "PartialChain"),
+            (Issue(_ca, [AgentName], days: 1), "has expired"),
+            (Issue(_ca, [AgentName], usages: [new Oid("1.3.6.1.5.5.7.3.1")]), "incompatible key usage"),
+            (Issue(CertificateAuthority.Create(1000, [], Start), [AgentName]), "unknown authority"),
             (good with { Key = _ca.Key }, "key"),
             (good with { Certificate = "text" }, "PEM"),
         ];
