@@ -40,6 +40,9 @@ internal sealed class FakeOidcProvider : IAsyncDisposable
     /// <summary>Whether the client is registered for <c>client_secret_post</c>, which the discovery document does not tell.</summary>
     public bool WantsSecretInBody { get; set; }
 
+    /// <summary>If set, a client with the right secret gets this status from the token endpoint, and no tokens.</summary>
+    public int? TokenFailure { get; set; }
+
     /// <summary>Paths that respond with 307, and their targets.</summary>
     public ConcurrentDictionary<string, string> Redirects { get; } = new(StringComparer.Ordinal);
 
@@ -135,6 +138,12 @@ internal sealed class FakeOidcProvider : IAsyncDisposable
         {
             context.Response.StatusCode = StatusCodes.Status401Unauthorized;
             return """{"error":"invalid_client"}""";
+        }
+
+        if (TokenFailure is { } status)
+        {
+            context.Response.StatusCode = status;
+            return "{}";
         }
 
         if (!_codes.TryRemove(form["code"].ToString(), out (NameValueCollection Request, JsonObject Claims) grant)

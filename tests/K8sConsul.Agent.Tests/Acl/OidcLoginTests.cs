@@ -131,6 +131,21 @@ public sealed class OidcLoginTests(SecuredAgents agents) : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData(503, 1)]
+    [InlineData(400, 2)]
+    public async Task A_failure_at_the_known_place_of_the_secret_is_not_blamed_on_the_secret(int status, int requests)
+    {
+        await CreateAsync();
+        Assert.Equal(200, (await LoginAsync()).Status);
+        _provider.Requests.Clear();
+        _provider.TokenFailure = status;
+
+        AssertRefused(await LoginAsync(), $"/token answered {status}");
+
+        Assert.Equal(requests, _provider.Requests.Count);
+    }
+
+    [Theory]
     [InlineData("/token", false)]
     [InlineData("/userinfo", false)]
     [InlineData("/keys", true)]

@@ -26,18 +26,20 @@ internal sealed class CodeExchange(OidcSettings settings, IdentityProviderClient
         OidcDiscovery provider, PendingLogin login, string code, CancellationToken cancellationToken)
     {
         SecretPlace accepted = _accepted;
-        bool inBody = accepted == SecretPlace.Unknown ? provider.WantsSecretInBody : accepted == SecretPlace.Body;
+        bool hasWorked = accepted != SecretPlace.Unknown;
+        bool inBody = hasWorked ? accepted == SecretPlace.Body : provider.WantsSecretInBody;
         ProviderResponse response = await PostAsync(provider, login, code, inBody, cancellationToken).ConfigureAwait(false);
 
-        // Providers report a wrong place with many different errors. Only a refused code, where the place has worked before, is no sign.
-        bool isFinal = response.StatusCode == 429 || (accepted != SecretPlace.Unknown && response.RefusesGrant);
+        // Providers report a wrong place with many different errors. Once a place has worked, a refused code or an outage is no such sign.
+        bool isFinal = response.StatusCode == 429 || (hasWorked && (response.RefusesGrant || response.StatusCode >= 500));
         if (response.IsRefusal && !isFinal)
         {
             inBody = !inBody;
             ProviderResponse second = await PostAsync(provider, login, code, inBody, cancellationToken).ConfigureAwait(false);
 
-            // The refusal of the code says more than that of a secret in the wrong place.
-            response = second.IsRefusal && response.RefusesGrant ? response : second;
+            // Report the refusal from the right place. The other one would only blame the client's secret.
+            bool firstWasRight = hasWorked || response.RefusesGrant;
+            response = second.IsRefusal && firstWasRight ? response : second;
         }
 
         GoJsonValue tokens = response.RequireJson();
