@@ -21,12 +21,15 @@ public sealed class DataLossGuardTests : IAsyncLifetime
     private IResult _list = Results.Text(Keys);
     private IResult _keyAtLeader = Results.NotFound();
     private string? _server = "old";
+    private int _catalogStatus = 200;
     private int _index;
     private int _losses;
 
     public async ValueTask InitializeAsync()
     {
-        _agent.MapGet("/v1/catalog/service/consul", () => _server is null ? "[]" : $$"""[{"ID": "{{_server}}"}]""");
+        _agent.MapGet(
+            "/v1/catalog/service/consul",
+            () => Results.Text(_server is null ? "[]" : $$"""[{"ID": "{{_server}}"}]""", statusCode: _catalogStatus));
         _agent.MapGet("/v1/kv/app/", () => _list);
         _agent.MapGet("/v1/kv/app/a", (HttpResponse response) =>
         {
@@ -69,6 +72,26 @@ public sealed class DataLossGuardTests : IAsyncLifetime
 
         Assert.Equal(isDeletion ? 0 : 1, (await NextAsync()).Count);
         Assert.Equal(isDeletion ? 0 : 1, _losses);
+    }
+
+    [Fact]
+    public async Task A_failed_read_of_the_catalog_does_not_turn_a_deletion_into_a_loss()
+    {
+        _list = Results.StatusCode(500);
+        await Assert.ThrowsAsync<ConsulException>(NextAsync);
+        _catalogStatus = 500;
+        _list = Results.Text(Keys);
+        Assert.Single(await NextAsync());
+        _list = Results.StatusCode(500);
+        await Assert.ThrowsAsync<ConsulException>(NextAsync);
+
+        _list = Results.NotFound();
+        _index = 21;
+        await Assert.ThrowsAsync<ConsulException>(NextAsync);
+        _catalogStatus = 200;
+
+        Assert.Empty(await NextAsync());
+        Assert.Equal(0, _losses);
     }
 
     [Fact]

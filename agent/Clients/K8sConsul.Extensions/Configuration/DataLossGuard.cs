@@ -53,7 +53,14 @@ internal sealed class DataLossGuard(AgentConnection agent, Func<CancellationToke
     {
         if (_wasInterrupted || _isLost)
         {
-            _servers = await ReadServersAsync(cancellationToken).ConfigureAwait(false);
+            try
+            {
+                _servers = await ReadServersAsync(cancellationToken).ConfigureAwait(false);
+            }
+            catch (ConsulException)
+            {
+                // Configuration must load without the catalog. Outdated or unknown servers only make this guard keep the keys.
+            }
         }
 
         _keys = keys;
@@ -96,16 +103,8 @@ internal sealed class DataLossGuard(AgentConnection agent, Func<CancellationToke
 
     private async Task<string[]> ReadServersAsync(CancellationToken cancellationToken)
     {
-        try
-        {
-            ConsulRequest<List<CatalogService>> request = CatalogApi.Service("consul", new QueryOptions { AllowStale = true });
-            ConsulReply<List<CatalogService>> servers = await agent.SendAsync(request, cancellationToken).ConfigureAwait(false);
-            return [.. servers.Value.Select(static server => server.ID).Where(static id => !string.IsNullOrEmpty(id))];
-        }
-        catch (ConsulException)
-        {
-            // Configuration must load without access to the catalog. Unknown servers only make this guard keep the keys.
-            return [];
-        }
+        ConsulRequest<List<CatalogService>> request = CatalogApi.Service("consul", new QueryOptions { AllowStale = true });
+        ConsulReply<List<CatalogService>> servers = await agent.SendAsync(request, cancellationToken).ConfigureAwait(false);
+        return [.. servers.Value.Select(static server => server.ID).Where(static id => !string.IsNullOrEmpty(id))];
     }
 }
