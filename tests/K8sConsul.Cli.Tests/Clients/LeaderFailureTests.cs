@@ -57,6 +57,17 @@ public sealed class LeaderFailureTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_exit_code_that_the_application_has_set_stays()
+    {
+        Environment.ExitCode = 75;
+        using LeaderElection election = await StartAsync(new(), () => throw new TimeoutException());
+
+        await Eventually.TrueAsync(() => election.ExecuteTask!.IsFaulted, "the election fails");
+
+        Assert.Equal(75, Environment.ExitCode);
+    }
+
+    [Fact]
     public async Task With_retries_a_failed_task_resigns_and_runs_again_after_growing_pauses()
     {
         int runs = 0;

@@ -54,7 +54,11 @@ internal sealed partial class LeaderElection(
         catch (Exception)
         {
             // The host logs the exception and stops, but with exit code 0, after which a supervisor does not start it again.
-            Environment.ExitCode = 1;
+            if (Environment.ExitCode == 0)
+            {
+                Environment.ExitCode = 1;
+            }
+
             throw;
         }
         finally

@@ -19,7 +19,7 @@ public sealed class LeaderElectionOptions
 
     /// <summary>
     /// Whether this instance logs the exception of a failed task, releases the lock, and competes again after a pause that grows from
-    /// a second to a minute. By default, the failure stops the application, with <see cref="Environment.ExitCode"/> set to 1.
+    /// a second to a minute. By default, the failure stops the application, and an <see cref="Environment.ExitCode"/> of 0 becomes 1.
     /// </summary>
     public bool RetryOnFailure { get; set; }
 
