@@ -38,7 +38,7 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
         Signers = new CaSigners(_vaultClients, _vaultMonitor, server.Time);
         var vault = new VaultProvider(_vaultClients, _vaultMonitor, server.Time, server.Loggers.CreateLogger<VaultProvider>());
         PrimaryCaClient? primary = server.Options.Acl.HasPrimaryElsewhere ? new(server) : null;
-        Manager = new CaManager(server, States, new CaPlanner(server, Signers, vault, primary, members), vault, primary);
+        Manager = new CaManager(server, States, new CaPlanner(server, Signers, vault, primary, ingressNames, members), vault, primary);
         ApiRoute initialize = InitializeRoute(new RouteBinder<CaModule>(this, _options.Routes));
         Endpoints = new CaEndpoints(
             server, States, Manager, ingressNames, (request, cancellationToken) => dispatch(request, initialize, cancellationToken));

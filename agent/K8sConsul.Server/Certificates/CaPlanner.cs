@@ -16,7 +16,12 @@ namespace K8sConsul.Server.Certificates;
 /// <param name="primary">Null in the primary datacenter.</param>
 /// <param name="members">The members of the LAN pool.</param>
 internal sealed class CaPlanner(
-    ServerContext server, CaSigners signers, VaultProvider vault, PrimaryCaClient? primary, Func<IEnumerable<Member>> members)
+    ServerContext server,
+    CaSigners signers,
+    VaultProvider vault,
+    PrimaryCaClient? primary,
+    IngressDnsNames ingressNames,
+    Func<IEnumerable<Member>> members)
 {
     private DateTimeOffset Now => server.Time.GetUtcNow();
 
@@ -118,7 +123,7 @@ internal sealed class CaPlanner(
         if (config.Provider == CaSettings.VaultProvider)
         {
             var order = new IntermediateOrder(settings, status.ClusterId, root.RootCert, primary.SignIntermediateAsync);
-            return await vault.CreateIssuerAsync(order, TriesAgentLeaf(ca, root), Follow, cancellationToken).ConfigureAwait(false);
+            return await vault.CreateIssuerAsync(order, TrialsFor(ca, root), Follow, cancellationToken).ConfigureAwait(false);
         }
 
         var key = CaKey.Generate(settings);
@@ -126,7 +131,7 @@ internal sealed class CaPlanner(
         var record = new AgentCaRecord { Certificate = root.RootCert, IntermediateCertificate = intermediate, Key = key.Pem };
         CaSigner signer = CaSigner.TryOpen(record, status.ClusterId)
             ?? throw ApiRefusedException.Failed("the intermediate from the primary datacenter is not for the key of the request");
-        return Follow(NewIssuer.Of(record, signer, TriesAgentLeaf(ca, root), Now));
+        return Follow(NewIssuer.Of(record, signer, TrialsFor(ca, root), Now));
 
         CaRecords Follow(NewIssuer issuer) => CaTransitions.Follow(ca, config, status, root, issuer, Now);
     }
@@ -134,8 +139,24 @@ internal sealed class CaPlanner(
     private static ApiRefusedException NotActiveRoot(CaState ca, string detail) =>
         ApiRefusedException.Failed($"the default issuer of {ca.Settings.Vault.Root.Path} in Vault is not the active root; {detail}");
 
-    /// <summary>Only for another root. Refusing a renewal would not help the agents, and would stop the mesh too.</summary>
-    private bool TriesAgentLeaf(CaState ca, CaRootRecord root) => server.Options.SignsForClients && root.Id != ca.ActiveRoot?.Id;
+    /// <summary>Only for another root. Refusing a renewal would not help agents or gateways, and would stop the mesh too.</summary>
+    private List<TrialNames> TrialsFor(CaState ca, CaRootRecord root) => root.Id == ca.ActiveRoot?.Id ? [] : TrialsForNewRoot(ca);
+
+    private List<TrialNames> TrialsForNewRoot(CaState ca)
+    {
+        List<TrialNames> trials = server.Options.SignsForClients ? [TrialNames.OfAgents] : [];
+
+        // No gateway runs before the first root, so its entry is no reason to leave all services without a CA.
+        if (ca.IsInitialized)
+        {
+            trials.AddRange(server.Store.Current.ConfigEntries(ConfigEntryKinds.IngressGateway).Entries
+                .OfType<IngressGatewayEntry>()
+                .Select(gateway => TrialNames.OfGateway(gateway.Name, ingressNames.Of(gateway)))
+                .Where(static names => names.DnsNames.Count > 0));
+        }
+
+        return trials;
+    }
 
     /// <summary>Checked before Vault is changed, so that a refused configuration leaves nothing there.</summary>
     private ValueTask RequireReadersAsync(CaConfigurationRecord config, CancellationToken cancellationToken) =>
@@ -180,7 +201,7 @@ internal sealed class CaPlanner(
     private Task<CaRecords> AddIntermediateAsync(
         CaState ca, CaConfigurationRecord config, CaRootRecord root, CancellationToken cancellationToken) => vault.CreateIssuerAsync(
             vault.OrderFromRoot(CaSettings.ReadStored(config.Config), config.ClusterId, root.RootCert),
-            TriesAgentLeaf(ca, root),
+            TrialsFor(ca, root),
             issuer => CaTransitions.ActivateNew(ca, config, root, issuer, Now),
             cancellationToken);
 
@@ -190,7 +211,7 @@ internal sealed class CaPlanner(
         string? crossSigned = await PrepareRotationAsync(ca, root, isForced, cancellationToken).ConfigureAwait(false);
         return await vault.CreateIssuerAsync(
             vault.OrderFromRoot(CaSettings.ReadStored(config.Config), config.ClusterId, root.RootCert),
-            TriesAgentLeaf(ca, root),
+            TrialsFor(ca, root),
             issuer => CaTransitions.Rotate(ca, config, root, issuer, crossSigned, mustCrossSign: !isForced, Now),
             cancellationToken).ConfigureAwait(false);
     }
@@ -199,7 +220,7 @@ internal sealed class CaPlanner(
         CaState ca, CaConfigurationRecord config, bool isForced, CancellationToken cancellationToken)
     {
         var settings = CaSettings.ReadStored(config.Config);
-        NewIssuer issuer = CaTransitions.CreateRoot(settings, config.ClusterId, server.Options.SignsForClients, Now);
+        NewIssuer issuer = CaTransitions.CreateRoot(settings, config.ClusterId, TrialsForNewRoot(ca), Now);
         CaRootRecord root = CaCertificates.Describe(issuer.Key.Certificate, config.ClusterId);
         string? crossSigned = await PrepareRotationAsync(ca, root, isForced, cancellationToken).ConfigureAwait(false);
         return CaTransitions.Rotate(ca, config, root, issuer, crossSigned, mustCrossSign: !isForced, Now);

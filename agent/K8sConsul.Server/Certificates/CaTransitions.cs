@@ -203,7 +203,7 @@ internal static class CaTransitions
 
     /// <summary>Creates a root of the built-in provider.</summary>
     /// <exception cref="ApiRefusedException">The key or the certificate of the settings cannot be used.</exception>
-    public static NewIssuer CreateRoot(CaSettings settings, string clusterId, bool withAgentLeaf, DateTimeOffset now)
+    public static NewIssuer CreateRoot(CaSettings settings, string clusterId, IReadOnlyList<TrialNames> trials, DateTimeOffset now)
     {
         CaKey? key = settings.PrivateKey.Length == 0 ? CaKey.Generate(settings) : CaKey.TryImport(settings.PrivateKey);
         if (key is null || !CaKey.IsSupported(key.PublicKey))
@@ -226,7 +226,7 @@ internal static class CaTransitions
         }
 
         var record = new AgentCaRecord { Certificate = certificate.ExportCertificatePem() + "\n", Key = key.Pem };
-        return NewIssuer.Of(record, signer, withAgentLeaf, now);
+        return NewIssuer.Of(record, signer, trials, now);
     }
 
     /// <summary>Adds the key's intermediate. Earlier ones stay until they expire: servers verify agents' certificates with them.</summary>

@@ -26,7 +26,7 @@ public static class InitialCaSettings
 
             // Only creating a CA shows whether the key and the certificate can be used together.
             string clusterId = config.ClusterId.Length > 0 ? config.ClusterId : Uuid.Create();
-            NewIssuer issuer = CaTransitions.CreateRoot(CaSettings.ReadStored(config.Config), clusterId, withAgentLeaf: false, now);
+            NewIssuer issuer = CaTransitions.CreateRoot(CaSettings.ReadStored(config.Config), clusterId, trials: [], now);
             issuer.RequireValid(issuer.Key.Certificate, [], now);
             return null;
         }

@@ -27,14 +27,6 @@ internal sealed record LeafProfile(SpiffeId Identity, PublicKey Key, byte[] Sign
         return new LeafProfile(id, request.PublicKey, request.CreateSigningRequest(), TimeSpan.FromMinutes(10));
     }
 
-    /// <summary>Like <see cref="Probe"/>, with the names that every client agent asks for.</summary>
-    public static LeafProfile AgentProbe(string trustDomain) => Probe(trustDomain) with
-    {
-        Identity = SpiffeId.ForAgent(trustDomain, "probe", "probe"),
-        DnsNames = ["localhost"],
-        Addresses = [IPAddress.Loopback, IPAddress.IPv6Loopback],
-    };
-
     /// <exception cref="ApiRefusedException">The identity has no URI that verifiers would read back unchanged.</exception>
     public void Validate()
     {

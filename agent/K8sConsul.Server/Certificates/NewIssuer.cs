@@ -6,14 +6,13 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Server.Certificates;
 
 /// <summary>A signing key that is not stored yet, with trial leaves that it has signed, as PEM.</summary>
-/// <param name="AgentLeaf">A name constraint may exclude only the names of client agents. Null if that is not to be tried.</param>
-internal sealed record NewIssuer(AgentCaRecord Key, string ServiceLeaf, string? AgentLeaf)
+internal sealed record NewIssuer(AgentCaRecord Key, string ServiceLeaf, IReadOnlyList<(TrialNames Names, string Leaf)> FurtherLeaves)
 {
     /// <exception cref="ApiRefusedException">The signer's certificate has expired.</exception>
-    public static NewIssuer Of(AgentCaRecord key, CaSigner signer, bool withAgentLeaf, DateTimeOffset now) => new(
+    public static NewIssuer Of(AgentCaRecord key, CaSigner signer, IReadOnlyList<TrialNames> trials, DateTimeOffset now) => new(
         key,
         signer.SignLeaf(LeafProfile.Probe(signer.TrustDomain), now),
-        withAgentLeaf ? signer.SignLeaf(LeafProfile.AgentProbe(signer.TrustDomain), now) : null);
+        [.. trials.Select(names => (names, signer.SignLeaf(names.ToProbe(signer.TrustDomain), now)))]);
 
     /// <summary>Verifies the trial leaves as a peer that trusts only <paramref name="root"/> would.</summary>
     /// <param name="crossSigned">What is sent with each leaf, besides the key's intermediate.</param>
@@ -25,10 +24,12 @@ internal sealed record NewIssuer(AgentCaRecord Key, string ServiceLeaf, string? 
             throw CaSettings.Invalid("proxies would refuse the certificates of the new CA: " + ofService);
         }
 
-        if (AgentLeaf is not null && FindError(AgentLeaf, root, crossSigned, now) is { } ofAgent)
+        foreach ((TrialNames names, string leaf) in FurtherLeaves)
         {
-            throw CaSettings.Invalid(
-                "the certificates of the new CA would not work for auto_encrypt, which needs localhost, 127.0.0.1 and ::1: " + ofAgent);
+            if (FindError(leaf, root, crossSigned, now) is { } error)
+            {
+                throw CaSettings.Invalid($"the certificates of the new CA would not work for {names.Owner}: {error}");
+            }
         }
     }
 

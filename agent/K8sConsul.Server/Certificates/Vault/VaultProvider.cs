@@ -58,7 +58,7 @@ internal sealed partial class VaultProvider(VaultClients clients, VaultMonitor m
     /// <summary>Creates an issuer, and signs trial leaves with it. If a step fails, it deletes what it has created.</summary>
     /// <param name="activate">Computes the next version of the CA. It may refuse the issuer.</param>
     public async Task<CaRecords> CreateIssuerAsync(
-        IntermediateOrder order, bool withAgentLeaf, Func<NewIssuer, CaRecords> activate, CancellationToken cancellationToken)
+        IntermediateOrder order, IReadOnlyList<TrialNames> trials, Func<NewIssuer, CaRecords> activate, CancellationToken cancellationToken)
     {
         CaSettings settings = order.Settings;
         var pki = new VaultPki(clients.For(settings.Vault), settings.Vault.Intermediate);
@@ -82,10 +82,13 @@ internal sealed partial class VaultProvider(VaultClients clients, VaultMonitor m
             VaultSigner signer = SignerOf(settings, order.ClusterId, key);
             string trustDomain = CaSigner.TrustDomainOf(order.ClusterId);
             string ofService = await signer.SignLeafAsync(LeafProfile.Probe(trustDomain), cancellationToken).ConfigureAwait(false);
-            string? ofAgent = withAgentLeaf
-                ? await signer.SignLeafAsync(LeafProfile.AgentProbe(trustDomain), cancellationToken).ConfigureAwait(false)
-                : null;
-            return activate(new NewIssuer(key, ofService, ofAgent));
+            List<(TrialNames Names, string Leaf)> further = [];
+            foreach (TrialNames names in trials)
+            {
+                further.Add((names, await signer.SignLeafAsync(names.ToProbe(trustDomain), cancellationToken).ConfigureAwait(false)));
+            }
+
+            return activate(new NewIssuer(key, ofService, further));
         }
         catch (ApiRefusedException)
         {

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Api;
 using K8sConsul.Gossip;
+using K8sConsul.Mesh;
 using K8sConsul.Server.Certificates;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
@@ -125,6 +126,26 @@ public sealed class CompanyRootTests : IDisposable
         await _dc1.ConfigureAsync(Intermediate("mesh", constraints).Config);
 
         Assert.True(_dc1.Verifies(await _dc1.LeafAsync()) && _dc1.Verifies(await _dc2.LeafAsync()) && _dc1.Admits(_dc1.AgentCertificate()));
+    }
+
+    [Fact]
+    public async Task A_rotation_is_refused_if_the_constraints_exclude_a_host_of_an_ingress_gateway()
+    {
+        var gateway = new IngressGatewayEntry
+        {
+            Name = "edge",
+            Tls = new() { Enabled = true },
+            Listeners = [new() { Port = 443, Protocol = "http", Services = [new() { Name = "shop", Hosts = ["shop.example"] }] }],
+        };
+        _dc1.Log.Apply(new ConfigEntryCommand([new(gateway)]));
+        await _dc1.LeafAsync();
+        (int, string)[] usual = [(UriName, ".consul"), (DnsName, "consul"), (DnsName, "localhost")];
+
+        string refusal = await RefusalAsync(() => _dc1.ConfigureAsync(Intermediate("narrow", Permitting(usual)).Config));
+        await _dc1.ConfigureAsync(Intermediate("wide", Permitting([.. usual, (DnsName, "example")])).Config);
+
+        Assert.Contains("ingress gateway \"edge\"", refusal, StringComparison.Ordinal);
+        Assert.True(_dc1.Verifies(await _dc1.LeafAsync("edge")));
     }
 
     [Fact]
