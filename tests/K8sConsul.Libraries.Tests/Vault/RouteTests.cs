@@ -25,7 +25,8 @@ public sealed class RouteTests : IDisposable
     [Fact]
     public async Task The_token_and_the_body_follow_a_standby_once()
     {
-        await using MockService active = await MockService.StartAsync(new Reply(200), new Reply(307, Location: "/v1/again"));
+        await using MockService active =
+            await MockService.StartAsync(new Reply(200), new Reply(307, Location: "/v1/again", RetryAfter: "0"));
         await using MockService standby = await MockService.StartAsync(new Reply(307, Location: active.Address + "/v1/a"));
         using VaultClient client = Connect(new VaultOptions { Address = standby.Address });
 
@@ -35,7 +36,20 @@ public sealed class RouteTests : IDisposable
 
         Assert.Equal(("PUT /v1/a", "token", """{"k":"v"}"""), (seen.Line, seen.Headers["X-Vault-Token"], seen.Body));
         Assert.Contains("only one redirect", refusal.Message);
-        Assert.Equal(2, active.Requests.Count);
+        Assert.Equal(["PUT /v1/a", "GET /v1/a", "GET /v1/a", "GET /v1/a"], active.Requests.Select(static one => one.Line));
+    }
+
+    [Fact]
+    public async Task A_write_starts_again_if_the_servers_change_roles_during_its_redirect()
+    {
+        await using MockService former = await MockService.StartAsync(new Reply(307, Location: "/v1/again", RetryAfter: "0"));
+        await using MockService next = await MockService.StartAsync(new Reply(307, Location: former.Address + "/v1/a"), new Reply(200));
+        using VaultClient client = Connect(new VaultOptions { Address = next.Address });
+
+        await client.WriteAsync("a", new() { ["k"] = "v" }, default);
+
+        Assert.Single(former.Requests);
+        Assert.Equal(["PUT /v1/a", "PUT /v1/a"], next.Requests.Select(static one => one.Line));
     }
 
     [Fact]

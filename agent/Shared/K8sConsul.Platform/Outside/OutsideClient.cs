@@ -141,7 +141,9 @@ public sealed class OutsideClient : IDisposable
             using HttpRequestMessage message = CreateMessage(request, url);
             using HttpResponseMessage received = await http.SendAsync(message, cancellationToken).ConfigureAwait(false);
             int status = (int)received.StatusCode;
-            if (!RedirectRule.IsRedirect(status) || !Uri.TryCreate(url, received.Headers.Location, out Uri? target))
+            if (!RedirectRule.IsRedirect(status)
+                || RedirectRule.IsFromSecondStandby(request, status, followed)
+                || !Uri.TryCreate(url, received.Headers.Location, out Uri? target))
             {
                 return new OutsideResponse(status, await received.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false))
                 {

@@ -8,6 +8,10 @@ internal static class RedirectRule
 
     public static bool IsRedirect(int status) => status is 301 or 302 or 303 or 307 or 308;
 
+    /// <summary>Whether the server that a standby has named is a standby too. That happens while Vault's servers change roles.</summary>
+    public static bool IsFromSecondStandby(OutsideRequest request, int status, int followed) =>
+        request.CheckActiveServer is not null && status == 307 && followed > 0;
+
     /// <param name="followed">The number of redirects that this attempt has followed before.</param>
     /// <returns>Null if the redirect is followed.</returns>
     public static string? FindRefusal(OutsideRequest request, int status, Uri from, Uri to, int followed)

@@ -9,6 +9,9 @@ internal static class RetryRule
 {
     public static bool Allows(OutsideRequest request, int status) => status switch
     {
+        // A standby of Vault has not run the request, and the next attempt may find the active server.
+        307 => request.CheckActiveServer is not null,
+
         // A rate limit refuses a request before it runs.
         429 => true,
         501 => false,

@@ -60,6 +60,11 @@ internal sealed class VaultTransport : IDisposable
 
     private static string Explain(VaultResponse response, IEnumerable<string> secrets)
     {
+        if (response.StatusCode == 307)
+        {
+            return ": the redirect did not lead to the active server, and credentials follow only one redirect";
+        }
+
         string text = string.Join(' ', response.Json.Texts("errors").Concat(response.Warnings));
         foreach (string secret in secrets.Where(static secret => secret.Length > 0))
         {
