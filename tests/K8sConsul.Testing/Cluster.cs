@@ -7,17 +7,13 @@ public sealed class Cluster : IAsyncDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("k8sconsul-e2e-").FullName;
 
-    private Cluster(int servers, int clients, string program, string[] arguments, string[]? serverLauncher = null)
+    private Cluster(int servers, int clients, string program, string[] arguments)
     {
         Servers = [];
         for (int i = 1; i <= servers; i++)
         {
             string[] join = Servers.Count == 0 ? [] : ["-retry-join=" + Servers[0].LanAddress];
-            Servers.Add(new AgentProcess($"server{i}", _directory, ["-server", $"-bootstrap-expect={servers}", .. join, .. arguments])
-            {
-                Executable = program,
-                Launcher = serverLauncher ?? [],
-            });
+            Servers.Add(new AgentProcess($"server{i}", _directory, ["-server", $"-bootstrap-expect={servers}", .. join, .. arguments]) { Executable = program });
         }
 
         // The first server finds its way back by its own snapshot of the pool, and by the second one.
@@ -37,21 +33,18 @@ public sealed class Cluster : IAsyncDisposable
     public static Task<Cluster> StartWithAsync(string program, int servers, int clients, params string[] arguments) =>
         StartAgentsAsync(new Cluster(servers, clients, program, arguments));
 
-    /// <summary>Starts a cluster whose agents hand their work over before they stop, as those of the operator do.</summary>
-    public static Task<Cluster> StartWithShutdownDelayAsync(string program, int servers, int clients, params string[] arguments)
+    /// <summary>Starts a cluster whose agents have this <see cref="AgentProcess.Launcher"/>.</summary>
+    public static Task<Cluster> StartWithLauncherAsync(
+        string[] launcher, string program, int servers, int clients, params string[] arguments)
     {
         var cluster = new Cluster(servers, clients, program, arguments);
         foreach (AgentProcess agent in cluster.All)
         {
-            agent.Launcher = ["env", "K8SCONSUL_SHUTDOWN_DELAY=3s"];
+            agent.Launcher = launcher;
         }
 
         return StartAgentsAsync(cluster);
     }
-
-    /// <summary>Starts a cluster whose servers have this <see cref="AgentProcess.Launcher"/>.</summary>
-    public static Task<Cluster> StartWithLauncherAsync(string[] serverLauncher, int servers, int clients, params string[] arguments) =>
-        StartAgentsAsync(new Cluster(servers, clients, AgentProcess.Program, arguments, serverLauncher));
 
     /// <summary>Starts a cluster whose ACLs deny by default. Each <see cref="AgentProcess.Http"/> sends the management token.</summary>
     public static Task<Cluster> StartWithAclsAsync(string program, int servers, int clients, params string[] arguments)

@@ -26,7 +26,8 @@ internal sealed class CompanyMesh(CompanyNetwork company, Cluster cluster) : IAs
         string connect = $$"""
             -hcl=connect { vault_use_proxy = true vault_credential_dirs = ["{{company.Folder}}"] test_ca_leaf_root_change_spread = "1s" }
             """;
-        return new CompanyMesh(company, await Cluster.StartWithLauncherAsync(company.ProxyLauncher(), servers, clients: 1, connect));
+        Cluster cluster = await Cluster.StartWithLauncherAsync(company.ProxyLauncher(), AgentProcess.Program, servers, clients: 1, connect);
+        return new CompanyMesh(company, cluster);
     }
 
     /// <param name="vault">Must have the mesh's CA.</param>

@@ -26,8 +26,13 @@ public sealed class ClusterIdentityTests : IAsyncLifetime
     [Fact]
     public async Task After_a_rolling_upgrade_under_writes_a_stray_of_each_release_joins_and_no_write_fails()
     {
-        await using Cluster cluster = await Cluster.StartWithShutdownDelayAsync(
-            Release.Previous.Program, servers: 3, clients: 1, "-hcl=leave_on_terminate = false performance { raft_multiplier = 5 }");
+        // With the delay, agents hand their work over before they stop, as those of the operator do.
+        await using Cluster cluster = await Cluster.StartWithLauncherAsync(
+            ["env", "K8SCONSUL_SHUTDOWN_DELAY=3s"],
+            Release.Previous.Program,
+            servers: 3,
+            clients: 1,
+            "-hcl=leave_on_terminate = false performance { raft_multiplier = 5 }");
         await cluster.WaitForVotersAsync();
         AgentProcess client = cluster.Clients[0];
         await RestartAsync(client, AgentProcess.Program);
