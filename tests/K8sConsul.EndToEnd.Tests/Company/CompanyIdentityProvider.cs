@@ -27,7 +27,11 @@ internal sealed class CompanyIdentityProvider
 
     /// <summary>The requests of the protocol so far, in the form <c>GET /jwks 200</c>.</summary>
     public string[] Requests =>
-        [.. _process.Log.Split('\n').Where(static line => line.StartsWith("request ")).Select(static line => line["request ".Length..])];
+    [
+        .. _process.Log.Split('\n')
+            .Where(static line => line.StartsWith("request ") && !line.Contains("/favicon.ico"))
+            .Select(static line => line["request ".Length..]),
+    ];
 
     public static async Task<CompanyIdentityProvider> StartAsync(CompanyNetwork company, string redirectUri)
     {

@@ -71,19 +71,26 @@ public sealed class CompanyMeshTests : IAsyncLifetime
         await StartNativeServiceAsync("genuine", chain: "genuine-mesh.pem");
         await StartNativeServiceAsync("foreign", chain: "foreign.pem");
         int[] ports = Ports.Take(2);
-        await Mesh.Sidecars.StartAsync(Mesh.Client, "web", $$"""
+        BackgroundProcess web = await Mesh.Sidecars.StartAsync(Mesh.Client, "web", $$"""
             {"DestinationName": "genuine", "LocalBindPort": {{ports[0]}} }, {"DestinationName": "foreign", "LocalBindPort": {{ports[1]}} }
             """);
 
         await Mesh.Sidecars.ExpectAsync(ports[0], "/", 200, "s_server", [Mesh.Client]);
         await Assert.ThrowsAsync<HttpRequestException>(() => Mesh.Sidecars.Http.GetAsync($"http://127.0.0.1:{ports[1]}/"));
+        await ExpectUnknownAuthorityAsync(web, "direction=outbound service=foreign");
 
         string call = $"curl -sSf --insecure --key caller.key https://127.0.0.1:{await Mesh.PublicPortAsync("web")}{MeshTraffic.Path}";
         Assert.Contains("web-sidecar-proxy", await _company.RunAsync(call + " --cert caller-mesh.pem"));
         ShellResult refused = await _company.TryRunAsync(call + " --cert caller.pem");
         Assert.NotEqual(0, refused.ExitCode);
         Assert.Empty(refused.Output);
+        await ExpectUnknownAuthorityAsync(web, "Connection refused");
     }
+
+    /// <param name="context">Is in the same line of the proxy's log as the reason.</param>
+    private static Task ExpectUnknownAuthorityAsync(BackgroundProcess proxy, string context) => proxy.WaitUntilAsync(
+        $"the proxy logs an unknown authority with '{context}'",
+        () => Task.FromResult(proxy.Log.Split('\n').Any(line => line.Contains(context) && line.Contains("signed by unknown authority"))));
 
     private static async Task ExpectNoFailureAsync(MeshTraffic traffic)
     {

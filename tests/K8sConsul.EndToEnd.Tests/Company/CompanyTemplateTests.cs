@@ -62,6 +62,6 @@ public sealed class CompanyTemplateTests
             "the new password is rendered",
             async () => await File.ReadAllTextAsync(company.PathOf("db.conf")) == "shop:second",
             () => runner.Log);
-        Assert.DoesNotMatch(@"\[(WARN|ERR)", runner.Log);
+        Assert.False(runner.Log.Contains("[WARN") || runner.Log.Contains("[ERR"), runner.Log);
     }
 }
