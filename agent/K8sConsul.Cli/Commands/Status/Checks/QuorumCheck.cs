@@ -18,7 +18,9 @@ internal static class QuorumCheck
 
     private const string RejoinEmpty =
         "To keep the data of this cluster, stop that server and start it with an empty data directory. Save a snapshot of it first "
-        + "if it has accepted writes.";
+        + "if it has accepted writes. " + RestartClients;
+
+    private const string RestartClients = "Once the other cluster has stopped, restart the client agents that have followed it.";
 
     private const string WhyCallsFail = "The usual causes are an expired certificate, a closed port 8300 and overload.";
 
@@ -146,7 +148,8 @@ internal static class QuorumCheck
         if (estranged.Length > 0)
         {
             string next = cluster.VoterCount - estranged.Length >= cluster.QuorumSize
-                ? "If the other missing servers still have their data, start them, and they will elect a leader. " + FinishRecovery
+                ? "If the other missing servers still have their data, start them, and they will elect a leader. "
+                    + $"{RestartClients} {FinishRecovery}"
                 : FinishRecovery;
             return new Problem(Severity.Down, NoLeader, "The quorum is lost. " + DescribeOtherCluster(estranged, cluster), next);
         }
