@@ -80,7 +80,7 @@ public sealed class ClusterChoice(ClusterId? remembered)
 
     /// <summary>
     /// During a rollback, a server without an ID may be a member that this agent has not seen with one. So such servers count as strays
-    /// only if they are too few for a quorum without the known ones, and only until all of those have left.
+    /// only while they do not outnumber the known servers that have not left.
     /// </summary>
     private void ReviewStrays(IReadOnlyList<ServerParts> known, List<ServerParts> alive)
     {

@@ -41,6 +41,7 @@ public sealed class ClusterChoiceTests
     [InlineData("an outage beside a stray of an earlier release", "a:A > a", "a:A x: > a", "leader", "-a:A x: >", "-a:A x:B >")]
     [InlineData("a rollback beside a stray", "a:A b:A > a b", "a:A b:A x: > a b", "leader", "a: b: x: > a b", "-a: -b: x: >")]
     [InlineData("a rollback by replacement", "a:A > a", "a:A x: > a", "leader", "~a:A x: > x")]
+    [InlineData("two replaced in a rollback", "a:A b:A c:A > a b c", "a:A b:A c:A x: y: > a b c", "leader", "~a:A ~b:A -c:A x: y: > x y")]
     [InlineData("a server that is added after a rollback", "a:A > a", "a: x: > a", "leader", "-a: x: > x")]
     [InlineData("a new server joins", "a:A > a", "a:A x:0 > a", "leader", "a:A x:A > a x", "-a:A x: > x")]
     public void The_client_uses(string scenario, params string[] steps)
