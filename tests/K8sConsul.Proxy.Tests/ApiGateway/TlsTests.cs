@@ -62,6 +62,7 @@ public sealed class TlsTests : GatewayTest
         using Process openssl = Process.Start(new ProcessStartInfo("openssl")
         {
             Arguments = $"s_client -connect 127.0.0.1:{Port} -servername shop.test {client}",
+            UseShellExecute = false,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
