@@ -68,7 +68,11 @@ public sealed partial class StartRefusedTests(AgentPair pair, ITestOutputHelper 
     {
         string text = FlagList().Replace(LaterOutput.Remove(log.ReplaceLineEndings("\n")), string.Empty);
         Match reason = ErrorLine().Match(text);
-        string found = reason.Success ? reason.Groups["text"].Value : text;
+
+        // Our log escapes the line breaks and tabs that the real program prints as they are.
+        string found = (reason.Success ? reason.Groups["text"].Value : text)
+            .Replace(@"\n", "\n", StringComparison.Ordinal)
+            .Replace(@"\t", "\t", StringComparison.Ordinal);
         IEnumerable<string> lines = found
             .Replace(place.DataDirectory, "<data>", StringComparison.Ordinal)
             .Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
