@@ -83,6 +83,24 @@ public sealed class OlderGatewayTests
         Assert.Equal(Text(model), Text(GatewayModelGuard.Open(read)));
     }
 
+    /// <summary>Release 2.1 opens a port only if all its listeners have one protocol that it knows.</summary>
+    [Fact]
+    public void A_port_keeps_its_HTTPS_listener_when_TLS_listeners_share_it()
+    {
+        GatewayListener[] listeners =
+        [
+            new() { Name = "https", Port = 443, Protocol = GatewayListener.Http, Tls = new() },
+            new() { Name = "passthrough", Port = 443, Protocol = GatewayListener.Sni, Hostname = "a.test" },
+            new() { Name = "terminate", Port = 443, Protocol = GatewayListener.Sni, Hostname = "b.test", Tls = new() },
+        ];
+        var model = new GatewayModel { Listeners = listeners };
+
+        GatewayModel read = MeshJson.Parse<GatewayModel>(MeshJson.Serialize(GatewayModelGuard.Protect(model)));
+
+        Assert.Equal([("https", GatewayListener.Http)], read.Listeners.Select(listener => (listener.Name, listener.Protocol)));
+        Assert.Equal(Text(model), Text(GatewayModelGuard.Open(read)));
+    }
+
     [Fact]
     public void The_mark_of_a_later_release_stays()
     {

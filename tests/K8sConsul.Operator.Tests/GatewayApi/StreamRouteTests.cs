@@ -55,6 +55,11 @@ public sealed class StreamRouteTests
         Assert.Equal(["https-443", "tcp-5432"], new GatewayParts(scene.Plan).Service().Spec.Ports.Select(port => port.Name));
     }
 
+    /// <summary>Release 2.1 named it after the HTTPS listener.</summary>
+    [Fact]
+    public void A_shared_port_has_the_same_name_when_the_TLS_listener_comes_first() =>
+        Assert.Equal("https-443", Assert.Single(new GatewayParts(NewScene($"{Passthrough}, {Https}").Plan).Service().Spec.Ports).Name);
+
     [Fact]
     public void A_BackendTLSPolicy_applies_only_where_the_gateway_has_terminated_TLS()
     {

@@ -10,6 +10,10 @@ public sealed partial record GatewayModel
 {
     public IReadOnlyList<GatewayListener> Listeners { get; init; } = [];
 
+    /// <summary>Only between <see cref="GatewayModelGuard.Protect"/> and <see cref="GatewayModelGuard.Open"/>.</summary>
+    [Since(FormatVersion.Release22, IsInformational = true)]
+    public IReadOnlyList<GatewayListener> SniListeners { get; init; } = [];
+
     public IReadOnlyList<GatewayBackend> Backends { get; init; } = [];
 
     public IReadOnlyList<GatewayCertificate> Certificates { get; init; } = [];
@@ -40,10 +44,7 @@ public sealed partial record GatewayListener
     public const string Http = "http";
     public const string Tcp = "tcp";
 
-    /// <summary>
-    /// TCP that is routed by its TLS server name. Without <see cref="Tls"/>, the handshake passes through to the backend. A gateway of 2.1
-    /// does not open the port.
-    /// </summary>
+    /// <summary>TCP that is routed by its TLS server name. Without <see cref="Tls"/>, the handshake passes through.</summary>
     public const string Sni = "tls";
 
     public string Name { get; init; } = string.Empty;

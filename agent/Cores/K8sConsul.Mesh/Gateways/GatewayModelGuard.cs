@@ -19,7 +19,23 @@ public static class GatewayModelGuard
     ];
 
     /// <summary>The model for gateways of any release. A restriction of the model itself applies to each listener.</summary>
-    public static GatewayModel Protect(GatewayModel model)
+    public static GatewayModel Protect(GatewayModel model) => SetSniListenersAside(Mark(model));
+
+    /// <summary>Undoes <see cref="Protect"/>, except for the marks of later releases and the order of the listeners.</summary>
+    public static GatewayModel Open(GatewayModel model)
+    {
+        GatewayModel whole = model with { Listeners = [.. model.Listeners, .. model.SniListeners], SniListeners = [] };
+        return Change(whole, static (_, text) => WithoutMark(text));
+    }
+
+    /// <summary>Release 2.1 does not know their protocol, and would close a port that they share with HTTPS listeners.</summary>
+    private static GatewayModel SetSniListenersAside(GatewayModel model)
+    {
+        ILookup<bool, GatewayListener> isSni = model.Listeners.ToLookup(static listener => listener.Protocol == GatewayListener.Sni);
+        return model with { Listeners = [.. isSni[false]], SniListeners = [.. isSni[true]] };
+    }
+
+    private static GatewayModel Mark(GatewayModel model)
     {
         if (model.RequiredVersion() <= Oldest)
         {
@@ -29,9 +45,6 @@ public static class GatewayModelGuard
         GatewayModel shared = model with { Listeners = [], Backends = [] };
         return Change(model, (part, text) => (part is GatewayListener ? MarkFor(part, shared) : MarkFor(part)) + text);
     }
-
-    /// <summary>Undoes <see cref="Protect"/>, except for the marks of later releases.</summary>
-    public static GatewayModel Open(GatewayModel model) => Change(model, static (_, text) => WithoutMark(text));
 
     /// <returns>Empty if every gateway can enforce the parts.</returns>
     private static string MarkFor(params IVersioned[] parts)

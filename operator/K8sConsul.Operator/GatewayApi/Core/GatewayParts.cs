@@ -140,17 +140,7 @@ internal sealed class GatewayParts(GatewayPlan plan)
             ExternalTrafficPolicy = Parameters.ServiceType == "ClusterIP" ? null : Parameters.ExternalTrafficPolicy,
             LoadBalancerSourceRanges = Parameters.LoadBalancerSourceRanges is [_, ..] ranges ? [.. ranges] : null,
             Selector = Selector,
-            Ports =
-            [
-                .. plan.Model.Listeners.DistinctBy(listener => listener.Port).OrderBy(listener => listener.Port).Select(listener =>
-                    new V1ServicePort
-                    {
-                        Name = $"{PortPrefixOf(listener)}-{listener.Port}",
-                        Port = listener.Port,
-                        TargetPort = listener.BindPort,
-                        Protocol = "TCP",
-                    }),
-            ],
+            Ports = [.. plan.Model.Listeners.GroupBy(listener => listener.Port).OrderBy(same => same.Key).Select(PortOf)],
         },
     };
 
@@ -207,8 +197,13 @@ internal sealed class GatewayParts(GatewayPlan plan)
         },
     };
 
-    private static string PortPrefixOf(GatewayListener listener) =>
-        listener is { Protocol: GatewayListener.Http, Tls: not null } ? "https" : listener.Protocol;
+    /// <summary>A port with HTTPS keeps its name when it gets a TLS listener, because endpoints and annotations refer to it.</summary>
+    private static V1ServicePort PortOf(IGrouping<int, GatewayListener> listeners)
+    {
+        GatewayListener first = listeners.First();
+        string prefix = listeners.Any(it => it is { Protocol: GatewayListener.Http, Tls: not null }) ? "https" : first.Protocol;
+        return new V1ServicePort { Name = $"{prefix}-{first.Port}", Port = first.Port, TargetPort = first.BindPort, Protocol = "TCP" };
+    }
 
     /// <summary>Other controllers copy a Secret or a Role elsewhere because of an annotation, so those do not get the Gateway's.</summary>
     private V1ObjectMeta AnnotatedMetadata() => Metadata() with { Annotations = Gateway.Spec.Infrastructure?.Annotations };
