@@ -171,6 +171,13 @@ public sealed class ApiEntryTests
     public void The_narrower_of_two_host_names_is_served(string listener, string route, string expected) => Assert.Equal(
         expected, string.Join(' ', GatewayHostnames.Intersect(listener, route.Split(' ', StringSplitOptions.RemoveEmptyEntries))));
 
+    [Theory]
+    [InlineData("", "")]
+    [InlineData("x.a.test", "x.a.test,*.a.test,*.test,")]
+    [InlineData("*.a.test", "*.a.test,*.test,")]
+    public void A_host_name_is_covered_by_itself_by_wildcards_and_by_the_empty_name(string name, string expected) =>
+        Assert.Equal(expected, string.Join(',', GatewayHostnames.Covering(name)));
+
     private static GatewayModel ModelOf(params ConfigEntry[] routes) =>
         ApiGatewayEntries.Find("gw", new ConfigEntrySet([Entry(Gateway), .. routes]))!.ToModel([]);
 }

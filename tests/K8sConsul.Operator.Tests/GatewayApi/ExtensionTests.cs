@@ -104,6 +104,43 @@ public sealed class ExtensionTests
         Assert.Empty(_scene.Plan.Model.Authorities);
     }
 
+    [Theory]
+    [InlineData(Protection)]
+    [InlineData("{type: ExternalAuth}")]
+    public void A_full_Gateway_still_has_room_for_the_matches_of_a_protected_route(string filter)
+    {
+        _scene.Route($"hostnames: [{Hostnames(200)}], rules: [{Repeat("{}", 100)}]", "shop/open");
+        KubeRoute route = _scene.Route($"hostnames: [h0.a.org], rules: [{{matches: [{{path: {{value: /admin}}}}], filters: [{filter}]}}]");
+
+        Assert.StartsWith("Accepted:UnsupportedValue", _scene.FaultsOf(route), StringComparison.Ordinal);
+        Assert.Equal("/admin", Assert.Single(_scene.Rules, rule => rule.Error.Length > 0).Match.PathPrefix);
+    }
+
+    [Fact]
+    public void A_protected_route_whose_matches_have_no_room_closes_its_host_names()
+    {
+        _scene.Route("hostnames: [h0.a.org, '*.org'], rules: [{matches: [{path: {type: Exact, value: /}}]}]", "shop/older");
+        KubeRoute route = _scene.Route($"hostnames: [{Hostnames(201)}], rules: [{Repeat($"{{filters: [{Protection}]}}", 100)}]");
+        _scene.Route("hostnames: [h1.a.org]", "shop/newer");
+
+        Assert.StartsWith("Accepted:UnsupportedValue", _scene.FaultsOf(route), StringComparison.Ordinal);
+        IReadOnlyList<GatewayHost> hosts = _scene.Plan.Model.Listeners[0].Hosts;
+        Assert.Equal(202, hosts.Count);
+        Assert.Equal(["*.org"], hosts.Where(host => !IsClosed(host)).Select(host => host.Hostname));
+    }
+
+    [Fact]
+    public void Without_room_even_for_its_host_names_it_closes_those_that_would_get_its_requests()
+    {
+        _scene.Route("hostnames: [h0.a.org, other.a.org, '*.a.org', '*.b.org']", "shop/older");
+        _scene.Route($"hostnames: [{Hostnames(5001)}], rules: [{Repeat($"{{filters: [{Protection}]}}", 4)}]");
+        _scene.Route(key: "shop/newer");
+
+        Assert.Equal(
+            [("", true), ("*.a.org", true), ("*.b.org", false), ("h0.a.org", true), ("other.a.org", false)],
+            _scene.Plan.Model.Listeners[0].Hosts.Select(host => (host.Hostname, IsClosed(host))));
+    }
+
     [Fact]
     public void In_the_ConfigMap_a_restricted_rule_is_an_error_for_a_gateway_that_cannot_read_it()
     {
@@ -118,6 +155,12 @@ public sealed class ExtensionTests
         Assert.Equal([true, false], written.Listeners[0].Hosts[0].Rules.Select(rule => rule.Error.Length > 0));
         Assert.All(GatewayModelGuard.Open(written).Listeners[0].Hosts[0].Rules, rule => Assert.Empty(rule.Error));
     }
+
+    private static string Hostnames(int count) => string.Join(", ", Enumerable.Range(0, count).Select(index => $"h{index}.a.org"));
+
+    private static string Repeat(string rule, int count) => string.Join(", ", Enumerable.Repeat(rule, count));
+
+    private static bool IsClosed(GatewayHost host) => host.Rules is [{ Match.PathPrefix: "/", Error.Length: > 0 }];
 
     private void Add(string kind, string key, string spec) => _scene.Add<MeshResource>(kind, key, $"spec: {{{spec}}}");
 

@@ -9,6 +9,14 @@ public static class GatewayHostnames
         ? [listener]
         : [.. route.Select(name => Narrower(listener, name)).OfType<string>().Distinct(StringComparer.OrdinalIgnoreCase)];
 
+    /// <summary>The name itself, and all others that match each of its hosts, from the narrowest to the widest.</summary>
+    public static IEnumerable<string> Covering(string name) => Enumerable.Range(0, name.Length)
+        .Where(index => name[index] == '.')
+        .Select(dot => "*" + name[dot..])
+        .Prepend(name)
+        .Append(string.Empty)
+        .Distinct(StringComparer.Ordinal);
+
     private static string? Narrower(string first, string second)
     {
         if (Covers(first, second))

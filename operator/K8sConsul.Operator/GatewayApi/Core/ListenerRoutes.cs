@@ -9,6 +9,9 @@ internal sealed class ListenerRoutes(ListenerPlan listener)
     private readonly Dictionary<TranslatedRoute, ResolvedRoute> _added = [];
     private readonly HashSet<GatewayRule> _methodOnly = new(ReferenceEqualityComparer.Instance);
 
+    /// <summary>By host name: the rules that replace those in <see cref="_hosts"/>, and fail every request.</summary>
+    private readonly Dictionary<string, IReadOnlyList<GatewayRule>> _closed = new(StringComparer.OrdinalIgnoreCase);
+
     /// <summary>By kind: the host names that routes list. A route that lists none claims none.</summary>
     private readonly Dictionary<string, HashSet<string>> _claims =
         listener.Kinds.ToDictionary(kind => kind, _ => new HashSet<string>(StringComparer.Ordinal), StringComparer.Ordinal);
@@ -49,8 +52,25 @@ internal sealed class ListenerRoutes(ListenerPlan listener)
         }
     }
 
-    public GatewayListener ToModel() =>
-        listener.ToModel([.. _hosts.Select(host => new GatewayHost { Hostname = host.Key, Rules = Sort(host.Value) })]);
+    /// <summary>Fails all requests for the host names of a route.</summary>
+    /// <param name="canAddHosts">If not, the model does not grow: each host name that could get those requests is closed.</param>
+    public void Close(TranslatedRoute route, IReadOnlyList<GatewayRule> errors, bool canAddHosts)
+    {
+        string[] own = listener.HostnamesOf(route.Source);
+        foreach (string hostname in canAddHosts ? own : own.SelectMany(GatewayHostnames.Covering))
+        {
+            _closed.TryAdd(hostname, errors);
+            if (canAddHosts)
+            {
+                _hosts.TryAdd(hostname, []);
+            }
+        }
+    }
+
+    public GatewayListener ToModel() => listener.ToModel([.. _hosts.Keys.Select(HostOf)]);
+
+    private GatewayHost HostOf(string hostname) =>
+        new() { Hostname = hostname, Rules = _closed.GetValueOrDefault(hostname) ?? Sort(_hosts[hostname]) };
 
     private string[] ClaimsOf(TranslatedRoute route) => route.Source.Spec.Hostnames is [_, ..] ? listener.HostnamesOf(route.Source) : [];
 

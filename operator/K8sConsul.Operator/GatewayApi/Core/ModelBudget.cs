@@ -12,6 +12,9 @@ internal sealed class ModelBudget
     private GatewaySize _size = GatewaySize.Zero;
     private long _authorityBytes;
 
+    /// <summary>What is left of the room for the errors of refused routes. Even a full Gateway has it.</summary>
+    private GatewaySize _spare = new(Matches: 5000, RegexCount: 256, Bytes: 4 * 1024 * 1024);
+
     /// <param name="shares">One route on each of its listeners, with its number of host names there.</param>
     /// <returns>Why there is no room. Nothing is reserved then.</returns>
     public Objection? Reserve(IReadOnlyList<(ResolvedRoute Route, int Copies)> shares)
@@ -39,6 +42,18 @@ internal sealed class ModelBudget
         _authorityBytes = authorityBytes;
         _authorities.UnionWith(added.Select(authority => authority.Name));
         return null;
+    }
+
+    /// <param name="errors">What stands in for a route that <see cref="Reserve"/> has refused.</param>
+    public bool TryReserveSpare(ResolvedRoute errors, int copies)
+    {
+        if (_spare.Plus(errors.Size, -copies) is not { Matches: >= 0, RegexCount: >= 0, Bytes: >= 0 } left)
+        {
+            return false;
+        }
+
+        _spare = left;
+        return true;
     }
 
     private static Objection Full(string excess) => new("UnsupportedValue", "with this route, the Gateway would have " + excess);

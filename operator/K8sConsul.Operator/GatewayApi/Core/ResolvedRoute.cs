@@ -30,13 +30,13 @@ internal sealed class ResolvedRoute
         }
     }
 
-    private ResolvedRoute(ResolvedRoute whole, string error)
+    private ResolvedRoute(ResolvedRoute whole, IEnumerable<GatewayRule> errors)
     {
         _route = whole._route;
         _use = whole._use;
         _backendResolver = whole._backendResolver;
         _extensionResolver = whole._extensionResolver;
-        _rules.AddRange(whole.Rules.Select(rule => new GatewayRule { Route = rule.Route, Match = rule.Match, Error = error }));
+        _rules.AddRange(errors);
         _bytes = _rules.Sum(rule => (long)MeshJson.Serialize(rule).Length);
     }
 
@@ -55,7 +55,12 @@ internal sealed class ResolvedRoute
     public Objection? Unresolved { get; private set; }
 
     /// <summary>The same matches, each of which responds with an error.</summary>
-    public ResolvedRoute Failing(string error) => new(this, error);
+    public ResolvedRoute Failing(string error) =>
+        new(this, _rules.Select(rule => new GatewayRule { Route = rule.Route, Match = rule.Match, Error = error }));
+
+    /// <summary>One rule, which responds to every request with an error.</summary>
+    public ResolvedRoute FailingAll(string error) =>
+        new(this, [new GatewayRule { Route = _route.Name, Match = new HttpMatch { PathPrefix = "/" }, Error = error }]);
 
     /// <summary>A target without a backend fails its share of the requests. A mirror without one is left out.</summary>
     private GatewayRule WithBackends(TranslatedRule rule)

@@ -67,7 +67,11 @@ internal sealed class RouteBinder(IReadOnlyList<ListenerRoutes> listeners, Backe
 
         if (_budget.Reserve([.. added.Select(one => (Resolve(route, one), one.Listener.HostnamesOf(route.Source).Length))]) is { } full)
         {
-            KeepProtectedMatches(added, route);
+            if (route.MayRestrictAccess)
+            {
+                FailRequests(added, route);
+            }
+
             _refused[route] = full;
             return full;
         }
@@ -77,20 +81,24 @@ internal sealed class RouteBinder(IReadOnlyList<ListenerRoutes> listeners, Backe
         return isAccepted ? null : new Objection("UnsupportedValue", route.Faults!);
     }
 
-    /// <summary>Without its matches, the requests of a route that restricts access would fall to a wider route that is open.</summary>
-    private void KeepProtectedMatches(List<ListenerRoutes> added, TranslatedRoute route)
+    /// <summary>Fails the requests of a route that has no room. They would otherwise fall to a wider route, which may be open.</summary>
+    private void FailRequests(List<ListenerRoutes> added, TranslatedRoute route)
     {
-        if (route.Rules.All(rule => rule.Extensions.Count == 0))
+        const string Error = "the Gateway has no room for this route";
+        int copies = added.Sum(one => one.Listener.HostnamesOf(route.Source).Length);
+
+        // The matches of a route are the same on every listener.
+        ResolvedRoute whole = Resolve(route, listener: null);
+        ResolvedRoute matches = whole.Failing(Error);
+        if (_budget.TryReserveSpare(matches, copies))
         {
+            added.ForEach(one => one.Add(route, matches, isAccepted: false));
             return;
         }
 
-        // Only HTTPRoutes and GRPCRoutes have filters, and they resolve in the same way on every listener.
-        ResolvedRoute failing = Resolve(route, listener: null).Failing("the Gateway has no room for this route");
-        if (_budget.Reserve([.. added.Select(one => (failing, one.Listener.HostnamesOf(route.Source).Length))]) is null)
-        {
-            added.ForEach(one => one.Add(route, failing, isAccepted: false));
-        }
+        ResolvedRoute all = whole.FailingAll(Error);
+        bool canAddHosts = _budget.TryReserveSpare(all, copies);
+        added.ForEach(one => one.Close(route, all.Rules, canAddHosts));
     }
 
     private ResolvedRoute Resolve(TranslatedRoute route, ListenerRoutes? listener)

@@ -27,9 +27,14 @@ internal sealed class TranslatedRoute
 
     public KubeRoute Source { get; }
 
+    public string Name => $"{Source.Kind} {ObjectKey.Of(Source)}";
+
     public bool IsGrpc => Source.Kind == KubeRoute.GrpcKind;
 
     public IReadOnlyList<TranslatedRule> Rules { get; }
+
+    /// <summary>Whether a rule has a custom filter, or is not enforced because of something that may be one.</summary>
+    public bool MayRestrictAccess => Rules.Any(rule => rule.Extensions.Count > 0 || rule.Action.Error.Length > 0);
 
     /// <summary>The faults of all rules in one message, or null.</summary>
     public string? Faults => Rules.Select(rule => rule.Fault).OfType<string>().ToArray() is [_, ..] all ? string.Join("; ", all) : null;
@@ -97,7 +102,7 @@ internal sealed class TranslatedRoute
         }
     }
 
-    private string NameOf(RuleSpec? rule) => $"{Source.Kind} {ObjectKey.Of(Source)}" + (rule?.Name is null ? "" : $" rule {rule.Name}");
+    private string NameOf(RuleSpec? rule) => rule?.Name is null ? Name : $"{Name} rule {rule.Name}";
 
     private static GatewayRule ActionOf(RuleSpec rule, RuleFilters filters, List<HttpMatch> matches)
     {
