@@ -200,7 +200,7 @@ public sealed class RouteTests
     {
         var scene = new Scene();
         Assert.Equal("Accepted:UnsupportedValue", scene.FaultsOf(scene.Route($"rules: [{{matches: [{{{match}}}], {Web}}}]")));
-        Assert.Empty(scene.Rules);
+        Assert.Empty(scene.Plan.Model.Listeners[0].Hosts);
     }
 
     [Fact]

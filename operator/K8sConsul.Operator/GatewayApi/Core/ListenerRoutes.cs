@@ -41,6 +41,12 @@ internal sealed class ListenerRoutes(ListenerPlan listener)
             _claims[route.Source.Kind].UnionWith(ClaimsOf(route));
         }
 
+        // The budget counts rules, so host names without any would have no bound.
+        if (resolved.Rules.Count == 0)
+        {
+            return;
+        }
+
         _methodOnly.UnionWith(resolved.Rules.Where(rule => route.IsGrpc && MatchTranslator.NamesOnlyMethod(rule.Match)));
         foreach (string hostname in listener.HostnamesOf(route.Source))
         {
