@@ -55,6 +55,23 @@ public sealed class StreamRouteTests
         Assert.Equal(["https-443", "tcp-5432"], new GatewayParts(scene.Plan).Service().Spec.Ports.Select(port => port.Name));
     }
 
+    [Theory]
+    [InlineData("443", "hostname: x.a.org", "pass https")]
+    [InlineData("443", "hostname: '*.x.a.org'", "pass https")]
+    [InlineData("443", "", "pass end https")]
+    [InlineData("443", "hostname: a.org", "")]
+    [InlineData("8443", "", "")]
+    public void Listeners_report_that_their_server_names_overlap(string port, string hostname, string expected)
+    {
+        string https = $"{{name: https, port: {port}, protocol: HTTPS, tls: {{certificateRefs: [{{name: tls}}]}}, {hostname}}}";
+        Scene scene = NewScene($"{Passthrough}, {Terminate}, {https}");
+        scene.Run();
+
+        ListenerStatus[] warned = [.. scene.Status.Listeners!.Where(status => Scene.Faults(status.Conditions) != "")];
+        Assert.Equal(expected, string.Join(' ', warned.Select(status => status.Name)));
+        Assert.All(warned, status => Assert.Equal("OverlappingTLSConfig:OverlappingHostnames", Scene.Faults(status.Conditions)));
+    }
+
     /// <summary>Release 2.1 named it after the HTTPS listener.</summary>
     [Fact]
     public void A_shared_port_has_the_same_name_when_the_TLS_listener_comes_first() =>

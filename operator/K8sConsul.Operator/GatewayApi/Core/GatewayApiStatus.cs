@@ -18,6 +18,9 @@ internal static partial class GatewayApiStatus
     private const int MessageLengthMax = 4096;
     private const int AddressesMax = 16;
 
+    private static readonly Objection _overlap = new(
+        "OverlappingHostnames", "another listener on this port matches some of the same server names, and the narrower one takes them");
+
     public static GatewayClassStatus OfClass(GatewayClass gatewayClass, GatewayApiInput input, DateTime now)
     {
         var conditions = new Conditions(gatewayClass.Status?.Conditions, gatewayClass.Generation(), now);
@@ -38,7 +41,7 @@ internal static partial class GatewayApiStatus
         conditions.ReportAcceptance(plan.Refusal, own);
         conditions.Report(Programmed, notServing ?? noAddress);
         conditions.ReportTls(plan);
-        ListenerStatus[] listeners = [.. own.Select(one => OfListener(one, gateway.Status?.Listeners, notServing, now))];
+        ListenerStatus[] listeners = [.. own.Select(one => OfListener(one, plan, gateway.Status?.Listeners, notServing, now))];
         return new KubeGatewayStatus(addresses, conditions.All, listeners, AttachedSetsOf(plan));
     }
 
@@ -54,7 +57,8 @@ internal static partial class GatewayApiStatus
         var conditions = new Conditions(set.Status?.Conditions, set.Generation(), now);
         conditions.ReportAcceptance(refusal, own);
         conditions.Report(Programmed, refusal ?? notServing);
-        return new ListenerSetStatus(conditions.All, [.. own.Select(one => OfListener(one, set.Status?.Listeners, notServing, now))]);
+        ListenerStatus[] listeners = [.. own.Select(one => OfListener(one, plan, set.Status?.Listeners, notServing, now))];
+        return new ListenerSetStatus(conditions.All, listeners);
     }
 
     private static Objection? WhyRefused(ListenerSet set, ListenerRoutes[] listeners, GatewayPlan plan)
@@ -119,7 +123,7 @@ internal static partial class GatewayApiStatus
     }
 
     private static ListenerStatus OfListener(
-        ListenerRoutes routes, IReadOnlyList<ListenerStatus>? present, Objection? notServing, DateTime now)
+        ListenerRoutes routes, GatewayPlan plan, IReadOnlyList<ListenerStatus>? present, Objection? notServing, DateTime now)
     {
         ListenerPlan listener = routes.Listener;
         ListenerStatus? former = present?.FirstOrDefault(status => status.Name == listener.Spec.Name);
@@ -131,6 +135,7 @@ internal static partial class GatewayApiStatus
         Objection? conflict = listener.Conflict;
         conditions.Set("Conflicted", isTrue: conflict is not null, conflict?.Reason ?? "NoConflicts", conflict?.Message ?? "");
         conditions.Report(Programmed, listener.IsServed ? notServing : WhyNotServed(listener));
+        conditions.Warn("OverlappingTLSConfig", plan.Overlapping.Contains(listener) ? _overlap : null);
         RouteGroupKind[] kinds = [.. listener.Kinds.Select(kind => new RouteGroupKind(GatewayApiObject.Group, kind))];
         return new ListenerStatus(listener.Spec.Name, kinds, routes.AttachedRoutes, conditions.All);
     }

@@ -23,6 +23,7 @@ internal sealed class GatewayPlan
         ClientCertificate = SecretReference.ClientCertificateOf(gateway);
         _authorities = new AuthorityResolver(input);
         Listeners = [.. GatewayListeners.Plan(gateway, input, _authorities).Select(listener => new ListenerRoutes(listener))];
+        Overlapping = ListenerPorts.FindOverlapping(Listeners.Select(one => one.Listener));
         Refusal = invalidParameters ?? CheckSpec();
 
         var policies = new TlsPolicyResolver(input, _authorities, ClientCertificate);
@@ -48,6 +49,9 @@ internal sealed class GatewayPlan
 
     /// <summary>The Gateway's own, and then those of the ListenerSets that it allows.</summary>
     public IReadOnlyList<ListenerRoutes> Listeners { get; }
+
+    /// <inheritdoc cref="ListenerPorts.FindOverlapping"/>
+    public IReadOnlySet<ListenerPlan> Overlapping { get; }
 
     /// <summary>Why it is not Accepted. Its Deployment and Service then stay as they are, but running pods still get the model.</summary>
     public Objection? Refusal { get; }

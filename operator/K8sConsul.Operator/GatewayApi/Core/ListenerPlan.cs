@@ -65,7 +65,7 @@ internal sealed class ListenerPlan
     /// <summary>The Secrets that it serves.</summary>
     public IReadOnlyList<ObjectKey> Certificates => IsServed && Tls is not null ? Tls.Certificates : [];
 
-    private string Hostname => Spec.Protocol == ListenerProtocols.Tcp ? "" : Spec.Hostname ?? "";
+    public string Hostname => Spec.Protocol == ListenerProtocols.Tcp ? "" : Spec.Hostname ?? "";
 
     /// <summary>A reference to a Gateway does not reach the listeners of its ListenerSets.</summary>
     public bool IsNamedBy(KubeRoute route, TargetReference parent) => route.ParentOf(parent, Owner.Kind) == ObjectKey.Of(Owner)

@@ -1,4 +1,5 @@
 using K8sConsul.Entities.GatewayApi;
+using K8sConsul.Mesh;
 using K8sConsul.Operator.Gateways;
 
 namespace K8sConsul.Operator.GatewayApi.Core;
@@ -43,6 +44,24 @@ internal static class ListenerPorts
         return listener.Port is < 1 or > ushort.MaxValue || GatewayPod.IsReservedPort(listener.Port) || isTaken
             ? Unavailable(listener)
             : null;
+    }
+
+    /// <summary>The listeners with TLS that have a server name in common with another one on their port.</summary>
+    public static HashSet<ListenerPlan> FindOverlapping(IEnumerable<ListenerPlan> listeners)
+    {
+        ListenerPlan[] withTls = [.. listeners.Where(listener => listener.IsBound && listener.Spec.BeginsWithTls())];
+        ILookup<(int Port, string Hostname), ListenerPlan> byName = withTls.ToLookup(listener => (listener.Spec.Port, listener.Hostname));
+        HashSet<ListenerPlan> overlapping = [];
+        foreach (ListenerPlan listener in withTls)
+        {
+            ListenerPlan[] covering = [.. GatewayHostnames.Covering(listener.Hostname).SelectMany(it => byName[(listener.Spec.Port, it)])];
+            if (covering.Length > 1)
+            {
+                overlapping.UnionWith(covering);
+            }
+        }
+
+        return overlapping;
     }
 
     private static Objection? FindConflict(ListenerSpec listener, IEnumerable<ListenerSpec> others, Func<ListenerSpec, string> describe)
