@@ -127,6 +127,18 @@ public sealed class TlsPolicyTests
         Assert.Equal(expected == "", new GatewayParts(scene.Plan).Secret().Data.ContainsKey("shop.client.key"));
     }
 
+    [Fact]
+    public void A_valid_certificate_for_backends_does_not_hide_an_invalid_reference_of_a_listener()
+    {
+        var scene = new Scene(
+            "{name: http, port: 80, protocol: HTTP, allowedRoutes: {kinds: [{kind: HTTPRoute}, {kind: Unknown}]}}",
+            "tls: {backend: {clientCertificateRef: {name: client}}}");
+        scene.Secrets[new("shop", "client")] = CertificateSecret.Of(Scene.NewCertificate());
+        scene.Run();
+
+        Assert.Equal("ResolvedRefs:ListenersNotResolved", Scene.Faults(scene.Status.Conditions));
+    }
+
     private static BackendTlsPolicy AddPolicy(Scene scene, string validation, string name = "tls", string section = "") =>
         scene.Add<BackendTlsPolicy>(
             "BackendTLSPolicy",

@@ -164,7 +164,8 @@ internal static partial class GatewayApiStatus
     {
         if (plan.ClientCertificate is { } certificate)
         {
-            conditions.Report(ResolvedRefs, certificate.WhyUnusable(plan.Input) ?? certificate.WhyOutdated(plan.Input, "gateway"));
+            Objection? fault = certificate.WhyUnusable(plan.Input) ?? certificate.WhyOutdated(plan.Input, "gateway");
+            conditions.Report(ResolvedRefs, fault ?? WhyListenersUnresolved(plan));
         }
         else
         {
@@ -175,6 +176,12 @@ internal static partial class GatewayApiStatus
         var warning = new Objection("ConfigurationChanged", "clients without a valid certificate are served");
         conditions.Warn("InsecureFrontendValidationMode", isInsecure ? warning : null);
     }
+
+    /// <summary>The API makes a Gateway's ResolvedRefs a summary of its own listeners' too.</summary>
+    private static Objection? WhyListenersUnresolved(GatewayPlan plan) =>
+        plan.ListenersOf(plan.Gateway).Any(one => one.Listener.Unresolved is not null)
+            ? new Objection("ListenersNotResolved", "a listener has an invalid reference: see status.listeners")
+            : null;
 
     /// <summary>For a condition that the API wants to be absent unless it is true.</summary>
     private static void Warn(this Conditions conditions, string type, Objection? warning)
