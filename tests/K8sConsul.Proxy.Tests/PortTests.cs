@@ -6,7 +6,7 @@ using K8sConsul.Proxy.Tests.Support;
 
 namespace K8sConsul.Proxy.Tests;
 
-/// <summary>The connections to an application that cannot be used again. The application never reads a body before it responds.</summary>
+/// <summary>The connections to an application, which may have left a body unread.</summary>
 [Tier(Tier.Ci)]
 public sealed class PortTests : MeshTest, IDisposable
 {
@@ -30,6 +30,7 @@ public sealed class PortTests : MeshTest, IDisposable
     [InlineData("DELETE", "204 No Content")]
     [InlineData("POST", "303 See Other")]
     [InlineData("PUT", "404 Not Found")]
+    [InlineData("POST", "200 OK")]
     [InlineData("POST", "200 OK\r\nConnection: close")]
     public async Task A_connection_with_an_unread_body_ends_in_order_holds_no_port_and_gets_no_other_request(string method, string status)
     {
@@ -47,6 +48,25 @@ public sealed class PortTests : MeshTest, IDisposable
         Assert.StartsWith("GET / ", await next.ReadHeadAsync());
         Assert.Equal(Body, await server.ReadThroughAsync(end: null));
         await AssertPortIsFreedAsync(server, proxyEnd);
+    }
+
+    [Theory]
+    [InlineData("POST", "200 OK", true)]
+    [InlineData("PATCH", "204 No Content", true)]
+    [InlineData("POST", "303 See Other", false)]
+    [InlineData("GET", "200 OK", false)]
+    public async Task After_an_ordinary_body_only_a_successful_write_keeps_its_connection(string method, string status, bool isKept)
+    {
+        using RawPeer client = await RawPeer.ConnectAsync(Web.UpstreamPort);
+        await client.SendAsync($"{method} / HTTP/1.1\r\nHost: db\r\nContent-Length: 2\r\n\r\n{{}}");
+        using RawPeer server = await RawPeer.AcceptAsync(_application);
+        await server.ReadThroughAsync("{}");
+        await server.SendAsync($"HTTP/1.1 {status}\r\nContent-Length: 0\r\n\r\n");
+        await client.ReadHeadAsync();
+
+        await client.SendAsync(Get);
+
+        Assert.Equal(isKept ? "GET " : "", isKept ? await server.ReadAsync(4) : await server.ReadThroughAsync(end: null));
     }
 
     [Fact]

@@ -11,6 +11,7 @@ internal sealed class Http1ClientConnection : Http1Stream
     private readonly Http1Pool _pool;
     private readonly Owner _owner;
     private MessageHead _request = null!;
+    private RequestLineDetector _requestLineInBody;
     private int _searched;
 
     /// <summary>Where the request begins in the socket's output.</summary>
@@ -81,12 +82,20 @@ internal sealed class Http1ClientConnection : Http1Stream
         _requestOffset = _link.Plain.BytesWritten;
         _hasReceived = false;
         _hasFinalResponse = false;
+        _requestLineInBody = default;
 
         // A server that does not know the coding may not find the end of the body either.
         _isReusable = head.TransferCodings is null;
         Framing framing = Http1Writer.WriteRequest(Scratch, head, closes: !_isReusable);
         SendScratch();
         BeginSending(framing, head);
+    }
+
+    public override int SendBody(ReadOnlySpan<byte> data)
+    {
+        int count = base.SendBody(data);
+        _requestLineInBody.Read(data[..count]);
+        return count;
     }
 
     public override MessageHead? TakeResponse()
@@ -204,8 +213,9 @@ internal sealed class Http1ClientConnection : Http1Stream
         {
             // A server that has refused or ignored a body may not have read it, and would take it for the next request.
             // That holds for the same caller too: behind a gateway or a client's own pool, its next request is another user's.
-            bool mayHaveUnreadBody = _request.HasBody
-                && (!HasSentEnd || response.Status >= 300 || _request.Method is not ("POST" or "PUT" or "PATCH"));
+            // A 2xx response does not prove that the body was read, but closing after each would cost every POST a connection.
+            bool seemsRead = HasSentEnd && response.Status < 300 && _request.Method is "POST" or "PUT" or "PATCH";
+            bool mayHaveUnreadBody = _request.HasBody && (!seemsRead || _requestLineInBody.IsMatch);
 
             // Even after it has refused an upgrade, a server may no longer read HTTP, or may pass all bytes on to its own backend.
             _isReusable &= response.KeepsAlive && _request.Upgrade is null && !mayHaveUnreadBody;
