@@ -16,13 +16,15 @@ public sealed class EjectionTests : MeshTest
     [InlineData(SocketError.HostUnreachable, true)]
     [InlineData(SocketError.TooManyOpenSockets, false)]
     [InlineData(SocketError.AddressNotAvailable, false)]
+    [InlineData(SocketError.AddressNotAvailable, true, "::1")]
+    [InlineData(SocketError.TooManyOpenSockets, false, "::1")]
     [InlineData(SocketError.NoBufferSpaceAvailable, false)]
-    public void A_shortage_of_the_proxy_itself_ejects_no_instance(SocketError error, bool ejects)
+    public void A_shortage_of_the_proxy_itself_ejects_no_instance(SocketError error, bool ejects, string ip = "127.0.0.1")
     {
         ProxyConfig config = ConfigCompiler.Compile(Web.Feed([]));
         var service = new ServiceContext(Runtime, new ProxySnapshot(config, Web.Credentials, []));
         var cluster = new Upstreams.Cluster(config.Clusters.Single(), service);
-        var address = new IPEndPoint(IPAddress.Loopback, Web.Port);
+        var address = new IPEndPoint(IPAddress.Parse(ip), Web.Port);
         cluster.Update([new CatalogInstance(new InstanceAddress(address, "db", "dc1"))], GatewayChoice.None);
 
         for (int i = 0; i < cluster.Config.Outliers.FailuresMax; i++)

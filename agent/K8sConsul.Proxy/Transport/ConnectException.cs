@@ -31,8 +31,10 @@ internal sealed class ConnectException : IOException
     /// <summary>False if this proxy has run out of descriptors, ports or buffers, which says nothing about the peer.</summary>
     public bool BlamesPeer => Error != ProxyError.InternalError;
 
-    /// <summary>For a Unix socket, .NET reports a missing file as it does a lack of ports.</summary>
+    /// <summary>
+    /// The error for a lack of ports has other causes except in IPv4: a Unix socket's file is missing, or this host has no IPv6 address.
+    /// </summary>
     private static bool IsShortage(SocketError error, EndPoint address) =>
         error is SocketError.TooManyOpenSockets or SocketError.NoBufferSpaceAvailable
-        || (error is SocketError.AddressNotAvailable && address is IPEndPoint);
+        || (error is SocketError.AddressNotAvailable && address.AddressFamily == AddressFamily.InterNetwork);
 }
