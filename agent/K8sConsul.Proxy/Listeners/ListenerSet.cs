@@ -42,6 +42,7 @@ internal sealed class ListenerSet(ProxyRuntime runtime) : IAsyncDisposable
         {
             _wanted = wanted;
             _closing.RemoveAll(static task => task.IsCompletedSuccessfully);
+            List<Task> unbinding = [];
             foreach ((EndPoint address, Listener listener) in _open.ToArray())
             {
                 ListenerHandler? handler = Array.Find(wanted, next => next.Config.Address.Equals(address)).Handler;
@@ -54,10 +55,20 @@ internal sealed class ListenerSet(ProxyRuntime runtime) : IAsyncDisposable
                     // Its connections end too: later intentions would not reach them.
                     _open.Remove(address);
                     _closing.Add(listener.DisposeAsync().AsTask());
+                    unbinding.Add(listener.Unbound);
                 }
             }
 
-            BindMissing();
+            // A new listener may need the port of one that closes.
+            var unbound = Task.WhenAll(unbinding);
+            if (unbound.IsCompleted)
+            {
+                BindMissing();
+            }
+            else
+            {
+                _closing.Add(BindAfterAsync(unbound));
+            }
         }
     }
 
@@ -87,6 +98,12 @@ internal sealed class ListenerSet(ProxyRuntime runtime) : IAsyncDisposable
     }
 
     private bool IsClosed(ListenerConfig config) => _allClosed || (_inboundClosed && config.IsInbound);
+
+    private async Task BindAfterAsync(Task unbound)
+    {
+        await unbound;
+        BindMissing();
+    }
 
     private void BindMissing()
     {

@@ -54,6 +54,9 @@ internal sealed class Listener : IAsyncDisposable
     /// <summary>Completes when the listener is closed and its last connection has ended.</summary>
     public Task Drained => _drained.Task;
 
+    /// <summary>After <see cref="Drain"/>: completes when this process no longer holds the address.</summary>
+    public Task Unbound => _stopSharing is null ? Task.CompletedTask : _accepting;
+
     /// <summary>The streams of a tunnel count in its place.</summary>
     public int ConnectionCount => _connections.Count - _tunnelCount;
 
