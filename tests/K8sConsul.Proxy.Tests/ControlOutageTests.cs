@@ -87,6 +87,25 @@ public sealed class ControlOutageTests : MeshTest
     }
 
     [Fact]
+    public void Without_its_registration_a_sidecar_follows_JWT_providers_and_rate_limits()
+    {
+        ConfigEntry[] before = Entries(Provider("sso", "withdrawn"), Provider("other", "kept"));
+        var registered = new ProxyFeed { Service = new() { Kind = ServiceKinds.Sidecar }, Entries = before };
+        var byName = new ProxyFeed
+        {
+            Entries = Entries(Provider("sso", "replaced"), Provider("added", "new")),
+            RateLimits = new() { InstanceLevel = new() { RequestsPerSecond = 5 } },
+        };
+
+        ProxyFeed combined = FeedFollower.Combine(registered, byName, byName);
+
+        Assert.Equal([.. byName.Entries, before[1]], combined.Entries);
+        Assert.Equal(5, combined.RateLimits.InstanceLevel.RequestsPerSecond);
+
+        static string Provider(string name, string issuer) => $"{{'Kind':'jwt-provider','Name':'{name}','Issuer':'{issuer}'}}";
+    }
+
+    [Fact]
     public async Task New_connections_reach_the_agent_while_its_name_does_not_resolve()
     {
         int port = await StartServerAsync(context => context.Response.WriteAsync("\"leader\""));

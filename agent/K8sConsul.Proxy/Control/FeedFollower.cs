@@ -63,7 +63,8 @@ internal sealed class FeedFollower(ProxySource source, AgentSession session)
                     registered.Peers.Select(static peer => peer with { Exports = [] }), static peer => peer.Name, StringComparer.Ordinal),
             ],
             Service = registered.Service with { Proxy = proxy },
-            Entries = [.. registered.Entries.Where(static entry => !DecidesAccess(entry)), .. last.Entries.Where(DecidesAccess)],
+            RateLimits = registered.Service.Kind == ServiceKinds.Sidecar ? last.RateLimits : registered.RateLimits,
+            Entries = CombineEntries(registered.Entries, last.Entries),
             Links = last.Links,
         };
     }
@@ -94,6 +95,18 @@ internal sealed class FeedFollower(ProxySource source, AgentSession session)
     /// <summary>The ID is unknown (404), or belongs to a service that is no proxy (400) or that the token may not act as.</summary>
     private static bool IsAboutRegistration(ConsulException failure) =>
         failure is { StatusCode: 400 or 404 } or { Code: RefusalCode.PermissionDenied };
+
+    /// <summary>A JWT provider that only the registration's feed has stays, because a gateway's routes may name it.</summary>
+    private static ConfigEntry[] CombineEntries(IReadOnlyList<ConfigEntry> registered, IReadOnlyList<ConfigEntry> byName)
+    {
+        IEnumerable<ConfigEntry> providers = byName.Concat(registered)
+            .Where(IsProvider)
+            .DistinctBy(static entry => entry.Name, StringComparer.Ordinal);
+        IEnumerable<ConfigEntry> kept = registered.Where(static entry => !DecidesAccess(entry) && !IsProvider(entry));
+        return [.. kept, .. byName.Where(DecidesAccess), .. providers];
+
+        static bool IsProvider(ConfigEntry entry) => entry.Kind == ConfigEntryKinds.JwtProvider;
+    }
 
     private static bool DecidesAccess(ConfigEntry entry) => entry is ServiceIntentionsEntry or MeshEntry or TerminatingGatewayEntry;
 
