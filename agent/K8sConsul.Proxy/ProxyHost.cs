@@ -100,7 +100,12 @@ public sealed class ProxyHost : IAsyncDisposable
         finally
         {
             await watching.CancelAsync();
-            await Task.WhenAll(watchers);
+
+            // A watcher would register again, so the watchers end first.
+            Task watchersEnded = Task.WhenAll(watchers);
+            await watchersEnded.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(_options.Sources.Select(source => source.WithdrawAsync(_session)));
+            await watchersEnded;
         }
     }
 
@@ -218,26 +223,20 @@ public sealed class ProxyHost : IAsyncDisposable
     private string? Problem() =>
         NotReady() ?? _services.Select(static service => service.Plane.CertificateProblem()).OfType<string>().FirstOrDefault();
 
-    private async Task WaitUntilReadyAsync(CancellationToken cancellationToken)
-    {
-        while (Readiness().Status != HttpStatusCode.OK && !_isDraining && !cancellationToken.IsCancellationRequested)
-        {
-            await Task.Delay(_pollInterval, _runtime.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
+    private Task<string?> WaitUntilReadyAsync(CancellationToken cancellationToken) =>
+        WaitWhileAsync(() => NotReady(), uptimeMax: null, cancellationToken);
 
-    /// <summary>Readiness is not enough, because the predecessor may still have a certificate whose files are unusable now.</summary>
-    /// <returns>What is still wrong after <see cref="Handover.StartTimeout"/>; null if nothing is, or if the proxy stops.</returns>
-    private async Task<string?> WaitUntilFitToReplaceAsync(CancellationToken stop)
+    /// <returns>The obstacle that remains at <paramref name="uptimeMax"/>; null if there is none, or if the proxy stops.</returns>
+    private async Task<string?> WaitWhileAsync(Func<string?> findObstacle, TimeSpan? uptimeMax, CancellationToken cancellationToken)
     {
-        while (!stop.IsCancellationRequested && Problem() is { } problem)
+        while (findObstacle() is { } obstacle && !_isDraining && !cancellationToken.IsCancellationRequested)
         {
-            if (_runtime.Time.GetElapsedTime(_started) >= Handover.StartTimeout)
+            if (_runtime.Time.GetElapsedTime(_started) >= uptimeMax)
             {
-                return problem;
+                return obstacle;
             }
 
-            await Task.Delay(_pollInterval, _runtime.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(_pollInterval, _runtime.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return null;
@@ -247,12 +246,11 @@ public sealed class ProxyHost : IAsyncDisposable
     {
         using var starting = new CancellationTokenSource();
         Task[] reports = [.. _options.Sources.Select(source => source.ReportStartAsync(_session, () => NotReady(), starting.Token))];
-        string? obstacle = _handover is { HasPredecessor: true } ? await WaitUntilFitToReplaceAsync(stop) : null;
-        if (obstacle is null)
-        {
-            await WaitUntilReadyAsync(stop);
-        }
 
+        // Readiness is not enough for a successor, because its predecessor may still have a certificate whose files are unusable now.
+        string? obstacle = _handover is { HasPredecessor: true }
+            ? await WaitWhileAsync(Problem, Handover.StartTimeout, stop)
+            : await WaitUntilReadyAsync(stop);
         await starting.CancelAsync();
         await Task.WhenAll(reports);
         if (obstacle is not null)

@@ -25,6 +25,9 @@ public abstract class ProxySource
     /// <param name="notReady">The present reason; null if the proxy has just become ready.</param>
     internal virtual Task ReportStartAsync(AgentSession session, Func<string?> notReady, CancellationToken stop) => Task.CompletedTask;
 
+    /// <summary>Runs at the exit, for a proxy that registers itself before it is ready, and so may never announce itself.</summary>
+    internal virtual Task WithdrawAsync(AgentSession session) => Task.CompletedTask;
+
     /// <summary>The feed of a proxy without a registration and without upstreams.</summary>
     internal static Task<ProxyFeed> ReadByNameAsync(
         ConsulClient client, string service, string? hash, TimeSpan wait, CancellationToken cancellationToken) =>

@@ -114,6 +114,23 @@ public sealed class SelfRegisteringGateway(ServiceRegistration registration) : P
         await _own.DeregisterAsync(session);
     }
 
+    internal override async Task WithdrawAsync(AgentSession session)
+    {
+        if (!_hasRegistered || _hasLeft || registration.Check?.CheckID is not { } check)
+        {
+            return;
+        }
+
+        // If the check is not critical, a working gateway has this ID, and would lose its callers.
+        bool isUnused = false;
+        await session.TryAsync(
+            "deregistration", async (client, cancellationToken) => isUnused = await IsCriticalAsync(client, check, cancellationToken));
+        if (isUnused)
+        {
+            await _own.DeregisterAsync(session);
+        }
+    }
+
     private static async Task<bool> IsCriticalAsync(ConsulClient client, string check, CancellationToken cancellationToken)
     {
         using var checks = JsonDocument.Parse((await client.SendAsync(AgentApi.Raw("checks"), cancellationToken)).Value);

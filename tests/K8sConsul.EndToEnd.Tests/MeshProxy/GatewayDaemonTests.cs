@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json.Nodes;
 
 namespace K8sConsul.EndToEnd.Tests.MeshProxy;
@@ -86,6 +87,31 @@ public sealed class GatewayDaemonTests : IAsyncLifetime
         Assert.Equal(0, await first.WaitForExitAsync());
         Assert.Contains("Not deregistering", first.Log);
         await _sidecars.ExpectAsync(moved, Path, 200, string.Empty, [_agent]);
+    }
+
+    [Fact]
+    [Tier(Tier.Full)]
+    public async Task A_gateway_that_stops_before_it_is_ready_deregisters_unless_another_serves()
+    {
+        using (var occupant = new TcpListener(IPAddress.Loopback, _port))
+        {
+            occupant.Start();
+            await StopBeforeReadyAsync();
+            Assert.DoesNotContain("edge", await _agent.Http.GetStringAsync("/v1/agent/services"));
+        }
+
+        await using BackgroundProcess serving = Start();
+        await UntilHealthyAsync(serving);
+        await StopBeforeReadyAsync();
+        Assert.True((await _agent.Http.GetAsync("/v1/agent/health/service/id/edge")).IsSuccessStatusCode);
+
+        async Task StopBeforeReadyAsync()
+        {
+            await using BackgroundProcess gateway = Start();
+            await gateway.WaitUntilAsync("it waits for the port", () => Task.FromResult(gateway.Log.Contains("Cannot listen")));
+            await gateway.SignalAsync("TERM");
+            Assert.Equal(0, await gateway.WaitForExitAsync());
+        }
     }
 
     /// <param name="style">0 keeps its connection, 1 opens one for each request, and 2 uses HTTP/2.</param>
