@@ -29,12 +29,7 @@ internal static class ExtendedConnect
     /// <summary>The request stays as it is, because another attempt may send it as HTTP/1.1.</summary>
     public static MessageHead ToHttp2Request(MessageHead request)
     {
-        var headers = new HeaderList();
-        for (int i = 0; i < request.Headers.Count; i++)
-        {
-            headers.Add(request.Headers.NameAt(i), request.Headers.ValueAt(i), request.Headers.IsSensitiveAt(i));
-        }
-
+        HeaderList headers = request.Headers.Copy();
         headers.Remove(KeyHeader);
         return new MessageHead(headers) { Method = "CONNECT", Target = request.SentTarget, Upgrade = Protocol, HasBody = true };
     }
