@@ -179,11 +179,8 @@ public sealed class ProxyHost : IAsyncDisposable
         }
     }
 
-    private string? CheckAccess(string path, Connection connection)
-    {
-        IEnumerable<ListenerConfig> listeners = _services.SelectMany(static service => service.Plane.Config?.Listeners ?? []);
-        return AdminAccess.Check(path, connection.Remote, _options.AdminAddress!, listeners, _options.Probes, _options.MergedMetrics);
-    }
+    private string? CheckAccess(string path, Connection connection) =>
+        AdminAccess.Check(path, connection.Remote, _options.AdminAddress!, Listeners(), _options.Probes, _options.MergedMetrics);
 
     private async Task<StatusResponse> StatusAsync(CancellationToken cancellationToken)
     {
@@ -223,6 +220,15 @@ public sealed class ProxyHost : IAsyncDisposable
     private string? Problem() =>
         NotReady() ?? _services.Select(static service => service.Plane.CertificateProblem()).OfType<string>().FirstOrDefault();
 
+    /// <summary>
+    /// Readiness is not enough: the predecessor may still have a certificate whose files are unusable now, and a gateway with a
+    /// misspelled name is ready without any listener.
+    /// </summary>
+    private string? WhyUnfitToReplace() =>
+        Problem() ?? (Listeners().All(static listener => listener is MetricsListenerConfig) ? "this one has no listeners" : null);
+
+    private IEnumerable<ListenerConfig> Listeners() => _services.SelectMany(static service => service.Plane.Config?.Listeners ?? []);
+
     private Task<string?> WaitUntilReadyAsync(CancellationToken cancellationToken) =>
         WaitWhileAsync(() => NotReady(), uptimeMax: null, cancellationToken);
 
@@ -246,10 +252,8 @@ public sealed class ProxyHost : IAsyncDisposable
     {
         using var starting = new CancellationTokenSource();
         Task[] reports = [.. _options.Sources.Select(source => source.ReportStartAsync(_session, () => NotReady(), starting.Token))];
-
-        // Readiness is not enough for a successor, because its predecessor may still have a certificate whose files are unusable now.
         string? obstacle = _handover is { HasPredecessor: true }
-            ? await WaitWhileAsync(Problem, Handover.StartTimeout, stop)
+            ? await WaitWhileAsync(WhyUnfitToReplace, Handover.StartTimeout, stop)
             : await WaitUntilReadyAsync(stop);
         await starting.CancelAsync();
         await Task.WhenAll(reports);

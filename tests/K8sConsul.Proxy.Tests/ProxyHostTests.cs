@@ -189,6 +189,27 @@ public sealed class ProxyHostTests : MeshTest
     }
 
     [Fact]
+    public async Task A_successor_without_listeners_gives_up()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "needs Linux");
+        DirectoryInfo folder = Directory.CreateTempSubdirectory();
+        ProxyOptions options = await OptionsAsync() with { HandoverSocket = Path.Combine(folder.FullName, "handover") };
+        await RunAsync(options, async () =>
+        {
+            await ReadyAsync();
+            await using var successor = new ProxyHost(options with { Sources = [] }, Log, Time);
+            Task running = successor.RunAsync(CancellationToken.None);
+            Time.Advance(Handover.StartTimeout);
+            await UntilAsync(() => running.IsCompleted);
+
+            Assert.Contains("has no listeners", (await Assert.ThrowsAsync<IOException>(() => running)).Message);
+            Assert.Equal("200 db GET /", await CallAsync());
+        });
+
+        folder.Delete(recursive: true);
+    }
+
+    [Fact]
     public async Task Without_waiting_an_unknown_registration_is_an_error()
     {
         _failWith = 404;
