@@ -72,6 +72,24 @@ public sealed class Http2ConformanceTests : MeshTest
     }
 
     [Fact]
+    public async Task An_outsider_gets_time_to_stop_a_refused_upload_before_its_reset()
+    {
+        int port = Ports.Take();
+        Web.Kind = "ingress-gateway";
+        Apply(Http, "{'Kind':'ingress-gateway','Name':'web','Listeners':[{'Protocol':'http','Port':" + port
+            + ",'Services':[{'Name':'db','Hosts':['other.test']}]}]}");
+        using Http2Peer client = await Http2Peer.ClientAsync(await ConnectAsync(port));
+        await client.SendAsync(Http2Type.Headers, Http2Peer.EndOfHeaders, 1, _get);
+        await client.ReceiveAsync(Http2Type.Data);
+        await client.SendAsync(Http2Type.Ping, 0, 0, new byte[8]);
+        Assert.Equal(Http2Type.Ping, (await client.ReceiveAsync(Http2Type.Ping, Http2Type.ResetStream)).Type);
+
+        Time.Advance(ServerTimeouts.RefusedUpload);
+
+        Assert.Equal((byte)Http2Error.NoError, (await client.ReceiveAsync(Http2Type.ResetStream)).Payload[3]);
+    }
+
+    [Fact]
     public async Task A_new_stream_with_a_lower_ID_ends_the_connection()
     {
         using Http2Peer client = await OpenAsync();

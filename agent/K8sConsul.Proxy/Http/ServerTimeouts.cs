@@ -15,6 +15,9 @@ internal static class ServerTimeouts
     /// <summary>For the caller to take the body of one of the proxy's own responses.</summary>
     public static readonly TimeSpan Reply = TimeSpan.FromSeconds(30);
 
+    /// <summary>For an outsider to stop its HTTP/2 upload after one of the proxy's own responses. Its stream is then reset.</summary>
+    public static readonly TimeSpan RefusedUpload = TimeSpan.FromSeconds(2);
+
     /// <summary>
     /// For an outsider to take the first byte of a response's body. A download that has begun may pause for as long as its route allows.
     /// </summary>

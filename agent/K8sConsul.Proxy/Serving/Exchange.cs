@@ -244,6 +244,10 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
         else if (Response is null)
         {
             await SendAsync(reply, handler.ServesOutsiders);
+            if (handler.ServesOutsiders && HasResponseEnded && caller is Http2Stream && request is { HasBody: true, IsGrpc: false })
+            {
+                await DiscardUploadAsync();
+            }
         }
         else if (Response is { IsGrpc: true, ContentLength: null } && request.Version == MessageVersion.Http2)
         {
@@ -319,6 +323,42 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
         {
             connection.Listener.EndReplyWait();
         }
+    }
+
+    /// <summary>RFC 9113 §8.1 allows a reset right behind the response, but curl 7.88 then drops the response.</summary>
+    private async ValueTask DiscardUploadAsync()
+    {
+        if (!connection.Listener.TryBeginReplyWait())
+        {
+            return;
+        }
+
+        try
+        {
+            long since = runtime.Time.GetTimestamp();
+            while (TryDiscardPart() && !Alarm.HasPassed(since, ServerTimeouts.RefusedUpload))
+            {
+                caller.Flush();
+                await signal.WaitAsync();
+            }
+        }
+        finally
+        {
+            connection.Listener.EndReplyWait();
+        }
+    }
+
+    /// <returns>False if the body has ended.</returns>
+    private bool TryDiscardPart()
+    {
+        BodyState state = caller.Peek(out ReadOnlySpan<byte> data);
+        if (state == BodyState.Data)
+        {
+            caller.Consume(data.Length);
+            signal.Wake();
+        }
+
+        return state is BodyState.Data or BodyState.Waiting;
     }
 
     /// <returns>Whether the response has ended.</returns>
