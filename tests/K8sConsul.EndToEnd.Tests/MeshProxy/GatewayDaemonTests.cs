@@ -41,8 +41,8 @@ public sealed class GatewayDaemonTests : IAsyncLifetime
     {
         string flag = $"-handover-socket={_shell.Directory}/handover";
         await using BackgroundProcess first = Start(flag);
-        await _sidecars.ExpectAsync(_port, Path, 200, string.Empty, [_agent]);
         await UntilHealthyAsync(first);
+        await _sidecars.ExpectAsync(_port, Path, 200, string.Empty, [_agent]);
         ConcurrentQueue<string> failures = [];
         using var stop = new CancellationTokenSource();
         Task<int>[] load =
@@ -140,9 +140,13 @@ public sealed class GatewayDaemonTests : IAsyncLifetime
         return count;
     }
 
+    /// <summary>Unless it waits, a gateway exits if its first connection to the agent takes 3 s, as it can on a busy machine.</summary>
     private BackgroundProcess Start(params string[] flags) => new(
         AgentProcess.Program,
-        ["connect", "proxy", $"-http-addr={_agent.Address}:{_agent.HttpPort}", "-gateway=api", "-register", "-service=edge", .. flags]);
+        [
+            "connect", "proxy", $"-http-addr={_agent.Address}:{_agent.HttpPort}", "-gateway=api", "-register", "-service=edge",
+            "-wait-for-registration", .. flags,
+        ]);
 
     private Task ListenAtAsync(int port) => _agent.PutAsync("config", $$"""
         {"Kind": "api-gateway", "Name": "edge", "Listeners": [{"Name": "web", "Port": {{port}}, "Protocol": "http"}]}
