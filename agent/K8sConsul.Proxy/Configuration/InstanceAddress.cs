@@ -10,4 +10,7 @@ internal sealed record InstanceAddress(EndPoint EndPoint, string Service, string
 
     /// <summary>The name that a terminating gateway has resolved to <see cref="EndPoint"/>; null if the instance has none.</summary>
     public string? HostName { get; init; }
+
+    /// <summary>The application handles the mesh's TLS itself, without a proxy.</summary>
+    public bool IsNative { get; init; }
 }

@@ -26,7 +26,8 @@ internal static class CatalogReader
             (int weight, bool isPassing) = Health(entry);
             bool direct = registration.Member("Proxy").Member("TransparentProxy").Member("DialedDirectly").ValueKind == JsonValueKind.True;
             JsonElement tagged = registration.Member("TaggedAddresses");
-            var address = new InstanceAddress(EndPoints.Dial(host, port), service, datacenter);
+            bool isNative = registration.Member("Connect").Member("Native").ValueKind == JsonValueKind.True;
+            var address = new InstanceAddress(EndPoints.Dial(host, port), service, datacenter) { IsNative = isNative };
             instances.Add(new CatalogInstance(address, weight, isPassing, direct)
             {
                 ServicePort = registration.Member("Proxy").Number("LocalServicePort") ?? 0,

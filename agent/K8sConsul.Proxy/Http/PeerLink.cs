@@ -9,4 +9,7 @@ internal sealed record PeerLink(Link Link, bool IsOwnProxy = false, bool TakesEx
 {
     /// <summary>Bounds how long a certificate is relied on after its handshake.</summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromHours(1);
+
+    /// <summary>The application itself ends the TLS connection. Behind a proxy it has a plain one, and may refuse another scheme.</summary>
+    public bool IsHttps { get; init; }
 }

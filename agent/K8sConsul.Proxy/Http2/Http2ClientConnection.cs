@@ -1,4 +1,3 @@
-using System.Net.Security;
 using K8sConsul.Proxy.Http;
 using K8sConsul.Proxy.Messages;
 using K8sConsul.Proxy.Transport;
@@ -34,9 +33,7 @@ internal sealed class Http2ClientConnection : Http2Connection
     {
         IsOwnProxy = peer.IsOwnProxy;
         PeerStreamsMax = peerStreamsMax;
-
-        // A server may reset a request whose scheme is not that of its connection. Our proxies choose the scheme for each hop.
-        IsHttps = peer is { IsOwnProxy: false, Link.Stream: SslStream };
+        IsHttps = peer.IsHttps;
         _openedAt = _usedAt = time.GetTimestamp();
         Wire.Output.Write(Http2Frame.Preface);
         WriteSettings((Http2Setting.EnablePush, 0));

@@ -76,7 +76,7 @@ internal sealed class Application
                 await link.StartTls().AuthenticateAsClientAsync(TrustedAuthorities.UnverifiedClientOptions(), cancellationToken);
             }
 
-            return new PeerLink(link);
+            return new PeerLink(link) { IsHttps = _config.UsesTls };
         }
         catch (Exception failure) when (Link.IsFailure(failure))
         {

@@ -102,8 +102,9 @@ internal sealed class Instance : Backend
         }
 
         bool isOwnProxy = greeting == Greeting.Http;
-        return new PeerLink(
-            link, isOwnProxy, isOwnProxy && ((SslStream)link.Stream).NegotiatedApplicationProtocol == MeshTls.ExtendedProtocol);
+        bool takesExtensions = isOwnProxy && ((SslStream)link.Stream).NegotiatedApplicationProtocol == MeshTls.ExtendedProtocol;
+        bool isHttps = _cluster.Outside is null ? Address.IsNative : _cluster.Outside is TlsTransport;
+        return new PeerLink(link, isOwnProxy, takesExtensions) { IsHttps = isHttps };
     }
 
     /// <summary>Requests that arrive just after a timeout do not each wait for another one.</summary>
