@@ -54,6 +54,9 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
     public string? CertificateProblem() =>
         GatewayReport.CertificateProblem(Config?.Listeners.OfType<ApiListenerConfig>() ?? [], _certificates);
 
+    /// <inheritdoc cref="JwtVerifiers.LoadKeys"/>
+    public string[] LoadJwtKeys() => _service?.Jwt.LoadKeys() ?? [];
+
     /// <returns>Null before the first snapshot.</returns>
     public ServiceStatus? Status()
     {

@@ -221,11 +221,24 @@ public sealed class ProxyHost : IAsyncDisposable
         NotReady() ?? _services.Select(static service => service.Plane.CertificateProblem()).OfType<string>().FirstOrDefault();
 
     /// <summary>
-    /// Readiness is not enough: the predecessor may still have a certificate whose files are unusable now, and a gateway with a
+    /// Readiness is not enough: the predecessor may still have certificates and JWT keys that cannot be read now, and a gateway with a
     /// misspelled name is ready without any listener.
     /// </summary>
-    private string? WhyUnfitToReplace() =>
-        Problem() ?? (Listeners().All(static listener => listener is MetricsListenerConfig) ? "this one has no listeners" : null);
+    private string? WhyUnfitToReplace()
+    {
+        if (Problem() is { } problem)
+        {
+            return problem;
+        }
+
+        if (Listeners().All(static listener => listener is MetricsListenerConfig))
+        {
+            return "this one has no listeners";
+        }
+
+        string[] providers = [.. _services.SelectMany(static service => service.Plane.LoadJwtKeys())];
+        return providers is [var first, ..] ? $"the keys of the JWT provider {first} cannot be read" : null;
+    }
 
     private IEnumerable<ListenerConfig> Listeners() => _services.SelectMany(static service => service.Plane.Config?.Listeners ?? []);
 

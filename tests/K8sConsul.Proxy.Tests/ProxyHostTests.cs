@@ -209,6 +209,48 @@ public sealed class ProxyHostTests : MeshTest
         folder.Delete(recursive: true);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_successor_takes_over_only_with_the_keys_of_its_JWT_providers(bool recovers)
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "needs Linux");
+        DirectoryInfo folder = Directory.CreateTempSubdirectory();
+        using var issuer = new Jwt.TestIssuer();
+        string keys = "none";
+        int port = await StartServerAsync(context => context.Response.WriteAsync(Volatile.Read(ref keys), context.RequestAborted));
+        string remote = $"'URI':'http://127.0.0.1:{port}','FetchAsynchronously':true";
+        _entries =
+        [
+            Http,
+            "{'Kind':'jwt-provider','Name':'sso','JSONWebKeySet':{'Remote':{" + remote + "}}}",
+            "{'Kind':'service-intentions','Name':'db','JWT':{'Providers':[{'Name':'sso'}]},'Sources':[{'Name':'web','Action':'allow'}]}",
+        ];
+        ProxyOptions options = await OptionsAsync() with { HandoverSocket = Path.Combine(folder.FullName, "handover") };
+        await RunAsync(options, async () =>
+        {
+            await ReadyAsync();
+            using var stop = new CancellationTokenSource();
+            await using var successor = new ProxyHost(options, Log, Time);
+            Task running = successor.RunAsync(stop.Token);
+            await UntilAsync(() => Log.Lines.Any(line => line.Contains("not a JSON Web Key Set")));
+            Assert.False(HasTakenOver());
+            if (recovers)
+            {
+                Volatile.Write(ref keys, issuer.KeySet);
+                await UntilAsync(HasTakenOver);
+                await stop.EndAsync(running);
+                return;
+            }
+
+            Time.Advance(Handover.StartTimeout);
+            await UntilAsync(() => running.IsCompleted);
+            Assert.Contains("JWT provider sso", (await Assert.ThrowsAsync<IOException>(() => running)).Message);
+        });
+
+        folder.Delete(recursive: true);
+    }
+
     [Fact]
     public async Task Without_waiting_an_unknown_registration_is_an_error()
     {
@@ -315,6 +357,8 @@ public sealed class ProxyHostTests : MeshTest
             await stop.EndAsync(running);
         }
     }
+
+    private bool HasTakenOver() => Log.Lines.Any(line => line.Contains("Took over the listeners"));
 
     private async Task ReadyAsync()
     {

@@ -41,6 +41,9 @@ internal sealed class JwtVerifier
 
     public TokenLocations Locations { get; }
 
+    /// <inheritdoc cref="CachedDocument{T}.TryLoad"/>
+    public bool TryLoadKeys() => _keys.TryLoad();
+
     /// <summary>Accepts a request only if it has a token, and all its tokens are valid.</summary>
     /// <param name="tokens">From <see cref="Locations"/>.</param>
     /// <param name="verified">Gets the claims of each valid token.</param>

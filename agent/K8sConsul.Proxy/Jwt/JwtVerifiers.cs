@@ -26,6 +26,10 @@ internal sealed class JwtVerifiers
     public JwtVerifiers Update(IEnumerable<JwtProvider> providers, Func<JwtProvider, JwtVerifier> create) =>
         new(providers.Select(provider => FindUnchanged(provider) ?? create(provider)));
 
+    /// <summary>Starts to fetch the keys that are missing.</summary>
+    /// <returns>The providers that have no keys yet.</returns>
+    public string[] LoadKeys() => [.. _byName.Where(static pair => !pair.Value.TryLoadKeys()).Select(static pair => pair.Key)];
+
     /// <summary>Removes what an application would take for a verified payload. Every request needs this, with or without a token.</summary>
     public void DropPayloadHeaders(HeaderList headers)
     {

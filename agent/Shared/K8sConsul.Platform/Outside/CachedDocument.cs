@@ -67,6 +67,20 @@ public sealed class CachedDocument<T>(Func<Task<T>> fetch, DocumentSchedule sche
         }
     }
 
+    /// <summary>Whether a fetch has ever succeeded. If not, it starts one, unless one runs or has just failed.</summary>
+    public bool TryLoad()
+    {
+        lock (_gate)
+        {
+            if (_copy is null)
+            {
+                _ = JoinOrStart(schedule.PauseWithoutCopy);
+            }
+
+            return _copy is not null;
+        }
+    }
+
     /// <summary>Replaces a document that lacks what the caller needs, such as a new key. It throws if that fetch fails.</summary>
     /// <param name="outdated">From <see cref="GetAsync"/>.</param>
     /// <returns>Null if the rate of fetches allows none now.</returns>
