@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using K8sConsul.Listening;
 using K8sConsul.Posix;
 using K8sConsul.Proxy.Context;
+using K8sConsul.Proxy.Http;
 using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Transport;
 using K8sConsul.Timing;
@@ -18,6 +19,7 @@ internal sealed class Handover(SharedSockets sockets, ProxyRuntime runtime) : IA
     /// <summary>A successor that is not fit to take over by then exits, so that it cannot do so much later, with outdated flags.</summary>
     public static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(1);
 
+    private static readonly TimeSpan _idleNoticeMax = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan _retryInterval = TimeSpan.FromSeconds(1);
 
     private readonly TaskCompletionSource _replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -31,6 +33,10 @@ internal sealed class Handover(SharedSockets sockets, ProxyRuntime runtime) : IA
     public Task Replaced => _replaced.Task;
 
     public bool HasPredecessor => _serving is null;
+
+    /// <summary>Nothing waits for a replaced proxy, so idle connections get most of its drain. They still close in order.</summary>
+    public static TimeSpan IdleNoticeWithin(TimeSpan drainTimeout) => TimeSpan.FromTicks(
+        Math.Clamp((drainTimeout - ServerTimeouts.DrainNotice).Ticks, ServerTimeouts.DrainNotice.Ticks, _idleNoticeMax.Ticks));
 
     /// <summary>Call it before the first listener opens.</summary>
     /// <exception cref="IOException">The socket cannot be created.</exception>

@@ -295,6 +295,7 @@ public sealed class ProxyHost : IAsyncDisposable
         {
             // The successor serves the application's calls, so there is nothing to wait for but the open connections.
             _runtime.Logger.Replaced();
+            _runtime.ReplacedIdleNotice = Handover.IdleNoticeWithin(_options.DrainTimeout);
         }
         else
         {

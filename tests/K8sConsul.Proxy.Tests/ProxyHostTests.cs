@@ -252,6 +252,41 @@ public sealed class ProxyHostTests : MeshTest
     }
 
     [Fact]
+    public async Task A_replaced_proxy_takes_another_request_on_an_idle_connection()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "needs Linux");
+        DirectoryInfo folder = Directory.CreateTempSubdirectory();
+        _entries = [Http];
+        ProxyOptions options = await OptionsAsync();
+        _registered["db"].Apply(Entries(Http), []);
+        options = options with { Sources = [options.Sources[0]], HandoverSocket = Path.Combine(folder.FullName, "handover") };
+        await RunAsync(options with { DrainTimeout = TimeSpan.FromHours(1) }, async () =>
+        {
+            await ReadyAsync();
+            await using Stream open = await ConnectAsync(Web.UpstreamPort);
+            Assert.Equal("200 db GET /", await SendRawAsync(open));
+            await RunAsync(options, async () =>
+            {
+                await UntilAsync(() => Log.Lines.Any(line => line.Contains("has taken over the listeners")));
+                Assert.Equal("200 db GET /", await CallAsync());
+                Time.Advance(TimeSpan.FromSeconds(5));
+
+                Assert.Equal("200 db GET /", await SendRawAsync(open));
+                Assert.Equal("closed", await SendRawAsync(open));
+            });
+        });
+
+        folder.Delete(recursive: true);
+    }
+
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(5, 4)]
+    [InlineData(3600, 30)]
+    public void Idle_connections_close_before_the_drain_ends(int drainSeconds, int noticeSeconds) =>
+        Assert.Equal(noticeSeconds, Handover.IdleNoticeWithin(TimeSpan.FromSeconds(drainSeconds)).TotalSeconds);
+
+    [Fact]
     public async Task Without_waiting_an_unknown_registration_is_an_error()
     {
         _failWith = 404;

@@ -55,6 +55,9 @@ internal sealed class ProxyRuntime : IDiagnostics, IAsyncDisposable
     /// <summary>Null unless the proxy can be replaced by a handover.</summary>
     public SharedSockets? SharedSockets { get; init; }
 
+    /// <summary>How long idle HTTP/1 connections stay open. It is set before the drain if a successor has taken over.</summary>
+    public TimeSpan? ReplacedIdleNotice { get; set; }
+
     public Stream Output { get; init; } = Stream.Null;
 
     public Stream ErrorOutput { get; init; } = Stream.Null;

@@ -15,6 +15,9 @@ internal readonly record struct ClientPolicy
     /// <inheritdoc cref="PeerLink.TakesExtensions"/>
     public bool TakesExtensions { get; init; }
 
+    /// <summary>How long its idle HTTP/1 connection stays open in a drain.</summary>
+    public TimeSpan IdleDrainNotice { get; init; }
+
     /// <summary>How long its connection may stay without a request.</summary>
     public TimeSpan IdleTimeout(bool isUnused) => isUnused && IsOutsider ? ServerTimeouts.FirstRequest : ServerTimeouts.Idle;
 }

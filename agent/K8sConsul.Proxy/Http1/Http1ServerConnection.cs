@@ -145,13 +145,13 @@ internal sealed class Http1ServerConnection(AcceptedConnection connection, Wire 
         Input.HasEnded || (Input.Length == 0 && !isFirst && connection.Draining.IsCancellationRequested && IsDrainNoticeOver());
 
     /// <summary>
-    /// A request that crosses the close would be lost, and outsiders cannot be relied on to repeat it. So a busy client gets the time to
-    /// send another one, whose response tells it to close.
+    /// A request that crosses the close would be lost, and not every client repeats it. So a busy client may get the time to send another
+    /// one, whose response tells it to close.
     /// </summary>
     private bool IsDrainNoticeOver()
     {
         _drainingSince ??= wire.Time.GetTimestamp();
-        return !connection.Policy.IsOutsider || wire.Alarm.HasPassed(_drainingSince.Value, ServerTimeouts.DrainNotice);
+        return wire.Alarm.HasPassed(_drainingSince.Value, connection.Policy.IdleDrainNotice);
     }
 
     /// <param name="refusal">Set if the request is invalid. The connection closes after the response.</param>

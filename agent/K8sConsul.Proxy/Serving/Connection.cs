@@ -74,6 +74,7 @@ internal sealed class Connection(Listener listener, Link link) : AcceptedConnect
         IsLocalApplication = listener.Handler is HttpListenerHandler { ServesLocalApplication: true },
         IsOwnProxy = Caller is { IsOwnProxy: true },
         TakesExtensions = Caller is { TakesExtensions: true },
+        IdleDrainNotice = listener.Runtime.ReplacedIdleNotice ?? (IsFromOutsider ? ServerTimeouts.DrainNotice : TimeSpan.Zero),
     };
 
     /// <summary>Call it before the connection is counted under its address.</summary>
