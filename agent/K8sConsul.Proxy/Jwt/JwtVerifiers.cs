@@ -45,27 +45,16 @@ internal sealed class JwtVerifiers
         }
     }
 
-    /// <summary>Verifies a request's tokens. It then removes the valid ones and adds their payloads, as their providers say.</summary>
+    /// <summary>Verifies a request's tokens, and leaves the request as it is.</summary>
     public async Task<VerifiedTokens> VerifyAsync(MessageHead request, IEnumerable<string> providers, CancellationToken cancellationToken)
     {
-        // Providers may share a location, so all have read the request before one changes it.
         var verified = new VerifiedTokens();
-        List<(JwtVerifier Verifier, string Token)> accepted = [];
         foreach (JwtVerifier verifier in providers.Select(name => _byName.GetValueOrDefault(name)).OfType<JwtVerifier>())
         {
             string[] tokens = verifier.Locations.Find(request);
             List<GoJsonValue> claims = [];
             TokenVerdict verdict = await verifier.VerifyAsync(tokens, claims, cancellationToken);
-            verified.Add(verifier.Provider.Name, verdict, claims);
-            if (verdict.IsAccepted)
-            {
-                accepted.Add((verifier, tokens[0]));
-            }
-        }
-
-        foreach ((JwtVerifier verifier, string token) in accepted)
-        {
-            verifier.Forward(request, token);
+            verified.Add(verifier, verdict, tokens, claims);
         }
 
         return verified;

@@ -1,5 +1,6 @@
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
+using K8sConsul.Proxy.Messages;
 
 namespace K8sConsul.Proxy.Jwt;
 
@@ -9,8 +10,30 @@ internal sealed class VerifiedTokens
     private readonly Dictionary<string, (TokenVerdict Verdict, IReadOnlyList<GoJsonValue> Claims)> _byProvider =
         new(StringComparer.Ordinal);
 
+    private readonly List<(JwtVerifier Verifier, string Token)> _accepted = [];
+
+    /// <summary>The request as it came, for the review after a change of intentions. Null until <see cref="Forward"/> changes it.</summary>
+    public MessageHead? Received { get; private set; }
+
     /// <param name="claims">Those of each token, if the verdict accepts them.</param>
-    public void Add(string provider, TokenVerdict verdict, IReadOnlyList<GoJsonValue> claims) => _byProvider[provider] = (verdict, claims);
+    public void Add(JwtVerifier verifier, TokenVerdict verdict, string[] tokens, IReadOnlyList<GoJsonValue> claims)
+    {
+        _byProvider[verifier.Provider.Name] = (verdict, claims);
+        if (verdict.IsAccepted)
+        {
+            _accepted.Add((verifier, tokens[0]));
+        }
+    }
+
+    /// <summary>Removes the valid tokens from a request that is allowed, and adds their payloads, as their providers say.</summary>
+    public void Forward(MessageHead request)
+    {
+        foreach ((JwtVerifier verifier, string token) in _accepted)
+        {
+            Received ??= request.Copy();
+            verifier.Forward(request, token);
+        }
+    }
 
     /// <summary>Lifts a deny that only lacks tokens, or adds to its reason why these do not suffice.</summary>
     public IntentionDecision Resolve(IntentionDecision decision)

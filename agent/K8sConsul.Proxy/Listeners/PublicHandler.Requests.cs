@@ -37,7 +37,7 @@ internal sealed partial class PublicHandler
             return interruption;
         }
 
-        // 5. Add the caller's identity and the trace. These are the last changes, so intentions judge what the application receives.
+        // 5. Add the caller's identity and the trace. Intentions judge what the application receives, and also the tokens.
         if (config.ForwardsClientCert)
         {
             exchange.Request.Headers.Add("x-forwarded-client-cert"u8, caller.ClientCertHeader);
@@ -96,8 +96,14 @@ internal sealed partial class PublicHandler
         lock (exchange.Connection.ReviewLock)
         {
             var request = new RequestView(exchange.Request, joinsHeaders: true);
-            return Current(exchange.Connection)?.Allows(caller, request, exchange.Tokens) == true
-                && exchange.Connection.Requests.Add(exchange);
+            if (Current(exchange.Connection)?.Allows(caller, request, exchange.Tokens) != true)
+            {
+                return false;
+            }
+
+            // Only now, or a permission that matches the place of a token would be skipped together with its claims.
+            exchange.Tokens?.Forward(exchange.Request);
+            return exchange.Connection.Requests.Add(exchange);
         }
     }
 
@@ -106,7 +112,8 @@ internal sealed partial class PublicHandler
         // A copy, because an interruption can complete requests on this thread.
         foreach (Exchange request in connection.Requests.ToArray())
         {
-            if (connection.Requests.Contains(request) && !Allows(caller, request.View, request.Tokens))
+            var received = new RequestView(request.Tokens?.Received ?? request.Request);
+            if (connection.Requests.Contains(request) && !Allows(caller, received, request.Tokens))
             {
                 request.Interrupt(LocalReply.Denied);
             }

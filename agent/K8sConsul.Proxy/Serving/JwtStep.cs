@@ -40,16 +40,21 @@ internal static class JwtStep
         }
 
         TokenVerdict verdict = exchange.Tokens!.Judge(filter);
-        LocalReply? refusal = verdict.Outcome switch
+        if (verdict.IsAccepted)
         {
-            TokenOutcome.Accepted => null,
+            exchange.Tokens.Forward(exchange.Request);
+            return null;
+        }
+
+        LocalReply refusal = verdict.Outcome switch
+        {
             TokenOutcome.NoToken => _noToken,
             TokenOutcome.Invalid => _invalidToken,
             TokenOutcome.LacksClaim => LocalReply.Denied,
             TokenOutcome.NoKeys => _noKeys,
             _ => LocalReply.InvalidRoute,
         };
-        return refusal?.Because(verdict.Reason);
+        return refusal.Because(verdict.Reason);
     }
 
     private static LocalReply Unauthorized(string text, string challenge) =>

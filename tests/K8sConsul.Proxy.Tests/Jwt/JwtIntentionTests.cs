@@ -30,6 +30,22 @@ public sealed class JwtIntentionTests : MeshTest
         Assert.DoesNotContain(Log.Lines, line => line.Contains("eyJ", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task A_permission_sees_the_token_and_the_application_does_not()
+    {
+        using var issuer = new TestIssuer();
+        await AddServiceAsync(context =>
+        {
+            context.Response.StatusCode = context.Request.Headers.ContainsKey("Authorization") ? 400 : 200;
+            return Task.CompletedTask;
+        });
+        Apply(Http, Provider(issuer.InlineKeys), Intentions(BearersAreAdmins("allow")));
+
+        Assert.Equal(Denied, await CallAsync("GET /", issuer.Bearer("'role':'user'")));
+        Assert.Equal("200 ", await CallAsync("GET /", issuer.Bearer("'role':'admin'")));
+        Assert.Equal("200 ", await CallAsync("GET /"));
+    }
+
     [Theory]
     [InlineData(Sso + ",'Sources':[{'Name':'api','Action':'allow'}]", false)]
     [InlineData(Sso + ",'Sources':[{'Name':'*','Action':'allow'},{'Name':'web','Action':'deny'}]", true)]
@@ -77,9 +93,11 @@ public sealed class JwtIntentionTests : MeshTest
     }
 
     [Theory]
-    [InlineData("'role':'admin'", "200 ")]
-    [InlineData("'role':'user'", Denied)]
-    public async Task A_new_requirement_ends_the_requests_whose_tokens_do_not_meet_it(string claims, string expected)
+    [InlineData("'role':'admin'", null, "200 ")]
+    [InlineData("'role':'user'", null, Denied)]
+    [InlineData("'role':'admin'", "deny", "200 ")]
+    [InlineData("'role':'user'", "allow", Denied)]
+    public async Task A_new_requirement_ends_the_requests_whose_tokens_do_not_meet_it(string claims, string? others, string expected)
     {
         using var issuer = new TestIssuer();
         var arrived = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -93,7 +111,7 @@ public sealed class JwtIntentionTests : MeshTest
         Task<string> call = CallAsync("GET /", issuer.Bearer(claims));
         await arrived.Task.InTimeAsync();
 
-        Apply(Http, Provider(issuer.InlineKeys), Intentions($"{Admins},{AllowWeb}"));
+        Apply(Http, Provider(issuer.InlineKeys), Intentions(others is null ? $"{Admins},{AllowWeb}" : BearersAreAdmins(others)));
         released.SetResult();
 
         Assert.Equal(expected, await call);
@@ -164,6 +182,11 @@ public sealed class JwtIntentionTests : MeshTest
 
         Assert.Equal("200 db GET /", await CallAsync("GET /", issuer.Bearer()));
     }
+
+    /// <param name="others">The action for requests without the header of a token.</param>
+    private static string BearersAreAdmins(string others) =>
+        "'Sources':[{'Name':'web','Permissions':[{'Action':'allow','HTTP':{'Header':[{'Name':'Authorization','Present':true}]},"
+        + Admins + "},{'Action':'" + others + "','HTTP':{'PathPrefix':'/'}}]}]";
 
     private static string Provider(string members) => "{'Kind':'jwt-provider','Name':'sso'," + members + "}";
 

@@ -257,6 +257,8 @@ public sealed class VerifierTests : IDisposable
     private async Task<TokenVerdict> JudgeAsync(MessageHead request, string providers = "{'Name':'sso'}")
     {
         JwtFilter filter = Parse<JwtFilter>($"'Providers':[{providers}]");
-        return (await _verifiers.VerifyAsync(request, JwtReferences.Of([filter]), CancellationToken.None).InTimeAsync()).Judge(filter);
+        VerifiedTokens tokens = await _verifiers.VerifyAsync(request, JwtReferences.Of([filter]), CancellationToken.None).InTimeAsync();
+        tokens.Forward(request);
+        return tokens.Judge(filter);
     }
 }
