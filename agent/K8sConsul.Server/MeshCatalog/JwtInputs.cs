@@ -20,6 +20,12 @@ internal static class JwtInputs
         return providers.Length == 0 ? [] : [new ProxyInput(ProxyInput.JwtProviders, query.Service, providers)];
     }
 
+    /// <summary>Adds the <see cref="PayloadHeaderGuard"/> to the intentions of a proxy that is too old to verify tokens.</summary>
+    public static ProxyInput Guarded(ProxyInput input, ProxyQuery query, bool allowsByDefault, IConfigEntries entries) =>
+        query.Format < FormatVersion.Release22 && input.Kind is ProxyInput.Intentions or ProxyInput.Link
+            ? input with { Entries = PayloadHeaderGuard.AddTo(input.Entries, input.Service, allowsByDefault, entries) }
+            : input;
+
     /// <summary>Consul's rule, by which the token of every proxy may read providers.</summary>
     public static bool AreVisibleTo(Authorizer authorizer) =>
         authorizer.May(AclAccess.Read, AclResource.Mesh, string.Empty) || authorizer.MayAny(AclAccess.Write, AclResource.Service);

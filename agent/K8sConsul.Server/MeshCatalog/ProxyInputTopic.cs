@@ -74,7 +74,7 @@ internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Top
             .. upstreams,
         ];
         ulong index = Math.Max(state.MeshIndex(), Math.Max(peersIndex, linksIndex));
-        return (index, [.. inputs.Select(input => ForReader(input, query))]);
+        return (index, [.. inputs.Select(input => ForReader(JwtInputs.Guarded(input, query, allowsByDefault, entries), query))]);
     }
 
     protected override (ulong Index, IReadOnlyList<ProxyInput> Records) Read(StateSnapshot state, string subject, WatchSet watches) =>

@@ -49,6 +49,25 @@ public sealed class JwtFeedTests(MeshAgents agents) : IClassFixture<MeshAgents>
         Assert.Equal("first", await IssuersOfGatewayAsync("api-gateway"));
     }
 
+    [Theory]
+    [InlineData("client", "sidecar-proxy")]
+    [InlineData("server", "gateway")]
+    public async Task Only_an_older_proxy_gets_a_deny_for_the_header_of_the_payload(string role, string proxy)
+    {
+        await ProtectServiceAsync();
+        await WriteAsync($"'Kind':'jwt-provider','Name':'{_db}','JSONWebKeySet':{{'Local':{{'Filename':'/keys'}}}},"
+            + "'Forwarding':{'HeaderName':'X-User'}");
+        await WriteAsync($"'Kind':'service-intentions','Name':'{_db}','Sources':[{{'Name':'web','Permissions':["
+            + $"{{'Action':'allow','HTTP':{{'PathPrefix':'/admin'}},{Jwt}}}]}}]");
+        await WriteAsync($"'Kind':'terminating-gateway','Name':'{_db}-gateway','Services':[{{'Name':'{_db}'}}]");
+        await agents[role].JsonAsync("PUT agent/service/register", new { Name = _db, Connect = new { SidecarService = new { } } });
+        await agents[role].JsonAsync("PUT agent/service/register", new { Name = _db + "-gateway", Kind = "terminating-gateway", Port = 1 });
+        string path = $"GET agent/connect/proxy-config/{_db}-{proxy}?format-version=";
+
+        Assert.Contains("X_User", (await agents[role].JsonAsync(path + "8")).ToJsonString(), StringComparison.Ordinal);
+        Assert.DoesNotContain("X_User", (await agents[role].JsonAsync(path + "9")).ToJsonString(), StringComparison.Ordinal);
+    }
+
     private static string IssuersOf(JsonNode config) => string.Join(' ', config["Entries"]!.AsArray()
         .Where(static entry => entry.Text("Kind") == "jwt-provider")
         .Select(static entry => entry.Text("Issuer")));
