@@ -104,6 +104,20 @@ public sealed class JwtTests
     public void A_provider_in_use_cannot_be_deleted(string user, string error) =>
         AssertError(error, ConfigEntryGraph.CheckDelete(Entries(Provider, user), "jwt-provider", "sso"));
 
+    [Fact]
+    public void An_imported_provider_without_effect_can_be_deleted() =>
+        Assert.Null(ConfigEntryGraph.CheckDelete(Entries("jwt-provider sso 'Issuer':'a'", ForAll), "jwt-provider", "sso"));
+
+    [Fact]
+    public void A_source_can_be_removed_from_an_imported_entry_that_lacks_its_provider_and_HTTP()
+    {
+        ConfigEntrySet stored = Entries(
+            "service-intentions db " + Sso + ",'Sources':[{'Name':'web','Action':'allow'},{'Name':'api','Action':'allow'}]");
+
+        Assert.Null(ConfigEntryGraph.CheckWrite(stored, Entry(ForAll)));
+        AssertError("does not exist", ConfigEntryGraph.CheckWrite(stored, Entry(ForAll.Replace("sso", "new", StringComparison.Ordinal))));
+    }
+
     /// <summary>The default is allow. The result is the verdict without tokens, or the providers whose tokens would allow.</summary>
     [Theory]
     [InlineData("", "GET /open", "allow")]

@@ -16,7 +16,7 @@ public static class ConfigEntryGraph
     /// <summary>The reason to refuse writing a valid entry into <paramref name="entries"/>, or null.</summary>
     public static string? CheckWrite(IConfigEntries entries, ConfigEntry entry) => entry switch
     {
-        ServiceIntentionsEntry intentions => Intentions(entries, intentions) ?? JwtProvidersExist(entries, intentions),
+        ServiceIntentionsEntry intentions => Permissions(entries, intentions) ?? NewJwtRequirements(entries, intentions),
         IngressGatewayEntry gateway => Ingress(entries, gateway, static _ => true),
         OpaqueEntry { Kind: ApiGateway or HttpRoute } written =>
             GatewaySizeRules.CheckWrite(entries, new Changed(entries, entry.Kind, entry.Name, entry), written),
@@ -24,19 +24,29 @@ public static class ConfigEntryGraph
     };
 
     /// <summary>The reason to refuse a deletion, or null.</summary>
-    public static string? CheckDelete(IConfigEntries entries, string kind, string name) =>
-        entries.Find(kind, name) is null
-            ? null
-            : JwtProviderUsers(entries, kind, name) ?? Dependents(entries, kind, name, replacement: null);
+    public static string? CheckDelete(IConfigEntries entries, string kind, string name) => entries.Find(kind, name) switch
+    {
+        null => null,
 
-    private static string? JwtProvidersExist(IConfigEntries entries, ServiceIntentionsEntry intentions) =>
-        Each(JwtReferences.Of(intentions), name => When(
-            entries.Find(ConfigEntryKinds.JwtProvider, name) is null, $"Referenced JWT Provider does not exist. Provider Name: {name}"));
+        // An imported provider that no proxy uses has no effect, and can be deleted like any such entry.
+        { } entry when JwtProvider.Of(entry) is not null => JwtProviderUsers(entries, name),
+        _ => Dependents(entries, kind, name, replacement: null),
+    };
 
-    /// <summary>Routes do not count, because all their references may dangle.</summary>
-    private static string? JwtProviderUsers(IConfigEntries entries, string kind, string name) => kind != ConfigEntryKinds.JwtProvider
-        ? null
-        : Each(entries.OfKind(ServiceIntentions), intentions => When(
+    /// <summary>What the stored entry already requires is not checked, so that a source can be removed from an imported one.</summary>
+    private static string? NewJwtRequirements(IConfigEntries entries, ServiceIntentionsEntry intentions)
+    {
+        var stored = entries.Find(ServiceIntentions, intentions.Name) as ServiceIntentionsEntry ?? new();
+        IEnumerable<string> added = JwtReferences.Of(intentions).Except(JwtReferences.Of(stored), StringComparer.Ordinal);
+        return (stored.Jwt is { Providers.Count: > 0 } ? null : JwtProtocol(entries, intentions))
+            ?? Each(added, name => When(
+                entries.Find(ConfigEntryKinds.JwtProvider, name) is null,
+                $"Referenced JWT Provider does not exist. Provider Name: {name}"));
+    }
+
+    /// <summary>Consul's rule. Routes do not count, because all their references may dangle.</summary>
+    private static string? JwtProviderUsers(IConfigEntries entries, string name) =>
+        Each(entries.OfKind(ServiceIntentions), intentions => When(
             JwtReferences.Of(intentions).Contains(name, StringComparer.Ordinal),
             $"cannot delete jwt provider config entry referenced by an intention. Provider name: {name}, destination: {intentions.Name}"));
 
@@ -91,17 +101,21 @@ public static class ConfigEntryGraph
     private static string? Compile(IConfigEntries entries, string service) =>
         ChainCompiler.TryCompile(entries, new ChainRequest(service, "dc1", "consul"), out _, out string? error) ? null : error;
 
-    private static string? Intentions(IConfigEntries entries, ServiceIntentionsEntry entry)
+    private static string? Intentions(IConfigEntries entries, ServiceIntentionsEntry entry) =>
+        Permissions(entries, entry) ?? JwtProtocol(entries, entry);
+
+    private static string? Permissions(IConfigEntries entries, ServiceIntentionsEntry entry) =>
+        entry.Sources.Any(static source => source.Permissions.Count > 0) ? NeedHttp(entries, entry, "L7 intentions permissions") : null;
+
+    private static string? JwtProtocol(IConfigEntries entries, ServiceIntentionsEntry entry) =>
+        entry.Jwt is { Providers.Count: > 0 } ? NeedHttp(entries, entry, "a JWT requirement") : null;
+
+    private static string? NeedHttp(IConfigEntries entries, ServiceIntentionsEntry entry, string feature)
     {
         string protocol = entries.ProtocolOf(entry.Name);
-        if (ServiceProtocols.IsHttp(protocol))
-        {
-            return null;
-        }
-
-        string conflict = $"service {Quote(entry.Name)} has protocol {Quote(protocol)}, which is incompatible with";
-        return When(entry.Sources.Any(static source => source.Permissions.Count > 0), $"{conflict} L7 intentions permissions")
-            ?? When(entry.Jwt is { Providers.Count: > 0 }, $"{conflict} a JWT requirement");
+        return When(
+            !ServiceProtocols.IsHttp(protocol),
+            $"service {Quote(entry.Name)} has protocol {Quote(protocol)}, which is incompatible with {feature}");
     }
 
     private static string? Ingress(IConfigEntries entries, IngressGatewayEntry gateway, Func<string, bool> isAffected) =>
