@@ -50,7 +50,9 @@ internal sealed partial class EntryDowngrader(string readers, ILogger logger)
             }
         }
 
-        return downgrade;
+        return downgrade is { DeniesGatewayTraffic: true, Entry: { } older }
+            ? downgrade with { Entry = PathSpellingGuard.AddTo(older) }
+            : downgrade;
     }
 
     [LoggerMessage(1283, LogLevel.Warning, "older {Readers} get config entries without a setting that they cannot read; upgrade them: "

@@ -18,6 +18,7 @@ public sealed class EarlierGatewayTests
             {"Kind": "api-gateway", "Name": "edge", "Listeners": [{"Name": "web", "Port": {{port}}, "Protocol": "http"}]}
             """);
         await agent.PutAsync("config", Route("restricted", """{"AllowedAddresses": ["192.0.2.1"]}"""));
+        await agent.PutAsync("config", Route(string.Empty, "{}"));
         await agent.PutAsync("config", Route("limited", """{"Limits": {"MaxRequestBytes": 1}, "CORS": {"AllowOrigins": ["*"]}}"""));
         string command = $"connect proxy -http-addr {agent.Address}:{agent.HttpPort} -gateway api -register -service edge";
         await using var gateway = new BackgroundProcess(Release.Previous.Program, command.Split(' '));
@@ -28,14 +29,18 @@ public sealed class EarlierGatewayTests
         using HttpResponseMessage restricted = await client.GetAsync($"http://127.0.0.1:{port}/restricted");
         using HttpResponseMessage limited = await client.GetAsync($"http://127.0.0.1:{port}/limited");
 
+        using HttpResponseMessage respelled = await client.GetAsync($"http://127.0.0.1:{port}//restricted");
+        using HttpResponseMessage other = await client.GetAsync($"http://127.0.0.1:{port}/a%20b");
         Assert.Equal(HttpStatusCode.InternalServerError, restricted.StatusCode);
+        Assert.Equal(HttpStatusCode.InternalServerError, respelled.StatusCode);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, other.StatusCode);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, limited.StatusCode);
         await Eventually.TrueAsync(
             () => agent.Log.Contains("do not serve a route or port", StringComparison.Ordinal), "the server warns of the gateway");
     }
 
     private static string Route(string name, string filters) => $$"""
-        {"Kind": "http-route", "Name": "{{name}}", "Parents": [{"Name": "edge"}], "Rules": [
+        {"Kind": "http-route", "Name": "to-{{name}}", "Parents": [{"Name": "edge"}], "Rules": [
           {"Matches": [{"Path": {"Match": "prefix", "Value": "/{{name}}"} }], "Filters": {{filters}}, "Services": [{"Name": "api"}]}]}
         """;
 }

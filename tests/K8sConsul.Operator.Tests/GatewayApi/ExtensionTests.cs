@@ -152,8 +152,10 @@ public sealed class ExtensionTests
         gzip.CopyTo(json);
 
         GatewayModel written = MeshJson.Parse<GatewayModel>(json.ToArray());
-        Assert.Equal([true, false], written.Listeners[0].Hosts[0].Rules.Select(rule => rule.Error.Length > 0));
-        Assert.All(GatewayModelGuard.Open(written).Listeners[0].Hosts[0].Rules, rule => Assert.Empty(rule.Error));
+        Assert.NotEmpty(written.Listeners[0].Hosts[0].Rules[0].Match.PathRegex);
+        Assert.Equal([true, true, false], written.Listeners[0].Hosts[0].Rules.Select(rule => rule.Error.Length > 0));
+        GatewayModel opened = PathSpellingGuard.RemoveFrom(GatewayModelGuard.Open(written));
+        Assert.All(opened.Listeners[0].Hosts[0].Rules, rule => Assert.Empty(rule.Error));
     }
 
     private static string Hostnames(int count) => string.Join(", ", Enumerable.Range(0, count).Select(index => $"h{index}.a.org"));

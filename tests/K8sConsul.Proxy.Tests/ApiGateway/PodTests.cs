@@ -172,11 +172,13 @@ public sealed class PodTests : GatewayTest
     [Fact]
     public void A_rule_that_is_closed_for_older_gateways_is_served()
     {
-        var model = new GatewayModel { Listeners = [new() { Hosts = [new() { Rules = [new() { AllowedAddresses = ["::1"] }] }] }] };
+        GatewayHost host = new() { Rules = [new() { AllowedAddresses = ["::1"] }] };
+        GatewayModel model = PathSpellingGuard.AddTo(
+            new GatewayModel { Listeners = [new() { Protocol = GatewayListener.Http, Hosts = [host] }] });
 
         GatewayModel read = ModelReader.Parse(Compress(MeshJson.Serialize(GatewayModelGuard.Protect(model))));
 
-        Assert.Empty(read.Listeners[0].Hosts[0].Rules[0].Error);
+        Assert.Empty(Assert.Single(read.Listeners[0].Hosts[0].Rules).Error);
     }
 
     [Fact]

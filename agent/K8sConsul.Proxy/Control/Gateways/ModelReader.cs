@@ -62,7 +62,8 @@ internal sealed class ModelReader(ConfigMapGateway gateway, ProxyRuntime runtime
         }
 
         return json.Length > 0
-            ? GatewayModelGuard.Open(MeshJson.Parse<GatewayModel>(json.GetBuffer().AsSpan(0, (int)json.Length)))
+            ? PathSpellingGuard.RemoveFrom(
+                GatewayModelGuard.Open(MeshJson.Parse<GatewayModel>(json.GetBuffer().AsSpan(0, (int)json.Length))))
             : throw new InvalidDataException("there is no model");
     }
 

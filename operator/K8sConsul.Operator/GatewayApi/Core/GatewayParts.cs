@@ -45,7 +45,7 @@ internal sealed class GatewayParts(GatewayPlan plan)
 
     private string Name => plan.Parts.Name;
 
-    private byte[] ModelJson => field ??= MeshJson.Serialize(GatewayModelGuard.Protect(plan.Model));
+    private byte[] ModelJson => field ??= MeshJson.Serialize(GatewayModelGuard.Protect(PathSpellingGuard.AddTo(plan.Model)));
 
     private Dictionary<string, string> Selector => new(StringComparer.Ordinal) { [SelectorLabel] = Name };
 
