@@ -25,6 +25,15 @@ public sealed class RateLimitTests : MeshTest
     }
 
     [Fact]
+    public async Task No_spelling_of_a_path_evades_the_limit_of_its_route()
+    {
+        await AddServiceAsync();
+        Apply(Http, Limits("'Routes':[{'PathExact':'/report','RequestsPerSecond':1},{'PathPrefix':'/','RequestsPerSecond':9}]"));
+
+        Assert.Equal("200 429 429 429 200", await StatusesAsync("/report", "//report", "/report;a", "/%2Freport", "//other"));
+    }
+
+    [Fact]
     public async Task A_denied_request_takes_no_token()
     {
         await AddServiceAsync();

@@ -40,18 +40,33 @@ internal sealed class InboundRateLimits
         return new InboundRateLimits(service, limits.InstanceLevel);
     }
 
+    /// <summary>A route also takes the other spellings of its paths, or <c>//report</c> would evade its limit.</summary>
     /// <returns>Null if no limit applies to the request.</returns>
     public RateLimit? For(RequestView request)
     {
+        string[] readings = _routes.Length > 0 ? PathReadings.Of(request.Path) : [];
         foreach ((HttpMatcher matcher, RateLimit limit) in _routes)
         {
-            if (matcher.Matches(request))
+            if (matcher.Matches(request) || MatchesOneOf(readings, matcher, request))
             {
                 return limit;
             }
         }
 
         return _others;
+    }
+
+    private static bool MatchesOneOf(string[] readings, HttpMatcher matcher, RequestView request)
+    {
+        foreach (string path in readings)
+        {
+            if (matcher.Matches(new PathReadingView(request, path)))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private static RateLimit PerSecond(string scope, int requests, int burst) =>

@@ -1,7 +1,6 @@
 using K8sConsul.Mesh;
-using K8sConsul.Proxy.Messages;
 
-namespace K8sConsul.Proxy.Gateways.Api;
+namespace K8sConsul.Proxy.Messages;
 
 /// <summary>A request with one of the <see cref="PathReadings"/> in place of its path.</summary>
 internal readonly struct PathReadingView(RequestView request, string path) : IHttpRequestView
