@@ -16,7 +16,8 @@ internal static class TrustedForwarding
         "Forwarded", "Forwarded-For", "X-Forwarded", "X-Forwarded-For", "X-Original-Forwarded-For", "X-Real-IP", "X-Client-IP", "Client-IP",
         "True-Client-IP", "X-Cluster-Client-IP", "CF-Connecting-IP", "Fastly-Client-IP", "X-Envoy-External-Address",
         "X-Forwarded-Proto", "X-Forwarded-Protocol", "X-Forwarded-Scheme", "X-Forwarded-Ssl", "X-Scheme", "X-Url-Scheme", "Front-End-Https",
-        "X-Forwarded-Host", "X-Forwarded-Server", "X-Forwarded-Port", "X-Forwarded-Prefix",
+        "X-Forwarded-Host", "X-Forwarded-Server", "X-Forwarded-Port", "X-Forwarded-Prefix", "X-Host", "X-Original-Host",
+        "X-Original-URL", "X-Original-URI", "X-Rewrite-URL", "X-Envoy-Original-Path",
     ];
 
     public static bool IsFromProxy(Connection connection, AddressRanges? trusted) =>

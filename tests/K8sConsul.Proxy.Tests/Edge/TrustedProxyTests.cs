@@ -50,6 +50,19 @@ public sealed class TrustedProxyTests : EdgeTest
     [Theory]
     [InlineData(Api)]
     [InlineData(Ingress)]
+    public async Task No_header_names_another_host_or_path_than_the_rules_have_seen(string kind)
+    {
+        await StartAsync(kind, _trusting);
+        string[] names = ["X-Host", "X-Original-Host", "X-Original-URL", "X_Original_URI", "X-Rewrite-URL", "X-Envoy-Original-Path"];
+        string forged = string.Concat(names.Select(name => $"{name}: /admin\r\n"));
+
+        Assert.Equal("200 - - - - - -", await CallFromAsync(Stranger, $"GET /{string.Join('/', names)}", forged));
+        Assert.Equal("200 - - - - - -", await CallFromAsync(Balancer, $"GET /{string.Join('/', names)}", forged));
+    }
+
+    [Theory]
+    [InlineData(Api)]
+    [InlineData(Ingress)]
     public async Task Without_settings_the_gateway_appends_and_adds_nothing_else(string kind)
     {
         await StartAsync(kind, forwarding: null);
