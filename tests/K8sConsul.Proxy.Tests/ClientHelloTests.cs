@@ -54,6 +54,19 @@ public sealed class ClientHelloTests
         Assert.Equal(sent, read);
     }
 
+    [Fact]
+    public async Task A_health_check_that_ends_with_a_reset_has_no_hello_and_is_no_failure()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        await using NetworkStream client = await MeshTest.ConnectAsync(((IPEndPoint)listener.LocalEndpoint).Port);
+        using var link = new Link(await listener.AcceptSocketAsync());
+
+        client.Socket.Close(timeout: 0);
+
+        Assert.True((await ClientHello.PeekAsync(link.Plain, CancellationToken.None).AsTask().InTimeAsync()).IsEmpty);
+    }
+
     [Theory]
     [InlineData("1603010000", "malformed")]
     [InlineData("1603014001", "malformed")]

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using System.Net.Sockets;
 using System.Text;
 using K8sConsul.Proxy.Transport;
 
@@ -29,15 +30,23 @@ internal static class ClientHello
     public static async ValueTask<ReadOnlyMemory<byte>> PeekAsync(SocketStream stream, CancellationToken cancellationToken)
     {
         var records = new HelloRecords();
-        while (await stream.PeekAsync(records.BytesNeeded, cancellationToken) is { IsEmpty: false } received)
+        try
         {
-            if (records.TryJoin(received, out ReadOnlyMemory<byte> hello))
+            while (await stream.PeekAsync(records.BytesNeeded, cancellationToken) is { IsEmpty: false } received)
             {
-                return hello;
+                if (records.TryJoin(received, out ReadOnlyMemory<byte> hello))
+                {
+                    return hello;
+                }
             }
-        }
 
-        return ReadOnlyMemory<byte>.Empty;
+            return ReadOnlyMemory<byte>.Empty;
+        }
+        catch (IOException failure) when (failure.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionReset })
+        {
+            // HAProxy ends its health checks with a reset.
+            return ReadOnlyMemory<byte>.Empty;
+        }
     }
 
     public static bool IsHandshake(ReadOnlySpan<byte> record) => record is [HelloRecords.HandshakeType, ..];
