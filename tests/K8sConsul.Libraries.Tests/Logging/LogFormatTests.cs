@@ -43,6 +43,19 @@ public sealed class LogFormatTests
             Lines(json: true, "agent.dns", WriteAll));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Times_are_written_in_UTC_as_in_RFC_3339(bool json)
+    {
+        var time = new DateTimeOffset(2027, 1, 6, 22, 6, 5, TimeSpan.FromHours(2));
+
+        string line = Lines(json, "agent", log => log.Renewed(time.UtcDateTime, time.AddDays(1)));
+
+        Assert.Contains("2027-01-06T20:06:05Z", line, StringComparison.Ordinal);
+        Assert.Contains("2027-01-07T20:06:05Z", line, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Json_escapes_what_Go_escapes()
     {

@@ -18,6 +18,9 @@ internal static partial class TestLines
     [LoggerMessage(EventId = 4, Level = LogLevel.Error, Message = "Error starting agent: error={Error}")]
     public static partial void ErrorStarting(this ILogger logger, string error);
 
+    [LoggerMessage(EventId = 99, Level = LogLevel.Information, Message = "renewed: from={From} until={Until}")]
+    public static partial void Renewed(this ILogger logger, DateTime from, DateTimeOffset until);
+
     [LoggerMessage(EventId = 5, Level = LogLevel.Debug, Message = "(LAN) joining: lan_addresses={Addresses} wait={Wait} count={Count} ok={Ok}")]
     public static partial void Joining(this ILogger logger, string[] addresses, TimeSpan wait, int count, bool ok);
 

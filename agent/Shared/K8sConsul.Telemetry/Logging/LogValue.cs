@@ -16,6 +16,8 @@ internal static class LogValue
             string text => text,
             bool flag => flag ? "true" : "false",
             TimeSpan span => GoDuration.Format(span),
+            DateTimeOffset time => time.UtcDateTime.ToString("s", CultureInfo.InvariantCulture) + "Z",
+            DateTime time => ToText(new DateTimeOffset(time.ToUniversalTime())),
             double real => GoReal.Format(real),
             float real => GoReal.Format(real),
             Exception failure => failure.Message,
