@@ -1,3 +1,4 @@
+using K8sConsul.Mesh.ApiEntries;
 using static K8sConsul.Mesh.Tests.Samples;
 
 namespace K8sConsul.Mesh.Tests;
@@ -103,6 +104,17 @@ public sealed class JwtTests
     [InlineData("service-intentions db 'Sources':{'Name':'sso','Action':'allow'}", "")]
     public void A_provider_in_use_cannot_be_deleted(string user, string error) =>
         AssertError(error, ConfigEntryGraph.CheckDelete(Entries(Provider, user), "jwt-provider", "sso"));
+
+    [Theory]
+    [InlineData(AllHttp, true)]
+    [InlineData("jwt-provider sso 'Issuer':'a'", true)]
+    [InlineData(Provider, false)]
+    public void The_status_of_a_route_names_a_missing_or_invalid_provider(string stored, bool isNamed)
+    {
+        ConfigEntry route = Entry("http-route r 'Rules':{'Filters':{" + Sso + "},'Services':{'Name':'api'}}");
+
+        Assert.Equal(isNamed, Text(route.WithStatus(Entries(stored))).Contains("JWTProviderNotFound", StringComparison.Ordinal));
+    }
 
     [Fact]
     public void An_imported_provider_without_effect_can_be_deleted() =>

@@ -42,11 +42,19 @@ public static class ApiEntryStatus
             yield return Met("Accepted", "route is valid");
         }
 
+        if (JwtReferences.Of(route.Rules.Select(static rule => rule.Jwt)).FirstOrDefault(name => !IsProvider(name, entries)) is { } missing)
+        {
+            yield return Unmet("ResolvedRefs", "JWTProviderNotFound", $"there is no valid jwt-provider entry {Quote(missing)}");
+        }
+
         foreach (EntryReference parent in route.Parents)
         {
             yield return Bound(route, parent, ApiGatewayEntries.Find(parent.Name, entries)) with { Resource = parent };
         }
     }
+
+    private static bool IsProvider(string name, IConfigEntries entries) =>
+        entries.Find(ConfigEntryKinds.JwtProvider, name) is { } entry && JwtProvider.Of(entry) is not null;
 
     private static EntryCondition Bound(RouteEntry route, EntryReference parent, ApiGatewayEntries? gateway)
     {
