@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Transport;
 
@@ -51,6 +52,16 @@ internal static class ForwardedClaims
     }
 
     /// <summary>Some load balancers add the client's port. Without one, it is zero.</summary>
-    private static IPEndPoint? ParseHop(ReadOnlySpan<char> text) =>
-        !text.Contains('%') && IPEndPoint.TryParse(text, out IPEndPoint? hop) ? EndPoints.Unmap(hop) : null;
+    private static IPEndPoint? ParseHop(ReadOnlySpan<char> text)
+    {
+        if (text.Contains('%') || !IPEndPoint.TryParse(text, out IPEndPoint? hop))
+        {
+            return null;
+        }
+
+        // .NET also reads octal and shortened forms of IPv4.
+        ReadOnlySpan<char> address = text.Contains(':') ? text[..text.IndexOf(':')] : text;
+        bool isUsual = hop.AddressFamily != AddressFamily.InterNetwork || address.Equals(hop.Address.ToString(), StringComparison.Ordinal);
+        return isUsual ? EndPoints.Unmap(hop) : null;
+    }
 }

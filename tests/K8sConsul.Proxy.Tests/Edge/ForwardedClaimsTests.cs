@@ -18,6 +18,8 @@ public sealed class ForwardedClaimsTests
     [InlineData("1.2.3.4, unknown, 10.0.0.1", "? 10.0.0.1:0")]
     [InlineData("1.2.3.4,", "?")]
     [InlineData("fd00::1%eth0", "?")]
+    [InlineData("1.2.3.4, 012.0.0.1", "?")]
+    [InlineData("1.2.3.4, 10.1:80", "?")]
     [InlineData("", "?")]
     public void The_client_is_the_last_address_that_is_not_trusted(string header, string hops) =>
         Assert.Equal(hops, string.Join(' ', ForwardedClaims.Hops(header, _trusted).Select(hop => hop?.ToString() ?? "?")));
