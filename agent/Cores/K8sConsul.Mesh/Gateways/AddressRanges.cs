@@ -22,7 +22,8 @@ public sealed class AddressRanges
     public static string? Validate(string field, IReadOnlyList<string> ranges) =>
         When(ranges.Count > CountMax, $"{field} can have at most {CountMax} ranges")
         ?? Each(ranges, range => When(
-            NetworkOf(range) is null, $"{field}: {Quote(range)} is neither an IP address nor a range such as 10.0.0.0/8"));
+            NetworkOf(range) is null,
+            $"{field}: {Quote(range)} is neither an IP address nor a range such as 10.0.0.0/8, whose host bits must be zero"));
 
     /// <param name="address">An IPv4 address counts as such also if it is mapped to IPv6. Null is in no range.</param>
     public bool Contains(IPAddress? address)
