@@ -53,8 +53,7 @@ public sealed class PeerGatewayTests(ITestOutputHelper output) : IAsyncLifetime
         await WithoutFailureAsync("a rotation of the importer's root", () => RotateAsync(West, _callers));
         await RemoveExportAsync();
         await WithoutFailureAsync("an outage of the exporter's server", StopExporterAsync);
-
-        await East.Server.StartWithLeaderAsync();
+        await WithoutFailureAsync("the return of the exporter's server", RestartExporterAsync);
         await RemovePeeringAsync();
     }
 
@@ -140,14 +139,21 @@ public sealed class PeerGatewayTests(ITestOutputHelper output) : IAsyncLifetime
         await East.Server.KillAsync();
         await Eventually.TrueAsync(
             "west has noticed the outage",
-            async () => West.Server.Log.Contains("cannot exchange roots with a peer")
-                && (string?)JsonNode.Parse(await West.Server.Http.GetStringAsync("/v1/peering/east"))!["State"] == "FAILING",
+            async () => West.Server.Log.Contains("cannot exchange roots with a peer") && await PeeringStateAsync() == "FAILING",
             () => _sites!.Logs);
     }
 
+    private async Task RestartExporterAsync()
+    {
+        await East.Server.StartWithLeaderAsync();
+        await Eventually.TrueAsync("west has noticed the return", async () => await PeeringStateAsync() == "ACTIVE", () => _sites!.Logs);
+    }
+
+    private async Task<string?> PeeringStateAsync() =>
+        (string?)JsonNode.Parse(await West.Server.Http.GetStringAsync("/v1/peering/east"))!["State"];
+
     private async Task RemovePeeringAsync()
     {
-        await ExpectAsync(LocalMode, "200 db");
         await using NetworkStream remote = await OpenAsync(RemoteMode);
         await using NetworkStream local = await OpenAsync(LocalMode);
 

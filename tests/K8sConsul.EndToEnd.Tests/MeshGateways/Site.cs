@@ -90,9 +90,12 @@ internal sealed class Site(string datacenter, string space, string subnet, strin
         int port = await StartApplicationAsync(id);
         await Server.PutAsync("agent/service/register", $$"""
             {"Name": "{{name}}", "ID": "{{id}}", "Port": {{port}}, "Connect": {"SidecarService": {
-              "Port": {{++_lastPort}}, "Check": {"TTL": "1h", "Status": "passing"},
+              "Port": {{++_lastPort}}, "Check": {"TTL": "1h"},
               "Proxy": {"LocalServiceAddress": "{{HostAddress}}", "Upstreams": [{{upstreams}}]} } } }
             """);
+
+        // A restarted agent restores a reported result, but not a status from the registration.
+        await SetHealthAsync(id, isHealthy: true);
         BackgroundProcess sidecar = Start(id, program ?? AgentProcess.Program, "connect", "proxy", AgentFlag, "-sidecar-for=" + id);
         await sidecar.WaitUntilAsync($"the sidecar of {id} is ready", () => Task.FromResult(sidecar.Log.Contains("ready to serve")));
         return sidecar;
