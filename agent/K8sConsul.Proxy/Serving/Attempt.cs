@@ -261,6 +261,7 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
             if (trailers is not null)
             {
                 RequestRules.SanitizeHeaders(trailers, exchange.DropsUnderscores ? "DROP_HEADER" : null);
+                TrustedForwarding.DropFromTrailers(trailers);
             }
 
             callee.SendEnd(trailers);

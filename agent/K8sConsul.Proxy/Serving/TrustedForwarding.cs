@@ -49,6 +49,9 @@ internal static class TrustedForwarding
         }
     }
 
+    /// <summary>Some servers merge trailers into the headers. No proxy names a client there, so every proxy drops such trailers.</summary>
+    public static void DropFromTrailers(HeaderList trailers) => DropClaims(trailers, isFromProxy: false);
+
     /// <summary>A trusted proxy that authenticates clients may tell of them in other headers, such as <c>X-Forwarded-User</c>.</summary>
     private static void DropClaims(HeaderList headers, bool isFromProxy)
     {

@@ -2,6 +2,8 @@ using System.Net.Sockets;
 using System.Text;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Tests.ApiGateway;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace K8sConsul.Proxy.Tests.Edge;
 
@@ -84,6 +86,25 @@ public sealed class TrustedProxyTests : EdgeTest
         Assert.Matches(Uuid, await CallFromAsync(Balancer, Id, "X-Request-Id: abc\r\nX-Request-Id: def\r\n"));
         Assert.Matches(Uuid, await CallFromAsync(Stranger, Id, "X-Request-Id: abc\r\n"));
         Assert.NotEqual(await CallFromAsync(Balancer, Id), await CallFromAsync(Balancer, Id));
+    }
+
+    [Fact]
+    public async Task A_forwarding_header_cannot_be_forged_as_a_trailer()
+    {
+        await AddBackendAsync("db", ShowTrailersAsync);
+        Forwarding = _trusting;
+        Serve(Models.Rule("db"));
+        const string Body = $"\r\n1\r\na\r\n0\r\n{Claims}X_Real_IP: 6.6.6.6\r\nClient-Cert: :AA==:\r\nChecksum: 1\r\n";
+
+        Assert.Equal("200 Checksum", await CallFromAsync(Stranger, "POST /", "Transfer-Encoding: chunked\r\n" + Body));
+
+        static async Task ShowTrailersAsync(HttpContext context)
+        {
+            await context.Request.Body.CopyToAsync(Stream.Null, context.RequestAborted);
+            string names = string.Join(' ', context.Features.GetRequiredFeature<IHttpRequestTrailersFeature>().Trailers.Keys);
+            context.Response.ContentLength = names.Length;
+            await context.Response.WriteAsync(names, context.RequestAborted);
+        }
     }
 
     [Fact]
