@@ -112,6 +112,9 @@ public sealed class DebianPackageTests
         Assert.Contains("edge", await RunAsync("consul catalog services"));
         await RunAsync("dpkg --remove k8s-consul");
         await machines.PrintsAsync("one", $"systemctl is-active {Unit}", "inactive");
+
+        // Both the replaced process and its successor have drained.
+        await machines.PrintsAsync("one", $"journalctl -u {Unit} | grep -c 'proxy shutdown'", "2");
     }
 
     /// <summary>The first line of each block says where it runs. A block of type console is a command and its output.</summary>
