@@ -26,7 +26,7 @@ public static class PathSpellingGuard
         PatternFor(rules) is { } pattern ? [new GatewayRule { Match = new() { PathRegex = pattern }, Error = Reason }, .. rules] : rules);
 
     public static GatewayModel RemoveFrom(GatewayModel model) =>
-        ChangeRules(model, static rules => rules is [{ Error: Reason }, ..] ? [.. rules.Skip(1)] : rules);
+        ChangeRules(model, static rules => rules is [var first, ..] && IsGuard(first) ? [.. rules.Skip(1)] : rules);
 
     /// <summary>The new rule has no services, and so responds with an error.</summary>
     /// <param name="entry">Valid, because unknown fields would be lost. Only an <c>http-route</c> is changed.</param>
@@ -48,6 +48,10 @@ public static class PathSpellingGuard
         };
         return opaque.WithFields(MeshTree.Encode(route with { Rules = [.. route.Rules, new HttpRouteRule { Matches = [match] }] }));
     }
+
+    /// <summary>Every rule that a user has written names its route.</summary>
+    private static bool IsGuard(GatewayRule rule) =>
+        rule is { Route.Length: 0, Error.Length: > 0, Match.PathRegex: HiddenSeparators or HiddenSeparatorsOrEscapes };
 
     /// <returns>Null if release 2.1 can enforce all the rules.</returns>
     private static string? PatternFor(IEnumerable<GatewayRule> rules)
