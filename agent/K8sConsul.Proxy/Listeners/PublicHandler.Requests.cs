@@ -87,7 +87,7 @@ internal sealed partial class PublicHandler
     private ValueTask<LocalReply?> VerifyTokensAsync(Exchange exchange, Caller caller)
     {
         JwtVerifiers verifiers = service.Jwt;
-        verifiers.DropPayloadHeaders(exchange.Request.Headers);
+        exchange.DropPayloadHeaders(verifiers);
         return caller.RulesAt(config).JwtProviders is [_, ..] providers ? JwtStep.VerifyAsync(exchange, verifiers, providers) : default;
     }
 

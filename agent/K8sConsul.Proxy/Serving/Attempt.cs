@@ -260,8 +260,7 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
             HeaderList? trailers = _caller.Trailers;
             if (trailers is not null)
             {
-                RequestRules.SanitizeHeaders(trailers, exchange.DropsUnderscores ? "DROP_HEADER" : null);
-                TrustedForwarding.DropFromTrailers(trailers);
+                exchange.SanitizeTrailers(trailers);
             }
 
             callee.SendEnd(trailers);

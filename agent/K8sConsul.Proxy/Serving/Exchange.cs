@@ -30,6 +30,7 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
     private long? _attemptedAt;
     private long? _halfClosedAt;
     private volatile LocalReply? _interruption;
+    private JwtVerifiers? _verifiers;
     private Http2Error _resetCode = Http2Error.InternalError;
 
     public Connection Connection => connection;
@@ -115,7 +116,23 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
         IsForwardedHttps = IsForwardedHttps,
         DropsUnderscores = DropsUnderscores,
         IsNormalized = true,
+        _verifiers = _verifiers,
     };
+
+    /// <summary>Removes the providers' payload headers from the request, and later from its trailers.</summary>
+    public void DropPayloadHeaders(JwtVerifiers verifiers)
+    {
+        _verifiers = verifiers;
+        verifiers.DropPayloadHeaders(request.Headers);
+    }
+
+    /// <summary>Some servers merge a request's trailers into its headers, so what only a proxy may set is dropped here too.</summary>
+    public void SanitizeTrailers(HeaderList trailers)
+    {
+        RequestRules.SanitizeHeaders(trailers, DropsUnderscores ? "DROP_HEADER" : null);
+        TrustedForwarding.DropFromTrailers(trailers);
+        _verifiers?.DropPayloadHeaders(trailers);
+    }
 
     /// <summary>The total timeout covers all attempts.</summary>
     public void StartTimeouts(RequestTimeouts timeouts)

@@ -49,7 +49,7 @@ internal static class TrustedForwarding
         }
     }
 
-    /// <summary>Some servers merge trailers into the headers. No proxy names a client there, so every proxy drops such trailers.</summary>
+    /// <summary>No proxy names a client in a trailer, so these are dropped whoever has sent them.</summary>
     public static void DropFromTrailers(HeaderList trailers) => DropClaims(trailers, isFromProxy: false);
 
     /// <summary>A trusted proxy that authenticates clients may tell of them in other headers, such as <c>X-Forwarded-User</c>.</summary>

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Tests.ApiGateway;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace K8sConsul.Proxy.Tests.Edge;
 
@@ -28,6 +29,15 @@ public abstract class EdgeTest : GatewayTest
         string text = string.Join(' ', values);
         context.Response.ContentLength = text.Length;
         return context.Response.WriteAsync(text, context.RequestAborted);
+    }
+
+    /// <summary>Responds with the names of the request's trailers.</summary>
+    internal static async Task ShowTrailersAsync(HttpContext context)
+    {
+        await context.Request.Body.CopyToAsync(Stream.Null, context.RequestAborted);
+        string names = string.Join(' ', context.Features.GetRequiredFeature<IHttpRequestTrailersFeature>().Trailers.Keys);
+        context.Response.ContentLength = names.Length;
+        await context.Response.WriteAsync(names, context.RequestAborted);
     }
 
     internal static async Task<NetworkStream> ConnectFromAsync(string address, int port)

@@ -2,8 +2,6 @@ using System.Net.Sockets;
 using System.Text;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Tests.ApiGateway;
-using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace K8sConsul.Proxy.Tests.Edge;
 
@@ -97,14 +95,6 @@ public sealed class TrustedProxyTests : EdgeTest
         const string Body = $"\r\n1\r\na\r\n0\r\n{Claims}X_Real_IP: 6.6.6.6\r\nClient-Cert: :AA==:\r\nChecksum: 1\r\n";
 
         Assert.Equal("200 Checksum", await CallFromAsync(Stranger, "POST /", "Transfer-Encoding: chunked\r\n" + Body));
-
-        static async Task ShowTrailersAsync(HttpContext context)
-        {
-            await context.Request.Body.CopyToAsync(Stream.Null, context.RequestAborted);
-            string names = string.Join(' ', context.Features.GetRequiredFeature<IHttpRequestTrailersFeature>().Trailers.Keys);
-            context.Response.ContentLength = names.Length;
-            await context.Response.WriteAsync(names, context.RequestAborted);
-        }
     }
 
     [Fact]

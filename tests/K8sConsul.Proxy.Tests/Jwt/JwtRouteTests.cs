@@ -61,6 +61,19 @@ public sealed class JwtRouteTests : GatewayTest
             await GetAsync("/admin", headers: "X-User: root\r\n" + issuer.Bearer("'role':'admin'")));
     }
 
+    [Fact]
+    public async Task A_payload_cannot_be_forged_as_a_trailer()
+    {
+        const string Rest = "Transfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\nX-User: root\r\nx_user: root\r\nChecksum: 1\r\n";
+        using var issuer = new TestIssuer();
+        await AddBackendAsync("shop", Edge.EdgeTest.ShowTrailersAsync);
+        AddProvider(issuer.InlineKeys + ",'Forwarding':{'HeaderName':'X-User'}");
+        Serve(Models.Rule("shop", "'Match':{'PathPrefix':'/admin'}," + Admins), Models.Rule("shop"));
+
+        Assert.Equal("200 Checksum", await CallAsync(Port, "POST /", Rest));
+        Assert.Equal("200 Checksum", await CallAsync(Port, "POST /admin", issuer.Bearer("'role':'admin'") + Rest));
+    }
+
     private void AddProvider(string members) =>
         JwtProviders.Add(JwtProvider.Of(Entries("{'Kind':'jwt-provider','Name':'sso'," + members + "}")[0])!);
 

@@ -35,7 +35,7 @@ internal sealed partial class ApiHandler
 
         // 4. Say who has called, before a rule or a filter reads or changes these headers.
         ForwardedOrigin origin = AnnounceClient(exchange, listener);
-        Service.Jwt.DropPayloadHeaders(request.Headers);
+        exchange.DropPayloadHeaders(Service.Jwt);
 
         // 5. Choose the rule. Its backend must not take the request for one that another rule protects.
         if (listener.Match(host, exchange.View) is not { } rule)
