@@ -42,7 +42,8 @@ public static class ApiEntryStatus
             yield return Met("Accepted", "route is valid");
         }
 
-        if (JwtReferences.Of(route.Rules.Select(static rule => rule.Jwt)).FirstOrDefault(name => !IsProvider(name, entries)) is { } missing)
+        IEnumerable<string> providers = JwtReferences.Of(route.Rules.Select(static rule => rule.Jwt));
+        if (providers.FirstOrDefault(name => JwtProvider.Find(name, entries) is null) is { } missing)
         {
             yield return Unmet("ResolvedRefs", "JWTProviderNotFound", $"there is no valid jwt-provider entry {Quote(missing)}");
         }
@@ -52,9 +53,6 @@ public static class ApiEntryStatus
             yield return Bound(route, parent, ApiGatewayEntries.Find(parent.Name, entries)) with { Resource = parent };
         }
     }
-
-    private static bool IsProvider(string name, IConfigEntries entries) =>
-        entries.Find(ConfigEntryKinds.JwtProvider, name) is { } entry && JwtProvider.Of(entry) is not null;
 
     private static EntryCondition Bound(RouteEntry route, EntryReference parent, ApiGatewayEntries? gateway)
     {

@@ -13,4 +13,8 @@ public sealed partial record JwtProvider
         entry is OpaqueEntry { Kind: ConfigEntryKinds.JwtProvider } provider && provider.Validate() is null
             ? new JwtProvider { Name = provider.Name, Spec = provider.ReadLeniently<JwtProviderSpec>() }
             : null;
+
+    /// <returns>Null if there is no such entry, or if <see cref="Of"/> does not accept it.</returns>
+    public static JwtProvider? Find(string name, IConfigEntries entries) =>
+        entries.Find(ConfigEntryKinds.JwtProvider, name) is { } entry ? Of(entry) : null;
 }

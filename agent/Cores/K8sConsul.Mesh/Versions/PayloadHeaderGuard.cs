@@ -38,7 +38,7 @@ public static class PayloadHeaderGuard
     }
 
     private static string? HeaderOf(string provider, IConfigEntries entries) =>
-        entries.Find(ConfigEntryKinds.JwtProvider, provider) is { } entry ? JwtProvider.Of(entry)?.Spec.Forwarding?.HeaderName : null;
+        JwtProvider.Find(provider, entries)?.Spec.Forwarding?.HeaderName;
 
     /// <summary>The intentions that take effect, and one for the callers that a default of allow admits.</summary>
     private static List<Intention> CallersOf(string service, IReadOnlyList<ConfigEntry> inputs, bool allowsByDefault)
