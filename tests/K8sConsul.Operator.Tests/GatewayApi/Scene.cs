@@ -71,7 +71,9 @@ internal sealed class Scene
 
     /// <summary>The conditions that are not as their object's author wants them, as in "Accepted:NoMatchingParent".</summary>
     public static string Faults(IEnumerable<V1Condition>? conditions) => string.Join(
-        ' ', conditions!.Where(it => it.Reason != it.Type && it.Reason != "NoConflicts").Select(it => $"{it.Type}:{it.Reason}"));
+        ' ',
+        conditions!.Where(it => it.Reason != it.Type && it.Reason is not ("NoConflicts" or "InMesh"))
+            .Select(it => $"{it.Type}:{it.Reason}"));
 
     public static V1Secret NewCertificate(int days = 1)
     {

@@ -13,6 +13,7 @@ internal static partial class GatewayApiStatus
     private const string ListenersNotValid = "ListenersNotValid";
     private const string Invalid = "Invalid";
     private const string Pending = "Pending";
+    private const string MeshIdentity = "k8sconsul.io/MeshIdentity";
 
     /// <summary>The limits of the CRDs are 32,768 characters and 16 addresses.</summary>
     private const int MessageLengthMax = 4096;
@@ -41,6 +42,7 @@ internal static partial class GatewayApiStatus
         conditions.ReportAcceptance(plan.Refusal, own);
         conditions.Report(Programmed, notServing ?? noAddress);
         conditions.ReportTls(plan);
+        conditions.ReportIdentity(plan.Mesh);
         ListenerStatus[] listeners = [.. own.Select(one => OfListener(one, plan, gateway.Status?.Listeners, notServing, now))];
         return new KubeGatewayStatus(addresses, conditions.All, listeners, AttachedSetsOf(plan));
     }
@@ -182,6 +184,19 @@ internal static partial class GatewayApiStatus
         plan.ListenersOf(plan.Gateway).Any(one => one.Listener.Unresolved is not null)
             ? new Objection("ListenersNotResolved", "a listener has an invalid reference: see status.listeners")
             : null;
+
+    /// <summary>The name differs from the Gateway's own, which consul-k8s uses. Outside of a mesh, the condition is absent.</summary>
+    private static void ReportIdentity(this Conditions conditions, GatewayMesh? mesh)
+    {
+        if (mesh is null)
+        {
+            conditions.Remove(MeshIdentity);
+        }
+        else
+        {
+            conditions.Set(MeshIdentity, isTrue: true, "InMesh", $"intentions must name this gateway as {mesh.Service}");
+        }
+    }
 
     /// <summary>For a condition that the API wants to be absent unless it is true.</summary>
     private static void Warn(this Conditions conditions, string type, Objection? warning)
