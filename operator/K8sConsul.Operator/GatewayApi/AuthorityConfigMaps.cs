@@ -26,7 +26,7 @@ internal sealed partial class AuthorityConfigMaps(KubeApi api, ILogger logger)
         }
     }
 
-    /// <summary>A ConfigMap that cannot be read keeps its last content, or stays unknown.</summary>
+    /// <summary>A ConfigMap that cannot be read keeps its last content. Without one, it is unusable if the read is forbidden.</summary>
     /// <returns>Whether the result of <see cref="Snapshot"/> may have changed.</returns>
     public async Task<bool> ReadAsync(ObjectKey key, CancellationToken cancellationToken)
     {
@@ -34,7 +34,8 @@ internal sealed partial class AuthorityConfigMaps(KubeApi api, ILogger logger)
         {
             V1ConfigMap? map = await api.GetReferencedAsync(KubeResources.ConfigMaps, key, cancellationToken);
             string? version = map?.ResourceVersion();
-            if (_read.TryGetValue(key, out (string? Version, AuthorityBundle Bundle) known) && known.Version == version)
+            if (_read.TryGetValue(key, out (string? Version, AuthorityBundle Bundle) known)
+                && known.Version == version && known.Bundle != AuthorityBundle.Unreadable)
             {
                 return false;
             }
@@ -44,8 +45,9 @@ internal sealed partial class AuthorityConfigMaps(KubeApi api, ILogger logger)
         }
         catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
         {
+            // An unknown ConfigMap holds back its Gateways. That is right only during an outage, which passes by itself.
             LogUnreadable(key, failure.Message);
-            return false;
+            return failure is KubeApiException { IsForbidden: true } && _read.TryAdd(key, (null, AuthorityBundle.Unreadable));
         }
     }
 

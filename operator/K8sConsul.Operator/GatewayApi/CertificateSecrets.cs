@@ -26,16 +26,14 @@ internal sealed partial class CertificateSecrets(KubeApi api, TimeProvider time,
         return _read.Where(one => wanted.Contains(one.Key)).ToDictionary(one => one.Key, one => one.Value.Served);
     }
 
-    /// <summary>A Secret that cannot be read keeps its last content, or stays unknown.</summary>
+    /// <summary>A Secret that cannot be read keeps its last certificate. It stays unknown only while that cannot be read either.</summary>
     /// <returns>Whether the result of <see cref="Keep"/> has changed.</returns>
     public async Task<bool> ReadAsync(SecretUse use, CancellationToken cancellationToken)
     {
         try
         {
-            V1Secret? secret = await api.GetReferencedAsync(KubeResources.Secrets, use.Secret, cancellationToken);
-            string? version = secret?.ResourceVersion();
             _read.TryGetValue(use, out Reading? known);
-            CertificateSecret content = known is not null && known.Version == version ? known.Content : CertificateSecret.Of(secret);
+            (string? version, CertificateSecret content) = await ReadContentAsync(use.Secret, known, cancellationToken);
             DateTimeOffset now = time.GetUtcNow();
             CertificateSecret? before = known?.Served;
             if (before is null && content.MayBeBadRenewal(now))
@@ -55,6 +53,24 @@ internal sealed partial class CertificateSecrets(KubeApi api, TimeProvider time,
         {
             LogUnreadable(use.Secret, failure.Message);
             return false;
+        }
+    }
+
+    /// <summary>An outage changes nothing about a known Secret. An unknown one must not hold back the rest of its Gateway.</summary>
+    private async Task<(string? Version, CertificateSecret Content)> ReadContentAsync(
+        ObjectKey key, Reading? known, CancellationToken cancellationToken)
+    {
+        try
+        {
+            V1Secret? secret = await api.GetReferencedAsync(KubeResources.Secrets, key, cancellationToken);
+            string? version = secret?.ResourceVersion();
+            bool isUnchanged = known is { Content.IsUnreadable: false } && known.Version == version;
+            return (version, isUnchanged ? known!.Content : CertificateSecret.Of(secret));
+        }
+        catch (KubeApiException failure) when (failure.IsForbidden || known is null)
+        {
+            LogUnreadable(key, failure.Message);
+            return (null, CertificateSecret.Unreadable);
         }
     }
 

@@ -26,6 +26,9 @@ internal sealed class ObjectServer : IAsyncDisposable
     /// <summary>By path.</summary>
     public ConcurrentDictionary<string, string> Objects { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>By path: the status with which each request fails.</summary>
+    public ConcurrentDictionary<string, HttpStatusCode> Failures { get; } = new(StringComparer.Ordinal);
+
     public KubeApi Api { get; private set; } = null!;
 
     public static async Task<ObjectServer> StartAsync()
@@ -45,6 +48,12 @@ internal sealed class ObjectServer : IAsyncDisposable
     private async Task RespondAsync(HttpContext context)
     {
         string path = context.Request.Path.Value!;
+        if (Failures.TryGetValue(path, out HttpStatusCode failure))
+        {
+            context.Response.StatusCode = (int)failure;
+            return;
+        }
+
         if (context.Request.Method == HttpMethods.Patch)
         {
             using var body = new StreamReader(context.Request.Body);

@@ -15,6 +15,8 @@ internal sealed record AuthorityBundle(string Certificates, string? Error)
     /// <summary>Enough for a bundle of the public roots.</summary>
     private const int EntryLengthMax = 256 * 1024;
 
+    public static AuthorityBundle Unreadable { get; } = Unusable("cannot be read by the operator");
+
     /// <param name="map">Null if it does not exist.</param>
     public static AuthorityBundle Of(V1ConfigMap? map)
     {

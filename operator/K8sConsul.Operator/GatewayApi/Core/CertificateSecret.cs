@@ -18,6 +18,11 @@ internal sealed record CertificateSecret
     {
     }
 
+    /// <summary>Stands for a Secret that the API server does not hand out, so that not even its existence is known.</summary>
+    public static CertificateSecret Unreadable { get; } = Unusable("cannot be read by the operator") with { IsUnreadable = true };
+
+    public bool IsUnreadable { get; private init; }
+
     /// <summary>Why the Secret cannot be used, or null.</summary>
     public string? Error { get; private init; }
 
@@ -68,13 +73,13 @@ internal sealed record CertificateSecret
     }
 
     /// <summary>Whether <see cref="Replacing"/> could prefer an earlier certificate to this content.</summary>
-    public bool MayBeBadRenewal(DateTimeOffset now) => Uid is not null && (Error is not null || NotAfter < now);
+    public bool MayBeBadRenewal(DateTimeOffset now) => IsUnreadable || (Uid is not null && (Error is not null || NotAfter < now));
 
     /// <summary>Chooses what to serve: this content, unless it is a bad renewal. Deleting a Secret withdraws its certificate.</summary>
     /// <param name="served">The previous choice for the same name, or null.</param>
     public CertificateSecret Replacing(CertificateSecret? served, DateTimeOffset now)
     {
-        if (served is { Error: null } && served.Uid == Uid)
+        if (served is { Error: null } && (IsUnreadable || served.Uid == Uid))
         {
             bool isWorse = Error is not null || (NotAfter < now && NotAfter < served.NotAfter);
             if (isWorse)
