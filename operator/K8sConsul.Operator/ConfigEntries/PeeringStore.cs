@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json.Nodes;
 using k8s.Models;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
@@ -90,12 +91,9 @@ internal sealed class PeeringStore(KubeApi api, ConsulGateway consul, string ser
     private async Task<bool> AcceptAsync(
         Declaration acceptor, PeeringRequest request, Peering? stored, V1Secret? secret, CancellationToken cancellationToken)
     {
-        if (secret is not null
-            && (secret.GetController() is not { } owner || (owner.Kind, owner.Name) != (acceptor.Kind.Name, acceptor.Target)))
+        if (secret is not null)
         {
-            throw new ReconcileException(
-                "NameConflict",
-                $"the Secret {request.SecretName} exists and does not belong to this resource: delete it, or choose another name");
+            await RequireOwnAsync(acceptor, secret, cancellationToken);
         }
 
         bool holdsToken = secret.Entry(request.SecretKey) is not null && secret!.GetAnnotation(TokenAnnotation) == MetaOf(stored, TokenKey);
@@ -117,6 +115,31 @@ internal sealed class PeeringStore(KubeApi api, ConsulGateway consul, string ser
         await api.ApplyAsync(KubeResources.Secrets, SecretOf(acceptor, request, id, response.PeeringToken), cancellationToken);
         return true;
     }
+
+    /// <summary>Takes back a Secret that a backup tool has restored without its owner, and refuses those of others.</summary>
+    private async Task RequireOwnAsync(Declaration acceptor, V1Secret secret, CancellationToken cancellationToken)
+    {
+        V1OwnerReference? controller = secret.GetController();
+        bool isOwn = controller is null
+            ? IsOrphan(acceptor, secret)
+            : controller.Kind == acceptor.Kind.Name && controller.Name == acceptor.Target;
+        if (!isOwn)
+        {
+            throw new ReconcileException(
+                "NameConflict",
+                $"the Secret {secret.Name()} exists and does not belong to this resource: delete it, or choose another name");
+        }
+
+        if (controller?.Uid != acceptor.Resource.Uid())
+        {
+            var metadata = new JsonObject { ["ownerReferences"] = Ownership.OwnersAfterAdoption(secret.Metadata, ReferenceTo(acceptor)) };
+            await api.MergeMetadataAsync(KubeResources.Secrets, secret.Metadata, metadata, cancellationToken);
+        }
+    }
+
+    private bool IsOrphan(Declaration acceptor, V1Secret secret) =>
+        secret.GetAnnotation(TokenAnnotation) is { } id && Ownership.HasNoOtherOwner(secret.Metadata, acceptor.Kind.Name, acceptor.Target)
+        && !_peerings.Values.Any(other => other.Name != acceptor.Target && MetaOf(other, TokenKey) == id);
 
     private async Task<bool> DialAsync(
         Declaration dialer, PeeringRequest request, Peering? stored, V1Secret? secret, CancellationToken cancellationToken)
@@ -174,17 +197,18 @@ internal sealed class PeeringStore(KubeApi api, ConsulGateway consul, string ser
         return meta;
     }
 
+    private static V1OwnerReference ReferenceTo(Declaration acceptor) => new()
+    {
+        ApiVersion = acceptor.Kind.Api.ApiVersion,
+        Kind = acceptor.Kind.Name,
+        Name = acceptor.Resource.Name(),
+        Uid = acceptor.Resource.Uid(),
+        Controller = true,
+    };
+
     private static V1Secret SecretOf(Declaration acceptor, PeeringRequest request, string id, string token)
     {
         MeshResource resource = acceptor.Resource;
-        var owner = new V1OwnerReference
-        {
-            ApiVersion = acceptor.Kind.Api.ApiVersion,
-            Kind = acceptor.Kind.Name,
-            Name = resource.Name(),
-            Uid = resource.Uid(),
-            Controller = true,
-        };
         return new V1Secret
         {
             Metadata = new V1ObjectMeta
@@ -192,7 +216,7 @@ internal sealed class PeeringStore(KubeApi api, ConsulGateway consul, string ser
                 Name = request.SecretName,
                 NamespaceProperty = resource.Namespace(),
                 Annotations = new Dictionary<string, string>(StringComparer.Ordinal) { [TokenAnnotation] = id },
-                OwnerReferences = [owner],
+                OwnerReferences = [ReferenceTo(acceptor)],
             },
             Data = Secrets.Data((request.SecretKey, token)),
         };

@@ -48,6 +48,18 @@ public static class Ownership
         return IsComponent(live, component) && live.Metadata.Label("app.kubernetes.io/part-of") == "k8s-consul";
     }
 
+    /// <summary>Whether an object has no owner, or only an earlier resource of this kind and name, as after a restore.</summary>
+    public static bool HasNoOtherOwner(V1ObjectMeta live, string kind, string name) =>
+        live.OwnerReferences?.All(owner => owner.Kind == kind && owner.Name == name) != false;
+
+    /// <returns>The owner references of a merge patch that gives an object to this controller.</returns>
+    public static JsonArray OwnersAfterAdoption(V1ObjectMeta live, V1OwnerReference controller)
+    {
+        IEnumerable<V1OwnerReference> kept =
+            (live.OwnerReferences ?? []).Where(owner => owner.Kind != controller.Kind || owner.Name != controller.Name);
+        return new JsonArray([.. kept.Append(controller).Select(owner => JsonNode.Parse(KubernetesJson.Serialize(owner)))]);
+    }
+
     /// <summary>Whether the servers' StatefulSet created this claim, in which case it has the labels of the selector.</summary>
     public static bool IsOwnedClaim(V1PersistentVolumeClaim claim, ClusterLayout layout) =>
         OrdinalOf(claim, layout) is not null && (IsComponent(claim, "server") || IsOwned(claim, layout.Name, "server"));

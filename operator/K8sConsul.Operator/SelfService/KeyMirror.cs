@@ -119,7 +119,7 @@ internal sealed class KeyMirror(SyncContext context)
             return;
         }
 
-        if (!NamedObjects.IsOwnedBy(stored, resource))
+        if (!context.MayWrite(resource, stored, other => other.Status?.ConfigMapName))
         {
             throw NamedObjects.Conflict(stored);
         }
@@ -133,9 +133,9 @@ internal sealed class KeyMirror(SyncContext context)
             }
         }
 
-        if (patch.Count > 0)
+        if (patch.Count > 0 || !NamedObjects.IsOwnedBy(stored, resource))
         {
-            patch["metadata"] = new JsonObject { ["resourceVersion"] = stored.Metadata.ResourceVersion };
+            patch = NamedObjects.AsOwner(patch, stored, resource);
             await objects.WriteAsync(
                 resource, api => api.MergeAsync(KubeResources.ConfigMaps, inNamespace, name, patch, cancellationToken));
         }

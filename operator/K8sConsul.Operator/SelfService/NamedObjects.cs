@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
@@ -14,6 +15,7 @@ namespace K8sConsul.Operator.SelfService;
 internal sealed class NamedObjects(KubeApi api, TimeProvider time)
 {
     private const int RereadsMax = 20;
+    private const string ManagedByLabel = "app.kubernetes.io/managed-by";
 
     private static readonly TimeSpan RereadAfter = TimeSpan.FromSeconds(5);
 
@@ -25,18 +27,31 @@ internal sealed class NamedObjects(KubeApi api, TimeProvider time)
     {
         Name = name,
         NamespaceProperty = owner.Metadata.NamespaceProperty,
-        Labels = new Dictionary<string, string>(StringComparer.Ordinal) { ["app.kubernetes.io/managed-by"] = OperatorIdentity.Name },
-        OwnerReferences =
-        [
-            new V1OwnerReference
-            {
-                ApiVersion = owner.ApiVersion, Kind = owner.Kind, Name = owner.Metadata.Name, Uid = owner.Metadata.Uid, Controller = true,
-            },
-        ],
+        Labels = new Dictionary<string, string>(StringComparer.Ordinal) { [ManagedByLabel] = OperatorIdentity.Name },
+        OwnerReferences = [ReferenceTo(owner)],
     };
 
     public static bool IsOwnedBy(IKubernetesObject<V1ObjectMeta> found, IConsulResource owner) =>
         found.Metadata.OwnerReferences?.Any(reference => reference.Uid == owner.Metadata.Uid) == true;
+
+    /// <summary>Whether the operator made the object for a resource, and it has lost its owner. Backup tools drop owners.</summary>
+    /// <remarks>The objects of a cluster have the same label, and some of them never have an owner.</remarks>
+    public static bool IsOrphan(IKubernetesObject<V1ObjectMeta> found, IConsulResource claimant) =>
+        found.Metadata.Label(ManagedByLabel) == OperatorIdentity.Name && found.Metadata.Label(ClusterLayout.ClusterLabel) is null
+        && Ownership.HasNoOtherOwner(found.Metadata, claimant.Kind, claimant.Metadata.Name);
+
+    /// <summary>Extends a merge patch, so that it fails if the object has changed, and gives an orphan to the resource.</summary>
+    public static JsonObject AsOwner(JsonObject patch, IKubernetesObject<V1ObjectMeta> found, IConsulResource owner)
+    {
+        JsonNode metadata = patch["metadata"] ??= new JsonObject();
+        metadata["resourceVersion"] = found.Metadata.ResourceVersion;
+        if (!IsOwnedBy(found, owner))
+        {
+            metadata["ownerReferences"] = Ownership.OwnersAfterAdoption(found.Metadata, ReferenceTo(owner));
+        }
+
+        return patch;
+    }
 
     public static ReconcileException Conflict(IKubernetesObject<V1ObjectMeta> found) => new(
         Reasons.NameConflict,
@@ -86,6 +101,11 @@ internal sealed class NamedObjects(KubeApi api, TimeProvider time)
             await api.DeleteAsync(kind, inNamespace, name, cancellationToken, found.Metadata.Uid);
         }
     }
+
+    private static V1OwnerReference ReferenceTo(IConsulResource owner) => new()
+    {
+        ApiVersion = owner.ApiVersion, Kind = owner.Kind, Name = owner.Metadata.Name, Uid = owner.Metadata.Uid, Controller = true,
+    };
 
     private T? Remember<T>(IConsulResource user, T? value)
         where T : class, IKubernetesObject<V1ObjectMeta>

@@ -1,3 +1,5 @@
+using k8s;
+using k8s.Models;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
@@ -50,6 +52,14 @@ internal sealed class SyncContext(
         where T : class, IConsulResource =>
         resources.Where(declared => declared.Resource is T && (withDeleting || !declared.IsDeleting))
             .Select(declared => (declared, (T)declared.Resource));
+
+    /// <summary>Whether a resource may write a Secret or ConfigMap: its own, or an orphan that no other resource has written.</summary>
+    /// <param name="writtenBy">Returns the name of the object in the status of a resource.</param>
+    public bool MayWrite<T>(T resource, IKubernetesObject<V1ObjectMeta> found, Func<T, string?> writtenBy)
+        where T : class, IConsulResource =>
+        NamedObjects.IsOwnedBy(found, resource)
+        || (NamedObjects.IsOrphan(found, resource) && !All<T>().Any(other => other.Resource != resource
+            && other.Declared.Key.Namespace == found.Metadata.NamespaceProperty && writtenBy(other.Resource) == found.Metadata.Name));
 
     public AccessGrant GrantOf(Declared declared) => new(Cluster, declared.Key.Namespace);
 

@@ -3,6 +3,8 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
 using k8s.Models;
+using K8sConsul.Contracts.Model;
+using K8sConsul.Entities;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
 
@@ -21,7 +23,28 @@ internal sealed record TokenSecret(string Token, DateTime IssuedAt, string? Prev
     public string Accessor => new Guid(SHA256.HashData(Encoding.UTF8.GetBytes(Token)).AsSpan(0, 16)).ToString();
 
     public static TokenSecret Issue(DateTime now) => new(
-        new Guid(RandomNumberGenerator.GetBytes(16)).ToString(), now.AddTicks(-(now.Ticks % TimeSpan.TicksPerSecond)));
+        new Guid(RandomNumberGenerator.GetBytes(16)).ToString(), WholeSeconds(now));
+
+    /// <summary>The token that a resource should have. A Secret from a backup never brings back a rotated or revoked one.</summary>
+    /// <param name="stored">The resource's tokens in Consul.</param>
+    /// <returns>Null if a new token is needed.</returns>
+    public static TokenSecret? Current(V1Secret? secret, ConsulToken resource, IReadOnlyList<AclToken> stored)
+    {
+        if (secret is null || Read(secret) is not { } read)
+        {
+            return null;
+        }
+
+        string? reported = resource.Status?.AccessorId;
+        if (NamedObjects.IsOwnedBy(secret, resource))
+        {
+            bool isFromBackup = read.Accessor != reported && read.IssuedAt < resource.Status?.IssuedAt;
+            return isFromBackup ? Recover(read, reported, stored) : read;
+        }
+
+        // An owner that is still named has been deleted, which revokes its token.
+        return secret.Metadata.OwnerReferences is { Count: > 0 } ? null : Recover(read, reported, stored);
+    }
 
     /// <returns>Null if the Secret has no usable token.</returns>
     public static TokenSecret? Read(V1Secret? secret)
@@ -59,8 +82,8 @@ internal sealed record TokenSecret(string Token, DateTime IssuedAt, string? Prev
         Entries(client).All(one => secret.Entry(one.Name) == one.Value)
         && Annotations().All(one => secret.Metadata.Annotation(one.Name) == one.Value);
 
-    /// <summary>A merge patch, which fails if the Secret has changed since it was read.</summary>
-    public JsonObject PatchFor(V1Secret secret, ClientSettings client)
+    /// <summary>A merge patch that puts the token into an existing Secret.</summary>
+    public JsonObject ToPatch(ClientSettings client)
     {
         var annotations = new JsonObject();
         foreach ((string name, string? value) in Annotations())
@@ -74,12 +97,36 @@ internal sealed record TokenSecret(string Token, DateTime IssuedAt, string? Prev
             data[name] = value is null ? null : Convert.ToBase64String(Encoding.UTF8.GetBytes(value));
         }
 
-        var metadata = new JsonObject { ["resourceVersion"] = secret.Metadata.ResourceVersion, ["annotations"] = annotations };
-        return new JsonObject { ["metadata"] = metadata, ["data"] = data };
+        return new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations }, ["data"] = data };
     }
 
     /// <summary>Keeps the token out of logs and messages.</summary>
     public override string ToString() => Accessor;
+
+    /// <summary>Keeps the token that Consul has, because running pods use it.</summary>
+    /// <param name="reported">The accessor in the status. Without one, the newest token counts.</param>
+    private static TokenSecret? Recover(TokenSecret restored, string? reported, IReadOnlyList<AclToken> stored)
+    {
+        AclToken[] newestFirst = [.. stored.OrderByDescending(CreateTimeOf).ThenByDescending(token => token.CreateIndex)];
+        if (newestFirst.FirstOrDefault(token => reported is null || token.AccessorID == reported) is not { } valid)
+        {
+            return null;
+        }
+
+        if (valid.AccessorID == restored.Accessor)
+        {
+            return restored;
+        }
+
+        string? previous = newestFirst.FirstOrDefault(token => token != valid)?.AccessorID;
+        var recovered = new TokenSecret(valid.SecretID ?? "", WholeSeconds(CreateTimeOf(valid)), previous);
+        return recovered.Accessor == valid.AccessorID ? recovered : null;
+    }
+
+    private static DateTime CreateTimeOf(AclToken token) =>
+        DateTimeOffset.Parse(token.CreateTime, CultureInfo.InvariantCulture).UtcDateTime;
+
+    private static DateTime WholeSeconds(DateTime time) => time.AddTicks(-(time.Ticks % TimeSpan.TicksPerSecond));
 
     private (string Name, string? Value)[] Entries(ClientSettings client) =>
     [

@@ -13,7 +13,7 @@ namespace K8sConsul.Operator.SelfService;
 /// <summary>Brings tokens and their Secrets in line with the ConsulToken resources.</summary>
 /// <remarks>
 /// The Secret decides which token is valid. A token that Consul lacks, after a crash or a restore, is created with the same value, and
-/// a token that the Secret does not explain is deleted.
+/// a token that the Secret does not explain is deleted. The exception is a Secret from a backup: see <see cref="TokenSecret.Current"/>.
 /// </remarks>
 internal sealed class TokenSync(SyncContext context)
 {
@@ -84,13 +84,13 @@ internal sealed class TokenSync(SyncContext context)
 
         string name = resource.Spec.SecretName ?? resource.Metadata.Name;
         V1Secret? secret = await context.Memory.Objects.GetAsync(resource, KubeResources.Secrets, name, context.CancellationToken);
-        if (secret is not null && !NamedObjects.IsOwnedBy(secret, resource))
+        if (secret is not null && !context.MayWrite(resource, secret, other => other.Status?.SecretName))
         {
             await DeleteAsync(stored);
             throw NamedObjects.Conflict(secret);
         }
 
-        TokenSecret current = TokenSecret.Read(secret) ?? TokenSecret.Issue(context.Now);
+        TokenSecret current = TokenSecret.Current(secret, resource, stored) ?? TokenSecret.Issue(context.Now);
         current = context.Now - current.IssuedAt < Overlap ? current : current with { PreviousAccessor = null };
 
         // Before the steps that can fail each time, or a leaked token would outlive its Secret, and each failed rotation would add a token.
@@ -139,7 +139,7 @@ internal sealed class TokenSync(SyncContext context)
     private async Task WriteSecretAsync(ConsulToken resource, string name, V1Secret? secret, TokenSecret wanted)
     {
         ClientSettings client = _client ??= await ReadClientSettingsAsync();
-        if (secret is not null && wanted.IsIn(secret, client))
+        if (secret is not null && wanted.IsIn(secret, client) && NamedObjects.IsOwnedBy(secret, resource))
         {
             return;
         }
@@ -147,7 +147,12 @@ internal sealed class TokenSync(SyncContext context)
         (string inNamespace, CancellationToken cancellationToken) = (resource.Metadata.NamespaceProperty, context.CancellationToken);
         await context.Memory.Objects.WriteAsync(resource, api => secret is null
             ? api.CreateAsync(KubeResources.Secrets, wanted.ToSecret(NamedObjects.OwnedBy(resource, name), client), cancellationToken)
-            : api.MergeAsync(KubeResources.Secrets, inNamespace, name, wanted.PatchFor(secret, client), cancellationToken));
+            : api.MergeAsync(
+                KubeResources.Secrets,
+                inNamespace,
+                name,
+                NamedObjects.AsOwner(wanted.ToPatch(client), secret, resource),
+                cancellationToken));
     }
 
     private async Task DeleteFormerSecretAsync(ConsulToken resource, string name)

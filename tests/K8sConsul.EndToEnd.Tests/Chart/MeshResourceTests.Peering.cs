@@ -47,6 +47,21 @@ public sealed partial class MeshResourceTests
     }
 
     [Fact]
+    public async Task An_acceptor_takes_back_a_Secret_that_was_restored_without_its_owner()
+    {
+        await mesh.ApplyAsync(Acceptor, "restored", SecretSpec("restored-token"));
+        await mesh.ExpectAsync(Acceptor, "restored");
+        string token = await TokenAsync("restored-token");
+
+        var orphaned = new JsonObject { ["metadata"] = new JsonObject { ["ownerReferences"] = null } };
+        await mesh.Api.MergeAsync(KubeResources.Secrets, mesh.Namespace, "restored-token", orphaned, default);
+
+        await mesh.UntilAsync("the Secret has its owner", async () =>
+            (await mesh.Api.GetAsync(KubeResources.Secrets, mesh.Namespace, "restored-token", default))!.GetController() is not null);
+        Assert.Equal(token, await TokenAsync("restored-token"));
+    }
+
+    [Fact]
     public async Task A_dialer_uses_each_token_once()
     {
         AgentProcess peer = await mesh.PeerAsync();
