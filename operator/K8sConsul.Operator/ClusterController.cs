@@ -5,6 +5,7 @@ using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Forwarding;
+using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Reconcilers;
 
@@ -49,6 +50,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         (_api, _events, _notes, _ownImage, _time, _logger) = (api, events, notes, ownImage, time, logger);
         _consul = consul;
         var objects = new ObjectApplier(api, time);
+        var fitter = new PodFitter(api, events);
         var forwarder = new DnsForwarder(api, time);
         _reader = new ClusterReader(api, consul, time);
         _finalizer = new ClusterFinalizer(api, forwarder);
@@ -69,8 +71,8 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
             new RecoveryReconciler(api),
 
             // The workloads.
-            new StatefulSetReconciler(objects),
-            new AgentReconciler(api, objects),
+            new StatefulSetReconciler(objects, fitter),
+            new AgentReconciler(api, objects, fitter),
             new ServerReplacementReconciler(api, consul),
             new ServerReconciler(api, consul),
             new VolumeReconciler(api),
@@ -79,7 +81,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
             new ObjectsReconciler("Services", objects, ClusterObjects.Services),
             new DisruptionBudgetReconciler(objects),
             _mesh,
-            new GatewayReconciler(api, consul, objects),
+            new GatewayReconciler(api, consul, objects, fitter),
             new MeshCaReconciler(consul, time),
             new OutdatedSidecarReconciler(api, time),
             new ReadinessGateReconciler(api, time),

@@ -36,7 +36,5 @@ spec:
   - {apiGroups: [""], resources: [services], verbs: [watch]}
   # For gateways.
   - {apiGroups: [apps], resources: [deployments], verbs: [get, list, create, patch, delete]}
-  # The webhook gives a sidecar the requests and limits that its namespace demands.
-  - {apiGroups: [""], resources: [limitranges, resourcequotas], verbs: [list]}
 {{- end }}
 {{- end }}

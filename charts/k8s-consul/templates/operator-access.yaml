@@ -37,6 +37,8 @@ metadata:
   - {apiGroups: [""], resources: [persistentvolumeclaims, services], verbs: [get, list, create, patch, delete]}
   - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, create, patch, delete]}
   - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, delete]}
+  # Pods and sidecars get the requests and limits that their namespace demands.
+  - {apiGroups: [""], resources: [limitranges, resourcequotas], verbs: [list]}
   - {apiGroups: [""], resources: [events], verbs: [create, patch]}
   # For agents and registrators. Kubernetes lets the operator grant only what it holds itself.
   - {apiGroups: [""], resources: [pods/status], verbs: [patch]}

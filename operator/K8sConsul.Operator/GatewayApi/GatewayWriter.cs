@@ -1,9 +1,11 @@
 using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
+using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities.GatewayApi;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.GatewayApi.Core;
+using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.GatewayApi;
@@ -12,6 +14,8 @@ namespace K8sConsul.Operator.GatewayApi;
 internal sealed partial class GatewayWriter(KubeApi api, string image, TimeProvider time, ILogger logger)
 {
     private readonly ExpiringCache _written = new(TimeSpan.FromMinutes(1), time);
+
+    private readonly PodFitter _fitter = new(api, new EventRecorder(api, OperatorIdentity.Name, time, logger));
 
     /// <summary>Plans can follow each other ten times a second, and a pod can stay unready for long.</summary>
     private readonly ExpiringCache _rechecked = new(TimeSpan.FromSeconds(5), time);
@@ -46,7 +50,9 @@ internal sealed partial class GatewayWriter(KubeApi api, string image, TimeProvi
         await ApplyAsync(KubeResources.Roles, objects.Role());
         await ApplyAsync(KubeResources.RoleBindings, objects.RoleBinding());
         await ApplyAsync(KubeResources.Services, objects.Service(), isMissing: plan.Service is null);
-        await ApplyAsync(KubeResources.Deployments, objects.Deployment(image), isMissing: plan.Deployment is null);
+        V1Deployment deployment = objects.Deployment(image);
+        await _fitter.FitAsync(deployment, plan.Deployment, plan.Gateway, cancellationToken);
+        await ApplyAsync(KubeResources.Deployments, deployment, isMissing: plan.Deployment is null);
         await ApplyAsync(KubeResources.PodDisruptionBudgets, objects.DisruptionBudget());
 
         async Task ApplyAsync<T>(KubeResource<T> resource, T wanted, bool isMissing = false)

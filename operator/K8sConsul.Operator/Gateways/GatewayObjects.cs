@@ -55,7 +55,7 @@ internal sealed class GatewayObjects(ClusterLayout layout, GatewaySpec spec)
     public DesiredObject Account() =>
         new DesiredObject<V1ServiceAccount>(KubeResources.ServiceAccounts, new V1ServiceAccount { Metadata = Metadata(AccountName) });
 
-    public DesiredObject Deployment(string image, string? agentIp)
+    public DesiredObject<V1Deployment> Deployment(string image, string? agentIp)
     {
         V1ObjectMeta metadata = Metadata(Name);
         var pod = new GatewayPod(spec.Kind(), spec.Name, AccountName, image)

@@ -13,9 +13,6 @@ namespace K8sConsul.Operator.Injection;
 /// <param name="clusters">Those of this installation.</param>
 internal sealed class PodAdmission(KubeApi api, Func<IEnumerable<ConsulCluster>> clusters, Platform platform, string ownImage)
 {
-    private static readonly KubeResource<V1LimitRange> LimitRanges = new("", "v1", "limitranges", "LimitRange");
-    private static readonly KubeResource<V1ResourceQuota> Quotas = new("", "v1", "resourcequotas", "ResourceQuota");
-
     /// <returns>Null if the pod stays as it is.</returns>
     public static InjectionResult? AddReadinessGate(JsonObject request)
     {
@@ -90,27 +87,12 @@ internal sealed class PodAdmission(KubeApi api, Func<IEnumerable<ConsulCluster>>
         Task<V1Namespace?> inNamespace = api.GetAsync(KubeResources.Namespaces, inNamespace: null, pod.Namespace(), cancellationToken);
         Task<V1Service?> agent =
             api.GetAsync(KubeResources.Services, layout.Namespace, MeshObjects.LocalAgentName(layout), cancellationToken);
-        Task<List<V1LimitRange>> ranges = ListIfAllowedAsync(LimitRanges, pod.Namespace(), cancellationToken);
-        Task<List<V1ResourceQuota>> quotas = ListIfAllowedAsync(Quotas, pod.Namespace(), cancellationToken);
-        await Task.WhenAll(version, inNamespace, agent, ranges, quotas);
+        Task<ResourcePolicy> policy = NamespacePolicies.ReadAsync(api, pod.Namespace(), cancellationToken);
+        await Task.WhenAll(version, inNamespace, agent, policy);
         return new InjectionContext(layout, ClusterLayout.ImageOf(cluster, ownImage), (await version).HasNativeSidecars, await inNamespace)
         {
             AgentIp = (await agent)?.Spec.ClusterIP,
-            Policy = new ResourcePolicy(await ranges, await quotas),
+            Policy = await policy,
         };
-    }
-
-    /// <summary>Without the permission, the sidecar gets the cluster's amounts, and the API server explains it if they do not fit.</summary>
-    private async Task<List<T>> ListIfAllowedAsync<T>(KubeResource<T> resource, string inNamespace, CancellationToken cancellationToken)
-        where T : class, IKubernetesObject<V1ObjectMeta>
-    {
-        try
-        {
-            return [.. (await api.ListWithUnreadableAsync(resource, inNamespace, Selection.All, cancellationToken)).Items];
-        }
-        catch (KubeApiException refused) when (refused.IsForbidden)
-        {
-            return [];
-        }
     }
 }

@@ -7,6 +7,9 @@ internal sealed record ResourcePolicy(IReadOnlyList<V1LimitRange> Ranges, IReadO
 {
     public static ResourcePolicy None { get; } = new([], []);
 
+    private IEnumerable<V1LimitRangeItem> ContainerItems =>
+        Ranges.SelectMany(range => range.Spec?.Limits ?? []).Where(item => item.Type == "Container");
+
     /// <summary>Changes the sidecar's amounts of one resource as little as the policy allows. It adds no limit that is not demanded.</summary>
     /// <param name="resource"><c>cpu</c> or <c>memory</c>.</param>
     /// <param name="defaults">Those of the cluster.</param>
@@ -19,11 +22,11 @@ internal sealed record ResourcePolicy(IReadOnlyList<V1LimitRange> Ranges, IReadO
             defaults = new Amounts(Request: null, Min(defaults.Limit, AmountOf(pod.Spec.Resources?.Limits, resource)));
         }
 
-        V1LimitRangeItem[] items = [.. Ranges.SelectMany(range => range.Spec?.Limits ?? []).Where(item => item.Type == "Container")];
+        V1LimitRangeItem[] items = [.. ContainerItems];
         decimal? min = items.Max(item => AmountOf(item.Min, resource));
         decimal? max = items.Min(item => AmountOf(item.Max, resource));
         decimal? ratio = items.Min(item => AmountOf(item.MaxLimitRequestRatio, resource));
-        decimal? defaultLimit = items.Select(item => AmountOf(item.DefaultProperty, resource)).FirstOrDefault(amount => amount is not null);
+        decimal? defaultLimit = DefaultLimitOf(resource);
         Amounts needed = resource == "cpu" ? new Amounts(0.02m, 0.25m) : new Amounts(48 << 20, 128 << 20);
 
         decimal? request = annotated.Request ?? defaults.Request;
@@ -55,6 +58,13 @@ internal sealed record ResourcePolicy(IReadOnlyList<V1LimitRange> Ranges, IReadO
         return new Amounts(request, limit);
     }
 
+    /// <summary>For a container of the operator's own pods. A default limit below its request gives way to the request.</summary>
+    public Amounts FitStated(V1Pod pod, string resource, Amounts stated)
+    {
+        bool needsLimit = stated.Limit is null && stated.Request > DefaultLimitOf(resource);
+        return Fit(pod, resource, needsLimit ? stated with { Limit = stated.Request } : stated, annotated: default);
+    }
+
     /// <returns>Null also for an amount that is too large to compute with.</returns>
     public static decimal? AmountOf(IDictionary<string, ResourceQuantity>? amounts, string resource) =>
         amounts is not null && amounts.TryGetValue(resource, out ResourceQuantity? amount) && amount?.ToDouble() is < 1e24
@@ -64,6 +74,9 @@ internal sealed record ResourcePolicy(IReadOnlyList<V1LimitRange> Ranges, IReadO
     private static decimal? Min(decimal? left, decimal? right) => left is null || right < left ? right : left;
 
     private static decimal? Max(decimal? left, decimal? right) => left is null || right > left ? right : left;
+
+    private decimal? DefaultLimitOf(string resource) =>
+        ContainerItems.Select(item => AmountOf(item.DefaultProperty, resource)).FirstOrDefault(amount => amount is not null);
 
     /// <summary>A quota on an amount refuses a pod unless each container states that amount, or the pod as a whole has resources.</summary>
     private bool IsDemanded(V1Pod pod, params string[] names) =>

@@ -1,12 +1,13 @@
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Reconcilers;
 
 /// <summary>Writes the agents' DaemonSet and configuration. Kubernetes rolls them out.</summary>
-internal sealed class AgentReconciler(KubeApi api, ObjectApplier objects) : ISubReconciler
+internal sealed class AgentReconciler(KubeApi api, ObjectApplier objects, PodFitter fitter) : ISubReconciler
 {
     public string Name => "Agents";
 
@@ -27,6 +28,7 @@ internal sealed class AgentReconciler(KubeApi api, ObjectApplier objects) : ISub
             return;
         }
 
+        await fitter.FitAsync(agents.Typed, context.State.Agents, context.Cluster, cancellation);
         await objects.RemoveForeignProbesAsync(agents, context.State.Agents, static set => set.Spec.Template, cancellation);
         await objects.ApplyWorkloadAsync(layout, configuration, agents, exists: context.State.Agents is not null, cancellation);
 

@@ -4,12 +4,13 @@ using K8sConsul.Entities;
 using K8sConsul.Entities.Injection;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Gateways;
+using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Reconcilers;
 
 /// <summary>Runs the gateways of spec.gateways, and removes those that it no longer lists. An invalid one stays as it was.</summary>
-internal sealed class GatewayReconciler(KubeApi api, IConsulGateway consul, ObjectApplier objects) : ISubReconciler
+internal sealed class GatewayReconciler(KubeApi api, IConsulGateway consul, ObjectApplier objects, PodFitter fitter) : ISubReconciler
 {
     public string Name => "Gateways";
 
@@ -114,9 +115,10 @@ internal sealed class GatewayReconciler(KubeApi api, IConsulGateway consul, Obje
 
         try
         {
-            DesiredObject deployment = gateway.Deployment(context.Image, agentIp);
-            bool exists = await api.GetAsync(KubeResources.Deployments, layout.Namespace, gateway.Name, cancellationToken) is not null;
-            await objects.ApplyWorkloadAsync(layout, gateway.Account(), deployment, exists, cancellationToken);
+            DesiredObject<V1Deployment> deployment = gateway.Deployment(context.Image, agentIp);
+            V1Deployment? live = await api.GetAsync(KubeResources.Deployments, layout.Namespace, gateway.Name, cancellationToken);
+            await fitter.FitAsync(deployment.Typed, live, context.Cluster, cancellationToken);
+            await objects.ApplyWorkloadAsync(layout, gateway.Account(), deployment, exists: live is not null, cancellationToken);
             await objects.SetAsync(layout, gateway.Service(), gateway.HasService, cancellationToken);
             await objects.SetAsync(layout, gateway.DisruptionBudget(), gateway.HasDisruptionBudget, cancellationToken);
         }

@@ -1,12 +1,13 @@
 using k8s.Models;
 using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
 
 namespace K8sConsul.Operator.Reconcilers;
 
 /// <summary>Writes the servers' StatefulSet and configuration. That restarts no server.</summary>
-internal sealed class StatefulSetReconciler(ObjectApplier objects) : ISubReconciler
+internal sealed class StatefulSetReconciler(ObjectApplier objects, PodFitter fitter) : ISubReconciler
 {
     public string Name => "StatefulSet";
 
@@ -28,6 +29,7 @@ internal sealed class StatefulSetReconciler(ObjectApplier objects) : ISubReconci
         DesiredObject<V1StatefulSet> servers =
             ServerObjects.StatefulSet(layout, context.Image, replicas.Value, state.Servers, context.Recovery, !context.IsNew);
         DesiredObject configuration = ServerObjects.Configuration(layout, expected: context.IsNew ? replicas : null);
+        await fitter.FitAsync(servers.Typed, state.Servers, context.Cluster, cancellation);
         await objects.RemoveForeignProbesAsync(servers, state.Servers, static set => set.Spec.Template, cancellation);
         await objects.ApplyWorkloadAsync(layout, configuration, servers, exists: state.Servers is not null, cancellation);
         context.Layout = layout;

@@ -18,7 +18,7 @@ public sealed class BackupController(KubeApi api, EventRecorder events, string o
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ObstacleInterval = TimeSpan.FromSeconds(10);
 
-    private readonly SnapshotJobs _jobs = new(api, ownImage);
+    private readonly SnapshotJobs _jobs = new(api, events, ownImage);
     private readonly BackupVolume _volume = new(api, events);
 
     public async Task<TimeSpan?> ReconcileAsync(ConsulBackup entity, CancellationToken cancellation)

@@ -19,7 +19,7 @@ public sealed class RestoreController(KubeApi api, EventRecorder events, string 
     /// <summary>A forgotten restore must not replace the data when its cluster or backup appears weeks later.</summary>
     private static readonly TimeSpan StartDeadline = TimeSpan.FromHours(1);
 
-    private readonly SnapshotJobs _jobs = new(api, ownImage);
+    private readonly SnapshotJobs _jobs = new(api, events, ownImage);
     private readonly RestoreRecords _records = new(api);
 
     public async Task<TimeSpan?> ReconcileAsync(ConsulRestore entity, CancellationToken cancellation)

@@ -1,8 +1,10 @@
 using System.Diagnostics;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
+using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Snapshots;
@@ -20,7 +22,7 @@ internal static class SnapshotPhase
 internal sealed record JobProgress(string Phase, string? Message, IReadOnlyList<SnapshotStatus> Snapshots);
 
 /// <summary>Checks what a <see cref="SnapshotJob"/> needs, and follows its progress.</summary>
-internal sealed class SnapshotJobs(KubeApi api, string image)
+internal sealed class SnapshotJobs(KubeApi api, EventRecorder events, string image)
 {
     public static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
 
@@ -45,9 +47,14 @@ internal sealed class SnapshotJobs(KubeApi api, string image)
             return (null, $"{clusterName} has no leader");
         }
 
-        return await MissingAsync(job.Location, inNamespace, cancellation).ConfigureAwait(false) is { } missing
-            ? (null, missing)
-            : (job.Build(cluster, ClusterCertificates.ApiAddress(ip, ClusterReader.HasCertificate(leader)), image), null);
+        if (await MissingAsync(job.Location, inNamespace, cancellation).ConfigureAwait(false) is { } missing)
+        {
+            return (null, missing);
+        }
+
+        V1Job built = job.Build(cluster, ClusterCertificates.ApiAddress(ip, ClusterReader.HasCertificate(leader)), image);
+        await new PodFitter(api, events).FitAsync(built, live: null, job.Owner, cancellation).ConfigureAwait(false);
+        return (built, null);
     }
 
     /// <returns>Null: the owner has no such Job.</returns>

@@ -40,6 +40,20 @@ public sealed class GatewayWriterTests
     }
 
     [Fact]
+    public async Task The_pods_get_the_limit_that_a_quota_demands()
+    {
+        await using ObjectServer server = await ObjectServer.StartAsync();
+        server.Objects["/api/v1/namespaces/shop/resourcequotas/team"] = """{"metadata": {}, "spec": {"hard": {"limits.cpu": "4"}}}""";
+        var writer = new GatewayWriter(server.Api, "image", new ManualTime(), new CollectingLogger<GatewayWriterTests>());
+
+        await writer.ApplyAsync(new Scene().Plan, default);
+
+        string written = server.Objects["/apis/apps/v1/namespaces/shop/deployments/edge-gateway"];
+        V1Container proxy = Assert.Single(KubernetesJson.Deserialize<V1Deployment>(written).Spec.Template.Spec.Containers);
+        Assert.Equal("250m", proxy.Resources.Limits["cpu"].ToString());
+    }
+
+    [Fact]
     public async Task The_number_of_pods_is_written_only_to_the_version_that_nobody_had_scaled()
     {
         const string Path = "/apis/apps/v1/namespaces/shop/deployments/edge-gateway";

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Operator.Tests.GatewayApi;
 
-/// <summary>Stands for Kubernetes. It stores the body of each PATCH, and returns it for a GET of the same path.</summary>
+/// <summary>Stands for Kubernetes. It stores the body of each PATCH, and returns it for a GET of its path, and in lists.</summary>
 internal sealed class ObjectServer : IAsyncDisposable
 {
     private readonly WebApplication _server;
@@ -58,6 +58,14 @@ internal sealed class ObjectServer : IAsyncDisposable
         {
             using var body = new StreamReader(context.Request.Body);
             Objects[path] = await body.ReadToEndAsync();
+        }
+
+        if (context.Request.Query.ContainsKey("limit"))
+        {
+            IEnumerable<string> items =
+                Objects.Where(one => one.Key.StartsWith(path + "/", StringComparison.Ordinal)).Select(one => one.Value);
+            await context.Response.WriteAsync($$"""{"metadata": {}, "items": [{{string.Join(',', items)}}]}""");
+            return;
         }
 
         context.Response.StatusCode = Objects.TryGetValue(path, out string? found) ? 200 : 404;

@@ -1,0 +1,36 @@
+using k8s;
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+
+namespace K8sConsul.Operator.Injection;
+
+/// <summary>Reads the <see cref="ResourcePolicy"/> of a namespace.</summary>
+internal static class NamespacePolicies
+{
+    public static KubeResource<V1LimitRange> LimitRanges { get; } = new("", "v1", "limitranges", "LimitRange");
+
+    public static KubeResource<V1ResourceQuota> Quotas { get; } = new("", "v1", "resourcequotas", "ResourceQuota");
+
+    public static async Task<ResourcePolicy> ReadAsync(KubeApi api, string inNamespace, CancellationToken cancellationToken)
+    {
+        Task<IReadOnlyList<V1LimitRange>> ranges = ListIfAllowedAsync(api, LimitRanges, inNamespace, cancellationToken);
+        Task<IReadOnlyList<V1ResourceQuota>> quotas = ListIfAllowedAsync(api, Quotas, inNamespace, cancellationToken);
+        await Task.WhenAll(ranges, quotas);
+        return new ResourcePolicy(await ranges, await quotas);
+    }
+
+    /// <summary>Without the permission, containers keep their amounts, and the API server explains it if they do not fit.</summary>
+    private static async Task<IReadOnlyList<T>> ListIfAllowedAsync<T>(
+        KubeApi api, KubeResource<T> resource, string inNamespace, CancellationToken cancellationToken)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        try
+        {
+            return (await api.ListWithUnreadableAsync(resource, inNamespace, Selection.All, cancellationToken)).Items;
+        }
+        catch (KubeApiException refused) when (refused.IsForbidden)
+        {
+            return [];
+        }
+    }
+}
