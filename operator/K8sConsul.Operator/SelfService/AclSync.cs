@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using K8sConsul.Acl;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
@@ -17,13 +18,13 @@ namespace K8sConsul.Operator.SelfService;
 internal sealed class AclSync(SyncContext context)
 {
     /// <summary>The IDs of the policies that can be linked.</summary>
-    private readonly Dictionary<ObjectKey, string> _policies = [];
+    private readonly ConcurrentDictionary<ObjectKey, string> _policies = [];
 
     /// <summary>The roles that can be linked.</summary>
-    private readonly Dictionary<ObjectKey, (string Id, Rights Rights)> _roles = [];
+    private readonly ConcurrentDictionary<ObjectKey, (string Id, Rights Rights)> _roles = [];
 
     /// <summary>The writes that empty policies and roles. Policies are pushed first, and so come last.</summary>
-    private readonly Stack<(Declared Declared, Func<Task> Write)> _revocations = [];
+    private readonly ConcurrentStack<(Declared Declared, Func<Task> Write)> _revocations = new();
 
     public async Task RunAsync()
     {
@@ -32,10 +33,9 @@ internal sealed class AclSync(SyncContext context)
         await SyncPoliciesAsync(policies.ToDictionary(policy => policy.Name, StringComparer.OrdinalIgnoreCase));
 
         Dictionary<string, AclRole> rolesByName = roles.ToDictionary(role => role.Name, StringComparer.OrdinalIgnoreCase);
-        foreach ((Declared declared, ConsulRole role) in context.All<ConsulRole>())
-        {
-            await context.TryAsync(declared, () => SyncRoleAsync(declared, role.Spec, rolesByName));
-        }
+        await context.ForEachAsync(
+            context.All<ConsulRole>(),
+            one => context.TryAsync(one.Declared, () => SyncRoleAsync(one.Declared, one.Resource.Spec, rolesByName)));
 
         // A binding has a role of its own, so that tokens from earlier logins follow its changes and lose their rights with it.
         foreach ((Declared declared, ConsulBinding binding) in context.All<ConsulBinding>())
@@ -72,7 +72,7 @@ internal sealed class AclSync(SyncContext context)
         }
     }
 
-    private static T[] Resolve<T>(Declared user, string kind, IList<string>? names, Dictionary<ObjectKey, T> usable) =>
+    private static T[] Resolve<T>(Declared user, string kind, IList<string>? names, ConcurrentDictionary<ObjectKey, T> usable) =>
     [
         .. (names ?? []).Select(name => usable.TryGetValue(new ObjectKey(user.Key.Namespace, name), out T? found)
             ? found
@@ -81,17 +81,15 @@ internal sealed class AclSync(SyncContext context)
 
     private async Task SyncPoliciesAsync(Dictionary<string, AclPolicy> stored)
     {
-        Dictionary<string, string> rulesByHash = [];
-        foreach ((Declared declared, ConsulPolicy policy) in context.All<ConsulPolicy>())
-        {
-            await context.TryAsync(declared, () => SyncPolicyAsync(declared, policy.Spec, stored, rulesByHash));
-        }
-
+        ConcurrentDictionary<string, string> rulesByHash = [];
+        await context.ForEachAsync(
+            context.All<ConsulPolicy>(),
+            one => context.TryAsync(one.Declared, () => SyncPolicyAsync(one.Declared, one.Resource.Spec, stored, rulesByHash)));
         context.Memory.PolicyRules = rulesByHash;
     }
 
     private async Task SyncPolicyAsync(
-        Declared declared, ConsulPolicySpec spec, Dictionary<string, AclPolicy> policies, Dictionary<string, string> rulesByHash)
+        Declared declared, ConsulPolicySpec spec, Dictionary<string, AclPolicy> policies, ConcurrentDictionary<string, string> rulesByHash)
     {
         bool isAccepted = declared.Passes(() => AclAdmission.Check(spec, context.GrantOf(declared)));
         OwnerMark mark = context.MarkOf(declared);
@@ -150,7 +148,7 @@ internal sealed class AclSync(SyncContext context)
             // An older server may refuse rules that are valid here. They must not preserve what a grant took away.
             if (!RuleText.Read(await RulesOfAsync(stored) ?? "").Rules.All(context.GrantOf(declared).Allows))
             {
-                _policies.Remove(declared.Key);
+                _policies.TryRemove(declared.Key, out _);
                 EmptyLater(declared, wanted);
             }
 

@@ -16,27 +16,22 @@ namespace K8sConsul.Operator.SelfService;
 /// <summary>Copies the keys below a prefix into a ConfigMap.</summary>
 internal sealed class KeyMirror(SyncContext context)
 {
-    /// <summary>How long a prefix is not listed after it was too large or too slow. Each list costs the servers as much again.</summary>
+    /// <summary>How long a prefix is not read after it was too large or too slow. Each read costs the servers as much again.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
 
     public async Task WriteAsync(Declared declared, ConsulKeys resource)
     {
         await declared.SetFinalizerAsync(KeySync.Finalizer, isWanted: false, context.CancellationToken);
-        string prefix = resource.Spec.Prefix;
-
-        // The UI creates a key that ends with a slash for each folder.
-        ILookup<bool, string> hasEntry = (await ListAsync(resource))
-            .Where(key => !key.EndsWith('/')).ToLookup(key => KeyRules.EntryOf(key[prefix.Length..]) is not null);
-        V1ConfigMap wanted = await ReadAsync(prefix, [.. hasEntry[true]]);
+        (V1ConfigMap wanted, string[] unmapped) = await ReadUnlessPausedAsync(resource.Spec.Prefix);
         wanted.Metadata = NamedObjects.OwnedBy(resource, resource.Spec.ConfigMapName ?? resource.Metadata.Name);
         await StoreAsync(resource, wanted);
         await DeleteFormerAsync(resource, inUse: wanted.Metadata.Name);
 
-        if (hasEntry[false].FirstOrDefault() is { } unmapped)
+        if (unmapped is [var first, ..])
         {
             declared.Fail(
                 "UnmappedKeys",
-                $"{hasEntry[false].Count()} keys are left out because no entry can have their name, such as \"{unmapped}\"");
+                $"{unmapped.Length} keys are left out because no entry can have their name, such as \"{first}\"");
         }
 
         declared.Observed = new ConsulKeysStatus { Count = wanted.Data.Count + wanted.BinaryData.Count, ConfigMapName = wanted.Metadata.Name };
@@ -58,27 +53,38 @@ internal sealed class KeyMirror(SyncContext context)
         return JsonNode.Parse(json)![field]?.AsObject() ?? [];
     }
 
-    /// <exception cref="ReconcileException">The list is too large or too slow, which must not end the reconcile of the others.</exception>
-    private async Task<List<string>> ListAsync(ConsulKeys resource)
+    /// <returns>The keys as a ConfigMap, and those for which it has no entry name.</returns>
+    /// <exception cref="ReconcileException">The prefix is too large or too slow, which must not end the reconcile of others.</exception>
+    private async Task<(V1ConfigMap Map, string[] Unmapped)> ReadUnlessPausedAsync(string prefix)
     {
-        Dictionary<string, (DateTime Until, ReconcileException Cause)> paused = context.Memory.PausedPrefixes;
-        if (paused.TryGetValue(resource.Spec.Prefix, out (DateTime Until, ReconcileException Cause) pause))
+        if (context.Memory.PausedPrefixes.TryGetValue(prefix, out (DateTime Until, ReconcileException Cause) pause))
         {
-            throw pause.Cause;
+            throw new ReconcileException(pause.Cause.Reason, pause.Cause.Message);
         }
 
+        ReconcileException cause;
         try
         {
-            return await context.SendAsync(KvApi.Keys(resource.Spec.Prefix).WithResponseLimit(KeyRules.BytesMax));
+            // The UI creates a key that ends with a slash for each folder.
+            ILookup<bool, string> hasEntry = (await context.SendAsync(KvApi.Keys(prefix).WithResponseLimit(KeyRules.BytesMax)))
+                .Where(key => !key.EndsWith('/')).ToLookup(key => KeyRules.EntryOf(key[prefix.Length..]) is not null);
+            return (await ReadAsync(prefix, [.. hasEntry[true]]), [.. hasEntry[false]]);
         }
-        catch (ConsulException failure) when (failure.InnerException is InvalidDataException or OperationCanceledException)
+        catch (ReconcileException tooLarge)
         {
-            ReconcileException cause = failure.InnerException is InvalidDataException
-                ? KeyRules.TooLarge()
-                : new ReconcileException(SyncResult.ConsulError, "listing the prefix: " + failure.Message);
-            paused[resource.Spec.Prefix] = (context.Now + Pause, cause);
-            throw cause;
+            cause = tooLarge;
         }
+        catch (ConsulException failure) when (failure.InnerException is InvalidDataException)
+        {
+            cause = KeyRules.TooLarge();
+        }
+        catch (ConsulException failure) when (failure.InnerException is OperationCanceledException)
+        {
+            cause = new ReconcileException(SyncResult.ConsulError, "reading the prefix: " + failure.Message);
+        }
+
+        context.Memory.PausedPrefixes[prefix] = (context.Now + Pause, cause);
+        throw cause;
     }
 
     private async Task<V1ConfigMap> ReadAsync(string prefix, string[] keys)

@@ -44,10 +44,8 @@ internal sealed class KeySync(SyncContext context)
         }
 
         // Mirrors come last, because only they list a prefix, which can be slow.
-        foreach ((Declared declared, Func<Task> write) in writes.OrderBy(one => IsMirror(one.Declared)))
-        {
-            await context.TryAsync(declared, write);
-        }
+        await context.ForEachAsync(writes.Where(one => !IsMirror(one.Declared)), one => context.TryAsync(one.Declared, one.Write));
+        await context.ForEachAsync(writes.Where(one => IsMirror(one.Declared)), one => context.TryAsync(one.Declared, one.Write));
     }
 
     private static bool IsMirror(Declared declared) => declared.Resource is ConsulKeys { Spec.Mode: ConsulKeysSpec.Mirror };

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
@@ -20,7 +21,7 @@ internal sealed class NamedObjects(KubeApi api, TimeProvider time)
     private static readonly TimeSpan RereadAfter = TimeSpan.FromSeconds(5);
 
     /// <summary>By the UID of the resource, which names one object in each generation.</summary>
-    private readonly Dictionary<string, (long? Generation, long ReadAt, object? Value)> _known = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, (long? Generation, long ReadAt, object? Value)> _known = new(StringComparer.Ordinal);
 
     /// <summary>For an object that Kubernetes deletes together with the resource.</summary>
     public static V1ObjectMeta OwnedBy(IConsulResource owner, string name) => new()
@@ -66,7 +67,7 @@ internal sealed class NamedObjects(KubeApi api, TimeProvider time)
             .OrderBy(entry => entry.Value.ReadAt).Take(RereadsMax).Select(entry => entry.Key);
         foreach (string uid in _known.Keys.Except(present, StringComparer.Ordinal).Concat(oldest).ToArray())
         {
-            _known.Remove(uid);
+            _known.TryRemove(uid, out _);
         }
     }
 
@@ -87,7 +88,7 @@ internal sealed class NamedObjects(KubeApi api, TimeProvider time)
     public async Task<T> WriteAsync<T>(IConsulResource user, Func<KubeApi, Task<T>> write)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        _known.Remove(user.Metadata.Uid);
+        _known.TryRemove(user.Metadata.Uid, out _);
         return Remember(user, await write(api))!;
     }
 

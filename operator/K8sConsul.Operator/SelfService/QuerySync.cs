@@ -36,10 +36,9 @@ internal sealed class QuerySync(SyncContext context)
             }
         }
 
-        foreach ((Declared declared, PreparedQuery query) in wanted.Values)
-        {
-            await context.TryAsync(declared, () => WriteAsync(declared, query, stored.GetValueOrDefault(query.Name)));
-        }
+        await context.ForEachAsync(
+            wanted.Values,
+            one => context.TryAsync(one.Declared, () => WriteAsync(one.Declared, one.Query, stored.GetValueOrDefault(one.Query.Name))));
     }
 
     private static bool HasName(PreparedQuery query) => query.Name.Length > 0 || IsTemplate(query);

@@ -116,11 +116,8 @@ internal sealed class SelfServiceReconciler(
         }
     }
 
-    private async Task ReportAsync(Declared[] resources, ConsulCluster cluster, CancellationToken cancellationToken)
-    {
-        foreach (Declared declared in resources)
-        {
-            await Status.ReportAsync(declared, cluster, cancellationToken);
-        }
-    }
+    private Task ReportAsync(Declared[] resources, ConsulCluster cluster, CancellationToken cancellationToken) => Parallel.ForEachAsync(
+        resources,
+        new ParallelOptions { MaxDegreeOfParallelism = SyncContext.Concurrency, CancellationToken = cancellationToken },
+        async (declared, _) => await Status.ReportAsync(declared, cluster, cancellationToken));
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using k8s;
 using k8s.Models;
 using K8sConsul.Contracts.Client;
@@ -20,6 +21,9 @@ internal sealed class SyncContext(
     IWatchedKind[] listed,
     CancellationToken cancellationToken)
 {
+    /// <summary>Each write waits for a disk, of Consul or of etcd. Writes at the same time share that wait.</summary>
+    public const int Concurrency = 8;
+
     private readonly HashSet<(string Kind, ObjectKey Key)> _declared =
         [.. resources.Where(declared => !declared.IsDeleting).Select(declared => (declared.Resource.Kind, declared.Key))];
 
@@ -87,6 +91,12 @@ internal sealed class SyncContext(
             listed, kind => kind.Kind == mark.Kind && (kind.Namespace is null || kind.Namespace == mark.Resource.Namespace));
     }
 
+    /// <summary>Works on several independent items at a time. The first exception ends it.</summary>
+    public Task ForEachAsync<T>(IEnumerable<T> items, Func<T, Task> work) => Parallel.ForEachAsync(
+        items,
+        new ParallelOptions { MaxDegreeOfParallelism = Concurrency, CancellationToken = cancellationToken },
+        async (item, _) => await work(item));
+
     /// <summary>Runs the writes for one resource. Whatever one resource causes, the others go on.</summary>
     /// <exception cref="ConsulException">Consul does not respond, is busy or has no leader, which ends the reconcile.</exception>
     public async Task TryAsync(Declared declared, Func<Task> write)
@@ -121,18 +131,22 @@ internal sealed class ClusterMemory(NamedObjects objects)
     public NamedObjects Objects => objects;
 
     /// <summary>The rules of policies by their hash, because Consul's list of policies has only the hash.</summary>
-    public Dictionary<string, string> PolicyRules { get; set; } = [];
+    public ConcurrentDictionary<string, string> PolicyRules { get; set; } = [];
 
-    /// <summary>The prefixes of mirrors that are not listed for a while, because they were too large or too slow.</summary>
-    public Dictionary<string, (DateTime Until, ReconcileException Cause)> PausedPrefixes { get; } = new(StringComparer.Ordinal);
+    /// <summary>The prefixes of mirrors that are not read for a while, because they were too large or too slow.</summary>
+    public ConcurrentDictionary<string, (DateTime Until, ReconcileException Cause)> PausedPrefixes { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Called at the start of each reconcile.</summary>
     public void Expire(Declared[] resources, DateTime now)
     {
         objects.ForgetOldest(resources);
-        foreach (string prefix in PausedPrefixes.Where(pause => pause.Value.Until <= now).Select(pause => pause.Key).ToArray())
+
+        // No more than are read at the same time, so that they delay a reconcile by one timeout, however many there are.
+        IEnumerable<string> due = PausedPrefixes
+            .Where(pause => pause.Value.Until <= now).OrderBy(pause => pause.Value.Until).Select(pause => pause.Key);
+        foreach (string prefix in due.Take(SyncContext.Concurrency))
         {
-            PausedPrefixes.Remove(prefix);
+            PausedPrefixes.TryRemove(prefix, out _);
         }
     }
 }

@@ -34,12 +34,21 @@ internal sealed class TokenSync(SyncContext context)
         ILookup<ObjectKey, AclToken> byResource = stored
             .Where(one => one.Mark?.Kind == nameof(ConsulToken) && context.IsDeclared(one.Mark))
             .ToLookup(one => one.Mark!.Resource, one => one.Token);
-        foreach ((Declared declared, ConsulToken resource) in context.All<ConsulToken>())
-        {
-            Rights rights = rightsOf(declared, resource.Spec);
-            await context.TryAsync(declared, () => SyncAsync(declared, resource, rights, [.. byResource[declared.Key]]));
-        }
+
+        // Of the resources that name one Secret, the oldest comes first.
+        await context.ForEachAsync(
+            context.All<ConsulToken>().GroupBy(one => new ObjectKey(one.Declared.Key.Namespace, SecretNameOf(one.Resource))),
+            async rivals =>
+            {
+                foreach ((Declared declared, ConsulToken resource) in rivals)
+                {
+                    Rights rights = rightsOf(declared, resource.Spec);
+                    await context.TryAsync(declared, () => SyncAsync(declared, resource, rights, [.. byResource[declared.Key]]));
+                }
+            });
     }
+
+    private static string SecretNameOf(ConsulToken resource) => resource.Spec.SecretName ?? resource.Metadata.Name;
 
     private static TimeSpan RotationOf(ConsulTokenSpec spec)
     {
@@ -82,7 +91,7 @@ internal sealed class TokenSync(SyncContext context)
             return;
         }
 
-        string name = resource.Spec.SecretName ?? resource.Metadata.Name;
+        string name = SecretNameOf(resource);
         V1Secret? secret = await context.Memory.Objects.GetAsync(resource, KubeResources.Secrets, name, context.CancellationToken);
         if (secret is not null && !context.MayWrite(resource, secret, other => other.Status?.SecretName))
         {

@@ -124,6 +124,20 @@ public sealed class KeyAndQueryResourceTests(SelfServiceInstallation consul)
     }
 
     [Fact]
+    public async Task A_mirror_with_large_values_is_not_read_in_every_reconcile()
+    {
+        Team team = await consul.TeamAsync("team-heavy");
+        await PutAsync("team-heavy/large", new string('v', 300_000));
+        await team.ApplyAsync("Keys", "out", "{prefix: NS/, mode: Mirror}");
+        await team.ExpectAsync("Keys", "out", "TooLarge");
+
+        // Of two successive reconciles, one may come after the pause.
+        RequestLog.Request[] requests = [.. await consul.NextReconcileAsync(), .. await consul.NextReconcileAsync()];
+        await team.DeleteAsync("Keys", "out");
+        Assert.InRange(requests.Count(request => request.Path.Contains("/kv/team-heavy/", StringComparison.Ordinal)), 0, 1);
+    }
+
+    [Fact]
     public async Task A_query_is_updated_in_place_and_takes_no_name_of_others()
     {
         Team team = await consul.TeamAsync("team-query");
