@@ -30,6 +30,12 @@ public sealed record RedirectRules(string ProxyUid, int InboundPort, int Outboun
     /// <summary>With port 0, all DNS queries go to this address. With a port, the queries to this address go to that port.</summary>
     public IPEndPoint? DnsServer { get; init; }
 
+    /// <summary>
+    /// A loopback address at which the proxy's user reaches the ports of 127.0.0.1. With it, a process without privileges can test
+    /// whether the rules are in place.
+    /// </summary>
+    public IPAddress? Marker { get; init; }
+
     /// <param name="current">The output of <c>iptables-save</c>. Jumps that it has are not added again; our chains are replaced.</param>
     /// <exception cref="FormatException">A value is invalid. No text reaches the rules unparsed.</exception>
     public string Render(AddressFamily family, string current)
@@ -49,6 +55,7 @@ public sealed record RedirectRules(string ProxyUid, int InboundPort, int Outboun
             .. DnsServer?.AddressFamily == family ? new[] { DnsRule("udp", DnsServer), DnsRule("tcp", DnsServer) } : [],
             $"-A {Redirect} -p tcp -j REDIRECT --to-ports {Ports($"{OutboundPort}")}",
             $"-A {InRedirect} -p tcp -j REDIRECT --to-ports {Ports($"{InboundPort}")}",
+            .. Marker?.AddressFamily == family ? new[] { MarkerRule(Marker) } : [],
             .. ExcludedUids.Prepend(ProxyUid).Select(uid => $"-A {Output} -m owner --uid-owner {Uid(uid)} -j RETURN"),
             .. networks.Where(network => network.BaseAddress.AddressFamily == family).Select(cidr => $"-A {Output} -d {cidr} -j RETURN"),
             .. ExcludedOutboundPorts.Select(ports => $"-A {Output} -p tcp --dport {Ports(ports)} -j RETURN"),
@@ -60,6 +67,8 @@ public sealed record RedirectRules(string ProxyUid, int InboundPort, int Outboun
         ];
         return string.Join('\n', lines);
     }
+
+    private string MarkerRule(IPAddress marker) => $"-A {Output} -p tcp -d {marker} -m owner --uid-owner {Uid(ProxyUid)} -j REDIRECT";
 
     private static string DnsRule(string protocol, IPEndPoint server) => server.Port == 0
         ? $"-A {Dns} -p {protocol} -j DNAT --to-destination {server.Address}"

@@ -1,20 +1,16 @@
 using System.Net.Sockets;
-using System.Text;
 using K8sConsul.Posix;
 using K8sConsul.Proxy.Redirection;
 
 namespace K8sConsul.Cli.Commands.Proxy;
 
 /// <summary>Installs rules, atomically for each address family, with the first backend that the kernel supports.</summary>
-/// <param name="netns">Empty for the namespace of this process.</param>
-internal sealed class Iptables(string netns, Terminal terminal)
+/// <param name="netns">Null for the namespace of this process.</param>
+internal sealed class Iptables(NetworkNamespace? netns, Terminal terminal)
 {
-    private const string IPv6Addresses = "/proc/net/if_inet6";
-
     /// <exception cref="IOException">No backend took the rules.</exception>
     public async Task ApplyAsync(RedirectRules rules)
     {
-        await ApplyAsync(rules, "iptables", AddressFamily.InterNetwork);
         try
         {
             await ApplyAsync(rules, "ip6tables", AddressFamily.InterNetworkV6);
@@ -23,11 +19,17 @@ internal sealed class Iptables(string netns, Terminal terminal)
         {
             terminal.Error($"==> IPv6 is not redirected, and no interface has an IPv6 address: {failure.Message}");
         }
+
+        // Last, so that the marker, which is a rule of IPv4, stands for both families.
+        await ApplyAsync(rules, "iptables", AddressFamily.InterNetwork);
     }
 
     /// <summary>A link-local address counts, because it reaches the other pods of a bridge.</summary>
-    private bool CanUseIPv6() => File.Exists(IPv6Addresses)
-        && (netns.Length > 0 || File.ReadLines(IPv6Addresses).Any(static line => !line.EndsWith(" lo", StringComparison.Ordinal)));
+    private static bool HasAddress(string table) =>
+        File.Exists(table) && File.ReadLines(table).Any(static line => !line.EndsWith(" lo", StringComparison.Ordinal));
+
+    private bool CanUseIPv6() =>
+        netns?.Run(static () => HasAddress("/proc/thread-self/net/if_inet6")) ?? HasAddress("/proc/net/if_inet6");
 
     private async Task ApplyAsync(RedirectRules rules, string tool, AddressFamily family)
     {
@@ -51,28 +53,15 @@ internal sealed class Iptables(string netns, Terminal terminal)
         throw new IOException(string.Join("; ", errors));
     }
 
-    private async Task<string> RunAsync(string name, string argument, string text)
+    private Task<string> RunAsync(string name, string argument, string text)
     {
         string path = Programs.LookUp(name) ?? Array.Find([$"/usr/sbin/{name}", $"/sbin/{name}"], File.Exists)
             ?? throw new IOException($"{name} is not installed");
-        using var input = new InputPipe();
-        using var output = new OutputPipe();
-        string[] command = netns.Length == 0 ? [path, argument] : ["nsenter", $"--net={netns}", "--", path, argument];
-        var program = SpawnedProgram.Start(new SpawnRequest(command)
-        {
-            // The legacy backend creates its lock file, which fails in a read-only container. Without the file nobody holds the lock.
-            Environment = File.Exists("/run/xtables.lock")
-                ? SpawnRequest.OwnEnvironment()
-                : SpawnRequest.OwnEnvironmentWith("XTABLES_LOCKFILE", "/dev/null"),
-            Input = input.ReadingEnd,
-            Output = output.WritingEnd,
-        });
-        input.CloseReadingEnd();
-        output.CloseWritingEnd();
-        using var reader = new StreamReader(output.Reader);
-        Task<string> printed = reader.ReadToEndAsync();
-        await Task.WhenAll(input.WriteAsync(Encoding.ASCII.GetBytes(text)), printed);
-        ExitStatus status = await program.Ended;
-        return status.IsSuccess ? await printed : throw new IOException($"{name}: {status}: {(await printed).Trim()}");
+
+        // The legacy backend creates its lock file, which fails in a read-only container. Without the file nobody holds the lock.
+        IReadOnlyList<string> environment = File.Exists("/run/xtables.lock")
+            ? SpawnRequest.OwnEnvironment()
+            : SpawnRequest.OwnEnvironmentWith("XTABLES_LOCKFILE", "/dev/null");
+        return ProgramOutput.ReadAsync(new SpawnRequest([path, argument]) { Environment = environment }, text, netns);
     }
 }
