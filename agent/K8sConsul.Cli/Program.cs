@@ -1,3 +1,4 @@
+using K8sConsul.Cli.Commands.Cni;
 using K8sConsul.Cli.Commands.Proxy;
 using K8sConsul.Cli.Commands.Template;
 using K8sConsul.Posix;
@@ -16,9 +17,15 @@ internal static class Program
         using OrphanReaper? reaper = OrphanReaper.StartIfFirst();
         try
         {
-            if (ProgramName.IsTemplate())
+            string name = ProgramName.Read();
+            if (name == ProgramName.Template)
             {
                 return RunTemplate(arguments);
+            }
+
+            if (name == ProgramName.Cni && OperatingSystem.IsLinux())
+            {
+                return CniProgram.Run(arguments, Terminal.OfProcess());
             }
 
             return CommandLine.Run(arguments, Terminal.OfProcess());
