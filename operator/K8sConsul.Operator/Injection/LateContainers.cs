@@ -24,23 +24,25 @@ internal static class LateContainers
 
         int nativeProxy = inits.FindIndex(container => container.Name == MeshPod.ProxyContainer);
         bool rewritesProbes = annotations.Bool(SidecarOptions.OverwriteProbes) != false;
-        if (rewritesProbes)
-        {
-            ForwardProbes(pod, annotations, patch, $"{InitContainers}/{redirect}", isNative: nativeProxy >= 0);
-        }
+        string[] added = rewritesProbes ? ForwardProbes(pod, annotations, patch, isNative: nativeProxy >= 0) : [];
+        Array.ForEach(added, flag => patch.Set($"{InitContainers}/{redirect}/command/-", flag));
+        bool isFirst = redirect == 0;
 
         // Moves come last, because they change the indexes.
         if (nativeProxy < 0 && redirect < inits.Count - 1)
         {
             // An init container after the redirection would have no network, since the proxy has not started.
             patch.Move($"{InitContainers}/{redirect}", $"{InitContainers}/-");
+            isFirst = false;
         }
         else if (nativeProxy > redirect && rewritesProbes && inits.Take(redirect).Any(WaitsForProxy))
         {
             patch.Move($"{InitContainers}/{redirect}", $"{InitContainers}/0");
             patch.Move($"{InitContainers}/{nativeProxy}", $"{InitContainers}/1");
+            isFirst = true;
         }
 
+        CniRedirection.Annotate(patch, pod, isFirst ? [.. inits[redirect].Command ?? [], .. added] : null);
         return patch;
     }
 
@@ -48,7 +50,8 @@ internal static class LateContainers
     private static bool WaitsForProxy(V1Container container) =>
         container.StartupProbe is { Exec: null } || container.Lifecycle?.PostStart?.HttpGet is not null;
 
-    private static void ForwardProbes(V1Pod pod, MeshAnnotations annotations, PodPatch patch, string redirectPath, bool isNative)
+    /// <returns>The flags that the redirection needs for them.</returns>
+    private static string[] ForwardProbes(V1Pod pod, MeshAnnotations annotations, PodPatch patch, bool isNative)
     {
         (string Path, V1Container Container)[] all = [.. PodPatch.ContainersOf(pod)];
         IEnumerable<int> upstreams = all.SelectMany(one => one.Container.Env ?? [])
@@ -62,7 +65,7 @@ internal static class LateContainers
 
         (string proxyPath, V1Container proxy) = all.First(one => one.Container.Name == MeshPod.ProxyContainer);
         probes.Flags.ForEach(flag => patch.Set(proxyPath + "/command/-", flag));
-        probes.Ports.ForEach(port => patch.Set(redirectPath + "/command/-", ProxyContainers.ExcludeInbound(port)));
         patch.Insert(proxyPath + "/env", proxy.Env, probes.Variables);
+        return [.. probes.Ports.Select(ProxyContainers.ExcludeInbound)];
     }
 }

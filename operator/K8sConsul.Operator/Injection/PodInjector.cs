@@ -213,6 +213,8 @@ internal sealed class PodInjector
     private void InsertSidecar()
     {
         const string InitContainers = "/spec/initContainers";
+        bool isFirst = _options.IsNative || _pod.Spec.InitContainers is null or [];
+        CniRedirection.Annotate(_patch, _pod, isFirst ? _containers.InitContainers().FirstOrDefault()?.Command : null);
         if (_options.IsNative)
         {
             _patch.Insert(InitContainers, _pod.Spec.InitContainers, [.. _containers.InitContainers(), _containers.Proxy()], atStart: true);

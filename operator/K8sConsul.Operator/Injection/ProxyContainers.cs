@@ -5,7 +5,7 @@ using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Injection;
 
-/// <summary>The containers and the volume that a pod gets. Only the init container of a transparent proxy has privileges.</summary>
+/// <summary>The containers and the volume that a pod gets. Only an init container that redirects traffic has privileges.</summary>
 internal sealed class ProxyContainers(InjectionContext context, MeshPod mesh, SidecarOptions options, ForwardedProbes probes)
 {
     public const string InitName = "consul-connect-inject-init";
@@ -49,15 +49,13 @@ internal sealed class ProxyContainers(InjectionContext context, MeshPod mesh, Si
 
     public IEnumerable<V1Container> InitContainers()
     {
-        if (options.IsTransparent)
+        if (options.UsesCni)
         {
-            string[] command =
-            [
-                "consul", "connect", "redirect-traffic", $"-proxy-uid={ProxyUser}", $"-proxy-inbound-port={MeshPod.PublicPort}",
-                $"-proxy-outbound-port={OutboundPort}", .. PlainPorts.Select(ExcludeInbound),
-                .. options.Exclusions,
-            ];
-            V1Container redirect = Container(InitName, command);
+            yield return Container(InitName, [.. CniRedirection.Command, .. RedirectFlags()]);
+        }
+        else if (options.IsTransparent)
+        {
+            V1Container redirect = Container(InitName, ["consul", "connect", "redirect-traffic", .. RedirectFlags()]);
             redirect.SecurityContext = redirect.SecurityContext with
             {
                 RunAsUser = 0,
@@ -112,6 +110,12 @@ internal sealed class ProxyContainers(InjectionContext context, MeshPod mesh, Si
             },
         };
     }
+
+    private string[] RedirectFlags() =>
+    [
+        $"-proxy-uid={ProxyUser}", $"-proxy-inbound-port={MeshPod.PublicPort}", $"-proxy-outbound-port={OutboundPort}",
+        .. PlainPorts.Select(ExcludeInbound), .. options.Exclusions,
+    ];
 
     private List<string> ProxyFlags()
     {

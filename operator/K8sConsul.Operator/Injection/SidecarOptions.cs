@@ -51,6 +51,8 @@ internal sealed class SidecarOptions
 
         if (IsTransparent)
         {
+            // The node cannot write rules about the users of another user namespace.
+            UsesCni = context.Layout.Platform.HasCni && (annotations.Bool(Transparent + "-cni") ?? pod.Spec.HostUsers != false);
             RewritesProbes = annotations.Bool(OverwriteProbes) ?? true;
             Exclusions =
             [
@@ -67,6 +69,9 @@ internal sealed class SidecarOptions
     public bool IsNative { get; }
 
     public bool IsTransparent { get; }
+
+    /// <summary>The node redirects the traffic, and not an init container with privileges.</summary>
+    public bool UsesCni { get; }
 
     public bool RewritesProbes { get; }
 

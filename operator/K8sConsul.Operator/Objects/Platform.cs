@@ -12,6 +12,9 @@ public sealed record Platform
     /// <summary>Whether the primary address of pods and Services is an IPv6 address.</summary>
     public bool IsIPv6 { get; init; }
 
+    /// <summary>Whether the nodes have our CNI plugin, so that transparent proxies need no privileges.</summary>
+    public bool HasCni { get; init; }
+
     /// <summary>The only namespaces in which the operator has permissions. Null: it has cluster-wide permissions.</summary>
     public IReadOnlyList<string>? Namespaces { get; init; }
 
@@ -23,7 +26,7 @@ public sealed record Platform
     {
         string? apiServer = Environment.GetEnvironmentVariable("KUBERNETES_SERVICE_HOST");
         Platform found = apiServer is null ? Default : Parse(File.Exists(ResolverFile) ? File.ReadAllText(ResolverFile) : "", apiServer);
-        return found with { Namespaces = namespaces };
+        return found with { Namespaces = namespaces, HasCni = Environment.GetEnvironmentVariable("OPERATOR_CNI") == "true" };
     }
 
     /// <param name="resolvConf">The kubelet writes the search path "NAMESPACE.svc.DOMAIN svc.DOMAIN DOMAIN".</param>
