@@ -327,11 +327,28 @@ connectInject:
   # Plain names for other namespaces: [{namespace: shop, services: [web, api]}].
   identities: []
   transparentProxy:
-    # Redirects all TCP traffic of a pod through its proxy, which needs NET_ADMIN. HashiCorp's default is true.
+    # Redirects all TCP traffic of a pod through its proxy, which needs NET_ADMIN or cni.enabled. HashiCorp's default is true.
     defaultEnabled: false
   sidecarProxy:
     # Empty: the operator's defaults.
     resources: {}
+
+# Transparent proxy for pods without privileges: see docs/guides/cni.md.
+cni:
+  # Whether a privileged DaemonSet installs the CNI plugin on every Linux node. New transparent pods of all meshes then rely on it.
+  enabled: false
+  # Of the DaemonSet. It must allow privileged pods. null: the release's.
+  namespace: null
+  # The runtime's folders on the nodes: its plugins, its network configuration, and the network namespaces of pods.
+  binDir: /opt/cni/bin
+  confDir: /etc/cni/net.d
+  netnsDir: /var/run/netns
+  # Transparent pods do not start on other nodes.
+  nodeSelector: {}
+  priorityClassName: system-node-critical
+  resources:
+    requests: {memory: 32Mi, cpu: 10m}
+    limits: {memory: 256Mi}
 
 # Kubernetes's Gateway API: see docs/guides/api-gateway.md. The chart does not install its CRDs.
 gatewayApi:

@@ -197,6 +197,17 @@ connectInject:
     defaultEnabled: false
   sidecarProxy:
     resources: {}
+cni:
+  enabled: false
+  namespace: null
+  binDir: /opt/cni/bin
+  confDir: /etc/cni/net.d
+  netnsDir: /var/run/netns
+  nodeSelector: {}
+  priorityClassName: system-node-critical
+  resources:
+    requests: {memory: 32Mi, cpu: 10m}
+    limits: {memory: 256Mi}
 gatewayApi:
   enabled: false
   className: k8sconsul

@@ -115,6 +115,8 @@
     (list `connectInject\.namespaceSelector` (and $hasMesh $v.connectInject.default) "connectInject.default")
     (list `global\.peering` (.Consul.spec).peering "global.peering.enabled")
     (list `syncCatalog` .Consul.sync "syncCatalog.enabled")
+    (list `cni` $v.cni.enabled "cni.enabled")
+    (list `cni\.enabled` .Consul.mesh.possible "a mesh (connectInject.enabled)")
     (list `gatewayApi` $v.gatewayApi.enabled "gatewayApi.enabled")
     (list `networkPolicy` $v.networkPolicy.enabled "networkPolicy.enabled")
     (list `monitoring\.podMonitor` $v.monitoring.podMonitor.enabled "monitoring.podMonitor.enabled")

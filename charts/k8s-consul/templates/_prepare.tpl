@@ -22,7 +22,7 @@ Every template begins with this. It reads the values once, fails with all errors
 
     {{- /* With --reuse-values, Helm also leaves out the defaults of sections that chart 0.2.0 did not have. */ -}}
     {{- include "consul.fillDefaults" (list .Values (pick $defaults "cluster" "syncCatalog" "networkPolicy" "connectInject")) -}}
-    {{- include "consul.fillDefaults" (list .Values (pick $defaults "gatewayApi")) -}}
+    {{- include "consul.fillDefaults" (list .Values (pick $defaults "gatewayApi" "cni")) -}}
     {{- include "consul.fillDefaults" (list .Values.global (pick $defaults.global "peering")) -}}
     {{- include "consul.fillDefaults" (list .Values.ui (pick $defaults.ui "service" "ingress")) -}}
     {{- include "consul.fillDefaults" (list .Values.monitoring (pick $defaults.monitoring "podMonitor")) -}}

@@ -89,6 +89,9 @@ spec:
             - {name: OPERATOR_WEBHOOK_SERVICE, value: {{ quote .Consul.mesh.service }}}
             - {name: OPERATOR_WEBHOOK_OWNER, value: "{{ .Release.Namespace }}:{{ $meta.name }}:webhook"}
             {{- end }}
+            {{- if .Values.cni.enabled }}
+            - {name: OPERATOR_CNI, value: "true"}
+            {{- end }}
             {{- with .Consul.gatewayApi }}
             - {name: OPERATOR_GATEWAY_API, value: {{ toJson . | quote }}}
             {{- end }}

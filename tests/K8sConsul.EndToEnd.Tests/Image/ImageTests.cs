@@ -12,6 +12,7 @@ public sealed class ImageTests
     [InlineData("-version", "Consul v1.22.0")]
     [InlineData("/bin/consul version", "Consul v1.22.0")]
     [InlineData("consul-template -version", "consul-template v")]
+    [InlineData("consul-cni install -bin-dir=/tmp", "Installed /tmp/k8sconsul-cni")]
     [InlineData("sh -c 'id -u && curl --version && jq --version'", "0\ncurl ")]
     public async Task The_command_line_and_other_programs_run(string command, string expected)
     {

@@ -1,0 +1,70 @@
+{{- include "consul.prepare" . }}
+{{- if .Values.cni.enabled }}
+{{- $values := .Values.cni }}
+{{- $meta := dict "root" . "component" "cni" "name" (print .Release.Name "-cni") "namespace" ($values.namespace | default .Release.Namespace) }}
+{{- /* It has no token and no rights. OpenShift grants privileges to an account. */}}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  {{- include "consul.metadata" $meta }}
+automountServiceAccountToken: false
+---
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  {{- include "consul.metadata" $meta }}
+spec:
+  selector:
+    matchLabels:
+      {{- include "consul.selectorLabels" $meta | nindent 6 }}
+  updateStrategy:
+    rollingUpdate: {maxUnavailable: 10%}
+  template:
+    metadata:
+      labels:
+        {{- include "consul.podLabels" $meta | nindent 8 }}
+    spec:
+      serviceAccountName: {{ quote $meta.name }}
+      # It starts without the pod network, and tells the node's namespace from those of pods.
+      hostNetwork: true
+      nodeSelector:
+        {{- merge (dict "kubernetes.io/os" "linux") $values.nodeSelector | toYaml | nindent 8 }}
+      tolerations: [{operator: Exists}]
+      {{- with $values.priorityClassName }}
+      priorityClassName: {{ quote . }}
+      {{- end }}
+      {{- with .Values.global.imagePullSecrets }}
+      imagePullSecrets:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      initContainers:
+        - name: install
+          {{- include "consul.cniContainer" . | nindent 10 }}
+          command: [consul-cni, install, "-bin-dir={{ $values.binDir }}"]
+          volumeMounts:
+            - {name: bin, mountPath: {{ quote $values.binDir }}}
+      containers:
+        - name: cni
+          {{- include "consul.cniContainer" . | nindent 10 }}
+          command: [consul-cni, run, "-bin-dir={{ $values.binDir }}", "-conf-dir=/host{{ $values.confDir }}", -netns-dir=/host/netns]
+          volumeMounts:
+            - {name: bin, mountPath: {{ quote $values.binDir }}, readOnly: true}
+            - {name: conf, mountPath: "/host{{ $values.confDir }}"}
+            - {name: netns, mountPath: /host/netns, mountPropagation: HostToContainer}
+      volumes:
+        - {name: bin, hostPath: {path: {{ quote $values.binDir }}, type: Directory}}
+        - {name: conf, hostPath: {path: {{ quote $values.confDir }}, type: Directory}}
+        # The runtime creates it for its first pod.
+        - {name: netns, hostPath: {path: {{ quote $values.netnsDir }}, type: DirectoryOrCreate}}
+{{- end }}
+
+{{- /* Whoever can write a node's plugins is root there, so fewer privileges would protect nothing, and fail under SELinux. */ -}}
+{{- define "consul.cniContainer" -}}
+image: {{ include "consul.image" . | quote }}
+imagePullPolicy: {{ .Values.global.imagePullPolicy }}
+securityContext: {privileged: true, runAsUser: 0, readOnlyRootFilesystem: true}
+{{- with .Values.cni.resources }}
+resources:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
