@@ -11,6 +11,9 @@ public sealed class KubernetesCluster : IAsyncDisposable
     /// <summary>This machine, as nodes and pods reach it.</summary>
     public const string HostAddress = "10.77.0.254";
 
+    /// <summary>The others are <c>dual</c> and <c>ipv6</c>.</summary>
+    public const string DefaultFamily = "ipv4";
+
     private const string Diagnosis = """
         kubectl get pods -A -o wide; kubectl get events --sort-by=.lastTimestamp | tail -n 40
         kubectl get consulclusters,consulbackups,consulrestores -A -o json | jq -c '.items[].status'
@@ -35,7 +38,11 @@ public sealed class KubernetesCluster : IAsyncDisposable
 
     public static string Kubeconfig => Path.Combine(Folder, "admin.kubeconfig");
 
-    public static async Task<KubernetesCluster> StartAsync(int nodes)
+    /// <summary>The IP family of the cluster that is up.</summary>
+    public static string RunningFamily =>
+        File.Exists(Path.Combine(Folder, "family")) ? File.ReadAllText(Path.Combine(Folder, "family")).Trim() : DefaultFamily;
+
+    public static async Task<KubernetesCluster> StartAsync(int nodes, string family = DefaultFamily)
     {
         Testbed.Program("kubelet");
         if (!Environment.IsPrivilegedProcess)
@@ -43,10 +50,11 @@ public sealed class KubernetesCluster : IAsyncDisposable
             Testbed.Absent("a Kubernetes cluster needs root");
         }
 
+        Assert.SkipWhen(s_keep && RunningFamily != family, $"the cluster that is kept has not been started with the family {family}");
         var cluster = new KubernetesCluster();
         if (!s_keep)
         {
-            await cluster.ControlAsync($"up {nodes}");
+            await cluster.ControlAsync($"up {nodes} {family}");
         }
 
         return cluster;

@@ -210,11 +210,13 @@ public sealed partial class KubernetesTests
               {{spec}}
             """);
         await _cluster.RunAsync(Ready);
-        _consul = $"http://{await _cluster.RunAsync("kubectl get service consul -o jsonpath={.spec.clusterIP}")}:8500";
+        string address = await _cluster.RunAsync("kubectl get service consul -o jsonpath={.spec.clusterIP}");
+        string host = address.Contains(':') ? $"[{address}]" : address;
+        _consul = $"http://{host}:8500";
 
         // kube-proxy routes the Service up to a second after its pods are ready. Until then curl is refused (7) or times out (28).
         await _cluster.PrintsAsync(
-            "curl -s -m 2 -o /dev/null $(kubectl get service consul -o jsonpath={.spec.clusterIP}:{.spec.ports[0].port}); echo $?",
+            $"curl -gs -m 2 -o /dev/null \"{host}:$(kubectl get service consul -o jsonpath={{.spec.ports[0].port}})\"; echo $?",
             "^(?!7|28)");
     }
 

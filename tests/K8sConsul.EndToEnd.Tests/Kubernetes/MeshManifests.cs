@@ -61,6 +61,9 @@ internal static class MeshManifests
         Container("admin", "for _ in `seq 9000`; do curl -fsS 127.0.0.1:9001/admin 2>&1; sleep 0.1; done"),
         Container("held", "(echo open; sleep 1800) | (nc 127.0.0.1 9002; echo closed)"));
 
+    /// <summary>For <c>kubectl exec</c> in the container <c>main</c>.</summary>
+    public static string Idle(string account) => Pod(account, "", Container("main", "trap exit TERM; sleep 1800 & wait"));
+
     /// <summary>Responds with its version.</summary>
     public static string Api(string version, int replicas, string annotations = "")
     {

@@ -7,12 +7,19 @@ public sealed class SharedKubernetes : IAsyncDisposable
 {
     private KubernetesCluster? _cluster;
 
-    internal async Task<KubernetesCluster> EmptyAsync()
+    /// <param name="family">Another one than that of the running cluster replaces it.</param>
+    internal async Task<KubernetesCluster> EmptyAsync(string family = KubernetesCluster.DefaultFamily)
     {
         string image = Containers.ImageUnderTest();
+        if (_cluster is not null && KubernetesCluster.RunningFamily != family)
+        {
+            await _cluster.DisposeAsync();
+            _cluster = null;
+        }
+
         if (_cluster is null)
         {
-            _cluster = await KubernetesCluster.StartAsync(nodes: 3);
+            _cluster = await KubernetesCluster.StartAsync(nodes: 3, family);
             await _cluster.ControlAsync($"load {image} busybox:1.36");
         }
 
