@@ -1,6 +1,7 @@
 # The chart installs the operator and, if the values configure one, a ConsulCluster: see docs/reference/chart.md. The sections global, server, client,
 # ui, dns, syncCatalog, connectInject and those of gateways have the names of HashiCorp's chart.
 # A "template" is YAML, or a string of YAML in Helm's template language.
+# A switch that is null is off, unless its comment says otherwise. Once it is on, an upgrade that leaves it out is refused: set it to false.
 
 cluster:
   # Whether the release has a ConsulCluster. null: if values configure one, if global.image is set, or if it had one so far.
@@ -56,8 +57,9 @@ global:
   # Such as [{name: my-registry}].
   imagePullSecrets: []
 
-  datacenter: dc1
-  domain: consul
+  # Neither can change later. null: dc1, and consul.
+  datacenter: null
+  domain: null
   # trace, debug, info, warn or error.
   logLevel: info
   logJSON: false
@@ -79,7 +81,7 @@ global:
   secretsBackend:
     vault:
       # Keeps the mesh's CA in Vault. All other secrets still come from Kubernetes.
-      enabled: false
+      enabled: null
       # The role of Vault's Kubernetes auth method for the servers' service account.
       consulServerRole: ""
       # For Vault Enterprise.
@@ -96,14 +98,14 @@ global:
 
   gossipEncryption:
     # Whether the operator makes the key which all agents of the datacenter encrypt gossip with.
-    autoGenerate: false
+    autoGenerate: null
     # Or a Secret that holds it: kubectl create secret generic consul-gossip --from-literal=key="$(consul keygen)"
-    secretName: ""
+    secretName: null
     secretKey: ""
 
   acls:
     # Whether requests need tokens. The operator makes those of the cluster itself, and one that may do everything: kubectl get secret NAME-acl.
-    manageSystemACLs: false
+    manageSystemACLs: null
     bootstrapToken:
       # Or a Secret of yours with that one, a UUID.
       secretName: null
@@ -111,7 +113,7 @@ global:
 
   tls:
     # Whether servers and agents use TLS, with certificates that the operator makes and renews: kubectl get secret NAME-ca-cert. A running cluster can change.
-    enabled: false
+    enabled: null
     # Whether programs can reach the API by HTTPS at port 8501 alone, and no longer by HTTP at port 8500.
     httpsOnly: true
     # Whether servers refuse connections of agents and servers without a certificate. false: only HTTPS uses the certificates.
@@ -125,7 +127,7 @@ global:
 
   peering:
     # Whether PeeringAcceptor and PeeringDialer resources in the release's namespace take effect.
-    enabled: false
+    enabled: null
     # How peers reach the servers' HTTP API: PodIP, NodePort or LoadBalancer. The last two expose all of it, so use ACLs and TLS.
     expose: PodIP
     # What peers are told to dial, such as ["consul.example.org:8501"]. Empty: the addresses that "expose" results in.
@@ -195,7 +197,7 @@ server:
 
 # An agent on every node: it runs the health checks of what is there, and answers at its node's address.
 client:
-  enabled: false
+  enabled: null
 
   # Servers outside of this release, as retry_join takes them. null: this release's.
   join: null
@@ -314,9 +316,9 @@ syncCatalog:
 # The service mesh: see docs/guides/mesh-kubernetes.md. A ConsulCluster that you apply yourself needs only spec.mesh.enabled.
 connectInject:
   # Whether annotated pods get a sidecar from the release's cluster. It turns on client.enabled.
-  enabled: false
+  enabled: null
   # Whether pods get a sidecar without the annotation. Consul's own pods and those of kube-system never do.
-  default: false
+  default: null
   # Limits "default" to the namespaces with these labels: a label selector, as a map or as a string of YAML.
   namespaceSelector: null
   k8sAllowNamespaces: ["*"]
@@ -328,7 +330,7 @@ connectInject:
   identities: []
   transparentProxy:
     # Redirects all TCP traffic of a pod through its proxy, which needs NET_ADMIN or cni.enabled. HashiCorp's default is true.
-    defaultEnabled: false
+    defaultEnabled: null
   sidecarProxy:
     # Empty: the operator's defaults.
     resources: {}
@@ -353,7 +355,7 @@ cni:
 # Kubernetes's Gateway API: see docs/guides/api-gateway.md. The chart does not install its CRDs.
 gatewayApi:
   # Whether the operator runs Gateways. It then gets the permissions for that, and watches all pods, Services and EndpointSlices.
-  enabled: false
+  enabled: null
   # The GatewayClass that the operator creates as soon as that kind exists. Empty: none.
   className: k8sconsul
   # The operator runs the Gateways of every class with this controller. A second installation needs other names here and above.
@@ -381,7 +383,7 @@ gatewayApi:
 # The three gateways need connectInject.enabled: see docs/guides/kubernetes-gateways.md. A value that is not listed here is refused.
 # This one carries calls between datacenters and to peers.
 meshGateway:
-  enabled: false
+  enabled: null
   consulServiceName: mesh-gateway
   replicas: 1
   # "": global.logLevel.
@@ -413,7 +415,7 @@ meshGateway:
 
 # Through these, the mesh calls services without a sidecar. A TerminatingGateway resource of the same name links them.
 terminatingGateways:
-  enabled: false
+  enabled: null
   logLevel: ""
   defaults:
     replicas: 1
@@ -435,7 +437,7 @@ terminatingGateways:
 
 # Through these, others call the mesh. An IngressGateway resource of the same name defines the listeners.
 ingressGateways:
-  enabled: false
+  enabled: null
   logLevel: ""
   defaults:
     replicas: 1
@@ -464,7 +466,7 @@ ingressGateways:
 
 # Limits who can connect to servers and agents. Each list holds peers, as in the "from" of a NetworkPolicy.
 networkPolicy:
-  enabled: false
+  enabled: null
   # The HTTP API and the web UI. The default is all pods of the cluster's namespace.
   apiFrom: [{podSelector: {}}]
   # RPC and gossip, for other datacenters and for agents outside of Kubernetes.

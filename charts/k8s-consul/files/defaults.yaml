@@ -28,8 +28,8 @@ global:
   image: null
   imagePullPolicy: IfNotPresent
   imagePullSecrets: []
-  datacenter: dc1
-  domain: consul
+  datacenter: null
+  domain: null
   logLevel: info
   logJSON: false
   recursors: []
@@ -40,7 +40,7 @@ global:
     legacyLabels: false
   secretsBackend:
     vault:
-      enabled: false
+      enabled: null
       consulServerRole: ""
       vaultNamespace: ""
       ca: {secretName: "", secretKey: ""}
@@ -51,16 +51,16 @@ global:
         intermediatePKIPath: ""
         additionalConfig: "{}"
   gossipEncryption:
-    autoGenerate: false
-    secretName: ""
+    autoGenerate: null
+    secretName: null
     secretKey: ""
   acls:
-    manageSystemACLs: false
+    manageSystemACLs: null
     bootstrapToken:
       secretName: null
       secretKey: null
   tls:
-    enabled: false
+    enabled: null
     httpsOnly: true
     verify: true
     serverAdditionalDNSSANs: []
@@ -68,7 +68,7 @@ global:
     caCert: {secretName: null, secretKey: null}
     caKey: {secretName: null, secretKey: null}
   peering:
-    enabled: false
+    enabled: null
     expose: PodIP
     addresses: []
     annotations: null
@@ -109,7 +109,7 @@ server:
     secretName: null
   image: null
 client:
-  enabled: false
+  enabled: null
   join: null
   hostPort: true
   dataDirectoryHostPath: null
@@ -186,15 +186,15 @@ syncCatalog:
   extraLabels: {}
   priorityClassName: ""
 connectInject:
-  enabled: false
-  default: false
+  enabled: null
+  default: null
   namespaceSelector: null
   k8sAllowNamespaces: ["*"]
   k8sDenyNamespaces: []
   defaultNamespace: default
   identities: []
   transparentProxy:
-    defaultEnabled: false
+    defaultEnabled: null
   sidecarProxy:
     resources: {}
 cni:
@@ -209,7 +209,7 @@ cni:
     requests: {memory: 32Mi, cpu: 10m}
     limits: {memory: 256Mi}
 gatewayApi:
-  enabled: false
+  enabled: null
   className: k8sconsul
   controllerName: k8sconsul.io/gateway-controller
   serviceType: LoadBalancer
@@ -225,7 +225,7 @@ gatewayApi:
   nodeSelector: {}
   tolerations: []
 meshGateway:
-  enabled: false
+  enabled: null
   consulServiceName: mesh-gateway
   replicas: 1
   logLevel: ""
@@ -249,7 +249,7 @@ meshGateway:
   annotations: null
   priorityClassName: ""
 terminatingGateways:
-  enabled: false
+  enabled: null
   logLevel: ""
   defaults:
     replicas: 1
@@ -266,7 +266,7 @@ terminatingGateways:
   gateways:
     - name: terminating-gateway
 ingressGateways:
-  enabled: false
+  enabled: null
   logLevel: ""
   defaults:
     replicas: 1
@@ -289,7 +289,7 @@ ingressGateways:
   gateways:
     - name: ingress-gateway
 networkPolicy:
-  enabled: false
+  enabled: null
   apiFrom: [{podSelector: {}}]
   membersFrom: []
   metricsFrom: []

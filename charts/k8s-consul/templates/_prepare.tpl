@@ -2,6 +2,7 @@
 Every template begins with this. It reads the values once, fails with all errors together, and leaves the result in .Consul:
 
   changed          the paths of known values that differ from their defaults, with those values
+  given            for the paths of files/guarded.yaml, whether the user has set them
   create           whether the release has a ConsulCluster, and spec, its spec
   inferred         whether only the presence of server values asks for that cluster
   cluster          name, namespace, tls, http, acls and domain of the release's or an existing ConsulCluster; absent without one
@@ -18,6 +19,7 @@ Every template begins with this. It reads the values once, fails with all errors
       {{- /* "helm upgrade --reuse-values" brings the defaults of chart 0.2.0, which must not look like a request for servers. */ -}}
       {{- $_ := mergeOverwrite $defaults.server (dict "replicas" 1 "storage" "10Gi") -}}
     {{- end -}}
+    {{- include "consul.fillGuarded" (list . $defaults) -}}
     {{- include "consul.checkKeys" (list . $defaults) -}}
 
     {{- /* With --reuse-values, Helm also leaves out the defaults of sections that chart 0.2.0 did not have. */ -}}
@@ -31,13 +33,17 @@ Every template begins with this. It reads the values once, fails with all errors
     {{- $_ := set .Values.global "imagePullPolicy" (.Values.global.imagePullPolicy | default "IfNotPresent") -}}
 
     {{- $steps := list "decideCluster" "prepareCluster" "prepareMesh" "prepareCrds" "prepareMeshCrds" "prepareUi" "prepareSync" -}}
-    {{- range concat $steps (list "prepareGatewayApi" "checkImages" "checkAddOns" "checkGateways" "checkUnused") -}}
+    {{- range concat $steps (list "prepareGatewayApi" "checkImages" "checkAddOns" "checkGateways" "checkUnused" "guard") -}}
       {{- include (print "consul." .) $ -}}
     {{- end -}}
     {{- with .Consul.errors -}}
       {{- $lines := list "these values cannot be installed:" -}}
       {{- range . }}{{ $lines = append $lines (print "ERROR: " .) }}{{ end -}}
       {{- range $.Consul.warnings }}{{ $lines = append $lines (print "WARNING: " .) }}{{ end -}}
+      {{- if $.Consul.hasMissing -}}
+        {{- $command := printf "helm get values %s -n %s -o yaml" $.Release.Name $.Release.Namespace -}}
+        {{- $lines = append $lines (print "An upgrade drops the values that it is not given. Pass all with -f; this prints them: " $command) -}}
+      {{- end -}}
       {{- fail (join "\n" $lines) -}}
     {{- end -}}
   {{- end -}}
@@ -71,10 +77,7 @@ Every template begins with this. It reads the values once, fails with all errors
   {{- else if kindIs "invalid" $create -}}
     {{- $create = or .Values.global.image $running -}}
     {{- if and (not $create) (include "consul.configuresCluster" .) -}}
-      {{- $live := dict -}}
-      {{- if .Capabilities.APIVersions.Has "k8sconsul.io/v1alpha1/ConsulCluster" -}}
-        {{- $live = lookup "k8sconsul.io/v1alpha1" "ConsulCluster" .Release.Namespace $name -}}
-      {{- end -}}
+      {{- $live := include "consul.liveCluster" . | fromJson -}}
       {{- $create = or (not $live) (dig "metadata" "annotations" "k8sconsul.io/values" "" $live) -}}
       {{- $_ := set .Consul "inferred" true -}}
       {{- if not $create -}}
@@ -84,6 +87,15 @@ Every template begins with this. It reads the values once, fails with all errors
   {{- end -}}
   {{- $hasPods := or (include "consul.enabled" (list . "server")) (include "consul.enabled" (list . "client")) -}}
   {{- $_ := set .Consul "create" (not (empty (and $create $hasPods))) -}}
+{{- end -}}
+
+{{- /* The ConsulCluster that has the name of the release's, as JSON. Empty if there is none. */ -}}
+{{- define "consul.liveCluster" -}}
+  {{- $live := dict -}}
+  {{- if .Capabilities.APIVersions.Has "k8sconsul.io/v1alpha1/ConsulCluster" -}}
+    {{- $live = lookup "k8sconsul.io/v1alpha1" "ConsulCluster" .Release.Namespace (include "consul.fullname" .) -}}
+  {{- end -}}
+  {{- toJson $live -}}
 {{- end -}}
 
 {{- /* For "if": whether a value asks for something that only a cluster has. */ -}}
