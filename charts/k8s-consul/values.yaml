@@ -22,6 +22,10 @@ crds:
   # "helm template" and Argo CD cannot see that, and need true.
   mesh: null
 
+rbac:
+  # Adds the namespaced kinds to Kubernetes's roles: "view" reads them, and "edit" and "admin" write all but ConsulCluster.
+  aggregateClusterRoles: false
+
 operator:
   # Its image, such as registry.example.org/k8s-consul:2.2.0, which clusters have as well that name none. null: global.image, or else the
   # annotation k8sconsul.io/image of Chart.yaml: a released chart's own image, and in a checkout k8s-consul, as the README builds it.

@@ -9,6 +9,8 @@ cluster:
 crds:
   install: true
   mesh: null
+rbac:
+  aggregateClusterRoles: false
 operator:
   image: null
   replicas: 2
