@@ -333,7 +333,8 @@ connectInject:
   # Plain names for other namespaces: [{namespace: shop, services: [web, api]}].
   identities: []
   transparentProxy:
-    # Redirects all TCP traffic of a pod through its proxy, which needs NET_ADMIN or cni.enabled. HashiCorp's default is true.
+    # Redirects all TCP traffic of a pod through its proxy, which needs NET_ADMIN or cni.enabled.
+    # null: off, with a warning, since HashiCorp's default is true.
     defaultEnabled: null
   sidecarProxy:
     # Empty: the operator's defaults.

@@ -33,7 +33,7 @@
 - {harmless: true, value: connectInject.cni.enabled, why: "set cni.enabled instead, after reading docs/guides/cni.md"}
 - {harmless: true, value: connectInject.metrics, why: "see monitoring.podMonitor, and the annotations of a pod"}
 - {harmless: true, value: connectInject.envoyExtraArgs, why: the proxy is not Envoy}
-- {harmless: true, value: connectInject.apiGateway, why: see gatewayApi}
+- {harmless: true, value: connectInject.apiGateway, why: "set gatewayApi.enabled, and gatewayApi.className to consul: see docs/guides/consul-k8s.md"}
 - {harmless: true, value: connectInject.consulNamespaces, why: there are no Consul namespaces}
 - {harmless: true, value: connectInject.aclBindingRuleSelector, why: see connectInject.identities, unless: serviceaccount.name!=default}
 - {harmless: true, value: webhookCertManager, why: the operator renews the webhook's certificate}

@@ -8,6 +8,11 @@
   {{- if include "consul.injects" . -}}
     {{- $mesh := dict "enabled" true "defaultNamespace" $values.defaultNamespace -}}
     {{- $_ := set $mesh "transparentProxy" $values.transparentProxy.defaultEnabled -}}
+    {{- $path := "connectInject.transparentProxy.defaultEnabled" -}}
+    {{- if and (not (get .Consul.given $path)) (eq (include "consul.at" (list .Values.cluster.spec "mesh.transparentProxy")) "null") -}}
+      {{- $message := "off, unlike in HashiCorp's chart, so calls to Services bypass intentions; set it to true or false" -}}
+      {{- include "consul.warn" (list . $path $message) -}}
+    {{- end -}}
     {{- if $values.default }}{{ $_ := set $mesh "injectByDefault" true }}{{ end -}}
     {{- if and $values.default $values.namespaceSelector -}}
       {{- $_ := set $mesh "namespaceSelector" (include "consul.namespaceSelector" . | fromJson) -}}

@@ -2,7 +2,8 @@ namespace K8sConsul.Chart.Tests;
 
 public sealed class GatewayValuesTests
 {
-    private const string Mesh = "connectInject: {enabled: true}\nclient: {enabled: true}\ncrds: {mesh: false}\n";
+    private const string Mesh =
+        "connectInject: {enabled: true, transparentProxy: {defaultEnabled: false}}\nclient: {enabled: true}\ncrds: {mesh: false}\n";
 
     [Fact]
     public void The_defaults_are_those_of_HashiCorps_chart()

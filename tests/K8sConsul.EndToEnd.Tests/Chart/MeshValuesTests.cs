@@ -22,6 +22,17 @@ public sealed class MeshValuesTests
         Assert.DoesNotContain(chart.Objects, one => one.Name.EndsWith(".consul.hashicorp.com", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("connectInject.transparentProxy.defaultEnabled=false", false)]
+    [InlineData("cluster.spec.mesh.transparentProxy=false", false)]
+    public void Transparent_proxy_is_off_with_a_warning_unless_the_values_decide(string set, bool warns)
+    {
+        Charts chart = Charts.RenderPlain("connectInject.enabled=true,crds.install=false", set);
+        Assert.Equal("false", chart.Cluster().Text("spec.mesh.transparentProxy"));
+        Assert.Equal(warns, chart.Warned.Contains("connectInject.transparentProxy.defaultEnabled", StringComparer.Ordinal));
+    }
+
     [Fact]
     public void A_release_without_a_mesh_is_ready_for_one()
     {

@@ -35,7 +35,9 @@ public sealed class ValueReportTests
             "ui.ingress.hosts",
         ];
         Assert.Equal(errors, Charts.Reported(message, "ERROR: "));
-        Assert.Equal(["client.enabled", "crds.mesh", "networkPolicy.metricsFrom", "server.replcas"], Charts.Reported(message, "WARNING: "));
+        Assert.Equal(
+            ["client.enabled", "connectInject.transparentProxy.defaultEnabled", "crds.mesh", "networkPolicy.metricsFrom", "server.replcas"],
+            Charts.Reported(message, "WARNING: "));
     }
 
     [Fact]
