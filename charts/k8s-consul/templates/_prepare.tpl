@@ -9,6 +9,7 @@ Every template begins with this. It reads the values once, fails with all errors
   crds, ui, sync   what their templates render; absent if they are off
   mesh             see _mesh.tpl
   gatewayApi       see _gateway-api.tpl
+  installer        see _installer.tpl
   errors, warnings
 */ -}}
 {{- define "consul.prepare" -}}
@@ -33,7 +34,8 @@ Every template begins with this. It reads the values once, fails with all errors
     {{- $_ := set .Values.global "imagePullPolicy" (.Values.global.imagePullPolicy | default "IfNotPresent") -}}
 
     {{- $steps := list "decideCluster" "prepareCluster" "prepareMesh" "prepareCrds" "prepareMeshCrds" "prepareUi" "prepareSync" -}}
-    {{- range concat $steps (list "prepareGatewayApi" "checkImages" "checkAddOns" "checkGateways" "checkUnused" "guard") -}}
+    {{- $checks := list "checkImages" "checkAddOns" "checkGateways" "checkUnused" "guard" -}}
+    {{- range concat $steps (list "prepareGatewayApi" "prepareInstaller") $checks -}}
       {{- include (print "consul." .) $ -}}
     {{- end -}}
     {{- with .Consul.errors -}}

@@ -25,10 +25,13 @@ spec:
           args:
             - |
               {{- include "consul.clusterCalls" . | nindent 14 }}
-              case $(answer -X DELETE "$cluster") in
-                200 | 202 | 404) ;;
-                *) refused ;;
-              esac
+              # Without its installer, no pod creates the cluster again.
+              for object in "$api/apis/apps/v1/namespaces/{{ .Release.Namespace }}/deployments/{{ .Consul.installer }}" "$cluster"; do
+                case $(answer -X DELETE "$object") in
+                  200 | 202 | 404) ;;
+                  *) refused ;;
+                esac
+              done
               until [ "$(answer "$cluster")" = 404 ]; do
                 sleep 1
               done

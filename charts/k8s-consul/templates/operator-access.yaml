@@ -60,6 +60,11 @@ metadata:
   {{- if .Consul.create }}
   # The release's own cluster.
   - {apiGroups: [k8sconsul.io], resources: [consulclusters], verbs: [create]}
+  # Some API servers require "delete" for a change of owner references.
+  - apiGroups: [apps]
+    resources: [deployments]
+    resourceNames: {{ list (include "consul.usualInstaller" .) .Consul.installer | uniq | toJson }}
+    verbs: [get, patch, delete]
   {{- end }}
 
 {{- if and $watched .Values.operator.manageClusterDns }}

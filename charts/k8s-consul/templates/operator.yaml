@@ -37,41 +37,7 @@ spec:
                     {{- include "consul.selectorLabels" $meta | nindent 20 }}
       {{- if .Consul.create }}
       initContainers:
-        - name: cluster
-          {{- include "consul.container" . | nindent 10 }}
-          command: [sh, -euc]
-          args:
-            - |
-              {{- include "consul.clusterCalls" . | nindent 14 }}
-              # The API server needs a moment to serve a kind that this release has just installed.
-              for _ in $(seq 60); do
-                [ "$(answer "${cluster%/*}?limit=1")" = 200 ] && break
-                sleep 1
-              done
-              case $(answer "$cluster") in
-                200)
-                  applied=$(jq -r '.metadata.annotations["k8sconsul.io/values"]' /tmp/answer)
-                  {{- if and .Consul.inferred (not (include "consul.isConnected" .)) }}
-                  if [ "$applied" = null ]; then
-                    echo "The ConsulCluster is not this release's, and is left alone. Set cluster.create=true to take it over."
-                    exit 0
-                  fi
-                  {{- end }}
-                  if [ "$applied" = {{ include "consul.specHash" . }} ]; then
-                    exit 0
-                  fi ;;
-                404) ;;
-                *) refused ;;
-              esac
-              case $(answer -X PATCH -H 'Content-Type: application/apply-patch+yaml' --data-binary @/cluster/cluster.yaml "$cluster?fieldManager=helm&force=true") in
-                200 | 201) ;;
-                *) refused ;;
-              esac
-          resources:
-            {{- toYaml .Values.operator.resources | nindent 12 }}
-          volumeMounts:
-            - {name: cluster, mountPath: /cluster}
-            - {name: temporary, mountPath: /tmp}
+        - {{ include "consul.clusterContainer" (list . (include "consul.usualInstaller" .) "apply") | indent 10 | trim }}
       {{- end }}
       containers:
         - name: operator

@@ -46,7 +46,7 @@ public sealed partial class ChartTests
     {
         Charts chart = Charts.RenderPlain(set);
         Assert.Equal(expected, chart.OfKind("ConfigMap").Any());
-        Assert.Equal(expected, chart.Single("Deployment").Has("spec.template.spec.initContainers"));
+        Assert.Equal(expected, chart.Operator.Has("spec.template.spec.initContainers"));
         Assert.Contains(expected ? "wait consulcluster/consul-consul" : "waits for a ConsulCluster", chart.Notes, StringComparison.Ordinal);
     }
 
@@ -176,7 +176,7 @@ public sealed partial class ChartTests
     [Fact]
     public void Every_port_states_its_protocol()
     {
-        Assert.All(Charts.Render().Single("Deployment").List("spec.template.spec.containers[0].ports"), port => Assert.Equal("TCP", port.Text("protocol")));
+        Assert.All(Charts.Render().Operator.List("spec.template.spec.containers[0].ports"), port => Assert.Equal("TCP", port.Text("protocol")));
     }
 
     /// <summary>With the CRDs all clusters would go.</summary>

@@ -32,6 +32,8 @@ internal sealed class Charts
 
     public IReadOnlyList<Manifest> Hooks { get; }
 
+    public Manifest Operator => Single("Deployment", "consul-operator");
+
     /// <summary>With a cluster.</summary>
     public static Charts Render(params string[] set) => RenderPlain([Image, .. set]);
 

@@ -129,7 +129,7 @@ public sealed class GatewayApiTests
     {
         const string Values = "gatewayApi: {enabled: true, externalTrafficPolicy: Local, proxyProtocol: true, generateRequestID: true, ";
         Charts chart = Charts.RenderValues(Values + "trustedProxies: [10.0.0.0/8]}");
-        var settings = GatewayApiSettings.Parse(chart.Single("Deployment").Text(Setting));
+        var settings = GatewayApiSettings.Parse(chart.Operator.Text(Setting));
         Assert.Equal(("Local", "10.0.0.0/8"), (settings.ExternalTrafficPolicy, Assert.Single(settings.TrustedProxies!)));
         Assert.Equal((true, true), (settings.ProxyProtocol, settings.GenerateRequestId));
         Assert.Empty(chart.Warned);
@@ -145,7 +145,7 @@ public sealed class GatewayApiTests
             global: {imagePullSecrets: [{name: pull}], openshift: {enabled: true}}
             gatewayApi: {enabled: true, replicas: 3, resources: {limits: {cpu: 2}}, nodeSelector: {edge: true}, tolerations: [{key: edge}]}
             """);
-        var settings = GatewayApiSettings.Parse(chart.Single("Deployment").Text(Setting));
+        var settings = GatewayApiSettings.Parse(chart.Operator.Text(Setting));
         Assert.Equal((3, "2", "true"), (settings.Replicas, settings.Resources!.Limits["cpu"].ToString(), settings.NodeSelector!["edge"]));
         Assert.Equal(("edge", "pull", true), (settings.Tolerations![0].Key, settings.ImagePullSecrets![0].Name, settings.OpenShift));
         Assert.Equal("1Gi", settings.Resources.Limits["memory"].ToString());

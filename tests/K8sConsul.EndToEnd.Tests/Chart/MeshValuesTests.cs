@@ -41,7 +41,7 @@ public sealed class MeshValuesTests
         Assert.Equal(["connectInject.default", "connectInject.enabled"], chart.Warned);
         Assert.Equal(
             chart.Single("Service").Name,
-            chart.Single("Deployment").Text("spec.template.spec.containers[0].env[name=OPERATOR_WEBHOOK_SERVICE].value"));
+            chart.Operator.Text("spec.template.spec.containers[0].env[name=OPERATOR_WEBHOOK_SERVICE].value"));
     }
 
     [Theory]
@@ -53,7 +53,7 @@ public sealed class MeshValuesTests
         Assert.Equal("true", chart.Cluster().Text("spec.mesh.injectByDefault"));
         Assert.Equal("a", chart.Cluster().Text("spec.mesh.namespaceSelector.matchLabels.team"));
         Assert.DoesNotContain("connectInject.namespaceSelector", chart.Warned);
-        Assert.Equal("false", chart.Single("Deployment").Texts("spec.template.metadata.labels")["consul.hashicorp.com/connect-inject"]);
+        Assert.Equal("false", chart.Operator.Texts("spec.template.metadata.labels")["consul.hashicorp.com/connect-inject"]);
     }
 
     [Fact]

@@ -68,7 +68,7 @@ public sealed class ValueReportTests
     public void An_image_of_HashiCorp_is_replaced_with_a_warning(string image, bool isReplaced)
     {
         Charts chart = Charts.RenderPlain("global.image=" + image);
-        Assert.Equal(isReplaced ? "k8s-consul" : image, chart.Single("Deployment").Text("spec.template.spec.containers[0].image"));
+        Assert.Equal(isReplaced ? "k8s-consul" : image, chart.Operator.Text("spec.template.spec.containers[0].image"));
         Assert.Equal(isReplaced, !chart.Cluster().Has("spec.image"));
         Assert.Equal(isReplaced, chart.Warned is ["global.image"]);
     }
