@@ -9,6 +9,7 @@ public sealed class IdentityTests
     [Theory]
     [InlineData("", "edge-gateway--shop")]
     [InlineData("defaultNamespace: shop", "edge-gateway")]
+    [InlineData("identities: [{namespace: shop, serviceAccount: edge-gateway, services: [edge]}]", "edge")]
     public void The_status_of_a_Gateway_has_its_name_in_the_mesh_while_it_is_in_one(string mesh, string expected)
     {
         var scene = new Scene();
