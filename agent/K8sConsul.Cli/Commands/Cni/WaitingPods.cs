@@ -41,7 +41,12 @@ internal sealed class WaitingPods(string folder, uint proxyUid, Terminal termina
         try
         {
             using var netns = new NetworkNamespace(path);
-            using Socket socket = netns.CreateUnixSocket();
+            using Socket? socket = netns.TryConnect(RuleRequest.Address);
+            if (socket is null)
+            {
+                return null;
+            }
+
             string request = await ReadRequestAsync(socket, cancellationToken);
             await turn.WaitAsync(cancellationToken);
             try
@@ -61,8 +66,9 @@ internal sealed class WaitingPods(string folder, uint proxyUid, Terminal termina
                 turn.Release();
             }
         }
-        catch (Exception none) when (none is FileNotFoundException or SocketException { SocketErrorCode: SocketError.ConnectionRefused })
+        catch (FileNotFoundException)
         {
+            // The pod has just been deleted.
             return null;
         }
         catch (Exception failure) when (failure is IOException or SocketException)
@@ -73,17 +79,16 @@ internal sealed class WaitingPods(string folder, uint proxyUid, Terminal termina
 
     private async Task<string> ReadRequestAsync(Socket socket, CancellationToken cancellationToken)
     {
+        uint user = UserOf(socket);
+        if (user != proxyUid)
+        {
+            throw new IOException($"the request is from the user {user}, and not from the proxy's user {proxyUid}");
+        }
+
         using var timeout = new CancellationTokenSource(_timeout, terminal.Clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         try
         {
-            await socket.ConnectAsync(RuleRequest.Address, either.Token);
-            uint user = UserOf(socket);
-            if (user != proxyUid)
-            {
-                throw new IOException($"the request is from the user {user}, and not from the proxy's user {proxyUid}");
-            }
-
             await using var stream = new NetworkStream(socket);
             return Encoding.UTF8.GetString(await BoundedInput.ReadAsync(stream, RuleRequest.BytesMax, either.Token));
         }

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using System.Runtime.ExceptionServices;
 using System.Runtime.InteropServices;
@@ -10,7 +11,10 @@ internal sealed partial class NetworkNamespace : IDisposable
 {
     private const int CloneNewNet = 0x4000_0000;
     private const int UnixDomain = 1;
-    private const int StreamClosedOnExec = 0x8_0001;
+    private const int ConnectionRefused = 111;
+
+    /// <summary>SOCK_STREAM, SOCK_NONBLOCK and SOCK_CLOEXEC.</summary>
+    private const int NonBlockingStream = 0x8_0801;
 
     private readonly string _path;
     private readonly SafeFileHandle _file;
@@ -57,20 +61,40 @@ internal sealed partial class NetworkNamespace : IDisposable
         return result;
     }
 
-    /// <summary>A socket that reaches the abstract Unix addresses of the namespace.</summary>
-    public Socket CreateUnixSocket()
+    /// <summary>Connects to an abstract Unix address of the namespace, without waiting.</summary>
+    /// <returns>Null if nothing listens there.</returns>
+    /// <exception cref="IOException">The namespace cannot be entered, or the listener's queue is full.</exception>
+    public Socket? TryConnect(UnixDomainSocketEndPoint endPoint)
     {
-        // The first use of Socket starts the runtime's socket threads, so the namespace's thread only makes the system call.
-        int descriptor = Run(static () => OpenSocket(UnixDomain, StreamClosedOnExec, protocol: 0) is >= 0 and int opened
-            ? opened
-            : throw new IOException($"socket: {Marshal.GetLastPInvokeErrorMessage()}"));
-        return new Socket(new SafeSocketHandle(descriptor, ownsHandle: true));
+        // The first use of Socket starts the runtime's socket threads, so the namespace's thread makes only system calls.
+        SocketAddress address = endPoint.Serialize();
+        int descriptor = Run(() => ConnectTo(address));
+        return descriptor < 0 ? null : new Socket(new SafeSocketHandle(descriptor, ownsHandle: true)) { Blocking = true };
     }
 
     public void Dispose() => _file.Dispose();
 
     private static string NameOfCurrent() =>
         new FileInfo("/proc/thread-self/ns/net").LinkTarget ?? throw new IOException("/proc does not show the network namespace");
+
+    /// <returns>Negative if the connection is refused. That is the usual case, and too frequent for an exception.</returns>
+    private static int ConnectTo(SocketAddress address)
+    {
+        int descriptor = OpenSocket(UnixDomain, NonBlockingStream, protocol: 0);
+        if (descriptor < 0)
+        {
+            throw new IOException($"socket: {Marshal.GetLastPInvokeErrorMessage()}");
+        }
+
+        if (Connect(descriptor, address.Buffer.Span, address.Size) == 0)
+        {
+            return descriptor;
+        }
+
+        int error = Marshal.GetLastPInvokeError();
+        _ = Close(descriptor);
+        return error == ConnectionRefused ? -1 : throw new IOException($"connect: {Marshal.GetPInvokeErrorMessage(error)}");
+    }
 
     private void Enter()
     {
@@ -87,4 +111,12 @@ internal sealed partial class NetworkNamespace : IDisposable
     [LibraryImport("libc", EntryPoint = "socket", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int OpenSocket(int domain, int type, int protocol);
+
+    [LibraryImport("libc", EntryPoint = "connect", SetLastError = true)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int Connect(int descriptor, ReadOnlySpan<byte> address, int length);
+
+    [LibraryImport("libc", EntryPoint = "close")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int Close(int descriptor);
 }
