@@ -29,6 +29,7 @@ public sealed class NodeTests
             before the installation: waiting
             stopped while it waits: 1
             after the installation: redirected
+            uses of OpenSSL: 0
             with an outdated annotation: redirected
             another user: 0 rules
             the node: refused, 0 rules

@@ -14,7 +14,7 @@ case $1 in
   ipv6) ranges=$v6 node=2001:db8::254 service=2001:db8:2::1 ;;
 esac
 ip link set lo up
-ip address add $node dev lo
+ip address add "$node" dev lo
 sysctl -qw net.ipv6.conf.default.accept_dad=0
 cp /usr/lib/cni/{bridge,host-local,portmap} bin
 tee original > net.d/10-pods.conflist <<JSON
@@ -75,14 +75,15 @@ wait $waiting
 echo "after the installation: $(outcome db-wait.log)"
 wait_for grep 'is chained' run.log
 
-add web "${rules[*]}"
+LD_DEBUG=files LD_DEBUG_OUTPUT=$PWD/loader add web "${rules[*]}"
+echo "uses of OpenSSL: $(cat loader.* | grep -c file=libssl)"
 add plain ""
 add changed "${rules[*]}"
 in_pod changed consul-cni wait "${rules[@]}" -exclude-inbound-port=9100 > changed.log
 nsenter --net=/run/netns/changed iptables-save | grep -q 'dport 9100'
 echo "with an outdated annotation: $(outcome changed.log)"
 
-# ask TEXT: offers a request as the init container does, and prints the reply.
+# Offers a request as the init container does, and prints the reply.
 ask='
 import socket, sys
 listener = socket.socket(socket.AF_UNIX)
@@ -113,12 +114,12 @@ echo "started by the plugin alone: $(outcome web-wait.log)"
 echo hello > hello
 for pod in db plain; do in_pod $pod python3 -m http.server --bind :: 8080 > $pod.log 2>&1 & done
 db=$(addresses db | head -n 1)
-consul agent -dev -client $node -hcl "services = [
+consul agent -dev -client "$node" -hcl "services = [
   {name = \"db\", address = \"$db\", port = 8080, connect {sidecar_service {
     port = 20000, tagged_addresses {virtual {address = \"$service\", port = 80}}, check {ttl = \"1h\", status = \"passing\"}}}},
   {name = \"web\", address = \"$(addresses web | head -n 1)\", connect {sidecar_service {port = 20000, proxy {mode = \"transparent\"}}}}]" \
   > agent.log 2>&1 &
-CONSUL_HTTP_ADDR=$(host $node):8500
+CONSUL_HTTP_ADDR=$(host "$node"):8500
 export CONSUL_HTTP_ADDR
 for pod in db web; do in_pod $pod consul connect proxy -sidecar-for $pod -wait-for-registration > $pod-proxy.log 2>&1 & done
 wait_for grep "ready to serve" db-proxy.log
@@ -129,12 +130,12 @@ wait_for gets hello 127.0.0.1:8080 in_pod plain
 get_all() { for address in $(addresses "$1"); do get "$(host "$address"):8080"; done | sort -u; }
 echo "outside of the mesh: $(get_all plain), $(count_rules nsenter --net=/run/netns/plain)"
 echo "plain text: $(get_all db)"
-wait_for gets hello "$(host $service)" as_application web
+wait_for gets hello "$(host "$service")" as_application web
 echo "allowed: hello"
 virtual=$(curl -qsfg --noproxy '*' "$CONSUL_HTTP_ADDR/v1/health/connect/db" | grep -om1 '240\.[0-9.]*')
 echo "virtual IP: $(get "$virtual" as_application web)"
 consul intention create -deny web db > intention.log
-wait_for gets refused "$(host $service)" as_application web
+wait_for gets refused "$(host "$service")" as_application web
 echo "denied: refused"
 
 call DEL changed "${rules[*]}" cached

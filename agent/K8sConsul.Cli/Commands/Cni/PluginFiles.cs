@@ -9,6 +9,7 @@ namespace K8sConsul.Cli.Commands.Cni;
 /// <summary>
 /// Puts the plugin on a node, which may have an older C library than ours, another one, or no shell. So the program brings its loader,
 /// its libraries and a static shell, and the file that the runtime calls is a script that starts it with those.
+/// OpenSSL is not among them, so a call of the plugin must use no cryptography.
 /// </summary>
 /// <param name="binFolder">The runtime's folder of plugins. It has the same path on the node as here.</param>
 [SupportedOSPlatform("linux")]
