@@ -93,6 +93,9 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
 
     public Platform Platform { get; init; } = Platform.Default;
 
+    /// <summary>All clusters of this installation.</summary>
+    public Func<IEnumerable<ConsulCluster>> Clusters { get; init; } = () => [];
+
     public string Identifier => OperatorIdentity.Finalizer;
 
     public async Task<TimeSpan?> ReconcileAsync(ConsulCluster entity, CancellationToken cancellation)
@@ -106,6 +109,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         }
 
         ReconcileContext context = await ObserveAsync(cluster, cancellation);
+        context.Overlap = MeshOverlap.Of(cluster, Clusters());
         foreach (ISubReconciler reconciler in cluster.Spec.Paused ? [] : _reconcilers)
         {
             await RunAsync(reconciler, context, cancellation);
@@ -187,6 +191,11 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         else if (CapacityHealth.Low(context.State.Capacities) is { } low)
         {
             problems.Add(low);
+        }
+
+        if (context.Overlap is { } overlap)
+        {
+            problems.Add(overlap);
         }
 
         foreach (Problem problem in problems)

@@ -59,7 +59,8 @@ public static class OperatorRun
             return context.Response.WriteAsync(isReady ? "ok" : "the clusters are not listed yet");
         });
         Platform platform = Platform.Detect(options.WatchNamespaces) with { Webhook = options.Webhook };
-        var admission = new PodAdmission(api, () => scopes.SelectMany(scope => scope.OwnClusters), platform, options.Image);
+        IEnumerable<ConsulCluster> AllOwnClusters() => scopes.SelectMany(scope => scope.OwnClusters);
+        var admission = new PodAdmission(api, AllOwnClusters, platform, options.Image);
         await using WebApplication? webhook = options.Webhook is { } endpoint
             ? await new WebhookServer(api, admission, time).StartAsync(endpoint, log, ending.Token).ConfigureAwait(false)
             : null;
@@ -80,7 +81,7 @@ public static class OperatorRun
             ? new GatewayApiController(api, settings, options.Image, OwnClusters, time, loggers) { Platform = platform }
             : null;
         Task LeadAsync(CancellationToken leading) => Task.WhenAll(
-            Task.WhenAll(scopes.Select(scope => scope.RunAsync(options.Image, platform, leading))),
+            Task.WhenAll(scopes.Select(scope => scope.RunAsync(options.Image, platform, AllOwnClusters, leading))),
             entries.RunAsync(leading),
             gatewayApi?.RunAsync(leading) ?? Task.CompletedTask,
             selfService.RunAsync(leading));

@@ -41,13 +41,15 @@ public sealed class ScopeControllers
     public IEnumerable<ConsulBackup> Backups => Owned(_backups);
 
     /// <summary>Runs while this replica holds the Lease.</summary>
-    public async Task RunAsync(string image, Platform platform, CancellationToken stop)
+    /// <param name="clusters">Those of this installation, in all scopes.</param>
+    public async Task RunAsync(string image, Platform platform, Func<IEnumerable<ConsulCluster>> clusters, CancellationToken stop)
     {
         using var consul = new ConsulGateway(_loggers.CreateLogger<ConsulGateway>());
         await using var notes = new NoteWriter(() => _backups.Objects.Values, consul.TellAsync, _time);
         var controller = new ClusterController(_api, consul, _events, notes, image, _time, _loggers.CreateLogger<ClusterController>())
         {
             Platform = platform,
+            Clusters = clusters,
         };
         var deletions = new NamespaceDeletionWatcher(_api, () => OwnClusters, _time, _loggers.CreateLogger("namespaces"));
         Informer<ConsulRestore> restores = InformerOf(ConsulRestore.Resource);

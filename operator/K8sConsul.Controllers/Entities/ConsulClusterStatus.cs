@@ -99,7 +99,7 @@ public sealed class ConsulClusterStatus
 
     /// <summary>
     /// Ready, QuorumHealthy, AgentsReady, SpecApplied, Progressing, Degraded, ReconcilePaused, DnsForwarding, Federated, MeshReady,
-    /// GatewaysReady.
+    /// MeshOverlap, GatewaysReady.
     /// </summary>
     [JsonPropertyName("conditions")]
     [MapKey("type")]

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
 using K8sConsul.Entities.Injection;
@@ -23,14 +22,9 @@ public static class ResourceRules
 
     public static bool TakesPeerings(ConsulCluster cluster) => cluster is { Spec.Peering.Enabled: true, Metadata.DeletionTimestamp: null };
 
-    /// <summary>Whether an object has no <see cref="ClusterAnnotation"/>, or one that names this cluster.</summary>
-    public static bool FitsAnnotation(ConsulCluster cluster, V1ObjectMeta metadata) =>
-        metadata.Annotation(ClusterAnnotation) is not { } named
-        || named == cluster.Metadata.Name || named == ObjectKey.Of(cluster).ToString();
-
-    /// <summary>The only cluster that fits, as for a pod. A guess could leave a deny rule in the wrong mesh.</summary>
+    /// <returns>Null unless <see cref="MeshChoice"/> leaves exactly one.</returns>
     public static ConsulCluster? ClusterOf(Declaration declaration, IEnumerable<ConsulCluster> clusters) =>
-        Candidates(declaration, clusters).ToArray() is [var only] ? only : null;
+        Candidates(declaration, clusters) is [var only] ? only : null;
 
     public static SyncResult WhyUnassigned(Declaration declaration, IEnumerable<ConsulCluster> clusters)
     {
@@ -50,8 +44,9 @@ public static class ResourceRules
             : new SyncResult("AmbiguousCluster", $"set the annotation {ClusterAnnotation} to one of {candidates}");
     }
 
-    private static IEnumerable<ConsulCluster> Candidates(Declaration declaration, IEnumerable<ConsulCluster> clusters) =>
-        clusters.Where(cluster => Takes(cluster, declaration) && FitsAnnotation(cluster, declaration.Resource.Metadata));
+    private static ConsulCluster[] Candidates(Declaration declaration, IEnumerable<ConsulCluster> clusters) => MeshChoice.Among(
+        clusters.Where(it => Takes(it, declaration) && MeshChoice.Allows(declaration.Resource.Metadata, MeshChoice.NameOf(it))),
+        cluster => SyncStatus.WasSynced(declaration, cluster));
 
     private static bool Takes(ConsulCluster cluster, Declaration declaration)
     {

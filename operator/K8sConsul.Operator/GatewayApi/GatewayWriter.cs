@@ -50,9 +50,14 @@ internal sealed partial class GatewayWriter(KubeApi api, string image, TimeProvi
         await ApplyAsync(KubeResources.Roles, objects.Role());
         await ApplyAsync(KubeResources.RoleBindings, objects.RoleBinding());
         await ApplyAsync(KubeResources.Services, objects.Service(), isMissing: plan.Service is null);
-        V1Deployment deployment = objects.Deployment(image);
-        await _fitter.FitAsync(deployment, plan.Deployment, plan.Gateway, cancellationToken);
-        await ApplyAsync(KubeResources.Deployments, deployment, isMissing: plan.Deployment is null);
+        if (!plan.KeepsPods)
+        {
+            V1Deployment deployment = objects.Deployment(image);
+            plan.Mesh?.RecordIn(deployment);
+            await _fitter.FitAsync(deployment, plan.Deployment, plan.Gateway, cancellationToken);
+            await ApplyAsync(KubeResources.Deployments, deployment, isMissing: plan.Deployment is null);
+        }
+
         await ApplyAsync(KubeResources.PodDisruptionBudgets, objects.DisruptionBudget());
 
         async Task ApplyAsync<T>(KubeResource<T> resource, T wanted, bool isMissing = false)

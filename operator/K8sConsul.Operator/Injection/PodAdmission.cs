@@ -40,7 +40,7 @@ internal sealed class PodAdmission(KubeApi api, Func<IEnumerable<ConsulCluster>>
         V1Pod pod = PodOf(request);
         if (PodInjector.IsWanted(pod, byDefault))
         {
-            return PodInjector.Inject(pod, await ContextOfAsync(pod, cancellationToken));
+            return await InjectWantedAsync(pod, cancellationToken);
         }
 
         return MeshPod.ClusterOf(pod) is not null && LateContainers.PatchOf(pod) is { IsEmpty: false } patch
@@ -79,9 +79,22 @@ internal sealed class PodAdmission(KubeApi api, Func<IEnumerable<ConsulCluster>>
         return pod;
     }
 
-    private async Task<InjectionContext> ContextOfAsync(V1Pod pod, CancellationToken cancellationToken)
+    private async Task<InjectionResult?> InjectWantedAsync(V1Pod pod, CancellationToken cancellationToken)
     {
-        ConsulCluster cluster = PodInjector.ClusterFor(pod, clusters());
+        ConsulCluster[] fitting = PodMesh.Fitting(pod, clusters());
+        bool isContested = fitting.Length > 1;
+        IEnumerable<V1Pod> siblings = isContested
+            ? (await api.ListWithUnreadableAsync(KubeResources.Pods, pod.Namespace(), PodMesh.SiblingsOf(pod), cancellationToken)).Items
+            : [];
+        InjectionContext context = await ContextOfAsync(pod, PodMesh.Choose(pod, fitting, siblings), cancellationToken);
+
+        // The injectByDefault of one cluster must not put pods into the mesh of another.
+        bool byDefault = context.Mesh.InjectByDefault == true || context.Namespace?.GetLabel(DefaultInjection.NamespaceLabel) == "true";
+        return isContested && !PodInjector.IsWanted(pod, byDefault) ? null : PodInjector.Inject(pod, context);
+    }
+
+    private async Task<InjectionContext> ContextOfAsync(V1Pod pod, ConsulCluster cluster, CancellationToken cancellationToken)
+    {
         var layout = new ClusterLayout(cluster, cluster.Name()) { Platform = platform };
         Task<KubernetesVersion> version = KubernetesVersion.ReadAsync(api, cancellationToken);
         Task<V1Namespace?> inNamespace = api.GetAsync(KubeResources.Namespaces, inNamespace: null, pod.Namespace(), cancellationToken);

@@ -58,27 +58,6 @@ internal sealed class PodInjector
         return (asks ?? (byDefault && DefaultInjection.Covers(pod))) && MeshPod.ClusterOf(pod) is null;
     }
 
-    /// <summary>Never guesses among several: a cluster chooses the image that runs in the pod.</summary>
-    public static ConsulCluster ClusterFor(V1Pod pod, IEnumerable<ConsulCluster> clusters)
-    {
-        string? named = pod.GetAnnotation(MeshAnnotations.Cluster);
-        ConsulCluster[] candidates =
-        [
-            .. clusters.Where(WebhookConfiguration.Injects).Where(cluster =>
-                cluster.Spec.Mesh!.Covers(pod.Namespace()) && (named is null || named == MeshIdentities.Of(cluster).Cluster)),
-        ];
-        return candidates switch
-        {
-            [var only] => only,
-            [] => throw new InjectionException(
-                $"no ConsulCluster{(named is null ? "" : " " + named)} has spec.mesh.enabled for the namespace {pod.Namespace()}, "
-                + "or its spec cannot be decoded"),
-            _ => throw new InjectionException(
-                $"several meshes include the namespace {pod.Namespace()}: limit their spec.mesh.namespaces, or set the annotation "
-                + $"{MeshAnnotations.Cluster} to {string.Join(" or ", candidates.Select(cluster => MeshIdentities.Of(cluster).Cluster))}"),
-        };
-    }
-
     public static InjectionResult Inject(V1Pod pod, InjectionContext context) => new PodInjector(pod, context).Inject();
 
     private InjectionResult Inject()
@@ -233,6 +212,11 @@ internal sealed class PodInjector
         _patch.SetEntry("/metadata/labels", _pod.Metadata.Labels, MeshAnnotations.Status, MeshAnnotations.Injected);
         Annotate(MeshAnnotations.Status, MeshAnnotations.Injected);
         Annotate(MeshAnnotations.Cluster, _context.Identities.Cluster);
+        if (_pod.GetAnnotation(MeshAnnotations.Cluster) is not null)
+        {
+            Annotate(PodMesh.NamedAnnotation, "true");
+        }
+
         Annotate(MeshAnnotations.Prefix + MeshPod.TransparentAnnotation, _options.IsTransparent ? "enabled" : "disabled");
         Annotate(MeshAnnotations.Prefix + MeshPod.ServiceAnnotation, string.Join(',', _mesh.Services.Select(service => service.Name)));
         if (_mesh.Services[0].Port > 0)

@@ -6,7 +6,7 @@ namespace K8sConsul.Operator.Objects;
 /// <summary>What proxies need to reach the agent of their node.</summary>
 internal static class MeshObjects
 {
-    /// <summary>On the agents' pod template: <see cref="ClusterLayout.Mesh"/>.</summary>
+    /// <summary>On the agents' pod template and on the Deployment of a Gateway: <see cref="ClusterLayout.Mesh"/>.</summary>
     public const string IdentitiesAnnotation = "k8sconsul.io/mesh";
 
     public static string LocalAgentName(ClusterLayout layout) => layout.Name + "-local-agent";

@@ -88,6 +88,9 @@ internal sealed class ReconcileContext(ClusterState state, string image)
 
     public MeshCaReport? MeshCa { get; set; }
 
+    /// <summary>The result of <see cref="MeshOverlap"/>. A paused cluster reports it too.</summary>
+    public Problem? Overlap { get; set; }
+
     public int? OutdatedSidecars { get; set; } = state.Cluster.Status?.OutdatedSidecars;
 
     public void Block(Workloads workloads) => _blocked |= workloads;

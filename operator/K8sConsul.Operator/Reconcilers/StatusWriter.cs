@@ -130,6 +130,18 @@ internal static class StatusWriter
             : new Summary("Degraded", agents.Reason, agents.Message, DegradedBy: agents.Reason);
     }
 
+    private static void ReportOverlap(Conditions conditions, Problem? overlap)
+    {
+        if (overlap is null)
+        {
+            conditions.Remove(MeshOverlap.Condition);
+        }
+        else
+        {
+            conditions.Set(MeshOverlap.Condition, true, overlap.Reason, overlap.Message);
+        }
+    }
+
     private static Conditions ConditionsOf(ReconcileContext context, Summary summary, AgentHealth agents)
     {
         ConsulCluster cluster = context.Cluster;
@@ -145,6 +157,7 @@ internal static class StatusWriter
         conditions.Set("Progressing", isProgressing, isProgressing ? summary.Operation : "Idle", summary.Message);
         conditions.Set("Degraded", summary.DegradedBy is not null, summary.DegradedBy ?? "Healthy", summary.Message);
         conditions.Set("ReconcilePaused", isPaused, isPaused ? "Paused" : "Active", $"spec.paused is {(isPaused ? "true" : "false")}");
+        ReportOverlap(conditions, context.Overlap);
         if (isPaused)
         {
             return conditions;

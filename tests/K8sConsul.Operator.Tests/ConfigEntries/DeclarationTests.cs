@@ -107,6 +107,26 @@ public sealed class DeclarationTests
     }
 
     [Theory]
+    [InlineData(null, "old")]
+    [InlineData("old", "old")]
+    [InlineData("new", "new")]
+    [InlineData("deleted", "old")]
+    public void A_resource_stays_in_its_cluster_and_a_new_one_goes_to_the_oldest(string? syncedTo, string expected)
+    {
+        ConsulCluster[] clusters = [Cluster("new"), Cluster("old")];
+        clusters[0].Metadata.CreationTimestamp = DateTime.UnixEpoch.AddDays(1);
+        clusters[1].Metadata.CreationTimestamp = DateTime.UnixEpoch;
+        Declaration one = Declare("ServiceRouter", "shop/cart");
+        if (syncedTo is not null)
+        {
+            string message = SyncStatus.Success(one, Cluster(syncedTo)).Message;
+            one.Resource.Status = new() { Conditions = [new() { Type = SyncResult.Synced, Message = message }] };
+        }
+
+        Assert.Equal(expected, ResourceRules.ClusterOf(one, clusters)?.Metadata.Name);
+    }
+
+    [Theory]
     [InlineData("ServiceDefaults", "{'protocl': 'http'}", "protocl")]
     [InlineData("ServiceDefaults", "{'NAME': 'other'}", "spec.NAME")]
     [InlineData("ServiceDefaults", "{'kind': 'proxy-defaults'}", "spec.kind")]

@@ -104,18 +104,6 @@ public sealed class PodInjectorTests
     }
 
     [Fact]
-    public void A_pod_in_two_meshes_must_choose()
-    {
-        ConsulCluster[] clusters = [Cluster("a", ""), Cluster("b", "namespaces: [shop]")];
-        V1Pod pod = Pod("", "shop/web");
-
-        Assert.Same(clusters[0], PodInjector.ClusterFor(Pod(""), clusters));
-        Assert.Contains("east/a or east/b", Assert.Throws<InjectionException>(() => PodInjector.ClusterFor(pod, clusters)).Message);
-        pod.SetAnnotation(MeshAnnotations.Cluster, "east/b");
-        Assert.Same(clusters[1], PodInjector.ClusterFor(pod, clusters));
-    }
-
-    [Fact]
     public void Any_annotation_is_injected_or_refused()
     {
         string[] names =

@@ -75,6 +75,24 @@ public sealed class MeshStageTests
         Assert.Equal("True", cluster.Condition("MeshReady").Status);
     }
 
+    [Fact]
+    public async Task A_newer_cluster_reports_an_overlap_while_it_lasts_even_if_it_is_paused()
+    {
+        using TestCluster cluster = await TestCluster.CreateAsync("paused: true, mesh: {enabled: true}");
+        cluster.Others.Add(new()
+        {
+            Metadata = new() { NamespaceProperty = "east", Name = "first", CreationTimestamp = DateTime.UnixEpoch },
+            Spec = new() { Mesh = new() { Enabled = true } },
+        });
+        await cluster.ReconcileAsync();
+        Assert.Equal("True", cluster.Condition("MeshOverlap").Status);
+        await cluster.AssertWarnsAsync("MeshOverlap", "east/first");
+
+        cluster.Others.Clear();
+        await cluster.ReconcileAsync();
+        Assert.DoesNotContain(cluster.Status.Conditions!, condition => condition.Type == "MeshOverlap");
+    }
+
     [Theory]
     [InlineData("true", 1)]
     [InlineData("false", 0)]

@@ -42,6 +42,9 @@ internal sealed class TestCluster : IDisposable
 
     public SimulatedNodes Nodes { get; }
 
+    /// <summary>The other clusters that the operator knows.</summary>
+    public List<ConsulCluster> Others { get; } = [];
+
     /// <summary>As of the last reconcile.</summary>
     public ConsulCluster Entity { get; private set; } = new();
 
@@ -76,6 +79,7 @@ internal sealed class TestCluster : IDisposable
         _controller = new ClusterController(_operatorApi, Consul, events, notes, "k8s-consul", Time, NullLogger<ClusterController>.Instance)
         {
             Platform = platform ?? Platform.Default,
+            Clusters = () => Others,
         };
     }
 

@@ -211,7 +211,7 @@ internal sealed class BackendResolver(
     }
 
     private static bool MayName(ObjectKey meshService, string service, string peer, GatewayMesh mesh) =>
-        meshService.Namespace == mesh.Layout.Namespace
+        meshService.Namespace == mesh.Namespace
         || (peer.Length == 0 && mesh.Identities.NamespaceOf(service) == meshService.Namespace
             && !service.Equals(MeshIdentities.ServersService, StringComparison.OrdinalIgnoreCase));
 
@@ -240,7 +240,7 @@ internal sealed class BackendResolver(
         IEnumerable<ObjectKey> keys = input.MeshServices.Keys
             .Where(key => granted.Contains((key.Namespace, null)) || granted.Contains((key.Namespace, key.Name)))
             .GroupBy(key => key.Namespace, StringComparer.Ordinal)
-            .SelectMany(same => same.Key == joined.Layout.Namespace ? same : same.Order().Take(GrantedMeshServicesMax));
+            .SelectMany(same => same.Key == joined.Namespace ? same : same.Order().Take(GrantedMeshServicesMax));
         foreach (ObjectKey key in keys)
         {
             if (Parse(input.MeshServices[key].Spec) is { Kind: GatewayBackend.Mesh, Services: [var service], Peer: var peer }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
@@ -9,48 +10,104 @@ using K8sConsul.Operator.Objects;
 namespace K8sConsul.Operator.GatewayApi.Core;
 
 /// <summary>The mesh that a Gateway's pods join. They join whatever the routes are, so that a new route restarts no pod.</summary>
+/// <param name="Layout">Null if no new pod could join the mesh. The gateway then keeps the pods that it has.</param>
 /// <param name="Service">The identity of the pods' service account, which follows the same rules as that of any other pod.</param>
 /// <param name="AgentIp">The cluster IP of the Service that leads to a node's agent.</param>
-internal sealed record GatewayMesh(ClusterLayout Layout, MeshIdentities Identities, string Service, string? AgentIp)
+internal sealed record GatewayMesh(ClusterLayout? Layout, MeshIdentities Identities, string Service, string? AgentIp)
 {
+    /// <summary>On the Deployment. It tells a cluster from its successor of the same name.</summary>
+    private const string UidAnnotation = "k8sconsul.io/mesh-cluster-uid";
+
+    /// <summary>That of the ConsulCluster.</summary>
+    public string Namespace => Identities.Cluster.Split('/')[0];
+
     /// <param name="whyNone">Why the result is null.</param>
     public static GatewayMesh? Of(KubeGateway gateway, GatewayApiInput input, out string whyNone)
     {
         string own = gateway.Namespace();
-        ConsulCluster[] candidates =
-        [
-            .. input.Clusters.Where(cluster => ResourceRules.HasMesh(cluster) && cluster.Spec.Mesh!.Covers(own))
-                .Where(cluster => ResourceRules.FitsAnnotation(cluster, gateway.Metadata)),
-        ];
+        V1Deployment? running = input.Deployments.GetValueOrDefault(new ObjectKey(own, GatewayParts.NameOf(gateway.Name())));
+        string? joined = running?.Spec?.Template.Metadata?.Annotation(MeshAnnotations.Cluster);
+        whyNone = "";
+        if (joined is not null && Retained(gateway, running!, joined, input) is { } retained)
+        {
+            return retained;
+        }
+
+        IEnumerable<ConsulCluster> fitting = input.Clusters.Where(cluster => ResourceRules.HasMesh(cluster)
+            && cluster.Spec.Mesh!.Covers(own) && MeshChoice.Allows(gateway.Metadata, MeshChoice.NameOf(cluster)));
+        ConsulCluster[] candidates = MeshChoice.Among(fitting, cluster => MeshChoice.NameOf(cluster) == joined);
         if (candidates is not [var only])
         {
             whyNone = candidates is []
                 ? $"no ConsulCluster has spec.mesh.enabled for the namespace {own}"
-                : $"several meshes include the namespace {own}: set the Gateway's annotation {ResourceRules.ClusterAnnotation}";
-            return null;
-        }
-
-        var identities = MeshIdentities.Of(only);
-        string account = GatewayParts.NameOf(gateway.Name());
-        string service = identities.NameOf(own, account);
-        if (identities.WhyDenied(own, account, service) is { } denial)
-        {
-            whyNone = denial;
+                : $"several meshes include the namespace {own}: set the Gateway's annotation {MeshAnnotations.Cluster}";
             return null;
         }
 
         // A pod cannot start before the mesh has published its CA. A gateway that has joined stays, or an outage would restart its pods.
-        V1Deployment? running = input.Deployments.GetValueOrDefault(new ObjectKey(own, account));
-        bool hasJoined = running?.Spec?.Template.Metadata?.Annotation(MeshAnnotations.Cluster) == identities.Cluster;
-        if (!hasJoined && only.Status?.Conditions?.Any(condition => condition is { Type: "MeshReady", Status: "True" }) != true)
+        var identities = MeshIdentities.Of(only);
+        bool mayJoin = identities.Cluster == joined || IsReady(only);
+        string? notReady = mayJoin ? null : $"the ConsulCluster {identities.Cluster} is not MeshReady";
+        if ((WhyDenied(gateway, identities) ?? notReady) is { } reason)
         {
-            whyNone = $"the ConsulCluster {identities.Cluster} is not MeshReady";
+            whyNone = reason;
             return null;
         }
 
-        whyNone = "";
         var layout = new ClusterLayout(only, only.Name()) { Platform = input.Platform };
         V1Service? agent = input.Services.GetValueOrDefault(new ObjectKey(layout.Namespace, MeshObjects.LocalAgentName(layout)));
-        return new GatewayMesh(layout, identities, service, agent?.Spec.ClusterIP);
+        return new GatewayMesh(layout, identities, ServiceOf(gateway, identities), agent?.Spec.ClusterIP);
+    }
+
+    /// <summary>Adds what the gateway needs to outlast its ConsulCluster. It is not in the pod template, so it restarts no pod.</summary>
+    public void RecordIn(V1Deployment deployment)
+    {
+        deployment.SetAnnotation(MeshObjects.IdentitiesAnnotation, Identities.ToJson());
+        deployment.SetAnnotation(UidAnnotation, Layout?.Cluster.Uid() ?? "");
+    }
+
+    private static bool IsReady(ConsulCluster cluster) =>
+        cluster.Status?.Conditions?.Any(condition => condition is { Type: "MeshReady", Status: "True" }) == true;
+
+    private static string ServiceOf(KubeGateway gateway, MeshIdentities identities) =>
+        identities.NameOf(gateway.Namespace(), GatewayParts.NameOf(gateway.Name()));
+
+    private static string? WhyDenied(KubeGateway gateway, MeshIdentities identities) =>
+        identities.WhyDenied(gateway.Namespace(), GatewayParts.NameOf(gateway.Name()), ServiceOf(gateway, identities));
+
+    /// <summary>
+    /// Sidecars keep serving after their cluster is deleted or its mesh is turned off, and take no calls from outside of that mesh. So the
+    /// gateway stays until the last of them is gone, or until a new cluster of the same name is ready.
+    /// </summary>
+    private static GatewayMesh? Retained(KubeGateway gateway, V1Deployment running, string joined, GatewayApiInput input)
+    {
+        ConsulCluster? present = input.Clusters.FirstOrDefault(it => ResourceRules.HasMesh(it) && MeshChoice.NameOf(it) == joined);
+        if (present is not null && (IsReady(present) || running.Metadata.Annotation(UidAnnotation) == (present.Uid() ?? "")))
+        {
+            return null;
+        }
+
+        if (RecordedIn(running) is not { } identities || identities.Cluster != joined
+            || !MeshChoice.Allows(gateway.Metadata, joined) || WhyDenied(gateway, identities) is not null)
+        {
+            return null;
+        }
+
+        bool hasSidecars = input.Pods.Values.Any(
+            pod => MeshPod.ClusterOf(pod) == joined && BackendPods.HasSidecar(pod) && BackendPods.AddressesOf(pod).Any());
+        return hasSidecars ? new GatewayMesh(Layout: null, identities, ServiceOf(gateway, identities), AgentIp: null) : null;
+    }
+
+    /// <returns>Null if the annotation is absent or was damaged. The gateway then chooses its mesh like a new one.</returns>
+    private static MeshIdentities? RecordedIn(V1Deployment running)
+    {
+        try
+        {
+            return running.Metadata.Annotation(MeshObjects.IdentitiesAnnotation) is { } json ? MeshIdentities.Parse(json) : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
     }
 }

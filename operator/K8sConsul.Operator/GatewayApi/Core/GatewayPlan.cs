@@ -80,6 +80,9 @@ internal sealed class GatewayPlan
     /// <summary>Pods are started only if there is something to serve.</summary>
     public bool CanServe => Refusal is null && Listeners.Any(one => one.Listener.IsServed);
 
+    /// <summary>The Deployment must stay as it is, because new pods could not join the mesh that its pods are in.</summary>
+    public bool KeepsPods => Mesh is { Layout: null };
+
     /// <summary>The Services whose changes affect this plan.</summary>
     public IEnumerable<ObjectKey> Services => _backends.Services.Append(Parts);
 
@@ -128,7 +131,7 @@ internal sealed class GatewayPlan
     private RouteAttachment[] Attach(IEnumerable<TranslatedRoute> routes)
     {
         string own = Gateway.Namespace();
-        string[] providerNamespaces = [.. new[] { own, Mesh?.Layout.Namespace ?? own }.Distinct(StringComparer.Ordinal)];
+        string[] providerNamespaces = [.. new[] { own, Mesh?.Namespace ?? own }.Distinct(StringComparer.Ordinal)];
         var binder = new RouteBinder(Listeners, _backends, new ExtensionResolver(Input, providerNamespaces));
         return
         [
