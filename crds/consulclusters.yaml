@@ -1099,6 +1099,8 @@ spec:
                           type: object
                           additionalProperties:
                             type: string
+                            pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$
+                          maxProperties: 100
                         matchExpressions:
                           description: Requirements that must all be met.
                           type: array
@@ -1108,6 +1110,8 @@ spec:
                               key:
                                 description: The name of the label.
                                 type: string
+                                minLength: 1
+                                maxLength: 317
                               operator:
                                 description: How the label is compared with the values.
                                 type: string
@@ -1121,9 +1125,19 @@ spec:
                                 type: array
                                 items:
                                   type: string
+                                  pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$
                             required:
                               - key
                               - operator
+                            x-kubernetes-validations:
+                              - rule: self.key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && !self.key.matches('^[^/]{254}')
+                                message: a label key is an optional prefix such as example.com/, and at most 63 letters, digits, '-', '_' and '.', with a letter or digit at both ends
+                              - rule: (self.operator == 'In' || self.operator == 'NotIn') == (has(self.values) && size(self.values) > 0)
+                                message: In and NotIn need values, and Exists and DoesNotExist take none
+                          maxItems: 100
+                      x-kubernetes-validations:
+                        - rule: "!has(self.matchLabels) || self.matchLabels.all(key, key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && !key.matches('^[^/]{254}'))"
+                          message: a label key is an optional prefix such as example.com/, and at most 63 letters, digits, '-', '_' and '.', with a letter or digit at both ends
                     defaultNamespace:
                       description: 'Here a service is named after its service account. In other namespaces it is ACCOUNT--NAMESPACE. Empty: none.'
                       type: string
@@ -2984,7 +2998,7 @@ spec:
                   description: 'With dns.forwarding: instructions, what to add to the DNS of Kubernetes.'
                   type: string
                 conditions:
-                  description: Ready, QuorumHealthy, AgentsReady, SpecApplied, Progressing, Degraded, ReconcilePaused, DnsForwarding, Federated, MeshReady, GatewaysReady.
+                  description: Ready, QuorumHealthy, AgentsReady, SpecApplied, Progressing, Degraded, ReconcilePaused, DnsForwarding, Federated, MeshReady, MeshOverlap, GatewaysReady.
                   type: array
                   items:
                     type: object

@@ -54,15 +54,7 @@ public static class DefinitionWriter
                 ["status"] = Part("Status"),
             },
         };
-        JsonNode[] rules =
-        [
-            .. entity.GetCustomAttributes<RuleAttribute>().Select(rule => new JsonObject { ["rule"] = rule.Expression, ["message"] = rule.Message }),
-        ];
-        if (rules.Length > 0)
-        {
-            root["x-kubernetes-validations"] = new JsonArray(rules);
-        }
-
+        SchemaWriter.AddRules(root, entity);
         string yaml = Definition("k8sconsul.io", entity.Name, resource, entity.GetCustomAttributes<PrinterColumnAttribute>(), root);
         const string Header = "# Made from operator/K8sConsul.Controllers/Entities: dotnet run --project operator/K8sConsul.Crds\n";
         return ($"{resource.Plural}.yaml", Header + yaml);

@@ -34,7 +34,21 @@ internal sealed class SchemaWriter(Comments comments)
             schema["required"] = required;
         }
 
+        AddRules(schema, type);
         return schema;
+    }
+
+    public static void AddRules(JsonObject schema, Type type)
+    {
+        JsonNode[] rules =
+        [
+            .. type.GetCustomAttributes<RuleAttribute>()
+                .Select(rule => new JsonObject { ["rule"] = rule.Expression, ["message"] = rule.Message }),
+        ];
+        if (rules.Length > 0)
+        {
+            schema["x-kubernetes-validations"] = new JsonArray(rules);
+        }
     }
 
     private JsonObject Property(PropertyInfo property, object? initial)
@@ -62,7 +76,12 @@ internal sealed class SchemaWriter(Comments comments)
 
         if (property.GetCustomAttribute<PatternAttribute>() is { } pattern)
         {
-            (schema["items"] ?? schema)["pattern"] = pattern.Expression;
+            (schema["items"] ?? schema["additionalProperties"] ?? schema)["pattern"] = pattern.Expression;
+        }
+
+        if (property.GetCustomAttribute<AtMostAttribute>() is { } most)
+        {
+            schema[schema.ContainsKey("items") ? "maxItems" : "maxProperties"] = most.Count;
         }
 
         if (property.GetCustomAttribute<MapKeyAttribute>() is { } key)

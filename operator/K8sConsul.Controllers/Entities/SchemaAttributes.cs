@@ -63,6 +63,13 @@ public sealed class LengthAttribute(int shortest, int longest) : Attribute
     public int Longest { get; } = longest;
 }
 
+/// <summary>The most entries of a list or a map. The API server needs it to bound the cost of a rule.</summary>
+[AttributeUsage(AttributeTargets.Property)]
+public sealed class AtMostAttribute(int count) : Attribute
+{
+    public int Count { get; } = count;
+}
+
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class PatternAttribute(string expression) : Attribute
 {

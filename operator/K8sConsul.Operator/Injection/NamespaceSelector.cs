@@ -7,7 +7,7 @@ namespace K8sConsul.Operator.Injection;
 /// <summary>Reads the selector that limits a mesh's injection by default. Pure.</summary>
 /// <remarks>
 /// All clusters share one webhook configuration, and the API server refuses all of it for one invalid selector. So this class applies
-/// the API server's rules first. A rule in the CRD would also block unrelated updates of a cluster that is stored with such a selector.
+/// the API server's rules first. The CRD has most of them too, but a cluster may have been stored before it did, or before Kubernetes 1.25.
 /// </remarks>
 internal static partial class NamespaceSelector
 {
@@ -15,7 +15,7 @@ internal static partial class NamespaceSelector
     private const int PrefixLengthMax = 253;
 
     // These keep one selector near 100 KB at most. The shared configuration must fit into one object of etcd, which is 1.5 MB.
-    private const int RequirementsMax = 100;
+    private const int RequirementsMax = LabelSelectorSpec.RequirementsMax;
     private const int ValuesMax = 1000;
 
     private const string NameRule = "at most 63 letters, digits, '-', '_' and '.', with a letter or digit at both ends";

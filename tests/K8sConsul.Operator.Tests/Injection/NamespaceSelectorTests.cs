@@ -36,6 +36,10 @@ public sealed class NamespaceSelectorTests
         { "matchExpressions: [{key: a, operator: DoesNotExist, values: ['']}]", "DoesNotExist takes no values" },
     };
 
+    /// <summary>The only kind of invalid selector that the CRD accepts.</summary>
+    internal static string TooLarge { get; } =
+        $"matchExpressions: [{{key: team, operator: In, values: [{string.Join(',', Enumerable.Repeat('b', 1001))}]}}]";
+
     [Theory]
     [MemberData(nameof(Selectors))]
     public void A_selector_follows_the_rules_of_Kubernetes(string selector, string? error)

@@ -114,6 +114,20 @@ public sealed class WebhookTests : NamespaceTest
     }
 
     [Fact]
+    public async Task The_CRD_refuses_the_same_selectors_as_the_operator()
+    {
+        foreach ((string selector, string? error) in NamespaceSelectorTests.Selectors.Select(row => row.Data))
+        {
+            var cluster = new ConsulCluster { Metadata = Named("consul") };
+            cluster.Spec.Mesh = NamespaceSelectorTests.MeshWith(selector);
+            Exception? refusal = await Record.ExceptionAsync(() => Api.ApplyAsync(ConsulCluster.Resource, cluster, default, dryRun: true));
+            Assert.True(
+                error is null ? refusal is null : refusal?.Message.Contains("mesh.namespaceSelector", StringComparison.Ordinal) == true,
+                $"{selector}: {refusal?.Message ?? "accepted"}");
+        }
+    }
+
+    [Fact]
     public async Task A_cluster_with_an_invalid_selector_keeps_its_last_valid_one_and_blocks_no_other_cluster()
     {
         ConsulCluster first = await CreateOwnClusterAsync("first", "matchLabels: {team: a}");
@@ -124,9 +138,10 @@ public sealed class WebhookTests : NamespaceTest
         await Eventually.TrueAsync(
             "the permissions apply", async () => await registration.TrySyncAsync(Platform, default) && await TeamOfAsync(second) == "b");
 
-        await SelectAsync("second", "b*");
+        string tooLarge = $"spec: {{mesh: {{namespaceSelector: {{{NamespaceSelectorTests.TooLarge}}}}}}}";
+        await Server.KubectlAsync("-n", Namespace, "patch", "consulcluster/second", "--type=merge", "-p", tooLarge);
         await SelectAsync("first", "c");
-        ConsulCluster neverValid = await CreateOwnClusterAsync("never-valid", "matchExpressions: [{key: team, operator: In}]");
+        ConsulCluster neverValid = await CreateOwnClusterAsync("never-valid", NamespaceSelectorTests.TooLarge);
         Assert.True(await registration.TrySyncAsync(Platform, default));
         Assert.Equal(("c", "b"), (await TeamOfAsync(first), await TeamOfAsync(second)));
         Assert.Null(await TeamOfAsync(neverValid));
@@ -141,7 +156,10 @@ public sealed class WebhookTests : NamespaceTest
         Assert.Equal("d", await TeamOfAsync(second));
 
         Task SelectAsync(string name, string team) => PatchAsync(
-            ConsulCluster.Resource, name, "spec", $$"""{"mesh": {"namespaceSelector": {"matchLabels": {"team": "{{team}}"} } } }""");
+            ConsulCluster.Resource,
+            name,
+            "spec",
+            $$"""{"mesh": {"namespaceSelector": {"matchLabels": {"team": "{{team}}"}, "matchExpressions": null} } }""");
     }
 
     [Fact]

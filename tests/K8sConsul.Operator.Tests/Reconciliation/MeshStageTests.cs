@@ -52,14 +52,15 @@ public sealed class MeshStageTests
     [Fact]
     public async Task An_invalid_namespace_selector_is_reported_until_it_is_corrected()
     {
+        string selector = Injection.NamespaceSelectorTests.TooLarge;
         using TestCluster cluster = await TestCluster.CreateAsync(
-            "servers: {replicas: 1}, mesh: {enabled: true, injectByDefault: true, namespaceSelector: {matchLabels: {team: 'a*'}}}");
+            $"servers: {{replicas: 1}}, mesh: {{enabled: true, injectByDefault: true, namespaceSelector: {{{selector}}}}}");
         cluster.RestartOperator(platform: new Platform { Webhook = new WebhookEndpoint("webhook") });
         await cluster.SettleAsync();
-        await cluster.AssertReportsAsync("InvalidSpec", "mesh.namespaceSelector: \"a*\" is not a label value");
+        await cluster.AssertReportsAsync("InvalidSpec", "mesh.namespaceSelector: it is too large");
         Assert.Equal(("False", "InvalidSpec"), (cluster.Condition("MeshReady").Status, cluster.Condition("MeshReady").Reason));
 
-        await cluster.ChangeAndSettleAsync("mesh: {namespaceSelector: {matchLabels: {team: a}}}");
+        await cluster.ChangeAndSettleAsync("mesh: {namespaceSelector: {matchLabels: {team: a}, matchExpressions: null}}");
         Assert.Equal(("True", "True"), (cluster.Condition("MeshReady").Status, cluster.Condition("SpecApplied").Status));
     }
 
