@@ -55,6 +55,41 @@ public sealed class KubernetesServiceTests : MeshTest
         Assert.Equal(["cache", "machine", "store"], await NamesAtAsync("127.0.0.240:80"));
     }
 
+    [Theory]
+    [InlineData(Tcp, "db")]
+    [InlineData(Http, "db")]
+    [InlineData(Tcp, "other-0")]
+    [InlineData(Http, "other-0")]
+    public async Task A_terminating_pod_gets_the_calls_to_its_Service_only_while_no_pod_is_ready(string protocol, string identity)
+    {
+        Sidecar successor = await AddPodAsync("new", First);
+        Sidecar old = await AddPodAsync("old", First, identity);
+        await AddPodAsync("unrelated", "127.0.0.11:80");
+        old.IsTerminating = true;
+        successor.IsHealthy = false;
+        Apply(protocol);
+        Assert.Equal(["old"], await NamesAtAsync(First));
+        Assert.Equal(["unrelated"], await NamesAtAsync("127.0.0.240:80"));
+
+        successor.IsHealthy = true;
+        Apply(protocol);
+        Assert.Equal(["new"], await NamesAtAsync(First, calls: 20));
+    }
+
+    [Fact]
+    public async Task A_failover_target_comes_before_a_terminating_pod()
+    {
+        const string Failover = "{'Kind':'service-resolver','Name':'db','Failover':{'*':{'Service':'other-0'}}}";
+        (await AddPodAsync("old", First)).IsTerminating = true;
+        Sidecar standby = await AddServiceAsync(TestServer.Echo("standby"), "other-0");
+        Apply(Http, Failover);
+        Assert.Equal(["standby"], await NamesAtAsync(First));
+
+        standby.IsHealthy = false;
+        Apply(Http, Failover);
+        Assert.Equal(["old"], await NamesAtAsync(First));
+    }
+
     [Fact]
     public async Task An_open_connection_uses_all_identities_behind_a_Service_that_have_a_healthy_pod()
     {

@@ -17,6 +17,9 @@ internal sealed record CatalogInstance(InstanceAddress Address, int Weight = 1, 
 
     public string? KubeNode { get; init; }
 
+    /// <summary>Its pod is terminating and still serves. Neither a failure of its node nor maintenance rules it out.</summary>
+    public bool IsLastResort { get; init; }
+
     /// <summary>The address is that of mesh gateways, which relay each connection to one of many instances.</summary>
     public bool IsGateway { get; init; }
 

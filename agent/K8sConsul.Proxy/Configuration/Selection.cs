@@ -25,6 +25,11 @@ internal sealed record Selection(Frontend Frontend, string? Node)
         return alike.Length == 0 ? instances : [.. alike, .. instances.Where(static instance => instance.Mappings.Count == 0)];
     }
 
+    /// <summary>As in kube-proxy, terminating pods that still serve get the calls while no pod is ready.</summary>
+    /// <param name="selected">A result of <see cref="Apply"/> without a healthy instance.</param>
+    public static CatalogInstance[] LastResort(IEnumerable<CatalogInstance> selected) =>
+        [.. selected.Where(static instance => instance.IsLastResort).Select(static instance => instance with { Weight = 1 })];
+
     private CatalogInstance? Selected(CatalogInstance instance)
     {
         if (Frontend.IsNodeLocal && instance.KubeNode != Node)

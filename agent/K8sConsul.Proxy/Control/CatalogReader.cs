@@ -10,6 +10,8 @@ namespace K8sConsul.Proxy.Control;
 /// <summary>Takes the few fields that the proxy needs from a health response, which can be large and changes often.</summary>
 internal static class CatalogReader
 {
+    private const string MaintenancePrefix = "_service_maintenance:";
+
     /// <param name="service">The identity that the instances must prove. It comes from the query, never from a registration.</param>
     public static List<CatalogInstance> Instances(JsonElement entries, string service, string datacenter)
     {
@@ -33,6 +35,7 @@ internal static class CatalogReader
                 ServicePort = registration.Member("Proxy").Number("LocalServicePort") ?? 0,
                 Mappings = Mappings(tagged),
                 ClusterIp = IPAddress.TryParse(tagged.Member("virtual").Text("Address"), out IPAddress? clusterIp) ? clusterIp : null,
+                IsLastResort = IsLastResort(entry),
                 KubeNode = registration.Member("Meta").Text(PodMeta.Node),
                 Locality = LocalityOf(registration) ?? LocalityOf(entry.Member("Node")),
             });
@@ -86,6 +89,12 @@ internal static class CatalogReader
             : 0;
         return (weight, isPassing);
     }
+
+    /// <summary>Termination makes the checks of the service critical. Those of its node and maintenance still count.</summary>
+    private static bool IsLastResort(JsonElement entry) =>
+        entry.Member("Service").Member("Meta").Text(PodMeta.ServesWhileTerminating) == "true"
+        && !Items(entry.Member("Checks")).Any(static check => check.Text("Status") == "critical"
+            && (check.Text("ServiceID") is null || check.Text("CheckID")?.StartsWith(MaintenancePrefix, StringComparison.Ordinal) == true));
 
     private static int? Number(this JsonElement parent, string name) =>
         parent.Member(name) is { ValueKind: JsonValueKind.Number } member && member.TryGetInt32(out int number) ? number : null;

@@ -21,7 +21,10 @@ internal sealed class Cluster(ClusterConfig config, ServiceContext service)
     public IReadOnlyList<CatalogInstance> Catalog { get; private set; } = [];
 
     /// <summary>The number of instances that may be picked.</summary>
-    public int HealthyCount => _instances.Count;
+    public int Count => _instances.Count;
+
+    /// <summary>The instances are terminating pods, so any healthy instance of another cluster comes first.</summary>
+    public bool IsLastResort { get; private set; }
 
     public LoadBalancer<Instance> Balancer { get; } = new(config.Outliers, service.Runtime.Time, service.Runtime.Random);
 
@@ -53,6 +56,14 @@ internal sealed class Cluster(ClusterConfig config, ServiceContext service)
             _gateways = gateways;
             IReadOnlyList<CatalogInstance> selected = config.Selection?.Apply(catalog) ?? catalog;
             CatalogInstance[] healthy = [.. selected.Where(IsHealthy)];
+
+            // A mesh gateway chooses the instance itself, and only among healthy ones.
+            IsLastResort = healthy is [] && config is { Selection: not null, OnlyPassing: false } && gateways.Gateways.Count == 0;
+            if (IsLastResort)
+            {
+                healthy = Selection.LastResort(selected);
+            }
+
             CatalogInstance[] addresses = [.. gateways.InFrontOf(healthy).DistinctBy(static listed => listed.Address)];
             bool prefersZone = config.Near is not null && addresses is [{ IsGateway: false }, ..];
             int instanceCount = config.Peer is not null && healthy is [var first, ..] ? first.InstancesBehind : healthy.Length;

@@ -57,7 +57,7 @@ internal sealed class InstancePicker(Cluster[] clusters, LoadBalancerConfig? bal
             Release();
         }
 
-        // The second pass takes ejected instances: they are better than none.
+        // The second pass takes ejected instances and terminating pods: they are better than none.
         for (int i = 0; i < 2 * clusters.Length; i++)
         {
             (int pass, int index) = Math.DivRem(i, clusters.Length);
@@ -65,6 +65,11 @@ internal sealed class InstancePicker(Cluster[] clusters, LoadBalancerConfig? bal
             if (pass == 0 && !cluster.IsLoaded)
             {
                 await cluster.LoadAsync(cancellationToken);
+            }
+
+            if (pass == 0 && cluster.IsLastResort)
+            {
+                continue;
             }
 
             if (PickFrom(cluster, _attempts?[index] ?? 0, includeEjected: pass == 1) is { } picked)

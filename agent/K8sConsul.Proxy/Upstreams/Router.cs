@@ -57,12 +57,22 @@ internal sealed partial class Router(ServiceContext service, IReadOnlyDictionary
     /// <param name="key">The same key gives the same upstream while the instances stay as they are; null chooses at random.</param>
     public RouteTable Choose(IReadOnlyList<RouteTable> upstreams, ulong? key)
     {
-        int[] weights = [.. upstreams.Select(WeightOf)];
+        int[] weights = WeightsOf(upstreams, lastResort: false);
         int total = weights.Sum();
         if (total == 0)
         {
-            // Instances that are still being read are better than none.
-            return upstreams.FirstOrDefault(upstream => TargetsOf(upstream).Any(static target => !target.IsLoaded)) ?? upstreams[0];
+            // Instances that are still being read are better than terminating ones, and those are better than none.
+            if (upstreams.FirstOrDefault(upstream => TargetsOf(upstream).Any(static target => !target.IsLoaded)) is { } loading)
+            {
+                return loading;
+            }
+
+            weights = WeightsOf(upstreams, lastResort: true);
+            total = weights.Sum();
+            if (total == 0)
+            {
+                return upstreams[0];
+            }
         }
 
         int point = key is { } given ? (int)(given % (ulong)total) : _runtime.Random.Next(total);
@@ -101,9 +111,34 @@ internal sealed partial class Router(ServiceContext service, IReadOnlyDictionary
     /// <summary>The targets of the default route.</summary>
     private IEnumerable<Cluster> TargetsOf(RouteTable upstream) => upstream.Routes[^1].Splits.SelectMany(Resolve);
 
-    /// <summary>The healthy instances that the default route leads to. A failover target counts only while it is in use.</summary>
-    private int WeightOf(RouteTable upstream) => upstream.Routes[^1].Splits
-        .Sum(split => Resolve(split).Select(static cluster => cluster.HealthyCount).FirstOrDefault(static count => count > 0));
+    /// <summary>The instances that each default route leads to. A failover target counts only while it is in use.</summary>
+    /// <param name="lastResort">Terminating pods count too.</param>
+    private int[] WeightsOf(IReadOnlyList<RouteTable> upstreams, bool lastResort)
+    {
+        int[] weights = new int[upstreams.Count];
+        for (int i = 0; i < weights.Length; i++)
+        {
+            foreach (Split split in upstreams[i].Routes[^1].Splits)
+            {
+                weights[i] += CountOf(Resolve(split), lastResort);
+            }
+        }
+
+        return weights;
+
+        static int CountOf(Cluster[] failover, bool lastResort)
+        {
+            foreach (Cluster cluster in failover)
+            {
+                if (cluster.Count is > 0 and int count && (lastResort || !cluster.IsLastResort))
+                {
+                    return count;
+                }
+            }
+
+            return 0;
+        }
+    }
 
     private Cluster[] Resolve(Split split) =>
         _resolved.GetOrAdd(split, static (key, all) => [.. key.Clusters.Select(config => all[config])], clusters);

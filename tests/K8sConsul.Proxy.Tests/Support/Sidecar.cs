@@ -37,6 +37,9 @@ internal sealed class Sidecar(string name, int applicationPort, ProxyRuntime run
 
     public bool IsHealthy { get; set; } = true;
 
+    /// <summary>Its pod is deleted and still serves, so it is not healthy either.</summary>
+    public bool IsTerminating { get; set; }
+
     /// <summary>How many more upstreams it has. With any, db is implicit too.</summary>
     public int ImplicitUpstreams { get; set; }
 
@@ -91,10 +94,12 @@ internal sealed class Sidecar(string name, int applicationPort, ProxyRuntime run
                where other.Name == query.Name && other.Cluster == query.Peer
                where query.Filter.Length == 0 || query.Filter == other.Filter
                let address = new InstanceAddress(new IPEndPoint(IPAddress.Loopback, other.Port), query.Name, query.Datacenter)
-               select new CatalogInstance(address, other.IsHealthy ? 1 : 0, DialedDirectly: other.Proxy.TransparentProxy.DialedDirectly)
+               let weight = other is { IsHealthy: true, IsTerminating: false } ? 1 : 0
+               select new CatalogInstance(address, weight, DialedDirectly: other.Proxy.TransparentProxy.DialedDirectly)
                {
                    ServicePort = other.Proxy.LocalServicePort,
                    Mappings = [.. other.Mappings],
+                   IsLastResort = other.IsTerminating,
                },
         ];
 
