@@ -155,7 +155,7 @@ internal sealed class WebhookConfiguration(Platform platform, string operatorNam
         V1MutatingWebhook webhook = ForPods(name, WebhookServer.DefaultPath, namespaces);
         webhook.ObjectSelector.MatchExpressions.Add(Requirement(MeshAnnotations.Inject, "NotIn", MeshAnnotations.FalseValues));
         webhook.ObjectSelector.MatchExpressions.Add(Requirement(DefaultInjection.ChartLabel, "NotIn", DefaultInjection.ChartName));
-        foreach (string label in DefaultInjection.OwnPodLabels)
+        foreach (string label in DefaultInjection.ExemptLabels)
         {
             webhook.ObjectSelector.MatchExpressions.Add(Requirement(label, "DoesNotExist"));
         }

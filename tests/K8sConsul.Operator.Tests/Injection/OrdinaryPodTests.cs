@@ -117,6 +117,7 @@ public sealed class OrdinaryPodTests
     [InlineData("annotations: {consul.hashicorp.com/connect-inject: 'false'}", "", false)]
     [InlineData("labels: {consul.hashicorp.com/connect-inject: 'false'}", "", false)]
     [InlineData("annotations: {kubernetes.io/config.mirror: a}", "", false)]
+    [InlineData("labels: {acme.cert-manager.io/http01-solver: 'true'}", "", false)]
     [InlineData("", "hostNetwork: true,", false)]
     [InlineData("", "os: {name: windows},", false)]
     public void Injection_by_default_skips_pods_that_decline_or_cannot_have_a_proxy(string metadata, string fields, bool isWanted)

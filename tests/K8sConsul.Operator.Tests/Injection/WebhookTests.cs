@@ -85,6 +85,7 @@ public sealed class WebhookTests : NamespaceTest
         Assert.Empty(await RefusalAsync("", labels: MeshAnnotations.Inject + ": 'false'"));
         Assert.Empty(await RefusalAsync("", labels: ClusterLayout.ClusterLabel + ": consul"));
         Assert.Empty(await RefusalAsync("", labels: SnapshotJob.OwnerLabel + ": hourly"));
+        Assert.Empty(await RefusalAsync("", labels: "acme.cert-manager.io/http01-solver: 'true'"));
         Assert.Empty(await RefusalAsync("", labels: "app.kubernetes.io/name: k8s-consul, app.kubernetes.io/component: operator"));
 
         await LabelNamespaceAsync(DefaultInjection.NamespaceLabel + "=false", expected: "^$");

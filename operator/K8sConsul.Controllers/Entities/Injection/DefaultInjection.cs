@@ -14,10 +14,14 @@ public static class DefaultInjection
     public const string ChartLabel = "app.kubernetes.io/name";
     public const string ChartName = "k8s-consul";
 
-    /// <summary>Servers and agents have the first label, and the Jobs of backups and restores the second.</summary>
-    public static IReadOnlyList<string> OwnPodLabels { get; } = ["k8sconsul.io/cluster", "k8sconsul.io/snapshots-of"];
+    /// <summary>
+    /// Servers and agents have the first label, and the Jobs of backups and restores the second. The third is that of cert-manager's
+    /// HTTP-01 solvers, which have no account of their own, and must be reachable from outside of the mesh.
+    /// </summary>
+    public static IReadOnlyList<string> ExemptLabels { get; } =
+        ["k8sconsul.io/cluster", "k8sconsul.io/snapshots-of", "acme.cert-manager.io/http01-solver"];
 
     public static bool Covers(V1Pod pod) =>
         pod.Spec.HostNetwork != true && pod.Spec.Os?.Name != "windows" && pod.GetAnnotation(MirrorPodAnnotation) is null
-        && pod.GetLabel(ChartLabel) != ChartName && OwnPodLabels.All(label => pod.GetLabel(label) is null);
+        && pod.GetLabel(ChartLabel) != ChartName && ExemptLabels.All(label => pod.GetLabel(label) is null);
 }
