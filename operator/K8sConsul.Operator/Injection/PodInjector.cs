@@ -45,7 +45,7 @@ internal sealed class PodInjector
         _mesh = MeshPod.Read(pod, _annotations, context.Identities);
         _options = new SidecarOptions(pod, _annotations, _mesh, context);
         IEnumerable<int> ports = _mesh.Services.Select(service => service.Port).Concat(_mesh.Upstreams.Select(upstream => upstream.Port));
-        _probes = new ForwardedProbes(pod, _patch, ports.Append(_options.Metrics?.Port ?? 0));
+        _probes = new ForwardedProbes(pod, _patch, ports.Append(_options.Metrics.Endpoint?.Port ?? 0));
         _containers = new ProxyContainers(context, _mesh, _options, _probes);
     }
 
@@ -81,6 +81,13 @@ internal sealed class PodInjector
 
         _patch.Insert("/spec/volumes", _pod.Spec.Volumes, [_containers.Volume()]);
         RecordDecisions();
+        IReadOnlyList<string> warnings = RecordWarnings();
+        return new InjectionResult(_patch.ToJson(), warnings);
+    }
+
+    /// <summary>Nobody sees admission warnings for the pods of a controller, so the registrator makes Events of the annotations.</summary>
+    private string[] RecordWarnings()
+    {
         string[] ignored =
         [
             .. _annotations.Unread.Except(ReadElsewhere, StringComparer.Ordinal)
@@ -88,12 +95,16 @@ internal sealed class PodInjector
         ];
         if (ignored.Length > 0)
         {
-            // Nobody sees admission warnings for the pods of a controller, so the registrator makes an Event of this.
             Annotate(MeshAnnotations.Ignored, string.Join(',', ignored));
         }
 
-        return new InjectionResult(
-            _patch.ToJson(), [.. ignored.Select(name => $"{MeshAnnotations.Prefix}{name} has no effect on this pod")]);
+        string[] effects = [.. _options.SideEffects];
+        if (effects.Length > 0)
+        {
+            Annotate(MeshAnnotations.SideEffects, string.Join(". ", effects));
+        }
+
+        return [.. ignored.Select(name => $"{MeshAnnotations.Prefix}{name} has no effect on this pod"), .. effects];
     }
 
     /// <summary>A gateway has no application, so its placeholder container becomes the proxy.</summary>
@@ -178,7 +189,7 @@ internal sealed class PodInjector
         // A container may declare the port of an upstream or of the metrics, to give it a name.
         int[] upstreams = [.. _mesh.Upstreams.Select(upstream => upstream.Port)];
         IEnumerable<int> application = MeshPod.TcpPortsOf(_pod).Select(port => port.ContainerPort)
-            .Except([.. upstreams, _options.Metrics?.Port ?? 0])
+            .Except([.. upstreams, _options.Metrics.Endpoint?.Port ?? 0])
             .Union(_mesh.Services.Select(service => service.Port));
         IEnumerable<int> proxy = _mesh.Services.Select(service => service.ProxyPort).Concat(upstreams).Concat(_containers.PlainPorts)
             .Concat(_options.IsTransparent ? [ProxyContainers.OutboundPort] : []);
@@ -224,9 +235,7 @@ internal sealed class PodInjector
             Annotate(MeshAnnotations.Prefix + MeshPod.PortAnnotation, string.Join(',', _mesh.Services.Select(service => service.Port)));
         }
 
-        // The cluster's default does not take the scrape away from an application that has its own.
-        bool isRequested = _annotations.Bool("enable-metrics") == true || _options.MergedMetricsUrl is not null;
-        if (_options.Metrics is { } metrics && (isRequested || _pod.GetAnnotation("prometheus.io/scrape") is null))
+        if (_options.Metrics is { IsScraped: true, Endpoint: { } metrics })
         {
             Annotate("prometheus.io/scrape", "true");
             Annotate("prometheus.io/port", $"{metrics.Port}");

@@ -19,7 +19,7 @@ internal sealed class ProxyContainers(InjectionContext context, MeshPod mesh, Si
 
     /// <summary>The proxy's ports that take connections without mutual TLS.</summary>
     public IEnumerable<int> PlainPorts =>
-        probes.Ports.Concat(options.Metrics is { } metrics ? [metrics.Port] : []).Append(MeshPod.AdminPort);
+        probes.Ports.Concat(options.Metrics.Endpoint is { } metrics ? [metrics.Port] : []).Append(MeshPod.AdminPort);
 
     private ConsulClusterSpec Spec => context.Layout.Cluster.Spec;
 
@@ -40,7 +40,7 @@ internal sealed class ProxyContainers(InjectionContext context, MeshPod mesh, Si
             RestartPolicy = options.IsNative ? "Always" : null,
             Env = [.. Variables()],
             VolumeMounts = [AgentConnection.Mount],
-            Ports = options.Metrics is { } metrics ? [PodParts.Port("consul-metrics", metrics.Port)] : [],
+            Ports = options.Metrics.Endpoint is { } metrics ? [PodParts.Port("consul-metrics", metrics.Port)] : [],
             StartupProbe = StartupProbe(),
             ReadinessProbe = ReadinessProbe(),
             Lifecycle = options.StartupSeconds == 0 ? null : new() { PostStart = new() { Exec = new() { Command = ["sh", "-c", wait] } } },
@@ -132,12 +132,12 @@ internal sealed class ProxyContainers(InjectionContext context, MeshPod mesh, Si
             flags.AddRange("-shutdown-delay=5s", $"-shutdown-grace-period={options.ShutdownSeconds}s");
         }
 
-        if (options.Metrics is { } metrics)
+        if (options.Metrics.Endpoint is { } metrics)
         {
             flags.AddRange($"-metrics-addr=:{metrics.Port}", PodParts.Literal("-metrics-path=" + metrics.Path));
         }
 
-        if (options.MergedMetricsUrl is { } url)
+        if (options.Metrics.MergedUrl is { } url)
         {
             flags.Add(PodParts.Literal("-merge-metrics-url=" + url));
         }

@@ -9,7 +9,6 @@ internal sealed class SidecarOptions
 {
     public const string OverwriteProbes = "transparent-proxy-overwrite-probes";
 
-    private const int DefaultMetricsPort = 20200;
     private const int SecondsMax = 86_400;
     private const string Exclude = "transparent-proxy-exclude-";
 
@@ -23,9 +22,10 @@ internal sealed class SidecarOptions
         _annotations = annotations;
         UsesNodeDns = pod.Spec.DnsPolicy == "Default";
         Resources = ResourcesOf(pod, context);
-        ReadMetrics(mesh, context);
+        bool hasMetrics = context.Layout.Cluster.Spec.Metrics.Enabled;
         if (mesh.IsGateway)
         {
+            Metrics = new SidecarMetrics(pod, annotations, mesh, hasMetrics, IsRedirected);
             return;
         }
 
@@ -63,6 +63,8 @@ internal sealed class SidecarOptions
                     .Select(uid => $"-exclude-uid={MeshAnnotations.ParseNumber(Exclude + "uids", uid, 0, int.MaxValue)}"),
             ];
         }
+
+        Metrics = new SidecarMetrics(pod, annotations, mesh, hasMetrics, IsRedirected);
     }
 
     /// <summary>An init container that keeps running: it starts before the application and stops after it.</summary>
@@ -89,34 +91,18 @@ internal sealed class SidecarOptions
 
     public V1ResourceRequirements Resources { get; }
 
-    public (int Port, string Path)? Metrics { get; private set; }
+    public SidecarMetrics Metrics { get; }
 
-    public string? MergedMetricsUrl { get; private set; }
+    /// <summary>What the pod loses by its sidecar.</summary>
+    public IEnumerable<string> SideEffects => new[] { Metrics.Warning }.OfType<string>();
 
     private static string ParseCidr(string text) =>
         IPNetwork.TryParse(text, out IPNetwork network) ? network.ToString()
         : IPAddress.TryParse(text, out IPAddress? address) && address.ToString() == text ? text
         : throw MeshAnnotations.Invalid(Exclude + "outbound-cidrs", $"\"{text}\" is not an IP address or a CIDR");
 
-    private void ReadMetrics(MeshPod mesh, InjectionContext context)
-    {
-        if (!(_annotations.Bool("enable-metrics") ?? context.Layout.Cluster.Spec.Metrics.Enabled))
-        {
-            return;
-        }
-
-        Metrics = (_annotations.Port("prometheus-scrape-port") ?? DefaultMetricsPort, PathOf("prometheus-scrape-path"));
-        if (_annotations.Bool("enable-metrics-merging") == true)
-        {
-            int port = _annotations.Port("service-metrics-port") ?? mesh.Services[0].Port;
-            MergedMetricsUrl = port > 0
-                ? $"http://127.0.0.1:{port}{PathOf("service-metrics-path")}"
-                : throw MeshAnnotations.Invalid("service-metrics-port", "set it to merge the metrics of a pod without a port");
-        }
-    }
-
-    private string PathOf(string name) =>
-        (_annotations.Text(name) ?? "/metrics") is ['/', ..] path ? path : throw MeshAnnotations.Invalid(name, "a path starts with /");
+    private bool IsRedirected(int? port) =>
+        IsTransparent && !(port is { } known && _annotations.Ports(Exclude + "inbound-ports").Contains(known));
 
     private V1ResourceRequirements ResourcesOf(V1Pod pod, InjectionContext context)
     {

@@ -24,6 +24,9 @@ public sealed class MeshAnnotations(V1Pod pod)
     /// <summary>The annotations that had no effect on the injection.</summary>
     public const string Ignored = "k8sconsul.io/mesh-ignored";
 
+    /// <summary>What worked without the sidecar and does not with it, in sentences.</summary>
+    public const string SideEffects = "k8sconsul.io/mesh-side-effects";
+
     private const int ItemsMax = 256;
 
     private readonly HashSet<string> _read = new(StringComparer.Ordinal);
