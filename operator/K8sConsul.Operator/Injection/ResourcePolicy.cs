@@ -27,7 +27,7 @@ internal sealed record ResourcePolicy(IReadOnlyList<V1LimitRange> Ranges, IReadO
         decimal? max = items.Min(item => AmountOf(item.Max, resource));
         decimal? ratio = items.Min(item => AmountOf(item.MaxLimitRequestRatio, resource));
         decimal? defaultLimit = DefaultLimitOf(resource);
-        Amounts needed = resource == "cpu" ? new Amounts(0.02m, 0.25m) : new Amounts(48 << 20, 128 << 20);
+        Amounts needed = NeededOf(resource);
 
         decimal? request = annotated.Request ?? defaults.Request;
         decimal? limit = annotated.Limit ?? defaults.Limit;
@@ -64,6 +64,9 @@ internal sealed record ResourcePolicy(IReadOnlyList<V1LimitRange> Ranges, IReadO
         bool needsLimit = stated.Limit is null && stated.Request > DefaultLimitOf(resource);
         return Fit(pod, resource, needsLimit ? stated with { Limit = stated.Request } : stated, annotated: default);
     }
+
+    /// <summary>What a proxy gets if something demands an amount that nobody has set.</summary>
+    public static Amounts NeededOf(string resource) => resource == "cpu" ? new Amounts(0.02m, 0.25m) : new Amounts(48 << 20, 128 << 20);
 
     /// <returns>Null also for an amount that is too large to compute with.</returns>
     public static decimal? AmountOf(IDictionary<string, ResourceQuantity>? amounts, string resource) =>

@@ -13,6 +13,7 @@ internal sealed class SidecarOptions
     private const string Exclude = "transparent-proxy-exclude-";
 
     private readonly MeshAnnotations _annotations;
+    private readonly bool _isGuaranteed;
 
     /// <exception cref="InjectionException">An annotation is invalid.</exception>
     public SidecarOptions(V1Pod pod, MeshAnnotations annotations, MeshPod mesh, InjectionContext context)
@@ -21,6 +22,7 @@ internal sealed class SidecarOptions
         const string Transparent = "transparent-proxy";
         _annotations = annotations;
         UsesNodeDns = pod.Spec.DnsPolicy == "Default";
+        _isGuaranteed = !mesh.IsGateway && GuaranteedClass.DependsOnSidecar(pod);
         Resources = ResourcesOf(pod, context);
         bool hasMetrics = context.Layout.Cluster.Spec.Metrics.Enabled;
         if (mesh.IsGateway)
@@ -94,7 +96,8 @@ internal sealed class SidecarOptions
     public SidecarMetrics Metrics { get; }
 
     /// <summary>What the pod loses by its sidecar.</summary>
-    public IEnumerable<string> SideEffects => new[] { Metrics.Warning }.OfType<string>();
+    public IEnumerable<string> SideEffects =>
+        new[] { Metrics.Warning, _isGuaranteed && !GuaranteedClass.Allows(Resources) ? GuaranteedClass.Warning : null }.OfType<string>();
 
     private static string ParseCidr(string text) =>
         IPNetwork.TryParse(text, out IPNetwork network) ? network.ToString()
@@ -113,6 +116,7 @@ internal sealed class SidecarOptions
         {
             var defaults = new Amounts(ResourcePolicy.AmountOf(requests, resource), ResourcePolicy.AmountOf(limits, resource));
             var annotated = new Amounts(Override(requests, resource, "request"), Override(limits, resource, "limit"));
+            defaults = _isGuaranteed ? GuaranteedClass.DefaultsFor(resource, defaults, annotated) : defaults;
             Amounts fitted = context.Policy.Fit(pod, resource, defaults, annotated);
             Store(requests, resource, fitted.Request);
             Store(limits, resource, fitted.Limit);

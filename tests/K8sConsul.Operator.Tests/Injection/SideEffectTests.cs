@@ -11,6 +11,7 @@ namespace K8sConsul.Operator.Tests.Injection;
 public sealed class SideEffectTests
 {
     private const string Main = "containers: [{name: main, ports: [{containerPort: 80}]}]";
+    private const string Guaranteed = "containers: [{name: main, resources: {requests: {cpu: 1000m}, limits: {cpu: 1, memory: 1Gi}}}]";
     private const string Scrape = "prometheus.io/scrape=true;prometheus.io/port=9100";
 
     [Theory]
@@ -61,6 +62,35 @@ public sealed class SideEffectTests
         Assert.Contains(cause, Assert.Single(result.Warnings));
         Assert.Equal(result.Warnings[0], JsonPatch.Apply(Pod(annotations), result.Patch).GetAnnotation(MeshAnnotations.SideEffects));
     }
+
+    [Theory]
+    [InlineData("", "", "", "250m 128Mi")]
+    [InlineData("sidecar-proxy-cpu-limit=1", "", "", "1 128Mi")]
+    [InlineData("sidecar-proxy-cpu-limit=50m;sidecar-proxy-cpu-request=50m", "", "", "50m 128Mi")]
+    [InlineData("", "resources: {requests: {cpu: 500m, memory: 32Mi}, limits: {memory: 64Mi}}", "", "500m 64Mi")]
+    [InlineData("", "", "max: {cpu: 100m}, min: {memory: 256Mi}, maxLimitRequestRatio: {cpu: 2}", "100m 256Mi")]
+    public void A_pod_of_the_class_Guaranteed_stays_in_it(string annotations, string mesh, string range, string expected)
+    {
+        var policy = new ResourcePolicy([Yaml.To<V1LimitRange>($"spec: {{limits: [{{type: Container, {range}}}]}}")], []);
+        V1Pod pod = Injected(Pod(annotations, Guaranteed), Context(mesh: mesh) with { Policy = policy });
+
+        Assert.Equal(2, pod.Spec.InitContainers.Count);
+        Assert.All(
+            pod.Spec.InitContainers, it => Assert.Equal((expected, expected), (Text(it.Resources.Requests), Text(it.Resources.Limits))));
+        Assert.Null(pod.GetAnnotation(MeshAnnotations.SideEffects));
+
+        static string Text(IDictionary<string, ResourceQuantity> amounts) => $"{amounts["cpu"]} {amounts["memory"]}";
+    }
+
+    [Fact]
+    public void A_pod_that_leaves_the_class_Guaranteed_by_its_annotations_is_warned() => Assert.Contains(
+        "Guaranteed", Assert.Single(PodInjector.Inject(Pod("sidecar-proxy-cpu-request=20m", Guaranteed), Context()).Warnings));
+
+    [Theory]
+    [InlineData("initContainers: [{name: setup}], " + Guaranteed)]
+    [InlineData("containers: [{name: main, resources: {requests: {cpu: 500m}, limits: {cpu: 1, memory: 1Gi}}}]")]
+    [InlineData("containers: [{name: main, resources: {limits: {memory: 1Gi}}}]")]
+    public void The_sidecar_of_another_pod_gets_no_limits(string spec) => Assert.Empty(ProxyOf(Injected(Pod("", spec))).Resources.Limits);
 
     private static InjectionContext Context(string spec = "", string mesh = "")
     {
