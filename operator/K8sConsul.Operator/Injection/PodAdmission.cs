@@ -38,6 +38,11 @@ internal sealed class PodAdmission(KubeApi api, Func<IEnumerable<ConsulCluster>>
     public async Task<InjectionResult?> InjectAsync(JsonObject request, bool byDefault, CancellationToken cancellationToken)
     {
         V1Pod pod = PodOf(request);
+        if (PodCopies.PatchOf(pod) is { } restored)
+        {
+            return new InjectionResult(restored.ToJson(), []);
+        }
+
         if (PodInjector.IsWanted(pod, byDefault))
         {
             return await InjectWantedAsync(pod, cancellationToken);

@@ -35,6 +35,7 @@ internal sealed class PodInjector
     private readonly MeshPod _mesh;
     private readonly SidecarOptions _options;
     private readonly PodPatch _patch = new();
+    private readonly Dictionary<string, string> _recorded = new(StringComparer.Ordinal);
     private readonly ForwardedProbes _probes;
     private readonly ProxyContainers _containers;
 
@@ -70,17 +71,23 @@ internal sealed class PodInjector
         if (_mesh.IsGateway)
         {
             FillGateway();
+            RecordDecisions();
         }
         else
         {
             // In this order, because inserting a container changes the indexes of the others.
             ChangeApplication();
             RejectConflicts();
+            RecordDecisions();
             InsertSidecar();
         }
 
-        _patch.Insert("/spec/volumes", _pod.Spec.Volumes, [_containers.Volume()]);
-        RecordDecisions();
+        // A copy without the init containers of its original still has the volume.
+        if (_pod.Spec.Volumes?.Any(volume => volume.Name == AgentConnection.VolumeName) != true)
+        {
+            _patch.Insert("/spec/volumes", _pod.Spec.Volumes, [_containers.Volume()]);
+        }
+
         IReadOnlyList<string> warnings = RecordWarnings();
         return new InjectionResult(_patch.ToJson(), warnings);
     }
@@ -175,7 +182,9 @@ internal sealed class PodInjector
         {
             if (container.Name is MeshPod.ProxyContainer or ProxyContainers.InitName)
             {
-                throw new InjectionException($"the pod already has a container {container.Name}: rename it, or remove the other injector");
+                throw new InjectionException(
+                    $"the pod already has a container {container.Name}: rename it, or remove the other injector. "
+                    + "If kubectl debug has copied it, add --keep-annotations");
             }
 
             long? user = container.SecurityContext?.RunAsUser ?? _pod.Spec.SecurityContext?.RunAsUser;
@@ -205,15 +214,21 @@ internal sealed class PodInjector
         const string InitContainers = "/spec/initContainers";
         bool isFirst = _options.IsNative || _pod.Spec.InitContainers is null or [];
         CniRedirection.Annotate(_patch, _pod, isFirst ? _containers.InitContainers().FirstOrDefault()?.Command : null);
+        V1Container proxy = _containers.Proxy();
+        if (PodCopies.VariableFor(_pod, _recorded) is { } annotations)
+        {
+            proxy.Env = [.. proxy.Env, annotations];
+        }
+
         if (_options.IsNative)
         {
-            _patch.Insert(InitContainers, _pod.Spec.InitContainers, [.. _containers.InitContainers(), _containers.Proxy()], atStart: true);
+            _patch.Insert(InitContainers, _pod.Spec.InitContainers, [.. _containers.InitContainers(), proxy], atStart: true);
             return;
         }
 
         // The pod's own init containers run without a proxy, so the redirection comes after them.
         _patch.Insert(InitContainers, _pod.Spec.InitContainers, _containers.InitContainers());
-        _patch.Insert("/spec/containers", _pod.Spec.Containers, [_containers.Proxy()], atStart: true);
+        _patch.Insert("/spec/containers", _pod.Spec.Containers, [proxy], atStart: true);
         const string DefaultContainer = "kubectl.kubernetes.io/default-container";
         Annotate(DefaultContainer, _pod.GetAnnotation(DefaultContainer) ?? _pod.Spec.Containers[0].Name);
     }
@@ -243,5 +258,9 @@ internal sealed class PodInjector
         }
     }
 
-    private void Annotate(string name, string value) => _patch.SetEntry("/metadata/annotations", _pod.Metadata.Annotations, name, value);
+    private void Annotate(string name, string value)
+    {
+        _recorded[name] = value;
+        _patch.SetEntry("/metadata/annotations", _pod.Metadata.Annotations, name, value);
+    }
 }

@@ -14,7 +14,7 @@ namespace K8sConsul.Operator.Injection;
 /// </remarks>
 internal sealed class WebhookConfiguration(Platform platform, string operatorNamespace, KubernetesVersion version)
 {
-    /// <summary>A mesh's list appears three times, which takes 200 KB at most. The whole configuration must fit into 1.5 MB.</summary>
+    /// <summary>A mesh's list appears four times, which takes 270 KB at most. The whole configuration must fit into 1.5 MB.</summary>
     public const int NamespacesMax = 1000;
 
     private const string NameLabel = "kubernetes.io/metadata.name";
@@ -50,6 +50,10 @@ internal sealed class WebhookConfiguration(Platform platform, string operatorNam
             webhooks.Add(OnRequest("inject", WebhookServer.InjectPath, MeshAnnotations.Inject, inMesh));
             webhooks.Add(ByDefault("namespace.inject", [inMesh, Requirement(DefaultInjection.NamespaceLabel, "In", "true")]));
             webhooks.Add(UninstallCheck());
+            if (version.HasMatchConditions)
+            {
+                webhooks.Add(ForCopies(inMesh));
+            }
         }
 
         foreach (ConsulCluster cluster in meshes.Where(cluster => cluster.Spec.Mesh!.InjectByDefault == true))
@@ -147,6 +151,13 @@ internal sealed class WebhookConfiguration(Platform platform, string operatorNam
         return webhook;
 
         string IsOn(string map) => $"!(object.metadata.{map}['{key}'] in ['{string.Join("', '", MeshAnnotations.FalseValues)}'])";
+    }
+
+    private V1MutatingWebhook ForCopies(V1LabelSelectorRequirement namespaces)
+    {
+        V1MutatingWebhook webhook = ForPods("copy.inject", WebhookServer.InjectPath, [namespaces]);
+        webhook.MatchConditions = [new V1MatchCondition { Name = "copied", Expression = PodCopies.MatchCondition }];
+        return webhook;
     }
 
     /// <summary>For the pods that do not say whether they want a proxy. Our own must start while the operator cannot.</summary>

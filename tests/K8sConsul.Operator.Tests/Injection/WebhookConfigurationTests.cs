@@ -19,7 +19,7 @@ public sealed class WebhookConfigurationTests
     {
         V1MutatingWebhookConfiguration configuration = ConfigurationOf(count, stored: null);
 
-        Assert.InRange(KubernetesJson.Serialize(configuration).Length, 1, 210_000);
+        Assert.InRange(KubernetesJson.Serialize(configuration).Length, 1, 280_000);
         Assert.Equal(comparison, configuration.Webhooks[0].NamespaceSelector.MatchExpressions[0].OperatorProperty);
         Assert.Equal(injectsByDefault, configuration.Webhooks.Any(webhook => webhook.Name == ByDefault));
     }

@@ -42,6 +42,10 @@ public sealed class WebhookTests : NamespaceTest
         Assert.Equal("20300", redirected.Spec.Containers[0].ReadinessProbe.HttpGet.Port.Value);
         string bundle = redirected.Spec.Volumes[0].Projected.Sources[1].ConfigMap.Name;
         Assert.Contains("BEGIN CERTIFICATE", (await GetAsync(KubeResources.ConfigMaps, bundle)).Data["ca.crt"]);
+        await AssertCopyJoinsAsync(redirected, "copy");
+        await Server.KubectlAsync("label", "namespace", Namespace, DefaultInjection.NamespaceLabel + "=true");
+        await program.WaitUntilAsync("the namespace injects", async () => MeshPod.ClusterOf(await AdmitAsync("")) is not null);
+        await AssertCopyJoinsAsync(redirected, "copy-by-default");
         Assert.Contains("spec.mesh.identities", await RefusalAsync(Asks + ", SERVICE_NAME: web"));
 
         await PatchAsync(
@@ -234,6 +238,14 @@ public sealed class WebhookTests : NamespaceTest
             metadata: {generateName: hook-, namespace: {{Namespace}}, labels: {k8sconsul.io/uninstall-check: 'true'} }
             data: {ownCluster: '{{ownCluster}}'}
             """), default);
+    }
+
+    private async Task AssertCopyJoinsAsync(V1Pod original, string name)
+    {
+        await Server.KubectlAsync(
+            "-n", Namespace, "debug", original.Name(), "--copy-to=" + name, "--image=tools", "--profile=general", "--attach=false");
+        V1Pod copy = await GetAsync(KubeResources.Pods, name);
+        Assert.Equal((MeshPod.ClusterOf(original), "false"), (MeshPod.ClusterOf(copy), copy.GetAnnotation("k8sconsul.io/register")));
     }
 
     private async Task<BackgroundProcess> StartOperatorAsync() => new(TestedProgram.Operator,
