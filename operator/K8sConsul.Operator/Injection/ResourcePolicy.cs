@@ -19,7 +19,10 @@ internal sealed record ResourcePolicy(IReadOnlyList<V1LimitRange> Ranges, IReadO
         if (AmountOf(pod.Spec.Resources?.Requests, resource) is not null || AmountOf(pod.Spec.Resources?.Limits, resource) is not null)
         {
             // The containers' requests must not exceed those of the pod, which the API server may have set to their sum.
-            defaults = new Amounts(Request: null, Min(defaults.Limit, AmountOf(pod.Spec.Resources?.Limits, resource)));
+            // A request that is absent would default to the limit.
+            defaults = defaults.Limit is null
+                ? default
+                : new Amounts(0, Min(defaults.Limit, AmountOf(pod.Spec.Resources?.Limits, resource)));
         }
 
         V1LimitRangeItem[] items = [.. ContainerItems];
