@@ -343,7 +343,7 @@ connectInject:
 # Transparent proxy for pods without privileges: see docs/guides/cni.md.
 cni:
   # Whether a privileged DaemonSet installs the CNI plugin on every Linux node. New transparent pods of all meshes then rely on it.
-  enabled: false
+  enabled: null
   # Of the DaemonSet. It must allow privileged pods. null: the release's.
   namespace: null
   # The runtime's folders on the nodes: its plugins, its network configuration, and the network namespaces of pods.

@@ -200,7 +200,7 @@ connectInject:
   sidecarProxy:
     resources: {}
 cni:
-  enabled: false
+  enabled: null
   namespace: null
   binDir: /opt/cni/bin
   confDir: /etc/cni/net.d

@@ -25,3 +25,4 @@
 - {value: ingressGateways.enabled, default: false, field: gateways.ingress, under: connectInject.enabled}
 - {value: networkPolicy.enabled, default: false}
 - {value: gatewayApi.enabled, default: false}
+- {value: cni.enabled, default: false}

@@ -60,6 +60,10 @@ runs. They fail while Helm renders, so nothing is changed. Without a connection 
     {{- if and $runsGateways (not (get $.Consul.given "gatewayApi.enabled")) -}}
       {{- include "consul.refuseMissing" (list $ "gatewayApi.enabled" "leave all Gateways without updates" "true" "false") -}}
     {{- end -}}
+
+    {{- if and (contains `"OPERATOR_CNI"` (toJson .spec.template.spec.containers)) (not (get $.Consul.given "cni.enabled")) -}}
+      {{- include "consul.refuseMissing" (list $ "cni.enabled" "take the CNI plugin from running pods" "true" "false") -}}
+    {{- end -}}
   {{- end -}}
 {{- end -}}
 
