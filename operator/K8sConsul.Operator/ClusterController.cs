@@ -37,6 +37,9 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
     private readonly ISubReconciler[] _reconcilers;
     private readonly ExpiringCache _warnings;
 
+    /// <summary>By UID, the resource version of each cluster whose last reconcile had nothing to do.</summary>
+    private readonly ExpiringCache _atRest;
+
     /// <param name="ownImage">What servers and agents run when the spec names no image.</param>
     public ClusterController(
         KubeApi api,
@@ -49,7 +52,8 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
     {
         (_api, _events, _notes, _ownImage, _time, _logger) = (api, events, notes, ownImage, time, logger);
         _consul = consul;
-        var objects = new ObjectApplier(api, time);
+        _atRest = new ExpiringCache(TimeSpan.FromMinutes(1), time);
+        var objects = new ObjectApplier(api, layout => IsAtRest(layout.Cluster), time);
         var fitter = new PodFitter(api, events);
         var forwarder = new DnsForwarder(api, time);
         _reader = new ClusterReader(api, consul, time);
@@ -102,7 +106,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
     {
         // The informer's copy may lack the last status, and may still have a consent annotation that was used.
         var key = ObjectKey.Of(entity);
-        ConsulCluster? cluster = await _api.GetAsync(ConsulCluster.Resource, key.Namespace, key.Name, cancellation);
+        ConsulCluster? cluster = await _api.Cache.GetAsync(ConsulCluster.Resource, key.Namespace, key.Name, cancellation);
         if (cluster is not { Metadata.DeletionTimestamp: null } || cluster.Metadata.Uid != entity.Metadata.Uid)
         {
             return null;
@@ -119,6 +123,15 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         await RecordEventsAsync(context, status, cancellation);
         await WriteStatusAsync(cluster, status, cancellation);
         _notes.Write(context.State, context.ReportedStep, status, cancellation);
+
+        if (context.IsBusy || context.Failures.Count > 0)
+        {
+            _atRest.Remove(cluster.Metadata.Uid);
+        }
+        else
+        {
+            _atRest.Set(cluster.Metadata.Uid, cluster.Metadata.ResourceVersion);
+        }
 
         TimeSpan interval = context.IsBusy ? BusyInterval : IdleInterval;
         return context.Failures is [var failure, ..] ? throw new ReportedFailureException(failure.Message, interval) : interval;
@@ -143,7 +156,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         {
             SpecValidator.ValidateName(cluster);
             List<Problem> refusals = SpecValidator.RestoreImmutableFields(cluster);
-            ClusterState state = await _reader.ReadAsync(cluster, Platform, cancellation);
+            ClusterState state = await ReadAsync(cluster, cancellation);
             if (state.Consul is { Address: var address })
             {
                 state = state with { Capacities = await _consul.CapacitiesAsync(address, cancellation) };
@@ -158,6 +171,25 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
             await WriteStatusAsync(cluster, StatusWriter.Unobserved(cluster, problem, _time.GetUtcNow().UtcDateTime), cancellation);
             throw new ReportedFailureException(problem.Message, IdleInterval);
         }
+    }
+
+    private bool IsAtRest(ConsulCluster cluster) => _atRest.Has(cluster.Metadata.Uid, cluster.Metadata.ResourceVersion);
+
+    /// <summary>The cache can only confirm that there is still nothing to do. Every step is decided on what the API server says.</summary>
+    private async Task<ClusterState> ReadAsync(ConsulCluster cluster, CancellationToken cancellationToken)
+    {
+        if (IsAtRest(cluster))
+        {
+            ClusterState cached = await _reader.ReadAsync(cluster, Platform, isCached: true, cancellationToken);
+            if (!new ReconcileContext(cached, _ownImage).IsBusy)
+            {
+                return cached;
+            }
+
+            _atRest.Remove(cluster.Metadata.Uid);
+        }
+
+        return await _reader.ReadAsync(cluster, Platform, isCached: false, cancellationToken);
     }
 
     private static async Task RunAsync(ISubReconciler reconciler, ReconcileContext context, CancellationToken cancellation)

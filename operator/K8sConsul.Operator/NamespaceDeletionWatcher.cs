@@ -12,7 +12,7 @@ namespace K8sConsul.Operator;
 public sealed partial class NamespaceDeletionWatcher(
     KubeApi api, Func<IEnumerable<ConsulCluster>> clusters, TimeProvider time, ILogger logger)
 {
-    /// <summary>It polls because a Role can grant "get" on its own Namespace, but not "watch".</summary>
+    /// <summary>A poll is a request only with namespaced RBAC: a Role can grant "get" on its own Namespace, but not "watch".</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     public async Task RunAsync(CancellationToken stop)
@@ -61,7 +61,7 @@ public sealed partial class NamespaceDeletionWatcher(
     }
 
     private async Task<bool> IsTerminatingAsync(string name, CancellationToken cancellation) =>
-        await api.GetAsync(KubeResources.Namespaces, inNamespace: null, name, cancellation) is { Metadata.DeletionTimestamp: not null };
+        await api.Cache.GetAsync(KubeResources.Namespaces, null, name, cancellation) is { Metadata.DeletionTimestamp: not null };
 
     [LoggerMessage(105, LogLevel.Warning, "cannot handle a deletion of the operator's namespace: {Reason}")]
     private partial void LogFailure(string reason);

@@ -1,4 +1,6 @@
+using k8s.Models;
 using K8sConsul.Controllers.Api;
+using K8sConsul.Controllers.Caching;
 using K8sConsul.Controllers.Election;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
@@ -38,7 +40,7 @@ public static class OperatorRun
         using var log = new OperatorLog(Console.OpenStandardOutput(), time);
         FatalExit.Register(log.Hub);
         using IDisposable? traces = TraceExport.Start(OperatorIdentity.Name, Environment.MachineName, ReconcileTrace.SourceName);
-        using KubeApi api = KubeApi.Connect(OperatorIdentity.Name, options.Kubeconfig);
+        using KubeApi api = KubeApi.Connect(OperatorIdentity.Name, options.Kubeconfig, time);
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders().AddProvider(log);
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning);
@@ -48,7 +50,9 @@ public static class OperatorRun
         ILoggerFactory loggers = web.Services.GetRequiredService<ILoggerFactory>();
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop, web.Lifetime.ApplicationStopping);
         IEnumerable<string?> namespaces = options.WatchNamespaces ?? (IEnumerable<string?>)[options.Namespace];
-        ScopeControllers[] scopes = [.. namespaces.Select(name => new ScopeControllers(api, name, time, loggers))];
+        Informer<V1Namespace>? allNamespaces = options.WatchNamespaces is null ? FollowNamespaces(api, time, loggers) : null;
+        ScopeControllers[] scopes =
+            [.. namespaces.Select(name => new ScopeControllers(api, name, time, loggers) { Namespaces = allNamespaces })];
         BackupMetrics.Register(Prometheus.Metrics.DefaultRegistry, () => scopes.SelectMany(scope => scope.Backups), time);
         web.MapMetrics();
         web.MapGet("/livez", static context => context.Response.WriteAsync("ok"));
@@ -66,7 +70,8 @@ public static class OperatorRun
             : null;
         await web.StartAsync(ending.Token).ConfigureAwait(false);
 
-        Task caching = Task.WhenAll(scopes.Select(scope => scope.Clusters.RunAsync(ending.Token)));
+        Task caching = Task.WhenAll(
+            scopes.Select(scope => scope.WatchAsync(ending.Token)).Append(allNamespaces?.RunAsync(ending.Token) ?? Task.CompletedTask));
         string identity = $"{Environment.MachineName}-{Guid.NewGuid().ToString("N")[..8]}";
         var election = new LeaderElection(api, api.Namespace, OperatorIdentity.Name, identity, time, loggers.CreateLogger("election"));
         var entries = new ConfigEntryController(
@@ -91,5 +96,14 @@ public static class OperatorRun
         await (webhook?.StopAsync(CancellationToken.None) ?? Task.CompletedTask).ConfigureAwait(false);
         await web.StopAsync(CancellationToken.None).ConfigureAwait(false);
         return isOrderly ? 0 : 1;
+    }
+
+    private static Informer<V1Namespace> FollowNamespaces(KubeApi api, TimeProvider time, ILoggerFactory loggers)
+    {
+        ILogger logger = loggers.CreateLogger(KubeResources.Namespaces.Plural);
+        var source = new OptionalSource<V1Namespace>(api, KubeResources.Namespaces, inNamespace: null, Selection.All, time, logger);
+        var informer = new Informer<V1Namespace>(source, time, logger);
+        api.Cache.Follow(KubeResources.Namespaces, inNamespace: null, informer);
+        return informer;
     }
 }

@@ -5,7 +5,9 @@ using K8sConsul.Controllers.Caching;
 using K8sConsul.Controllers.Election;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
+using K8sConsul.Operator.ConfigEntries;
 using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Snapshots;
 
@@ -21,6 +23,7 @@ public sealed class ScopeControllers
     private readonly EventRecorder _events;
     private readonly EntityClaims _claims;
     private readonly Informer<ConsulBackup> _backups;
+    private readonly Informer<V1Service> _services;
 
     /// <param name="inNamespace">Null: all namespaces.</param>
     public ScopeControllers(KubeApi api, string? inNamespace, TimeProvider time, ILoggerFactory loggers)
@@ -30,6 +33,8 @@ public sealed class ScopeControllers
         _claims = new EntityClaims(api, OperatorIdentity.Name, time);
         _backups = InformerOf(ConsulBackup.Resource);
         Clusters = InformerOf(ConsulCluster.Resource);
+        api.Cache.Follow(ConsulCluster.Resource, inNamespace, Clusters);
+        _services = Followed(KubeResources.Services, ClusterLayout.ClusterLabel);
     }
 
     /// <summary>Every replica runs this informer, because its first list decides readiness.</summary>
@@ -39,6 +44,16 @@ public sealed class ScopeControllers
 
     /// <summary>The backups of this installation; none in a replica that does not lead.</summary>
     public IEnumerable<ConsulBackup> Backups => Owned(_backups);
+
+    /// <summary>Of the whole Kubernetes cluster. Null with namespaced RBAC.</summary>
+    public Informer<V1Namespace>? Namespaces { get; init; }
+
+    /// <summary>Runs in every replica, because each of them serves the webhook.</summary>
+    public Task WatchAsync(CancellationToken cancellationToken) => Task.WhenAll(
+        Clusters.RunAsync(cancellationToken),
+        _services.RunAsync(cancellationToken),
+        Followed(NamespacePolicies.LimitRanges, labels: null).RunAsync(cancellationToken),
+        Followed(NamespacePolicies.Quotas, labels: null, NamespacePolicies.HasSameRules).RunAsync(cancellationToken));
 
     /// <summary>Runs while this replica holds the Lease.</summary>
     /// <param name="clusters">Those of this installation, in all scopes.</param>
@@ -58,9 +73,15 @@ public sealed class ScopeControllers
             HostOf(ConsulBackup.Resource, _backups, new BackupController(_api, _events, image, _time));
         using EntityHost<ConsulRestore> restoreHost =
             HostOf(ConsulRestore.Resource, restores, new RestoreController(_api, _events, image, _time));
+        Waking(_services, clusterHost);
+        Namespaces?.Changed += change => WakeMeshes(change, clusterHost);
         await Task.WhenAll(
-            WatchPartsAsync(KubeResources.Pods, clusterHost, stop),
-            WatchPartsAsync(KubeResources.StatefulSets, clusterHost, stop),
+            Waking(Followed(KubeResources.Pods, ClusterLayout.ClusterLabel), clusterHost).RunAsync(stop),
+            Waking(Followed(KubeResources.StatefulSets, ClusterLayout.ClusterLabel), clusterHost).RunAsync(stop),
+            Waking(Followed(KubeResources.DaemonSets, ClusterLayout.ClusterLabel), clusterHost).RunAsync(stop),
+            Waking(Followed(KubeResources.Deployments, ClusterLayout.ClusterLabel), clusterHost).RunAsync(stop),
+            Followed(KubeResources.ConfigMaps, ClusterLayout.ClusterLabel).RunAsync(stop),
+            Followed(KubeResources.PersistentVolumeClaims, $"{ClusterLayout.NameLabel}=consul").RunAsync(stop),
             _backups.RunAsync(stop),
             restores.RunAsync(stop),
             deletions.RunAsync(stop),
@@ -77,23 +98,44 @@ public sealed class ScopeControllers
             .Where(entity => _claims.Owns(entity.Metadata));
 
     /// <summary>Reconciles a cluster when one of its parts changes.</summary>
-    private Task WatchPartsAsync<T>(KubeResource<T> resource, EntityHost<ConsulCluster> host, CancellationToken stop)
+    private static Informer<T> Waking<T>(Informer<T> parts, EntityHost<ConsulCluster> host)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        Informer<T> parts = InformerOf(resource, ClusterLayout.ClusterLabel);
-        parts.Changed = change =>
+        parts.Changed += change =>
         {
             if ((change.After ?? change.Before!).Metadata.Label(ClusterLayout.ClusterLabel) is { } cluster)
             {
                 host.Wake(new ObjectKey(change.Key.Namespace, cluster));
             }
         };
-        return parts.RunAsync(stop);
+        return parts;
     }
 
-    private Informer<T> InformerOf<T>(KubeResource<T> resource, string? labels = null)
+    /// <summary>A pod that is created together with its namespace cannot start before the CA bundle is there.</summary>
+    private void WakeMeshes(ObjectChange<V1Namespace> change, EntityHost<ConsulCluster> host)
+    {
+        if (change.Before is null)
+        {
+            foreach (ConsulCluster cluster in OwnClusters.Where(cluster => cluster.Spec.Mesh is { Enabled: true }))
+            {
+                host.Wake(ObjectKey.Of(cluster));
+            }
+        }
+    }
+
+    /// <summary>An informer that lets the cache keep its kind. Without the right to list the kind, reads go to the API server.</summary>
+    private Informer<T> Followed<T>(KubeResource<T> resource, string? labels, Func<T, T, bool>? isSame = null)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        ILogger logger = _loggers.CreateLogger(resource.Plural);
+        var informer = new Informer<T>(new OptionalSource<T>(_api, resource, _namespace, new(labels), _time, logger), _time, logger);
+        _api.Cache.Follow(resource, _namespace, informer, isSame);
+        return informer;
+    }
+
+    private Informer<T> InformerOf<T>(KubeResource<T> resource)
         where T : class, IKubernetesObject<V1ObjectMeta> =>
-        new(new KubeSource<T>(_api, resource, _namespace, new(labels), Random.Shared), _time, _loggers.CreateLogger(resource.Plural));
+        new(new KubeSource<T>(_api, resource, _namespace, Selection.All, Random.Shared), _time, _loggers.CreateLogger(resource.Plural));
 
     private EntityHost<T> HostOf<T>(KubeResource<T> kind, Informer<T> informer, IController<T> controller, IFinalizer<T>? finalizer = null)
         where T : class, IKubernetesObject<V1ObjectMeta> =>

@@ -33,8 +33,9 @@ spec:
   # "patch" removes the finalizer that consul-k8s has left.
   - {apiGroups: [consul.hashicorp.com], resources: [{{ join ", " $kinds }}], verbs: [get, list, watch, patch]}
   - {apiGroups: [consul.hashicorp.com], resources: [{{ join "/status, " $kinds }}/status], verbs: [patch]}
-  - {apiGroups: [""], resources: [services], verbs: [watch]}
+  # Notices a deleted copy of the CA bundle, of which every namespace has one.
+  - {apiGroups: [""], resources: [configmaps], verbs: [list, watch]}
   # For gateways.
-  - {apiGroups: [apps], resources: [deployments], verbs: [get, list, create, patch, delete]}
+  - {apiGroups: [apps], resources: [deployments], verbs: [get, list, watch, create, patch, delete]}
 {{- end }}
 {{- end }}

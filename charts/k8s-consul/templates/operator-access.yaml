@@ -34,11 +34,11 @@ metadata:
   - {apiGroups: [apps], resources: [daemonsets, statefulsets], verbs: [get, list, watch, create, patch, delete]}
   - {apiGroups: [batch], resources: [jobs], verbs: [get, list, watch, create, patch, delete]}
   - {apiGroups: [""], resources: [configmaps, secrets, serviceaccounts], verbs: [get, create, patch, delete]}
-  - {apiGroups: [""], resources: [persistentvolumeclaims, services], verbs: [get, list, create, patch, delete]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims, services], verbs: [get, list, watch, create, patch, delete]}
   - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, create, patch, delete]}
   - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, delete]}
   # Pods and sidecars get the requests and limits that their namespace demands.
-  - {apiGroups: [""], resources: [limitranges, resourcequotas], verbs: [list]}
+  - {apiGroups: [""], resources: [limitranges, resourcequotas], verbs: [list, watch]}
   - {apiGroups: [""], resources: [events], verbs: [create, patch]}
   # For agents and registrators. Kubernetes lets the operator grant only what it holds itself.
   - {apiGroups: [""], resources: [pods/status], verbs: [patch]}

@@ -7,6 +7,7 @@ using System.Text.Json.Nodes;
 using k8s;
 using k8s.Authentication;
 using k8s.Models;
+using K8sConsul.Controllers.Caching;
 
 namespace K8sConsul.Controllers.Api;
 
@@ -31,13 +32,18 @@ public sealed class KubeApi : IDisposable
     private readonly HttpClient _http;
     private readonly ServiceClientCredentials? _credentials;
 
-    public KubeApi(KubernetesClientConfiguration configuration, string fieldManager)
+    /// <param name="cacheTime">The clock of <see cref="Cache"/>. Null: it caches nothing.</param>
+    public KubeApi(KubernetesClientConfiguration configuration, string fieldManager, TimeProvider? cacheTime = null)
     {
+        Cache = new ReadCache(this, cacheTime);
         _http = KubeConnection.Open(configuration);
         _credentials = Kubernetes.CreateCredentials(configuration);
         FieldManager = fieldManager;
         Namespace = string.IsNullOrEmpty(configuration.Namespace) ? "default" : configuration.Namespace;
     }
+
+    /// <summary>For reads that repeat. The methods of this class always ask the API server.</summary>
+    public ReadCache Cache { get; }
 
     /// <summary>Who owns the fields that <see cref="ApplyAsync"/> writes.</summary>
     public string FieldManager { get; }
@@ -47,26 +53,21 @@ public sealed class KubeApi : IDisposable
 
     /// <summary>Inside of a cluster its service account, elsewhere the kubeconfig that kubectl would use.</summary>
     /// <param name="kubeconfig">A file that comes before all others; null or "": none.</param>
-    public static KubeApi Connect(string fieldManager, string? kubeconfig = null)
+    public static KubeApi Connect(string fieldManager, string? kubeconfig = null, TimeProvider? cacheTime = null)
     {
         KubernetesClientConfiguration configuration = string.IsNullOrEmpty(kubeconfig)
             ? KubernetesClientConfiguration.BuildDefaultConfig()
             : KubernetesClientConfiguration.BuildConfigFromConfigFile(kubeconfig);
-        return new KubeApi(configuration, fieldManager);
+        return new KubeApi(configuration, fieldManager, cacheTime);
     }
 
     /// <returns>Null when there is none.</returns>
     public async Task<T?> GetAsync<T>(KubeResource<T> resource, string? inNamespace, string name, CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        try
-        {
-            return Read(resource, await SendAsync(HttpMethod.Get, resource.Path(inNamespace, name), null, null, cancellation).ConfigureAwait(false));
-        }
-        catch (KubeApiException refused) when (refused.IsNotFound)
-        {
-            return null;
-        }
+        return await FindAsync(resource.Path(inNamespace, name), cancellation).ConfigureAwait(false) is { } body
+            ? Read(resource, body)
+            : null;
     }
 
     /// <summary>Reads an object without decoding it, so it also works for an unreadable one.</summary>
@@ -108,8 +109,7 @@ public sealed class KubeApi : IDisposable
         CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        ResourceList<T> list = await ListWithUnreadableAsync(resource, inNamespace, selection, cancellation).ConfigureAwait(false);
-        return list.Unreadable is [var first, ..] ? throw Unreadable(first.Stub, first.Error) : list;
+        return RequireReadable(await ListWithUnreadableAsync(resource, inNamespace, selection, cancellation).ConfigureAwait(false));
     }
 
     /// <summary>Lists objects, and reports those that cannot be decoded in <see cref="ResourceList{T}.Unreadable"/>.</summary>
@@ -297,16 +297,33 @@ public sealed class KubeApi : IDisposable
         return JsonNode.Parse(body, documentOptions: ObjectDecoder.DocumentOptions)!;
     }
 
+    /// <returns>Null for a path that is not found.</returns>
+    internal async Task<byte[]?> FindAsync(string path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await SendAsync(HttpMethod.Get, path, null, null, cancellationToken).ConfigureAwait(false);
+        }
+        catch (KubeApiException refused) when (refused.IsNotFound)
+        {
+            return null;
+        }
+    }
+
     internal Task<byte[]> MergeJsonAsync(string path, JsonObject patch, CancellationToken cancellation)
     {
         string query = $"?fieldManager={Uri.EscapeDataString(FieldManager)}";
         return SendAsync(HttpMethod.Patch, path + query, patch.ToJsonString(), "application/merge-patch+json", cancellation);
     }
 
+    internal static ResourceList<T> RequireReadable<T>(ResourceList<T> list)
+        where T : class, IKubernetesObject<V1ObjectMeta> =>
+        list.Unreadable is [var first, ..] ? throw Unreadable(first.Stub, first.Error) : list;
+
     private static InvalidDataException Unreadable(IKubernetesObject<V1ObjectMeta> stub, string error) =>
         new($"{stub.Kind} {ObjectKey.Of(stub)} cannot be read: {error}");
 
-    private static T Read<T>(KubeResource<T> resource, byte[] answer)
+    internal static T Read<T>(KubeResource<T> resource, byte[] answer)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         using JsonDocument document = JsonDocument.Parse(answer, ObjectDecoder.DocumentOptions);
@@ -352,6 +369,13 @@ public sealed class KubeApi : IDisposable
         catch (OperationCanceledException late) when (!cancellation.IsCancellationRequested)
         {
             throw new TimeoutException($"{method} {path}: no answer from the API server within {RequestTimeout.TotalSeconds:0} s", late);
+        }
+        finally
+        {
+            if (method != HttpMethod.Get)
+            {
+                Cache.Wrote(path);
+            }
         }
     }
 

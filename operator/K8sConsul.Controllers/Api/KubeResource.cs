@@ -11,10 +11,13 @@ public sealed record KubeResource<T>(string Group, string Version, string Plural
 {
     public string ApiVersion => Group.Length == 0 ? Version : $"{Group}/{Version}";
 
+    /// <summary>The path at which the server lists the kinds of this API version.</summary>
+    public string VersionPath => Group.Length == 0 ? $"api/{Version}" : $"apis/{Group}/{Version}";
+
     /// <summary>The path of one object, of one of its sub-resources, or of the list when there is no name.</summary>
     public string Path(string? inNamespace, string? name = null, string? subresource = null)
     {
-        string path = Group.Length == 0 ? $"api/{Version}" : $"apis/{Group}/{Version}";
+        string path = VersionPath;
         if (Namespaced && !string.IsNullOrEmpty(inNamespace))
         {
             path += "/namespaces/" + Uri.EscapeDataString(inNamespace);

@@ -29,6 +29,7 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
     private readonly ExponentialBackoff _backoff = new(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(15));
     private volatile ImmutableSortedDictionary<ObjectKey, T> _objects = ImmutableSortedDictionary<ObjectKey, T>.Empty;
     private volatile ImmutableDictionary<ObjectKey, UnreadableObject<T>> _unreadable = [];
+    private volatile bool _isCurrent;
     private int _failures;
     private long _lastContact;
     private long _listedAt;
@@ -47,6 +48,9 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
 
     /// <summary>Done when the first complete list is here. Before that an absent object says nothing.</summary>
     public Task Synced => _synced.Task;
+
+    /// <summary>Whether it has heard from the API server since its last failure, and so reports changes as they happen.</summary>
+    public bool IsCurrent => _isCurrent;
 
     /// <summary>The objects now: an immutable copy that any thread may read.</summary>
     public ImmutableSortedDictionary<ObjectKey, T> Objects => _objects;
@@ -67,15 +71,18 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
+                _isCurrent = false;
                 return;
             }
             catch (KubeApiException refused) when (refused.IsGone)
             {
+                _isCurrent = false;
                 _resourceVersion = null;
                 LogListAgain(typeof(T).Name, refused.Message);
             }
             catch (Exception failure) when (IsTrouble(failure))
             {
+                _isCurrent = false;
                 trouble = failure;
                 _resourceVersion = CanResumeAfter(failure) ? _resourceVersion : null;
             }
@@ -88,6 +95,8 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
                     continue;
                 }
             }
+
+            _isCurrent = false;
 
             // The backoff is added to the delay that the server asked for, which keeps the jitter.
             TimeSpan retryAfter = (trouble as KubeApiException)?.RetryAfter ?? TimeSpan.Zero;
@@ -114,6 +123,7 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
             (_resourceVersion, _listedAt) = (list.ResourceVersion, time.GetTimestamp());
             IEnumerable<T> lastReadable = list.Unreadable.Select(item => LastReadable(item.Stub)).OfType<T>();
             Publish(_cache.Replace(list.Items.Concat(lastReadable)), list.Unreadable.ToImmutableDictionary(bad => ObjectKey.Of(bad.Stub)));
+            _isCurrent = true;
             _synced.TrySetResult();
         }
 
@@ -121,6 +131,7 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
         {
             _resourceVersion = received.Object.Metadata.ResourceVersion;
             Apply(received);
+            _isCurrent = true;
         }
 
         RecordContact();

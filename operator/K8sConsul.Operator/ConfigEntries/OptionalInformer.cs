@@ -22,7 +22,7 @@ internal sealed class OptionalInformer<T>
     /// </param>
     public OptionalInformer(KubeApi api, KubeResource<T> kind, string? inNamespace, Action<T> changed, TimeProvider time, ILogger logger)
     {
-        var source = new OptionalSource<T>(new KubeSource<T>(api, kind, inNamespace, Selection.All, Random.Shared), time, logger);
+        var source = new OptionalSource<T>(api, kind, inNamespace, Selection.All, time, logger);
         _changed = changed;
         _informer = new Informer<T>(source, time, logger)
         {

@@ -6,15 +6,17 @@ using K8sConsul.Controllers.Caching;
 namespace K8sConsul.Operator.ConfigEntries;
 
 /// <summary>A kind whose CRD or RBAC rule may be missing. A list waits until both exist, and logs that once.</summary>
-internal sealed partial class OptionalSource<T>(IResourceSource<T> source, TimeProvider time, ILogger logger)
-    : IResourceSource<T>
+internal sealed partial class OptionalSource<T>(
+    KubeApi api, KubeResource<T> kind, string? inNamespace, Selection selection, TimeProvider time, ILogger logger) : IResourceSource<T>
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(30);
+    /// <summary>Most polls are answered by the cache.</summary>
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>A namespaced installation without a mesh never gets the rule, and each denial is a line in the audit log.</summary>
     private static readonly TimeSpan ForbiddenInterval = TimeSpan.FromMinutes(5);
 
+    private readonly KubeSource<T> _source = new(api, kind, inNamespace, selection, Random.Shared);
     private readonly TaskCompletionSource _missing = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Completes when the kind is first found missing.</summary>
@@ -26,7 +28,7 @@ internal sealed partial class OptionalSource<T>(IResourceSource<T> source, TimeP
         {
             try
             {
-                return await source.ListAsync(cancellation);
+                return await _source.ListAsync(cancellation);
             }
             catch (KubeApiException refused) when (refused.IsNotFound || refused.IsForbidden)
             {
@@ -35,13 +37,17 @@ internal sealed partial class OptionalSource<T>(IResourceSource<T> source, TimeP
                     LogMissing(refused.Message);
                 }
 
-                await Task.Delay(refused.IsForbidden ? ForbiddenInterval : PollInterval, time, cancellation);
+                do
+                {
+                    await Task.Delay(refused.IsForbidden ? ForbiddenInterval : PollInterval, time, cancellation);
+                }
+                while (refused.IsNotFound && !await api.Cache.ServesAsync(kind, cancellation));
             }
         }
     }
 
     public IAsyncEnumerable<WatchEvent<T>> WatchAsync(string resourceVersion, CancellationToken cancellation) =>
-        source.WatchAsync(resourceVersion, cancellation);
+        _source.WatchAsync(resourceVersion, cancellation);
 
     [LoggerMessage(161, LogLevel.Information, "not watched until the CRD is installed and readable: {Reason}")]
     private partial void LogMissing(string reason);

@@ -68,8 +68,7 @@ internal sealed class ResourceReconciler(
     private async Task SyncAsync(
         ConsulCluster cluster, Declaration[] accepted, Dictionary<Declaration, SyncResult> results, CancellationToken cancellation)
     {
-        // Not cached: the management token must not go to an address that has since become another pod's.
-        ClusterState state = await _reader.ReadAsync(cluster, Platform.Default, cancellation);
+        ClusterState state = await _reader.ReadAsync(cluster, Platform.Default, isCached: true, cancellation);
         string server = state.Consul?.Address ?? throw new ConsulException(
             $"the ConsulCluster {ObjectKey.Of(cluster)} {(state.Observed.IsDenied ? "rejects the operator's token" : "has no leader")}");
         var peerings = new PeeringStore(api, consul, server, state);

@@ -1,21 +1,24 @@
 using k8s.Models;
 using K8sConsul.Controllers.Api;
+using K8sConsul.Controllers.Caching;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
 
 namespace K8sConsul.Operator.Execution;
 
-/// <summary>Looks at a cluster as it is now. It asks and keeps nothing: a decision on an old copy could stop one server too many.</summary>
+/// <summary>Observes a cluster: its objects in Kubernetes, and what its servers report.</summary>
 public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvider time)
 {
     private readonly Dictionary<string, long> _leaderlessSince = new(StringComparer.Ordinal);
+    private readonly ReadCache _uncached = new(api, time: null);
     private readonly Lock _lock = new();
 
+    /// <param name="isCached">Not for a change of the servers: a decision on an old copy could stop one server too many.</param>
     /// <exception cref="ReconcileException">A foreign StatefulSet has the name of the servers.</exception>
-    public async Task<ClusterState> ReadAsync(ConsulCluster cluster, Platform platform, CancellationToken cancellation)
+    public async Task<ClusterState> ReadAsync(ConsulCluster cluster, Platform platform, bool isCached, CancellationToken cancellation)
     {
-        ClusterState state = await ReadObjectsAsync(cluster, platform, cancellation);
+        ClusterState state = await ReadObjectsAsync(isCached ? api.Cache : _uncached, cluster, platform, cancellation);
         ClusterLayout layout = PresentStages.Of(state);
         V1Secret? certificate = layout.Tls != TlsStage.Off || state.ServerPods.Any(HasCertificate)
             ? await api.GetSecretAsync(layout, layout.ServerCertificateSecretName, cancellation)
@@ -42,23 +45,29 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
     /// <summary>Not ready for so long that nobody waits for it.</summary>
     public static bool IsAway(V1Pod pod, DateTime now) => !IsReady(pod) && now - NotReadySince(pod, now) >= ServerPlan.LostAfter;
 
-    private async Task<ClusterState> ReadObjectsAsync(ConsulCluster cluster, Platform platform, CancellationToken cancellation)
+    private async Task<ClusterState> ReadObjectsAsync(
+        ReadCache source, ConsulCluster cluster, Platform platform, CancellationToken cancellation)
     {
         (string inNamespace, string name) = ObjectKey.Of(cluster);
-        V1StatefulSet? servers = await api.GetAsync(KubeResources.StatefulSets, inNamespace, name + "-server", cancellation);
+        V1StatefulSet? servers = await source.GetAsync(KubeResources.StatefulSets, inNamespace, name + "-server", cancellation);
         if (servers is not null && !Ownership.IsOwned(servers, name, "server"))
         {
             throw Ownership.Conflict(servers, name);
         }
 
-        V1DaemonSet? agents = await api.GetAsync(KubeResources.DaemonSets, inNamespace, name + "-client", cancellation);
+        V1DaemonSet? agents = await source.GetAsync(KubeResources.DaemonSets, inNamespace, name + "-client", cancellation);
         agents = agents is not null && Ownership.IsOwned(agents, name, "client") ? agents : null;
         ClusterLayout layout = ClusterLayout.Of(cluster, servers, agents) with { Platform = platform };
-        IReadOnlyList<V1Pod> pods = await PodsAsync("server");
+        IReadOnlyList<V1Pod> pods = await PodsAsync(source, "server");
+        if (source != _uncached && (cluster.Spec.Acl.Enabled || pods.Any(HasAcls)) && !pods.All(HasCertificate))
+        {
+            // Without TLS, nothing else keeps the management token from an address that has since become another pod's.
+            pods = await PodsAsync(_uncached, "server");
+        }
 
         // After the pods: a claim is created before its pod, so a listed pod without a listed claim has none.
         ResourceList<V1PersistentVolumeClaim> claims =
-            await api.ListAsync(KubeResources.PersistentVolumeClaims, inNamespace, Selection.All, cancellation);
+            await source.ListAsync(KubeResources.PersistentVolumeClaims, inNamespace, Selection.All, cancellation);
         return new ClusterState
         {
             Layout = layout,
@@ -66,12 +75,12 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
             Servers = servers,
             Agents = agents,
             ServerPods = [.. pods.Where(pod => OrdinalOf(pod, layout) is not null).OrderBy(pod => OrdinalOf(pod, layout))],
-            AgentPods = agents is null ? [] : await PodsAsync("client"),
+            AgentPods = agents is null ? [] : await PodsAsync(source, "client"),
             Claims = [.. claims.Items.Where(claim => Ownership.OrdinalOf(claim, layout) is not null)],
         };
 
-        async Task<IReadOnlyList<V1Pod>> PodsAsync(string component) =>
-            (await api.ListAsync(KubeResources.Pods, inNamespace, new Selection(layout.Selector(component)), cancellation)).Items;
+        async Task<IReadOnlyList<V1Pod>> PodsAsync(ReadCache reader, string component) =>
+            (await reader.ListAsync(KubeResources.Pods, inNamespace, new Selection(layout.Selector(component)), cancellation)).Items;
     }
 
     private async Task<ClusterState> ReadConsulAsync(ClusterState state, string? authorities, CancellationToken cancellation)
@@ -126,6 +135,8 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
         return new[] { wanted, own.Entry(ClusterTokens.LastManagement) ?? bootstrap }
             .OfType<string>().Select(token => token.Trim()).Distinct(StringComparer.Ordinal).DefaultIfEmpty("");
     }
+
+    private static bool HasAcls(V1Pod pod) => pod.Metadata.Annotation(ClusterTokens.ModeAnnotation) is not null;
 
     private static Observed ObservedOf(ClusterState state)
     {

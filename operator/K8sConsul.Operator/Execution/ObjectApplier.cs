@@ -6,23 +6,14 @@ using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Execution;
 
-/// <summary>Applies and deletes objects. An unchanged object is written again only every 30 seconds, to repair drift.</summary>
-internal sealed class ObjectApplier(KubeApi api, TimeProvider time)
+/// <summary>Applies and deletes the objects of clusters. An unchanged object is written again only to repair drift.</summary>
+/// <param name="isAtRest">A cluster that is not may be waiting for a repair, so its objects are checked every 30 seconds.</param>
+internal sealed class ObjectApplier(KubeApi api, Func<ClusterLayout, bool> isAtRest, TimeProvider time)
 {
-    private readonly ExpiringCache _written = new(TimeSpan.FromSeconds(30), time);
+    private readonly WrittenObjects _written = new(TimeSpan.FromSeconds(30), time);
 
-    public async Task SetAsync(ClusterLayout layout, DesiredObject subject, bool isWanted, CancellationToken cancellation)
-    {
-        string key = KeyOf(layout, subject);
-        string content = isWanted ? subject.Json() : "";
-        if (!_written.Has(key, content))
-        {
-            // A failed request may still have had an effect.
-            _written.Remove(key);
-            await (isWanted ? subject.ApplyAsync(api, cancellation) : subject.DeleteAsync(api, cancellation));
-            _written.Set(key, content);
-        }
-    }
+    public Task SetAsync(ClusterLayout layout, DesiredObject subject, bool isWanted, CancellationToken cancellation) =>
+        _written.SetAsync(api, KeyOf(layout, subject), subject, isWanted, isUrgent: !isAtRest(layout), cancellation);
 
     /// <summary>Applies a workload and its ConfigMap. If the workload is invalid, its pods keep their configuration too.</summary>
     public async Task ApplyWorkloadAsync(
@@ -33,7 +24,7 @@ internal sealed class ObjectApplier(KubeApi api, TimeProvider time)
             _written.Remove(KeyOf(layout, workload));
         }
 
-        if (!_written.Has(KeyOf(layout, workload), workload.Json()))
+        if (!_written.Has(KeyOf(layout, workload), workload.Hash()))
         {
             await workload.ApplyAsync(api, cancellation, dryRun: true);
         }

@@ -13,6 +13,9 @@ public sealed class DnsForwarder(KubeApi api, TimeProvider time)
 {
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>No informer watches these ConfigMaps. A write that is based on an old version is a conflict.</summary>
+    private static readonly TimeSpan _configMapAgeMax = TimeSpan.FromMinutes(1);
+
     /// <summary>Resolves a name as any pod would: the operator's pod uses the same DNS.</summary>
     public Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = Dns.GetHostAddressesAsync;
 
@@ -23,7 +26,7 @@ public sealed class DnsForwarder(KubeApi api, TimeProvider time)
         V1Service? service = await OwnServiceAsync(layout, cancellation).ConfigureAwait(false);
         if (!spec.Enabled || spec.Forwarding == "off")
         {
-            await RemoveAsync(layout, cancellation).ConfigureAwait(false);
+            await RemoveAsync(layout, _ => _configMapAgeMax, cancellation).ConfigureAwait(false);
             await RecordAsync(service, history: null, cancellation).ConfigureAwait(false);
             return null;
         }
@@ -31,7 +34,10 @@ public sealed class DnsForwarder(KubeApi api, TimeProvider time)
         CorefileBlock block = BlockOf(layout, service?.Spec.ClusterIP ?? "");
         string fileName = $"k8sconsul-{layout.Namespace}-{layout.Name}";
         var request = new ForwardingRequest(block, fileName, layout.ClusterDomain, IsManaged: spec.Forwarding == "manage");
-        List<V1ConfigMap> maps = await ReadAsync(ClusterDns.KnownConfigMaps, cancellation).ConfigureAwait(false);
+
+        // A platform may reset its Corefile, and no Consul name resolves until the block is back.
+        TimeSpan MaxAgeOf(string name) => request.IsManaged && name == ClusterDns.CoreDns ? TimeSpan.Zero : _configMapAgeMax;
+        List<V1ConfigMap> maps = await ReadAsync(ClusterDns.KnownConfigMaps, MaxAgeOf, cancellation).ConfigureAwait(false);
         try
         {
             return await ReconcileAsync(request, maps, service, cancellation).ConfigureAwait(false);
@@ -44,9 +50,11 @@ public sealed class DnsForwarder(KubeApi api, TimeProvider time)
         }
     }
 
-    public async Task RemoveAsync(ClusterLayout layout, CancellationToken cancellation)
+    public Task RemoveAsync(ClusterLayout layout, CancellationToken cancellation) => RemoveAsync(layout, _ => TimeSpan.Zero, cancellation);
+
+    private async Task RemoveAsync(ClusterLayout layout, Func<string, TimeSpan> maxAgeOf, CancellationToken cancellation)
     {
-        List<V1ConfigMap> maps = await ReadAsync([ClusterDns.CoreDns, ClusterDns.Custom], cancellation).ConfigureAwait(false);
+        List<V1ConfigMap> maps = await ReadAsync([ClusterDns.CoreDns, ClusterDns.Custom], maxAgeOf, cancellation).ConfigureAwait(false);
         await WriteAsync(maps, DnsOf(maps).Without(BlockOf(layout, "")), cancellation).ConfigureAwait(false);
     }
 
@@ -78,18 +86,22 @@ public sealed class DnsForwarder(KubeApi api, TimeProvider time)
     /// <summary>A foreign Service of the same name must not receive the queries.</summary>
     private async Task<V1Service?> OwnServiceAsync(ClusterLayout layout, CancellationToken cancellation)
     {
-        V1Service? found = await api.GetAsync(KubeResources.Services, layout.Namespace, layout.DnsName, cancellation).ConfigureAwait(false);
+        V1Service? found =
+            await api.Cache.GetAsync(KubeResources.Services, layout.Namespace, layout.DnsName, cancellation).ConfigureAwait(false);
         return found?.Metadata.OwnerReferences?.Any(owner => owner.Uid == layout.Cluster.Metadata.Uid) == true ? found : null;
     }
 
-    private async Task<List<V1ConfigMap>> ReadAsync(IEnumerable<string> names, CancellationToken cancellation)
+    private async Task<List<V1ConfigMap>> ReadAsync(
+        IEnumerable<string> names, Func<string, TimeSpan> maxAgeOf, CancellationToken cancellation)
     {
         List<V1ConfigMap> maps = [];
         try
         {
             foreach (string name in names)
             {
-                if (await api.GetAsync(KubeResources.ConfigMaps, ClusterDns.Namespace, name, cancellation).ConfigureAwait(false) is { } map)
+                V1ConfigMap? map = await api.Cache
+                    .GetAsync(KubeResources.ConfigMaps, ClusterDns.Namespace, name, maxAgeOf(name), cancellation).ConfigureAwait(false);
+                if (map is not null)
                 {
                     maps.Add(map);
                 }

@@ -14,7 +14,8 @@ internal sealed class DiscoveredSource<T>(
     KubeApi api, IReadOnlyList<KubeResource<T>> versions, Selection selection, Func<T, T> reduce, TimeProvider time) : IResourceSource<T>
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(10);
+    /// <summary>Most polls are answered by the cache.</summary>
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
 
     private volatile KubeResource<T>? _served;
 
@@ -23,7 +24,7 @@ internal sealed class DiscoveredSource<T>(
 
     public async Task<ResourceList<T>> ListAsync(CancellationToken cancellation)
     {
-        KubeResource<T>? served = await DiscoverAsync(cancellation);
+        KubeResource<T>? served = await DiscoverAsync(api.ServesAsync, cancellation);
         ResourceList<T> list = served is null
             ? new ResourceList<T>([], ResourceVersion: "")
             : await api.ListWithUnreadableAsync(served, inNamespace: null, selection, cancellation, reduce);
@@ -39,7 +40,7 @@ internal sealed class DiscoveredSource<T>(
             {
                 await Task.Delay(PollInterval, time, cancellation);
             }
-            while (await DiscoverAsync(cancellation) is null);
+            while (await DiscoverAsync(api.Cache.ServesAsync, cancellation) is null);
 
             // This makes the informer list again.
             throw new KubeApiException("watch " + versions[0].Plural, HttpStatusCode.Gone, status: null, "the kind has been installed");
@@ -52,11 +53,12 @@ internal sealed class DiscoveredSource<T>(
         }
     }
 
-    private async Task<KubeResource<T>?> DiscoverAsync(CancellationToken cancellationToken)
+    private async Task<KubeResource<T>?> DiscoverAsync(
+        Func<KubeResource<T>, CancellationToken, Task<bool>> serves, CancellationToken cancellationToken)
     {
         foreach (KubeResource<T> version in versions)
         {
-            if (await api.ServesAsync(version, cancellationToken))
+            if (await serves(version, cancellationToken))
             {
                 return version;
             }

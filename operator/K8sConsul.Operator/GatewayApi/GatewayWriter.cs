@@ -10,10 +10,10 @@ using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.GatewayApi;
 
-/// <summary>Writes the objects of Gateways. An unchanged object is written again only every minute, to repair drift.</summary>
+/// <summary>Writes the objects of Gateways. An unchanged object is written again only to repair drift.</summary>
 internal sealed partial class GatewayWriter(KubeApi api, string image, TimeProvider time, ILogger logger)
 {
-    private readonly ExpiringCache _written = new(TimeSpan.FromMinutes(1), time);
+    private readonly WrittenObjects _written = new(TimeSpan.FromMinutes(1), time);
 
     private readonly PodFitter _fitter = new(api, new EventRecorder(api, OperatorIdentity.Name, time, logger));
 
@@ -34,7 +34,8 @@ internal sealed partial class GatewayWriter(KubeApi api, string image, TimeProvi
         // quota or a policy may refuse, so that running pods still follow their routes.
         var objects = new GatewayParts(plan);
         string modelHash = objects.ConfigMapHash();
-        V1ConfigMap? changed = _written.Has(KeyOf(plan.Gateway, KubeResources.ConfigMaps.Kind), modelHash) ? null : objects.ConfigMap();
+        bool hasModel = await IsIntactAsync(plan, KubeResources.ConfigMaps, modelHash, cancellationToken);
+        V1ConfigMap? changed = hasModel ? null : objects.ConfigMap();
         await ApplyAsync(KubeResources.Secrets, objects.Secret());
         if (changed is not null)
         {
@@ -64,7 +65,7 @@ internal sealed partial class GatewayWriter(KubeApi api, string image, TimeProvi
             where T : class, IKubernetesObject<V1ObjectMeta>
         {
             string content = ContentHash.Of(KubernetesJson.Serialize(wanted));
-            if (isMissing || !_written.Has(KeyOf(plan.Gateway, resource.Kind), content))
+            if (isMissing || !await IsIntactAsync(plan, resource, content, cancellationToken))
             {
                 await WriteAsync(plan, resource, wanted, content, cancellationToken);
             }
@@ -97,6 +98,19 @@ internal sealed partial class GatewayWriter(KubeApi api, string image, TimeProvi
         }
     }
 
+    /// <summary>The plan has the present Deployment and Service. The other objects cost a request.</summary>
+    private Task<bool> IsIntactAsync<T>(GatewayPlan plan, KubeResource<T> resource, string content, CancellationToken cancellationToken)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        T? watched = plan.Deployment as T ?? plan.Service as T;
+        return _written.IsIntactAsync(
+            KeyOf(plan.Gateway, resource.Kind),
+            content,
+            isUrgent: watched is not null,
+            async () => (watched ?? await api.GetAsync(resource, plan.Parts.Namespace, plan.Parts.Name, cancellationToken))
+                ?.ResourceVersion());
+    }
+
     /// <param name="content">The hash by which the next plan recognizes that the object is unchanged.</param>
     private async Task WriteAsync<T>(
         GatewayPlan plan, KubeResource<T> resource, T wanted, string content, CancellationToken cancellationToken)
@@ -118,8 +132,7 @@ internal sealed partial class GatewayWriter(KubeApi api, string image, TimeProvi
             KeepScaleOfOthers(deployment, live);
         }
 
-        await api.ApplyAsync(resource, wanted, cancellationToken);
-        _written.Set(key, content);
+        _written.Set(key, content, (await api.ApplyAsync(resource, wanted, cancellationToken)).ResourceVersion());
         if (live is null && plan.Deployment is not null && wanted is V1Secret or V1ConfigMap)
         {
             LogRestored(resource.Kind, plan.Parts);

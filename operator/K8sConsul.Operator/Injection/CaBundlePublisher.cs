@@ -9,7 +9,7 @@ namespace K8sConsul.Operator.Injection;
 /// <summary>Copies the CAs of the agents' certificates to each namespace of the mesh: a pod mounts only from its own.</summary>
 internal sealed class CaBundlePublisher(KubeApi api, TimeProvider time)
 {
-    private readonly ExpiringCache _written = new(TimeSpan.FromMinutes(5), time);
+    private readonly WrittenObjects _written = new(TimeSpan.FromSeconds(30), time);
 
     /// <param name="bundle">Null deletes all copies.</param>
     /// <returns>Why some namespaces refused, for example because of a quota. They block no others.</returns>
@@ -17,23 +17,17 @@ internal sealed class CaBundlePublisher(KubeApi api, TimeProvider time)
     {
         List<string> refusals = [];
         IEnumerable<V1ObjectMeta> namespaces = layout.Platform.Namespaces?.Select(name => new V1ObjectMeta { Name = name })
-            ?? (await api.ListAsync(KubeResources.Namespaces, null, Selection.All, cancellation)).Items.Select(found => found.Metadata);
+            ?? (await api.Cache.ListAsync(KubeResources.Namespaces, null, Selection.All, cancellation)).Items
+                .Select(found => found.Metadata);
         foreach (V1ObjectMeta target in namespaces.Where(target => target.DeletionTimestamp is null))
         {
             string key = $"{layout.Cluster.Uid()}/{target.Name}/{target.Uid}";
             bool hasGateways = target.Name == layout.Namespace && layout.Cluster.Spec.Gateways is not null;
             string content = layout.Mesh is { } mesh && (mesh.Covers(target.Name) || hasGateways) ? bundle ?? "" : "";
-            if (_written.Has(key, content))
-            {
-                continue;
-            }
-
             try
             {
-                _written.Remove(key);
                 DesiredObject copy = MeshObjects.CaBundle(layout, target.Name, content);
-                await (content.Length > 0 ? copy.ApplyAsync(api, cancellation) : copy.DeleteAsync(api, cancellation));
-                _written.Set(key, content);
+                await _written.SetAsync(api, key, copy, isWanted: content.Length > 0, isUrgent: false, cancellation);
             }
             catch (Exception refused) when (refused is ReconcileException or KubeApiException { Code: < HttpStatusCode.TooManyRequests })
             {

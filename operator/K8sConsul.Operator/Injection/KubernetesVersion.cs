@@ -13,5 +13,5 @@ internal readonly record struct KubernetesVersion(int Minor)
     public bool HasNativeSidecars => Minor >= 29;
 
     public static async Task<KubernetesVersion> ReadAsync(KubeApi api, CancellationToken cancellation) =>
-        new(int.Parse((await api.VersionAsync(cancellation)).Split('.')[1], CultureInfo.InvariantCulture));
+        new(int.Parse((await api.Cache.VersionAsync(cancellation)).Split('.')[1], CultureInfo.InvariantCulture));
 }

@@ -11,6 +11,10 @@ internal static class NamespacePolicies
 
     public static KubeResource<V1ResourceQuota> Quotas { get; } = new("", "v1", "resourcequotas", "ResourceQuota");
 
+    /// <summary>The status of a quota changes with every pod, and no policy depends on it.</summary>
+    public static bool HasSameRules(V1ResourceQuota before, V1ResourceQuota after) =>
+        KubernetesJson.Serialize(before.Spec ?? new()) == KubernetesJson.Serialize(after.Spec ?? new());
+
     public static async Task<ResourcePolicy> ReadAsync(KubeApi api, string inNamespace, CancellationToken cancellationToken)
     {
         Task<IReadOnlyList<V1LimitRange>> ranges = ListIfAllowedAsync(api, LimitRanges, inNamespace, cancellationToken);
@@ -26,7 +30,7 @@ internal static class NamespacePolicies
     {
         try
         {
-            return (await api.ListWithUnreadableAsync(resource, inNamespace, Selection.All, cancellationToken)).Items;
+            return (await api.Cache.ListWithUnreadableAsync(resource, inNamespace, Selection.All, cancellationToken)).Items;
         }
         catch (KubeApiException refused) when (refused.IsForbidden)
         {

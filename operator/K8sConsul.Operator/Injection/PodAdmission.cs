@@ -102,9 +102,9 @@ internal sealed class PodAdmission(KubeApi api, Func<IEnumerable<ConsulCluster>>
     {
         var layout = new ClusterLayout(cluster, cluster.Name()) { Platform = platform };
         Task<KubernetesVersion> version = KubernetesVersion.ReadAsync(api, cancellationToken);
-        Task<V1Namespace?> inNamespace = api.GetAsync(KubeResources.Namespaces, inNamespace: null, pod.Namespace(), cancellationToken);
+        Task<V1Namespace?> inNamespace = api.Cache.GetAsync(KubeResources.Namespaces, null, pod.Namespace(), cancellationToken);
         Task<V1Service?> agent =
-            api.GetAsync(KubeResources.Services, layout.Namespace, MeshObjects.LocalAgentName(layout), cancellationToken);
+            api.Cache.GetAsync(KubeResources.Services, layout.Namespace, MeshObjects.LocalAgentName(layout), cancellationToken);
         Task<ResourcePolicy> policy = NamespacePolicies.ReadAsync(api, pod.Namespace(), cancellationToken);
         await Task.WhenAll(version, inNamespace, agent, policy);
         return new InjectionContext(layout, ClusterLayout.ImageOf(cluster, ownImage), (await version).HasNativeSidecars, await inNamespace)

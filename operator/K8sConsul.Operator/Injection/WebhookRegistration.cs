@@ -2,6 +2,7 @@ using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
+using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Injection;
@@ -59,7 +60,11 @@ internal sealed class WebhookRegistration(KubeApi api, TimeProvider time)
         webhook = await api.ApplyAsync(WebhookConfiguration.Resource, webhook, cancellation);
         V1Secret secret = certificate.ToSecret(api.Namespace);
         secret.Metadata.OwnerReferences = [ReferenceTo(webhook)];
-        await api.ApplyAsync(KubeResources.Secrets, secret, cancellation);
+        if (stored?.Metadata.OwnerReferences?.Any(owner => owner.Uid == webhook.Uid()) != true
+            || secret.Data.Keys.Union(stored.Data?.Keys ?? [], StringComparer.Ordinal).Any(key => stored.Entry(key) != secret.Entry(key)))
+        {
+            await api.ApplyAsync(KubeResources.Secrets, secret, cancellation);
+        }
 
         static V1OwnerReference ReferenceTo(IKubernetesObject<V1ObjectMeta> owner) =>
             new() { ApiVersion = owner.ApiVersion, Kind = owner.Kind, Name = owner.Name(), Uid = owner.Uid() };

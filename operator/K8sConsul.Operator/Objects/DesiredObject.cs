@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
@@ -13,9 +15,18 @@ public abstract record DesiredObject
 
     public abstract string Json();
 
+    public string Hash() => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Json())));
+
+    /// <summary>Whether <see cref="ReadVersionAsync"/> needs no request.</summary>
+    public abstract bool IsWatched(KubeApi api);
+
+    /// <returns>The resource version of the object of this name, or null if there is none.</returns>
+    public abstract Task<string?> ReadVersionAsync(KubeApi api, CancellationToken cancellationToken);
+
     /// <summary>Writes the object by server-side apply.</summary>
+    /// <returns>Its resource version.</returns>
     /// <exception cref="ReconcileException">An object of this name exists and does not belong to the cluster.</exception>
-    public abstract Task ApplyAsync(KubeApi api, CancellationToken cancellation, bool dryRun = false);
+    public abstract Task<string?> ApplyAsync(KubeApi api, CancellationToken cancellation, bool dryRun = false);
 
     /// <summary>Deletes the object of this name if it belongs to the cluster.</summary>
     public abstract Task DeleteAsync(KubeApi api, CancellationToken cancellation);
@@ -38,14 +49,24 @@ public sealed record DesiredObject<T>(KubeResource<T> Resource, T Typed) : Desir
 
     public override string Json() => KubernetesJson.Serialize((T)Content);
 
-    public override async Task ApplyAsync(KubeApi api, CancellationToken cancellation, bool dryRun = false)
+    public override bool IsWatched(KubeApi api) => api.Cache.InformerOf(Resource, Typed.Metadata.NamespaceProperty) is not null;
+
+    public override async Task<string?> ReadVersionAsync(KubeApi api, CancellationToken cancellationToken)
+    {
+        T? live = api.Cache.InformerOf(Resource, Typed.Metadata.NamespaceProperty) is { } informer
+            ? informer.Objects.GetValueOrDefault(ObjectKey.Of(Typed))
+            : await GetAsync(api, cancellationToken);
+        return live?.Metadata.ResourceVersion;
+    }
+
+    public override async Task<string?> ApplyAsync(KubeApi api, CancellationToken cancellation, bool dryRun = false)
     {
         if (await GetAsync(api, cancellation) is { } live && !IsOwned(live))
         {
             throw Ownership.Conflict(live, Cluster);
         }
 
-        await api.ApplyAsync(Resource, Typed, cancellation, dryRun: dryRun);
+        return (await api.ApplyAsync(Resource, Typed, cancellation, dryRun: dryRun)).Metadata.ResourceVersion;
     }
 
     public override async Task DeleteAsync(KubeApi api, CancellationToken cancellation)

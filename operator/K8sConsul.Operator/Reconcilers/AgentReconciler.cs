@@ -33,7 +33,7 @@ internal sealed class AgentReconciler(KubeApi api, ObjectApplier objects, PodFit
         await objects.ApplyWorkloadAsync(layout, configuration, agents, exists: context.State.Agents is not null, cancellation);
 
         // The status must describe the generation that was just written.
-        V1DaemonSet? written = await api.GetAsync(KubeResources.DaemonSets, layout.Namespace, layout.AgentsName, cancellation);
+        V1DaemonSet? written = await api.Cache.GetAsync(KubeResources.DaemonSets, layout.Namespace, layout.AgentsName, cancellation);
         context.State = context.State with { Agents = written };
         context.IsPolling |= AgentHealth.Of(context.State).IsUpdating;
     }

@@ -63,7 +63,7 @@ internal sealed class GatewayReconciler(KubeApi api, IConsulGateway consul, Obje
         }
 
         V1Service? agent =
-            await api.GetAsync(KubeResources.Services, layout.Namespace, MeshObjects.LocalAgentName(layout), cancellationToken);
+            await api.Cache.GetAsync(KubeResources.Services, layout.Namespace, MeshObjects.LocalAgentName(layout), cancellationToken);
         List<GatewayReport> reports = [];
         foreach (GatewayObjects gateway in declared)
         {
@@ -116,7 +116,7 @@ internal sealed class GatewayReconciler(KubeApi api, IConsulGateway consul, Obje
         try
         {
             DesiredObject<V1Deployment> deployment = gateway.Deployment(context.Image, agentIp);
-            V1Deployment? live = await api.GetAsync(KubeResources.Deployments, layout.Namespace, gateway.Name, cancellationToken);
+            V1Deployment? live = await api.Cache.GetAsync(KubeResources.Deployments, layout.Namespace, gateway.Name, cancellationToken);
             await fitter.FitAsync(deployment.Typed, live, context.Cluster, cancellationToken);
             await objects.ApplyWorkloadAsync(layout, gateway.Account(), deployment, exists: live is not null, cancellationToken);
             await objects.SetAsync(layout, gateway.Service(), gateway.HasService, cancellationToken);
@@ -129,14 +129,16 @@ internal sealed class GatewayReconciler(KubeApi api, IConsulGateway consul, Obje
 
         return GatewayReport.Of(
             gateway,
-            await api.GetAsync(KubeResources.Deployments, layout.Namespace, gateway.Name, cancellationToken),
-            await api.GetAsync(KubeResources.Services, layout.Namespace, gateway.Name, cancellationToken));
+            await api.Cache.GetAsync(KubeResources.Deployments, layout.Namespace, gateway.Name, cancellationToken),
+            await api.Cache.GetAsync(KubeResources.Services, layout.Namespace, gateway.Name, cancellationToken));
     }
 
     private async Task RemoveOthersAsync(ClusterLayout layout, GatewayObjects[] declared, CancellationToken cancellationToken)
     {
         var labelled = new Selection($"{ClusterLayout.ClusterLabel}={layout.Name},{GatewayObjects.GatewayLabel}");
-        foreach (V1Deployment live in (await api.ListAsync(KubeResources.Deployments, layout.Namespace, labelled, cancellationToken)).Items)
+        ResourceList<V1Deployment> found =
+            await api.Cache.ListAsync(KubeResources.Deployments, layout.Namespace, labelled, cancellationToken);
+        foreach (V1Deployment live in found.Items)
         {
             if (GatewayObjects.Of(layout, live) is not { } gateway || declared.Any(one => one.AccountName == gateway.AccountName))
             {

@@ -43,7 +43,7 @@ internal sealed class WanServiceReconciler(KubeApi api, ObjectApplier objects) :
         }
 
         Announcements former =
-            WanObjects.Read(await api.GetAsync(KubeResources.ConfigMaps, layout.Namespace, layout.WanConfigName, cancellation));
+            WanObjects.Read(await api.Cache.GetAsync(KubeResources.ConfigMaps, layout.Namespace, layout.WanConfigName, cancellation));
         var endpoints = new WanEndpoint?[count];
         for (int i = 0; i < count; i++)
         {
@@ -84,7 +84,7 @@ internal sealed class WanServiceReconciler(KubeApi api, ObjectApplier objects) :
             }
         }
 
-        ResourceList<V1Service> found = await api.ListAsync(
+        ResourceList<V1Service> found = await api.Cache.ListAsync(
             KubeResources.Services, layout.Namespace, new Selection(layout.Selector(WanObjects.Component)), cancellation);
         string[] names = [.. Enumerable.Range(0, count).Select(layout.WanServiceName)];
         foreach (V1Service gone in found.Items.Where(service => !names.Contains(service.Metadata.Name)))

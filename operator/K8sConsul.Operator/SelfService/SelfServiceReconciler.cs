@@ -80,8 +80,7 @@ internal sealed class SelfServiceReconciler(
 
     private async Task SyncAsync(ConsulCluster cluster, Declared[] own, IWatchedKind[] listed, CancellationToken cancellationToken)
     {
-        // Not cached: the management token must not go to an address that has since become another pod's.
-        ClusterState state = await _reader.ReadAsync(cluster, Platform.Default, cancellationToken);
+        ClusterState state = await _reader.ReadAsync(cluster, Platform.Default, isCached: true, cancellationToken);
         if (state.Consul is null && own.Length == 0)
         {
             // The status of the cluster reports that, and no resource is waiting.

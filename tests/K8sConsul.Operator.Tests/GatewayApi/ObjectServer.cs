@@ -29,13 +29,16 @@ internal sealed class ObjectServer : IAsyncDisposable
     /// <summary>By path: the status with which each request fails.</summary>
     public ConcurrentDictionary<string, HttpStatusCode> Failures { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Such as "GET /version".</summary>
+    public ConcurrentQueue<string> Requests { get; } = new();
+
     public KubeApi Api { get; private set; } = null!;
 
-    public static async Task<ObjectServer> StartAsync()
+    public static async Task<ObjectServer> StartAsync(TimeProvider? cacheTime = null)
     {
         var started = new ObjectServer();
         await started._server.StartAsync();
-        started.Api = new KubeApi(new KubernetesClientConfiguration { Host = started._server.Urls.Single() }, "test");
+        started.Api = new KubeApi(new KubernetesClientConfiguration { Host = started._server.Urls.Single() }, "test", cacheTime);
         return started;
     }
 
@@ -48,6 +51,7 @@ internal sealed class ObjectServer : IAsyncDisposable
     private async Task RespondAsync(HttpContext context)
     {
         string path = context.Request.Path.Value!;
+        Requests.Enqueue($"{context.Request.Method} {path}");
         if (Failures.TryGetValue(path, out HttpStatusCode failure))
         {
             context.Response.StatusCode = (int)failure;

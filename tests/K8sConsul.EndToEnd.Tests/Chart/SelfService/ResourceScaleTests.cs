@@ -17,17 +17,14 @@ public sealed class ResourceScaleTests(ITestOutputHelper output)
     /// <summary>Reconciles are 10 seconds apart, so a minute has parts of seven at most.</summary>
     private const int Reconciles = 7;
 
-    /// <summary>The StatefulSet, the DaemonSet, the pods, the claims, and two Secrets with tokens.</summary>
-    private const int ClusterReads = 6;
+    /// <summary>The Secrets with the cluster's tokens, for the cluster and for the resources, and 20 Secrets of the resources.</summary>
+    private const int SecretReadsMax = Reconciles * (4 + 2 + 20);
 
-    /// <summary>What the operator sends in an idle minute. No term depends on the number of resources or pods.</summary>
-    private const int IdleRequestsMax =
-        31 // It renews its Lease every 2 seconds.
-        + 61 // It reads its own Namespace every second, to notice a deletion in time.
-        + (Reconciles * (ClusterReads + 8)) // The cluster also needs its resource, its token, its DNS Service and five ConfigMaps for DNS.
-        + (Reconciles * (ClusterReads + 20)) // The resources need 20 of their Secrets, however many there are.
-        + (3 * 30) // Every 30 seconds, it reads and applies the cluster's objects to repair drift.
-        + (3 * 17); // Every 30 seconds, it looks for the CRDs of the mesh, which this installation lacks.
+    /// <summary>The operator renews its Lease every 2 seconds.</summary>
+    private const int LeaseRenewals = 30;
+
+    /// <summary>What else the operator may send in an idle minute, whatever the number of resources and pods.</summary>
+    private const int IdleRequestsMax = 59;
 
     /// <summary>A registrator only restarts its watches.</summary>
     private const int IdleRegistratorRequestsMax = 10;
@@ -110,11 +107,16 @@ public sealed class ResourceScaleTests(ITestOutputHelper output)
 
         Dictionary<string, int> before = await installation.CountRequestsAsync();
         int[] requests = await Task.WhenAll(IdleAsync("operator", installation.Operator), IdleAsync("registrator", installation.Registrator));
-        IEnumerable<string> byKind = (await installation.CountRequestsAsync())
+        Dictionary<string, int> after = await installation.CountRequestsAsync();
+        IEnumerable<string> byKind = after
             .Select(total => (Kind: total.Key, Count: total.Value - before.GetValueOrDefault(total.Key)))
             .Where(one => one.Count > 0).OrderByDescending(one => one.Count).Select(one => $"{one.Count} {one.Kind}");
         output.WriteLine("idle requests of all clients, including the API server's own: " + string.Join(", ", byKind));
-        Assert.InRange(requests[0], 1, IdleRequestsMax);
+        int secretReads = after["GET secrets"] - before["GET secrets"];
+        int others = requests[0] - secretReads - LeaseRenewals;
+        output.WriteLine($"idle operator: {others} requests besides its Lease and {secretReads} reads of Secrets");
+        Assert.InRange(secretReads, 1, SecretReadsMax);
+        Assert.True(others <= IdleRequestsMax, $"the idle operator has sent {others} requests");
         Assert.InRange(requests[1], 0, IdleRegistratorRequestsMax);
     }
 
