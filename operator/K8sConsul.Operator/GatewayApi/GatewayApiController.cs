@@ -45,6 +45,9 @@ public sealed partial class GatewayApiController(
     /// <summary>By kind and key: writes the status of a route, ListenerSet or policy that differs from <see cref="_plan"/>.</summary>
     private volatile Dictionary<(string Kind, ObjectKey Key), Func<CancellationToken, Task>> _statusWrites = [];
 
+    /// <summary>When all Gateways were last planned. Null: never.</summary>
+    private long? _plannedAllAt;
+
     public Platform Platform { get; init; } = Platform.Default;
 
     /// <summary>Runs while this replica holds the Lease.</summary>
@@ -94,7 +97,7 @@ public sealed partial class GatewayApiController(
             _plan.ConfigMaps.Except(input.Authorities.Keys).ToList().ForEach(newAuthorities.Add);
             backlog.Waiting.ToList().ForEach(uncheckedRoutes.Add);
             input.Classes.Keys.Append(new ObjectKey("", settings.ClassName)).ToList().ForEach(classes.Add);
-            input.Gateways.Keys.ToList().ForEach(gateways.Add);
+            input.Gateways.Keys.Where(key => !_plan.IsReused(key)).ToList().ForEach(gateways.Add);
             _statusWrites.Keys.ToList().ForEach(statuses.Add);
         }
     }
@@ -161,7 +164,7 @@ public sealed partial class GatewayApiController(
                         Secrets = _secrets.Keep(GatewayApiPlanner.SecretsOf(input)),
                         Authorities = _authorities.Snapshot(),
                     };
-                    Publish(_planner.Plan(input));
+                    Publish(Plan(input));
                     cache.Focus(_plan);
                     _authorities.Keep(_plan.ConfigMaps);
                     planned(input);
@@ -174,6 +177,18 @@ public sealed partial class GatewayApiController(
 
             await Task.Delay(PlanInterval, time, cancellationToken);
         }
+    }
+
+    private GatewayApiPlan Plan(GatewayApiInput input)
+    {
+        // Half of the interval, so that no resync passes without a complete plan since the one before.
+        if (_plannedAllAt is { } last && time.GetElapsedTime(last) < ResyncInterval / 2)
+        {
+            return _planner.Plan(input, _plan);
+        }
+
+        _plannedAllAt = time.GetTimestamp();
+        return _planner.Plan(input);
     }
 
     private void Publish(GatewayApiPlan plan)

@@ -21,6 +21,9 @@ internal sealed record GatewayApiPlan(
     /// <summary>The ConfigMaps that the next plan needs in <see cref="GatewayApiInput.Authorities"/>.</summary>
     public IReadOnlySet<ObjectKey> ConfigMaps { get; } = Gateways.Values.SelectMany(gateway => gateway.ConfigMaps).ToHashSet();
 
+    /// <summary>Whether a Gateway has kept the plan that was made from an earlier input.</summary>
+    public bool IsReused(ObjectKey gateway) => Gateways.TryGetValue(gateway, out GatewayPlan? plan) && !ReferenceEquals(plan.Input, Input);
+
     public IEnumerable<RouteAttachment> AttachmentsOf(KubeRoute route) => _attachments[route];
 
     public IEnumerable<(ObjectKey Gateway, PolicyOutcome Outcome)> OutcomesOf(BackendTlsPolicy policy) => _outcomes[policy];

@@ -19,16 +19,17 @@ internal sealed class GatewayApiPlanner
            select new SecretUse(ObjectKey.Of(gateway), secret),
     ];
 
-    public GatewayApiPlan Plan(GatewayApiInput input)
+    /// <param name="previous">Its Gateways keep their plans if no change affects them. Null: all are planned.</param>
+    public GatewayApiPlan Plan(GatewayApiInput input, GatewayApiPlan? previous = null)
     {
         var endpoints = new ServiceEndpoints(input);
         ILookup<ObjectKey?, KubeRoute> routes = input.Routes
             .OldestFirst()
             .SelectMany(route => GatewaysOf(route, input).Distinct(), (route, parent) => (Route: route, Parent: parent))
             .ToLookup(one => one.Parent, one => one.Route);
-        Dictionary<ObjectKey, GatewayPlan> plans = [];
+        Dictionary<ObjectKey, GatewayPlan> plans = PlanReuse.Unaffected(previous, input);
         Dictionary<ObjectKey, Exception> failures = [];
-        foreach (KubeGateway gateway in OwnGateways(input))
+        foreach (KubeGateway gateway in OwnGateways(input).Where(gateway => !plans.ContainsKey(ObjectKey.Of(gateway))))
         {
             var key = ObjectKey.Of(gateway);
             try
