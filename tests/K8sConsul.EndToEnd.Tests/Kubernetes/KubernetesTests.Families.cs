@@ -36,7 +36,7 @@ public sealed partial class KubernetesTests
             "gateways: {mesh: {service: {type: NodePort}}, terminating: [{name: egress}], ingress: [{name: door}]}",
         ];
 
-        // An operator that starts without these CRDs looks for them only every 10 seconds.
+        // An operator that starts without these CRDs looks for them only every 30 seconds.
         await InstallGatewayApiCrdsAsync();
         await InstallAsync(servers: 1, string.Join("\n  ", spec), GatewayApiOptions + ",gatewayApi.replicas=1");
         await _cluster.RunAsync("kubectl wait consulcluster/consul --for=condition=MeshReady --timeout=120s");
