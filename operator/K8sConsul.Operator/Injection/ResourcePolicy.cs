@@ -64,6 +64,12 @@ internal sealed record ResourcePolicy(IReadOnlyList<V1LimitRange> Ranges, IReadO
     /// <summary>For a container of the operator's own pods. A default limit below its request gives way to the request.</summary>
     public Amounts FitStated(V1Pod pod, string resource, Amounts stated)
     {
+        if (stated.Request > stated.Limit)
+        {
+            // That is a mistake in every namespace, and the API server's refusal names it.
+            return stated;
+        }
+
         bool needsLimit = stated.Limit is null && stated.Request > DefaultLimitOf(resource);
         return Fit(pod, resource, needsLimit ? stated with { Limit = stated.Request } : stated, annotated: default);
     }
