@@ -132,21 +132,34 @@ internal sealed class PeeringStore(KubeApi api, ConsulGateway consul, string ser
 
         if (controller?.Uid != acceptor.Resource.Uid())
         {
-            var metadata = new JsonObject { ["ownerReferences"] = Ownership.OwnersAfterAdoption(secret.Metadata, ReferenceTo(acceptor)) };
+            JsonArray owners = Ownership.OwnersAfterAdoption(secret.Metadata, Ownership.ControllerReference(acceptor.Resource));
+            var metadata = new JsonObject { ["ownerReferences"] = owners };
             await api.MergeMetadataAsync(KubeResources.Secrets, secret.Metadata, metadata, cancellationToken);
         }
     }
 
-    private bool IsOrphan(Declaration acceptor, V1Secret secret) =>
-        secret.GetAnnotation(TokenAnnotation) is { } id && Ownership.HasNoOtherOwner(secret.Metadata, acceptor.Kind.Name, acceptor.Target)
-        && !_peerings.Values.Any(other => other.Name != acceptor.Target && MetaOf(other, TokenKey) == id);
+    /// <summary>A dialer's Secret may be a copy of an acceptor's, with its annotation.</summary>
+    private bool IsOrphan(Declaration acceptor, V1Secret secret)
+    {
+        if (secret.GetAnnotation(TokenAnnotation) is not { } id
+            || !Ownership.HasNoOtherOwner(secret.Metadata, acceptor.Kind.Name, acceptor.Target))
+        {
+            return false;
+        }
+
+        string?[] marks = [id, .. (secret.Data?.Keys ?? []).Select(key => DigestOf(secret.Entry(key)!.Trim()))];
+        return !_peerings.Values.Any(
+            other => other.Name != acceptor.Target && marks.Contains(MetaOf(other, TokenKey), StringComparer.Ordinal));
+    }
+
+    private static string DigestOf(string token) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(token)));
 
     private async Task<bool> DialAsync(
         Declaration dialer, PeeringRequest request, Peering? stored, V1Secret? secret, CancellationToken cancellationToken)
     {
         string place = $"the entry {request.SecretKey} of the Secret {request.SecretName}";
         string token = secret.Entry(request.SecretKey)?.Trim() ?? "";
-        string digest = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(token)));
+        string digest = DigestOf(token);
         if (token.Length == 0 || digest == MetaOf(stored, TokenKey))
         {
             // An established peering does not need its token any more.
@@ -197,15 +210,6 @@ internal sealed class PeeringStore(KubeApi api, ConsulGateway consul, string ser
         return meta;
     }
 
-    private static V1OwnerReference ReferenceTo(Declaration acceptor) => new()
-    {
-        ApiVersion = acceptor.Kind.Api.ApiVersion,
-        Kind = acceptor.Kind.Name,
-        Name = acceptor.Resource.Name(),
-        Uid = acceptor.Resource.Uid(),
-        Controller = true,
-    };
-
     private static V1Secret SecretOf(Declaration acceptor, PeeringRequest request, string id, string token)
     {
         MeshResource resource = acceptor.Resource;
@@ -216,7 +220,7 @@ internal sealed class PeeringStore(KubeApi api, ConsulGateway consul, string ser
                 Name = request.SecretName,
                 NamespaceProperty = resource.Namespace(),
                 Annotations = new Dictionary<string, string>(StringComparer.Ordinal) { [TokenAnnotation] = id },
-                OwnerReferences = [ReferenceTo(acceptor)],
+                OwnerReferences = [Ownership.ControllerReference(resource)],
             },
             Data = Secrets.Data((request.SecretKey, token)),
         };

@@ -52,6 +52,12 @@ public static class Ownership
     public static bool HasNoOtherOwner(V1ObjectMeta live, string kind, string name) =>
         live.OwnerReferences?.All(owner => owner.Kind == kind && owner.Name == name) != false;
 
+    /// <param name="owner">As it was read, with its kind.</param>
+    public static V1OwnerReference ControllerReference(IKubernetesObject<V1ObjectMeta> owner) => new()
+    {
+        ApiVersion = owner.ApiVersion, Kind = owner.Kind, Name = owner.Metadata.Name, Uid = owner.Metadata.Uid, Controller = true,
+    };
+
     /// <returns>The owner references of a merge patch that gives an object to this controller.</returns>
     public static JsonArray OwnersAfterAdoption(V1ObjectMeta live, V1OwnerReference controller)
     {

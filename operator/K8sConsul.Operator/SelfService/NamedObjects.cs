@@ -29,7 +29,7 @@ internal sealed class NamedObjects(KubeApi api, TimeProvider time)
         Name = name,
         NamespaceProperty = owner.Metadata.NamespaceProperty,
         Labels = new Dictionary<string, string>(StringComparer.Ordinal) { [ManagedByLabel] = OperatorIdentity.Name },
-        OwnerReferences = [ReferenceTo(owner)],
+        OwnerReferences = [Ownership.ControllerReference(owner)],
     };
 
     public static bool IsOwnedBy(IKubernetesObject<V1ObjectMeta> found, IConsulResource owner) =>
@@ -48,7 +48,7 @@ internal sealed class NamedObjects(KubeApi api, TimeProvider time)
         metadata["resourceVersion"] = found.Metadata.ResourceVersion;
         if (!IsOwnedBy(found, owner))
         {
-            metadata["ownerReferences"] = Ownership.OwnersAfterAdoption(found.Metadata, ReferenceTo(owner));
+            metadata["ownerReferences"] = Ownership.OwnersAfterAdoption(found.Metadata, Ownership.ControllerReference(owner));
         }
 
         return patch;
@@ -102,11 +102,6 @@ internal sealed class NamedObjects(KubeApi api, TimeProvider time)
             await api.DeleteAsync(kind, inNamespace, name, cancellationToken, found.Metadata.Uid);
         }
     }
-
-    private static V1OwnerReference ReferenceTo(IConsulResource owner) => new()
-    {
-        ApiVersion = owner.ApiVersion, Kind = owner.Kind, Name = owner.Metadata.Name, Uid = owner.Metadata.Uid, Controller = true,
-    };
 
     private T? Remember<T>(IConsulResource user, T? value)
         where T : class, IKubernetesObject<V1ObjectMeta>

@@ -35,15 +35,13 @@ internal sealed record TokenSecret(string Token, DateTime IssuedAt, string? Prev
             return null;
         }
 
-        string? reported = resource.Status?.AccessorId;
         if (NamedObjects.IsOwnedBy(secret, resource))
         {
-            bool isFromBackup = read.Accessor != reported && read.IssuedAt < resource.Status?.IssuedAt;
-            return isFromBackup ? Recover(read, reported, stored) : read;
+            return read.IsFromBackup(resource, stored) ? Recover(read, resource.Status, stored) : read;
         }
 
         // An owner that is still named has been deleted, which revokes its token.
-        return secret.Metadata.OwnerReferences is { Count: > 0 } ? null : Recover(read, reported, stored);
+        return secret.Metadata.OwnerReferences is { Count: > 0 } ? null : Recover(read, resource.Status, stored);
     }
 
     /// <returns>Null if the Secret has no usable token.</returns>
@@ -104,11 +102,16 @@ internal sealed record TokenSecret(string Token, DateTime IssuedAt, string? Prev
     public override string ToString() => Accessor;
 
     /// <summary>Keeps the token that Consul has, because running pods use it.</summary>
-    /// <param name="reported">The accessor in the status. Without one, the newest token counts.</param>
-    private static TokenSecret? Recover(TokenSecret restored, string? reported, IReadOnlyList<AclToken> stored)
+    private static TokenSecret? Recover(TokenSecret restored, ConsulTokenStatus? status, IReadOnlyList<AclToken> stored)
     {
         AclToken[] newestFirst = [.. stored.OrderByDescending(CreateTimeOf).ThenByDescending(token => token.CreateIndex)];
-        if (newestFirst.FirstOrDefault(token => reported is null || token.AccessorID == reported) is not { } valid)
+        if (newestFirst is not [var valid, ..])
+        {
+            return null;
+        }
+
+        // Consul itself may be from a snapshot that is older than the status.
+        if (status?.IssuedAt is { } reportedAt && valid.AccessorID != status.AccessorId && !IsNewer(valid, reportedAt))
         {
             return null;
         }
@@ -123,10 +126,27 @@ internal sealed record TokenSecret(string Token, DateTime IssuedAt, string? Prev
         return recovered.Accessor == valid.AccessorID ? recovered : null;
     }
 
+    /// <summary>The margin is for the difference between the clocks of Consul and of the operator.</summary>
+    private static bool IsNewer(AclToken token, DateTime issuedAt) => CreateTimeOf(token) - issuedAt > TimeSpan.FromSeconds(5);
+
     private static DateTime CreateTimeOf(AclToken token) =>
         DateTimeOffset.Parse(token.CreateTime, CultureInfo.InvariantCulture).UtcDateTime;
 
     private static DateTime WholeSeconds(DateTime time) => time.AddTicks(-(time.Ticks % TimeSpan.TicksPerSecond));
+
+    /// <summary>A token that Consul merely lacks is not: that follows a crash, a restore of Consul, or an edit of the Secret.</summary>
+    private bool IsFromBackup(ConsulToken resource, IReadOnlyList<AclToken> stored)
+    {
+        string? reported = resource.Status?.AccessorId;
+        if (Accessor != reported && IssuedAt < (resource.Status?.IssuedAt ?? resource.Metadata.CreationTimestamp))
+        {
+            return true;
+        }
+
+        // After a restore of etcd, the status is as old as the Secret, and only Consul knows the token's successor.
+        return stored.All(token => token.AccessorID != Accessor)
+            && stored.Any(token => token.AccessorID != reported && IsNewer(token, IssuedAt));
+    }
 
     private (string Name, string? Value)[] Entries(ClientSettings client) =>
     [
