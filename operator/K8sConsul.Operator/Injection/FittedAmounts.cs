@@ -23,7 +23,7 @@ internal sealed class FittedAmounts
         _hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(KubernetesJson.Serialize(template))), 0, HashBytes);
     }
 
-    /// <summary>The stated amounts that <see cref="Fit"/> has replaced. Those that it has only added are not listed.</summary>
+    /// <summary>What <see cref="Fit"/> has changed, for people.</summary>
     public List<string> Overrides { get; } = [];
 
     private IEnumerable<(V1Container Container, string Resource)> Slots =>
@@ -32,8 +32,9 @@ internal sealed class FittedAmounts
         select (container, resource);
 
     /// <summary>Repeats earlier changes.</summary>
+    /// <param name="onlyAdded">Stated amounts stay, so that they return after a LimitRange is relaxed.</param>
     /// <returns>False if they were made for another template.</returns>
-    public bool Restore(string? text)
+    public bool Restore(string? text, bool onlyAdded = false)
     {
         if (text?.Split(' ') is not [var hash, .. var entries] || hash != _hash)
         {
@@ -43,7 +44,13 @@ internal sealed class FittedAmounts
         foreach ((V1Container container, string resource) in Slots)
         {
             decimal? request = Find(entries, KeyOf(container, "requests", resource));
-            Set(container, resource, new Amounts(request, Find(entries, KeyOf(container, "limits", resource))));
+            decimal? limit = Find(entries, KeyOf(container, "limits", resource));
+            Amounts stated = AmountsOf(container, resource);
+            bool replacesStated = (request is not null && stated.Request is not null) || (limit is not null && stated.Limit is not null);
+            if (!onlyAdded || !replacesStated)
+            {
+                Set(container, resource, new Amounts(request, limit));
+            }
         }
 
         return true;
@@ -88,9 +95,10 @@ internal sealed class FittedAmounts
 
     private void NoteOverride(string key, string resource, decimal? stated, decimal? fitted)
     {
-        if (stated is { } before && fitted is { } after && before != after)
+        if (fitted is { } after && stated != after)
         {
-            Overrides.Add($"{key} is {QuantityOf(resource, after)} instead of {QuantityOf(resource, before)}");
+            string instead = stated is { } before ? $" instead of {QuantityOf(resource, before)}" : "";
+            Overrides.Add($"{key} is {QuantityOf(resource, after)}{instead}");
         }
     }
 

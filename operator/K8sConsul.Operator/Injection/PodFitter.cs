@@ -18,13 +18,15 @@ internal sealed class PodFitter(KubeApi api, EventRecorder events)
 
     /// <param name="wanted">A StatefulSet, DaemonSet, Deployment or Job. It is changed in place.</param>
     /// <param name="live">Null if it does not exist yet.</param>
-    /// <param name="owner">Gets a Warning if an amount that it states is replaced.</param>
+    /// <param name="owner">Gets a Warning for new changes.</param>
     public async Task FitAsync<T>(T wanted, T? live, IKubernetesObject<V1ObjectMeta> owner, CancellationToken cancellationToken)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         V1ObjectMeta metadata = wanted.Metadata;
         var amounts = new FittedAmounts(TemplateOf(wanted));
-        if (!amounts.Restore(live?.Metadata.Annotation(Annotation)) || !HasAllPods(live))
+        string? recorded = live?.Metadata.Annotation(Annotation);
+        bool lacksPod = !HasAllPods(live);
+        if (!amounts.Restore(recorded, onlyAdded: lacksPod) || lacksPod)
         {
             amounts.Fit(await NamespacePolicies.ReadAsync(api, metadata.NamespaceProperty, cancellationToken));
         }
@@ -32,9 +34,9 @@ internal sealed class PodFitter(KubeApi api, EventRecorder events)
         Dictionary<string, string> annotations = metadata.Annotations?.ToDictionary(StringComparer.Ordinal) ?? [];
         annotations[Annotation] = amounts.ToString();
         metadata.Annotations = annotations;
-        if (amounts.Overrides.Count > 0)
+        if (amounts.Overrides.Count > 0 && annotations[Annotation] != recorded)
         {
-            string message = $"to fit the LimitRanges of the namespace, in {metadata.Name} {string.Join(", and ", amounts.Overrides)}";
+            string message = $"to fit the namespace's quotas and limits, in {metadata.Name} {string.Join(", and ", amounts.Overrides)}";
             await events.RecordAsync(owner, "ResourcesChanged", message, isWarning: true, cancellationToken);
         }
     }

@@ -10,8 +10,8 @@ public sealed class FittedAmountsTests
     [Theory]
     [InlineData("", "", "", 0)]
     [InlineData("limits.memory: 8Gi, requests.cpu: '4'", "min: {cpu: 10m}, max: {memory: 1Gi}, default: {cpu: '2'}", "", 0)]
-    [InlineData("limits.cpu: '4'", "", "main/limits.cpu=0.5", 0)]
-    [InlineData("", "default: {cpu: 100m}", "main/limits.cpu=0.5", 0)]
+    [InlineData("limits.cpu: '4'", "", "main/limits.cpu=0.5", 1)]
+    [InlineData("", "default: {cpu: 100m}", "main/limits.cpu=0.5", 1)]
     [InlineData("", "max: {memory: 256Mi}", "main/limits.memory=268435456", 1)]
     [InlineData("", "max: {memory: 128Mi}", "main/limits.memory=134217728 main/requests.memory=134217728", 2)]
     [InlineData("", "maxLimitRequestRatio: {memory: '2'}", "main/requests.memory=268435456", 1)]
@@ -27,6 +27,19 @@ public sealed class FittedAmountsTests
         var restored = new FittedAmounts(next);
         Assert.True(restored.Restore(amounts.ToString()));
         Assert.Equal((KubernetesJson.Serialize(template), amounts.ToString()), (KubernetesJson.Serialize(next), restored.ToString()));
+    }
+
+    [Fact]
+    public void A_lowered_amount_returns_without_its_LimitRange_and_an_added_one_stays()
+    {
+        var before = new FittedAmounts(Template());
+        before.Fit(Policy("limits.cpu: '4'", "max: {memory: 128Mi}"));
+        var after = new FittedAmounts(Template());
+
+        after.Restore(before.ToString(), onlyAdded: true);
+        after.Fit(ResourcePolicy.None);
+
+        Assert.Equal(["main/limits.cpu=0.5"], after.ToString().Split(' ').Skip(1));
     }
 
     [Fact]
