@@ -9,7 +9,7 @@ public sealed class WrittenObjectsTests
 
     [Theory]
     [InlineData(12)]
-    [InlineData(100)]
+    [InlineData(50)]
     public async Task Every_object_gets_its_turn_and_their_number_does_not_raise_the_rate(int count)
     {
         WrittenObjects written = Write(count);
@@ -26,6 +26,17 @@ public sealed class WrittenObjectsTests
         }
 
         Assert.Equal(Enumerable.Range(0, count), _read.Distinct().Order());
+    }
+
+    [Fact]
+    public async Task No_object_waits_for_more_than_ten_minutes()
+    {
+        WrittenObjects written = Write(500);
+        _time.Advance(TimeSpan.FromMinutes(10));
+
+        await CheckAsync(written, 500, isUrgent: false);
+
+        Assert.Equal(500, _read.Count);
     }
 
     [Fact]

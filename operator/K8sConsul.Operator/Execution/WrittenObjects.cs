@@ -4,7 +4,7 @@ using K8sConsul.Operator.Objects;
 namespace K8sConsul.Operator.Execution;
 
 /// <summary>Remembers what was written to Kubernetes, and finds drift by the resource version. Losing an entry repeats a write.</summary>
-/// <remarks>Objects that no informer watches are read in turn, so the load on the API server does not grow with their number.</remarks>
+/// <remarks>Objects that no informer watches are read in turn, so up to 60 of them cost the API server as much as a few.</remarks>
 /// <param name="minAge">No object is checked more often, so the operator does not fight another controller at full speed.</param>
 internal sealed class WrittenObjects(TimeSpan minAge, TimeProvider time)
 {
@@ -14,6 +14,9 @@ internal sealed class WrittenObjects(TimeSpan minAge, TimeProvider time)
     private const int TurnsMax = 6;
 
     private static readonly TimeSpan _turnInterval = TimeSpan.FromSeconds(10);
+
+    /// <summary>An object that has had no turn for this long is checked anyway.</summary>
+    private static readonly TimeSpan _uncheckedMax = TimeSpan.FromMinutes(10);
 
     private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
     private readonly Lock _lock = new();
@@ -56,7 +59,7 @@ internal sealed class WrittenObjects(TimeSpan minAge, TimeProvider time)
                 return false;
             }
 
-            if (!entry.HasTurn && !(isUrgent && IsOldEnough(entry)))
+            if (!entry.HasTurn && time.GetElapsedTime(entry.CheckedAt) < (isUrgent ? minAge : _uncheckedMax))
             {
                 return true;
             }

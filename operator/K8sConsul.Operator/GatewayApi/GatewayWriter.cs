@@ -103,10 +103,13 @@ internal sealed partial class GatewayWriter(KubeApi api, string image, TimeProvi
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         T? watched = plan.Deployment as T ?? plan.Service as T;
+
+        // A missing account or Role may be the reason.
+        bool lacksPod = plan.Deployment is { } running && (running.Status?.UnavailableReplicas ?? 0) > 0;
         return _written.IsIntactAsync(
             KeyOf(plan.Gateway, resource.Kind),
             content,
-            isUrgent: watched is not null,
+            isUrgent: watched is not null || lacksPod,
             async () => (watched ?? await api.GetAsync(resource, plan.Parts.Namespace, plan.Parts.Name, cancellationToken))
                 ?.ResourceVersion());
     }
