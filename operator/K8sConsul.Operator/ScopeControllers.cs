@@ -111,6 +111,24 @@ public sealed class ScopeControllers
         return parts;
     }
 
+    /// <summary>Anyone can give a large object our label, so an informer keeps only what identifies a version and its cluster.</summary>
+    private static T VersionOf<T>(T entity)
+        where T : class, IKubernetesObject<V1ObjectMeta>, new()
+    {
+        V1ObjectMeta whole = entity.Metadata;
+        return new T
+        {
+            Metadata = new V1ObjectMeta
+            {
+                Name = whole.Name,
+                NamespaceProperty = whole.NamespaceProperty,
+                Uid = whole.Uid,
+                ResourceVersion = whole.ResourceVersion,
+                Labels = whole.Labels?.Where(label => label.Key == ClusterLayout.ClusterLabel).ToDictionary(StringComparer.Ordinal),
+            },
+        };
+    }
+
     /// <summary>A pod that is created together with its namespace cannot start before the CA bundle is there.</summary>
     private void WakeMeshes(ObjectChange<V1Namespace> change, EntityHost<ConsulCluster> host)
     {
@@ -125,10 +143,14 @@ public sealed class ScopeControllers
 
     /// <summary>An informer that lets the cache keep its kind. Without the right to list the kind, reads go to the API server.</summary>
     private Informer<T> Followed<T>(KubeResource<T> resource, string? labels, Func<T, T, bool>? isSame = null)
-        where T : class, IKubernetesObject<V1ObjectMeta>
+        where T : class, IKubernetesObject<V1ObjectMeta>, new()
     {
         ILogger logger = _loggers.CreateLogger(resource.Plural);
-        var informer = new Informer<T>(new OptionalSource<T>(_api, resource, _namespace, new(labels), _time, logger), _time, logger);
+        var source = new OptionalSource<T>(_api, resource, _namespace, new(labels), _time, logger)
+        {
+            Reduce = entity => isSame is null ? VersionOf(entity) : entity,
+        };
+        var informer = new Informer<T>(source, _time, logger);
         _api.Cache.Follow(resource, _namespace, informer, isSame);
         return informer;
     }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
@@ -19,16 +20,20 @@ internal sealed partial class OptionalSource<T>(
     private readonly KubeSource<T> _source = new(api, kind, inNamespace, selection, Random.Shared);
     private readonly TaskCompletionSource _missing = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>Returns what to keep of an object.</summary>
+    public Func<T, T> Reduce { get; init; } = entity => entity;
+
     /// <summary>Completes when the kind is first found missing.</summary>
     public Task Missing => _missing.Task;
 
     public async Task<ResourceList<T>> ListAsync(CancellationToken cancellation)
     {
+        TimeSpan pause = PollInterval;
         while (true)
         {
             try
             {
-                return await _source.ListAsync(cancellation);
+                return await api.ListWithUnreadableAsync(kind, inNamespace, selection, cancellation, Reduce);
             }
             catch (KubeApiException refused) when (refused.IsNotFound || refused.IsForbidden)
             {
@@ -39,15 +44,23 @@ internal sealed partial class OptionalSource<T>(
 
                 do
                 {
-                    await Task.Delay(refused.IsForbidden ? ForbiddenInterval : PollInterval, time, cancellation);
+                    await Task.Delay(refused.IsForbidden ? pause : PollInterval, time, cancellation);
                 }
                 while (refused.IsNotFound && !await api.Cache.ServesAsync(kind, cancellation));
+
+                // A denial may be brief, as while Helm upgrades the roles.
+                pause = pause * 4 < ForbiddenInterval ? pause * 4 : ForbiddenInterval;
             }
         }
     }
 
-    public IAsyncEnumerable<WatchEvent<T>> WatchAsync(string resourceVersion, CancellationToken cancellation) =>
-        _source.WatchAsync(resourceVersion, cancellation);
+    public async IAsyncEnumerable<WatchEvent<T>> WatchAsync(string resourceVersion, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await foreach (WatchEvent<T> change in _source.WatchAsync(resourceVersion, cancellation))
+        {
+            yield return change with { Object = Reduce(change.Object) };
+        }
+    }
 
     [LoggerMessage(161, LogLevel.Information, "not watched until the CRD is installed and readable: {Reason}")]
     private partial void LogMissing(string reason);

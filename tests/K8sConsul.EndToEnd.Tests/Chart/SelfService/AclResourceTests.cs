@@ -247,7 +247,6 @@ public sealed class AclResourceTests(SelfServiceInstallation consul)
         await RestartAsync(nobody);
         try
         {
-            // The second list of each kind comes five minutes after the first.
             await consul.UntilAsync("each kind is tried twice", () => Task.FromResult(consul.Requests.Requests.Length >= 12));
             Assert.All(consul.Requests.Requests, request => Assert.Matches(@"^/apis/k8sconsul.io/v1alpha1/consul\w+\?limit", request.Path));
             await AssertWorksAsync(team, token);
