@@ -113,14 +113,6 @@ public sealed class ReadCache(KubeApi api, TimeProvider? time)
     public Task<string> VersionAsync(CancellationToken cancellationToken) =>
         ReadAsync("version", "", _versionAgeMax, api.VersionAsync, cancellationToken);
 
-    public async Task<JsonNode> ServiceAccountKeysAsync(TimeSpan maxAge, CancellationToken cancellationToken)
-    {
-        return JsonNode.Parse(await ReadAsync("keys", "", maxAge, ReadTextAsync, cancellationToken).ConfigureAwait(false))!;
-
-        async Task<string> ReadTextAsync(CancellationToken token) =>
-            (await api.ServiceAccountKeysAsync(token).ConfigureAwait(false)).ToJsonString();
-    }
-
     /// <summary>Drops the responses that a write may have outdated, whether or not it has succeeded.</summary>
     /// <param name="path">Such as "apis/apps/v1/namespaces/shop/deployments/web/status?fieldManager=x".</param>
     internal void Wrote(string path)

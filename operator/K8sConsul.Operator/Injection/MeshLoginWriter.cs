@@ -14,7 +14,7 @@ internal sealed class MeshLoginWriter(KubeApi api, IConsulGateway consul)
 {
     public async Task EnsureAsync(string server, MeshIdentities identities, CancellationToken cancellation)
     {
-        AclAuthMethod method = MeshLogin.Method(identities, await KeySetAsync(api, maxAge: TimeSpan.Zero, cancellation));
+        AclAuthMethod method = MeshLogin.Method(identities, await KeySetAsync(api, cancellation));
         await EnsureMethodAsync(consul, server, method, cancellation);
         await SyncRulesAsync(consul, server, [.. MeshLogin.Rules(identities)], MeshLogin.Description, cancellation);
     }
@@ -78,11 +78,11 @@ internal sealed class MeshLoginWriter(KubeApi api, IConsulGateway consul)
         }
     }
 
-    public static async Task<JsonNode> KeySetAsync(KubeApi api, TimeSpan maxAge, CancellationToken cancellation)
+    public static async Task<JsonNode> KeySetAsync(KubeApi api, CancellationToken cancellation)
     {
         try
         {
-            return await api.Cache.ServiceAccountKeysAsync(maxAge, cancellation);
+            return await api.ServiceAccountKeysAsync(cancellation);
         }
         catch (KubeApiException refused) when (refused.IsForbidden || refused.IsNotFound)
         {

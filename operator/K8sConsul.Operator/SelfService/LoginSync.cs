@@ -15,9 +15,6 @@ internal sealed class LoginSync(SyncContext context)
     /// <summary>Marks the method as the operator's.</summary>
     private const string MethodDescription = "ConsulBinding resources, managed by consul-operator";
 
-    /// <summary>With a reconcile every 10 seconds, a new key of Kubernetes is known within 30, as for the mesh.</summary>
-    private static readonly TimeSpan _keySetAgeMax = TimeSpan.FromSeconds(25);
-
     /// <summary>The mesh has another audience, so that the credentials of a sidecar cannot log in here.</summary>
     private string Audience => $"k8sconsul.io/{ObjectKey.Of(context.Cluster)}/workloads";
 
@@ -77,7 +74,7 @@ internal sealed class LoginSync(SyncContext context)
 
     private async Task EnsureMethodAsync()
     {
-        JsonNode keySet = await MeshLoginWriter.KeySetAsync(context.Api, _keySetAgeMax, context.CancellationToken);
+        JsonNode keySet = await MeshLoginWriter.KeySetAsync(context.Api, context.CancellationToken);
         AclAuthMethod method = MeshLogin.ServiceAccountMethod(MethodName, MethodDescription, Audience, keySet);
         await MeshLoginWriter.EnsureMethodAsync(context.Consul, context.Server, method, context.CancellationToken);
     }
