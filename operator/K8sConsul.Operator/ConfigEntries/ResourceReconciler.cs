@@ -117,11 +117,6 @@ internal sealed class ResourceReconciler(
         }
     }
 
-    private async Task ReportAsync(Dictionary<Declaration, SyncResult> results, CancellationToken cancellation)
-    {
-        foreach ((Declaration declaration, SyncResult result) in results)
-        {
-            await _status.WriteAsync(declaration, result, cancellation);
-        }
-    }
+    private Task ReportAsync(Dictionary<Declaration, SyncResult> results, CancellationToken cancellation) =>
+        ConcurrentWrites.ForEachAsync(results, one => _status.WriteAsync(one.Key, one.Value, cancellation), cancellation);
 }

@@ -45,8 +45,18 @@ internal sealed class KeySync(SyncContext context)
 
         // Mirrors come last, because only they list a prefix, which can be slow.
         await context.ForEachAsync(writes.Where(one => !IsMirror(one.Declared)), one => context.TryAsync(one.Declared, one.Write));
-        await context.ForEachAsync(writes.Where(one => IsMirror(one.Declared)), one => context.TryAsync(one.Declared, one.Write));
+        await context.ForEachAsync(writes.Where(one => IsMirror(one.Declared)).GroupBy(one => ConfigMapOf(one.Declared)), async rivals =>
+        {
+            // Of the mirrors that name one ConfigMap, the oldest comes first.
+            foreach ((Declared declared, Func<Task> write) in rivals)
+            {
+                await context.TryAsync(declared, write);
+            }
+        });
     }
+
+    private static ObjectKey ConfigMapOf(Declared mirror) =>
+        new(mirror.Key.Namespace, ((ConsulKeys)mirror.Resource).Spec.ConfigMapName ?? mirror.Key.Name);
 
     private static bool IsMirror(Declared declared) => declared.Resource is ConsulKeys { Spec.Mode: ConsulKeysSpec.Mirror };
 

@@ -115,8 +115,6 @@ internal sealed class SelfServiceReconciler(
         }
     }
 
-    private Task ReportAsync(Declared[] resources, ConsulCluster cluster, CancellationToken cancellationToken) => Parallel.ForEachAsync(
-        resources,
-        new ParallelOptions { MaxDegreeOfParallelism = SyncContext.Concurrency, CancellationToken = cancellationToken },
-        async (declared, _) => await Status.ReportAsync(declared, cluster, cancellationToken));
+    private Task ReportAsync(Declared[] resources, ConsulCluster cluster, CancellationToken cancellationToken) =>
+        ConcurrentWrites.ForEachAsync(resources, declared => Status.ReportAsync(declared, cluster, cancellationToken), cancellationToken);
 }

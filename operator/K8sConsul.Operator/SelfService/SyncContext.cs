@@ -21,9 +21,6 @@ internal sealed class SyncContext(
     IWatchedKind[] listed,
     CancellationToken cancellationToken)
 {
-    /// <summary>Each write waits for a disk, of Consul or of etcd. Writes at the same time share that wait.</summary>
-    public const int Concurrency = 8;
-
     private readonly HashSet<(string Kind, ObjectKey Key)> _declared =
         [.. resources.Where(declared => !declared.IsDeleting).Select(declared => (declared.Resource.Kind, declared.Key))];
 
@@ -91,11 +88,7 @@ internal sealed class SyncContext(
             listed, kind => kind.Kind == mark.Kind && (kind.Namespace is null || kind.Namespace == mark.Resource.Namespace));
     }
 
-    /// <summary>Works on several independent items at a time. The first exception ends it.</summary>
-    public Task ForEachAsync<T>(IEnumerable<T> items, Func<T, Task> work) => Parallel.ForEachAsync(
-        items,
-        new ParallelOptions { MaxDegreeOfParallelism = Concurrency, CancellationToken = cancellationToken },
-        async (item, _) => await work(item));
+    public Task ForEachAsync<T>(IEnumerable<T> items, Func<T, Task> work) => ConcurrentWrites.ForEachAsync(items, work, cancellationToken);
 
     /// <summary>Runs the writes for one resource. Whatever one resource causes, the others go on.</summary>
     /// <exception cref="ConsulException">Consul does not respond, is busy or has no leader, which ends the reconcile.</exception>
@@ -144,7 +137,7 @@ internal sealed class ClusterMemory(NamedObjects objects)
         // No more than are read at the same time, so that they delay a reconcile by one timeout, however many there are.
         IEnumerable<string> due = PausedPrefixes
             .Where(pause => pause.Value.Until <= now).OrderBy(pause => pause.Value.Until).Select(pause => pause.Key);
-        foreach (string prefix in due.Take(SyncContext.Concurrency))
+        foreach (string prefix in due.Take(ConcurrentWrites.Max))
         {
             PausedPrefixes.TryRemove(prefix, out _);
         }
