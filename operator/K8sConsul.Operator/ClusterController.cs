@@ -97,6 +97,8 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
 
     public Platform Platform { get; init; } = Platform.Default;
 
+    public Func<MeshClaims> Claims { get; init; } = () => MeshClaims.None;
+
     /// <summary>All clusters of this installation.</summary>
     public Func<IEnumerable<ConsulCluster>> Clusters { get; init; } = () => [];
 
@@ -113,7 +115,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         }
 
         ReconcileContext context = await ObserveAsync(cluster, cancellation);
-        context.Overlap = MeshOverlap.Of(cluster, Clusters());
+        context.Overlap = MeshOverlap.Of(cluster, Clusters(), Claims());
         foreach (ISubReconciler reconciler in cluster.Spec.Paused ? [] : _reconcilers)
         {
             await RunAsync(reconciler, context, cancellation);

@@ -8,6 +8,7 @@ using K8sConsul.Entities.GatewayApi;
 using K8sConsul.Listening;
 using K8sConsul.Logging;
 using K8sConsul.Operator.ConfigEntries;
+using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.GatewayApi;
 using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
@@ -74,28 +75,48 @@ public static class OperatorRun
             scopes.Select(scope => scope.WatchAsync(ending.Token)).Append(allNamespaces?.RunAsync(ending.Token) ?? Task.CompletedTask));
         string identity = $"{Environment.MachineName}-{Guid.NewGuid().ToString("N")[..8]}";
         var election = new LeaderElection(api, api.Namespace, OperatorIdentity.Name, identity, time, loggers.CreateLogger("election"));
-        var entries = new ConfigEntryController(
-            api, [.. namespaces], () => scopes.SelectMany(scope => scope.Clusters.Objects.Values), time, loggers);
-        var selfService = new SelfServiceController(
-            api, [.. namespaces], () => scopes.SelectMany(scope => scope.Clusters.Objects.Values), time, loggers)
-        {
-            ListedScopes = () => namespaces.Where((_, index) => scopes[index].Clusters.Synced.IsCompleted),
-        };
-        IEnumerable<ConsulCluster>? OwnClusters() => scopes[0].Clusters.Synced.IsCompleted ? scopes[0].OwnClusters : null;
-        GatewayApiController? gatewayApi = options.GatewayApi is { } settings
-            ? new GatewayApiController(api, settings, options.Image, OwnClusters, time, loggers) { Platform = platform }
-            : null;
-        Task LeadAsync(CancellationToken leading) => Task.WhenAll(
-            Task.WhenAll(scopes.Select(scope => scope.RunAsync(options.Image, platform, AllOwnClusters, leading))),
-            entries.RunAsync(leading),
-            gatewayApi?.RunAsync(leading) ?? Task.CompletedTask,
-            selfService.RunAsync(leading));
+        Task LeadAsync(CancellationToken leading) => RunControllersAsync(api, options, scopes, platform, loggers, leading);
         bool isOrderly = await election.RunAsync(LeadAsync, ending.Token).ConfigureAwait(false);
         await ending.CancelAsync().ConfigureAwait(false);
         await caching.ConfigureAwait(false);
         await (webhook?.StopAsync(CancellationToken.None) ?? Task.CompletedTask).ConfigureAwait(false);
         await web.StopAsync(CancellationToken.None).ConfigureAwait(false);
         return isOrderly ? 0 : 1;
+    }
+
+    /// <summary>Runs while this replica holds the Lease.</summary>
+    private static async Task RunControllersAsync(
+        KubeApi api,
+        OperatorOptions options,
+        ScopeControllers[] scopes,
+        Platform platform,
+        ILoggerFactory loggers,
+        CancellationToken cancellationToken)
+    {
+        TimeProvider time = TimeProvider.System;
+        IReadOnlyList<string?> namespaces = options.WatchNamespaces ?? (IReadOnlyList<string?>)[options.Namespace];
+        var claims = new MeshClaimStore(api, time, loggers.CreateLogger<MeshClaimStore>());
+        await claims.LoadAsync(cancellationToken).ConfigureAwait(false);
+        var entries = new ConfigEntryController(api, namespaces, Readable, time, loggers) { Claims = Claims };
+        var selfService = new SelfServiceController(api, [.. namespaces], Readable, time, loggers)
+        {
+            ListedScopes = () => namespaces.Where((_, index) => scopes[index].Clusters.Synced.IsCompleted),
+        };
+        GatewayApiController? gatewayApi = options.GatewayApi is { } settings
+            ? new GatewayApiController(api, settings, options.Image, OwnIfListed, time, loggers) { Platform = platform, Claims = Claims }
+            : null;
+        await Task.WhenAll(
+            claims.RunAsync(OwnReadable, [.. scopes.Select(scope => scope.Clusters.Synced)], cancellationToken),
+            Task.WhenAll(scopes.Select(scope => scope.RunAsync(options.Image, platform, Own, Claims, cancellationToken))),
+            entries.RunAsync(cancellationToken),
+            gatewayApi?.RunAsync(cancellationToken) ?? Task.CompletedTask,
+            selfService.RunAsync(cancellationToken)).ConfigureAwait(false);
+
+        MeshClaims Claims() => claims.Current;
+        IEnumerable<ConsulCluster> Readable() => scopes.SelectMany(scope => scope.Clusters.Objects.Values);
+        IEnumerable<ConsulCluster> OwnReadable() => Readable().Where(cluster => EntityClaims.OwnerOf(cluster.Metadata) == api.Namespace);
+        IEnumerable<ConsulCluster> Own() => scopes.SelectMany(scope => scope.OwnClusters);
+        IEnumerable<ConsulCluster>? OwnIfListed() => scopes[0].Clusters.Synced.IsCompleted ? scopes[0].OwnClusters : null;
     }
 
     private static Informer<V1Namespace> FollowNamespaces(KubeApi api, TimeProvider time, ILoggerFactory loggers)

@@ -57,7 +57,8 @@ public sealed class ScopeControllers
 
     /// <summary>Runs while this replica holds the Lease.</summary>
     /// <param name="clusters">Those of this installation, in all scopes.</param>
-    public async Task RunAsync(string image, Platform platform, Func<IEnumerable<ConsulCluster>> clusters, CancellationToken stop)
+    public async Task RunAsync(
+        string image, Platform platform, Func<IEnumerable<ConsulCluster>> clusters, Func<MeshClaims> claims, CancellationToken stop)
     {
         using var consul = new ConsulGateway(_loggers.CreateLogger<ConsulGateway>());
         await using var notes = new NoteWriter(() => _backups.Objects.Values, consul.TellAsync, _time);
@@ -65,6 +66,7 @@ public sealed class ScopeControllers
         {
             Platform = platform,
             Clusters = clusters,
+            Claims = claims,
         };
         var deletions = new NamespaceDeletionWatcher(_api, () => OwnClusters, _time, _loggers.CreateLogger("namespaces"));
         Informer<ConsulRestore> restores = InformerOf(ConsulRestore.Resource);

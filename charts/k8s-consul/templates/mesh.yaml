@@ -25,6 +25,8 @@ spec:
   - {apiGroups: [rbac.authorization.k8s.io], resources: [clusterroles], resourceNames: ["{{ $qualified }}:webhook"], verbs: [get]}
 {{ include "consul.role" (list $account $account.namespace (print $qualified ":webhook")) }}
   - {apiGroups: [""], resources: [secrets], resourceNames: [consul-operator-webhook], verbs: [get, create, patch]}
+  # Which mesh has included a namespace first.
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [consul-operator-meshes], verbs: [get, create, patch, delete]}
 
 {{- $kinds := list }}
 {{- range $path, $_ := .Files.Glob "files/crds/mesh/*.yaml" }}{{ $kinds = append $kinds (base $path | trimSuffix ".yaml") }}{{ end }}

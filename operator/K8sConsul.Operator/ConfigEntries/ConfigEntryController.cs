@@ -28,6 +28,8 @@ public sealed partial class ConfigEntryController(
 
     private readonly ILogger _logger = loggers.CreateLogger<ConfigEntryController>();
 
+    public Func<MeshClaims> Claims { get; init; } = () => MeshClaims.None;
+
     /// <summary>Runs while this replica holds the Lease.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
@@ -73,7 +75,7 @@ public sealed partial class ConfigEntryController(
 
     private void QueueClusterOf(WorkQueue<ObjectKey> queue, Declaration declaration)
     {
-        if (ResourceRules.ClusterOf(declaration, clusters()) is { } cluster && IsManaged(cluster))
+        if (ResourceRules.ClusterOf(declaration, clusters(), Claims()) is { } cluster && IsManaged(cluster))
         {
             queue.Add(ObjectKey.Of(cluster));
         }
@@ -107,7 +109,7 @@ public sealed partial class ConfigEntryController(
         ConsulCluster[] all = [.. clusters()];
         if (key == Unassigned)
         {
-            await reconciler.ReportUnassignedAsync(all, stop);
+            await reconciler.ReportUnassignedAsync(all, Claims(), stop);
             return null;
         }
 
@@ -117,7 +119,7 @@ public sealed partial class ConfigEntryController(
             return null;
         }
 
-        Unsynced.WithLabels(key.ToString()).Set(await reconciler.ReconcileAsync(cluster, all, stop));
+        Unsynced.WithLabels(key.ToString()).Set(await reconciler.ReconcileAsync(cluster, all, Claims(), stop));
         return 2 * ResyncInterval;
     }
 

@@ -15,9 +15,10 @@ internal sealed class ResourceReconciler(
     private readonly SyncStatus _status = new(api, events, time, logger);
 
     /// <returns>The number of the cluster's resources that are not synced.</returns>
-    public async Task<int> ReconcileAsync(ConsulCluster cluster, ConsulCluster[] clusters, CancellationToken cancellation)
+    public async Task<int> ReconcileAsync(
+        ConsulCluster cluster, ConsulCluster[] clusters, MeshClaims claims, CancellationToken cancellation)
     {
-        Declaration[] own = [.. cache.Snapshot().Where(one => ResourceRules.ClusterOf(one, clusters) == cluster)];
+        Declaration[] own = [.. cache.Snapshot().Where(one => ResourceRules.ClusterOf(one, clusters, claims) == cluster)];
         foreach (Declaration deleting in own.Where(one => one.IsDeleting))
         {
             await _status.RemoveFinalizerAsync(deleting, cancellation);
@@ -49,11 +50,11 @@ internal sealed class ResourceReconciler(
     }
 
     /// <summary>Reports the resources that belong to no cluster, except those that consul-k8s may be managing.</summary>
-    public Task ReportUnassignedAsync(ConsulCluster[] clusters, CancellationToken cancellation)
+    public Task ReportUnassignedAsync(ConsulCluster[] clusters, MeshClaims claims, CancellationToken cancellation)
     {
         IEnumerable<Declaration> unassigned =
-            cache.Snapshot().Where(one => !SyncStatus.HasFinalizer(one) && ResourceRules.ClusterOf(one, clusters) is null);
-        return ReportAsync(unassigned.ToDictionary(one => one, one => ResourceRules.WhyUnassigned(one, clusters)), cancellation);
+            cache.Snapshot().Where(one => !SyncStatus.HasFinalizer(one) && ResourceRules.ClusterOf(one, clusters, claims) is null);
+        return ReportAsync(unassigned.ToDictionary(one => one, one => ResourceRules.WhyUnassigned(one, clusters, claims)), cancellation);
     }
 
     /// <summary>It must follow the stores' work, because <see cref="IsAbandonedAsync"/> asks only whether an entry is stored.</summary>
@@ -74,7 +75,7 @@ internal sealed class ResourceReconciler(
         var peerings = new PeeringStore(api, consul, server, state);
         (IResourceStore Store, bool IsUsed)[] stores =
         [
-            (new EntryStore(consul, server, cluster), ResourceRules.HasMesh(cluster)),
+            (new EntryStore(consul, server, cluster), MeshChoice.HasMesh(cluster)),
             (new RegistrationStore(consul, server, cluster), ResourceRules.TakesRegistrations(cluster)),
             (peerings, ResourceRules.TakesPeerings(cluster)),
         ];

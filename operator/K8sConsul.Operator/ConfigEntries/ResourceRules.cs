@@ -1,5 +1,6 @@
 using System.Text.Json;
-using K8sConsul.Controllers.Api;
+using k8s.Models;
+using K8sConsul.Controllers.Election;
 using K8sConsul.Entities;
 using K8sConsul.Entities.Injection;
 using K8sConsul.Mesh;
@@ -11,25 +12,21 @@ namespace K8sConsul.Operator.ConfigEntries;
 /// <remarks>The operator writes with a management token, so these rules take the place of ACLs.</remarks>
 public static class ResourceRules
 {
-    /// <summary>NAME or NAMESPACE/NAME of a ConsulCluster.</summary>
-    public const string ClusterAnnotation = "k8sconsul.io/mesh-cluster";
-
-    public static bool HasMesh(ConsulCluster cluster) => cluster is { Spec.Mesh.Enabled: true, Metadata.DeletionTimestamp: null };
-
     /// <summary>A cluster that runs external checks takes this one kind without a mesh.</summary>
     public static bool TakesRegistrations(ConsulCluster cluster) =>
-        HasMesh(cluster) || cluster is { Spec.ExternalChecks.Enabled: true, Metadata.DeletionTimestamp: null };
+        MeshChoice.HasMesh(cluster) || cluster is { Spec.ExternalChecks.Enabled: true, Metadata.DeletionTimestamp: null };
 
     public static bool TakesPeerings(ConsulCluster cluster) => cluster is { Spec.Peering.Enabled: true, Metadata.DeletionTimestamp: null };
 
     /// <returns>Null unless <see cref="MeshChoice"/> leaves exactly one.</returns>
-    public static ConsulCluster? ClusterOf(Declaration declaration, IEnumerable<ConsulCluster> clusters) =>
-        Candidates(declaration, clusters) is [var only] ? only : null;
+    public static ConsulCluster? ClusterOf(Declaration declaration, IEnumerable<ConsulCluster> clusters, MeshClaims claims) =>
+        Choose(declaration, clusters, claims).Clusters is [var only] ? only : null;
 
-    public static SyncResult WhyUnassigned(Declaration declaration, IEnumerable<ConsulCluster> clusters)
+    public static SyncResult WhyUnassigned(Declaration declaration, IEnumerable<ConsulCluster> clusters, MeshClaims claims)
     {
-        string candidates = string.Join(", ", Candidates(declaration, clusters).Select(cluster => ObjectKey.Of(cluster)));
-        string named = declaration.Resource.Metadata.Annotation(ClusterAnnotation) is { } name ? $" named {name}" : "";
+        MeshChoice choice = Choose(declaration, clusters, claims);
+        string candidates = string.Join(", ", choice.Clusters.Select(MeshChoice.NameOf));
+        string named = declaration.Resource.Metadata.Annotation(MeshAnnotations.Cluster) is { } name ? $" named {name}" : "";
         if (candidates.Length == 0 && declaration.Kind.IsPeering)
         {
             return new SyncResult(
@@ -40,13 +37,38 @@ public static class ResourceRules
 
         string needed = declaration.Kind == ResourceKind.Registration ? "or spec.externalChecks.enabled" : "for this namespace";
         return candidates.Length == 0
-            ? new SyncResult("NoCluster", $"no ConsulCluster{named} has spec.mesh.enabled {needed}")
-            : new SyncResult("AmbiguousCluster", $"set the annotation {ClusterAnnotation} to one of {candidates}");
+            ? new SyncResult("NoCluster", choice.WhyHeld ?? $"no ConsulCluster{named} has spec.mesh.enabled {needed}")
+            : new SyncResult("AmbiguousCluster", $"set the annotation {MeshAnnotations.Cluster} to one of {candidates}");
     }
 
-    private static ConsulCluster[] Candidates(Declaration declaration, IEnumerable<ConsulCluster> clusters) => MeshChoice.Among(
-        clusters.Where(it => Takes(it, declaration) && MeshChoice.Allows(declaration.Resource.Metadata, MeshChoice.NameOf(it))),
-        cluster => SyncStatus.WasSynced(declaration, cluster));
+    private static MeshChoice Choose(Declaration declaration, IEnumerable<ConsulCluster> clusters, MeshClaims claims)
+    {
+        V1ObjectMeta metadata = declaration.Resource.Metadata;
+        ConsulCluster[] fitting = [.. clusters.Where(it => Takes(it, declaration) && MeshChoice.Allows(metadata, MeshChoice.NameOf(it)))];
+
+        // What only its own namespace may configure, such as ProxyDefaults, can be meant for no other cluster.
+        if (fitting.Length > 1 && Array.FindAll(fitting, it => IsPermitted(declaration, it)) is [var only] && IsTrusted(declaration, only))
+        {
+            return new MeshChoice([only]);
+        }
+
+        if (HasOrder(declaration, fitting))
+        {
+            return MeshChoice.Of(metadata, fitting, claims);
+        }
+
+        // A status without the cluster's name leaves the resource unassigned. It never moves.
+        return new MeshChoice(Array.FindAll(fitting, it => SyncStatus.WasSynced(declaration, it)) is [var synced] ? [synced] : fitting);
+    }
+
+    /// <summary>Claims compare only the meshes of one operator, and only in the namespaces that these include.</summary>
+    private static bool HasOrder(Declaration declaration, ConsulCluster[] fitting) =>
+        declaration.Kind is { IsNamespaced: true, IsPeering: false }
+        && Array.TrueForAll(fitting, it => it.Spec.Mesh!.Covers(declaration.Key.Namespace))
+        && !fitting.Select(it => EntityClaims.OwnerOf(it.Metadata)).OfType<string>().Distinct(StringComparer.Ordinal).Skip(1).Any();
+
+    private static bool IsPermitted(Declaration declaration, ConsulCluster cluster) =>
+        IsTrusted(declaration, cluster) || WhyForbidden(declaration, MeshIdentities.Of(cluster)) is null;
 
     private static bool Takes(ConsulCluster cluster, Declaration declaration)
     {
@@ -57,7 +79,7 @@ public static class ResourceRules
 
         return declaration.Kind.IsPeering
             ? TakesPeerings(cluster) && IsTrusted(declaration, cluster)
-            : HasMesh(cluster) && (IsTrusted(declaration, cluster) || cluster.Spec.Mesh!.Covers(declaration.Key.Namespace));
+            : MeshChoice.HasMesh(cluster) && (IsTrusted(declaration, cluster) || cluster.Spec.Mesh!.Covers(declaration.Key.Namespace));
     }
 
     /// <summary>The resources of a cluster that must not be written, with the reasons.</summary>

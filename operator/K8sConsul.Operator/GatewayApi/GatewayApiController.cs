@@ -50,6 +50,8 @@ public sealed partial class GatewayApiController(
 
     public Platform Platform { get; init; } = Platform.Default;
 
+    public Func<MeshClaims> Claims { get; init; } = () => MeshClaims.None;
+
     /// <summary>Runs while this replica holds the Lease.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -157,7 +159,7 @@ public sealed partial class GatewayApiController(
                 // A plan without the clusters would take every gateway out of its mesh.
                 if (clusters() is { } own)
                 {
-                    GatewayApiInput input = cache.Snapshot(settings) with { Clusters = [.. own], Platform = Platform };
+                    GatewayApiInput input = cache.Snapshot(settings) with { Clusters = [.. own], Claims = Claims(), Platform = Platform };
                     input = input with
                     {
                         Routes = backlog.Select(input.Routes),

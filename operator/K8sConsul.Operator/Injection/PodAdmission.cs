@@ -5,6 +5,7 @@ using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
 using K8sConsul.Entities.Injection;
+using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Injection;
@@ -13,6 +14,9 @@ namespace K8sConsul.Operator.Injection;
 /// <param name="clusters">Those of this installation.</param>
 internal sealed class PodAdmission(KubeApi api, Func<IEnumerable<ConsulCluster>> clusters, Platform platform, string ownImage)
 {
+    /// <summary>The pods of a rollout share one read.</summary>
+    private static readonly TimeSpan _claimsAgeMax = TimeSpan.FromSeconds(2);
+
     /// <returns>Null if the pod stays as it is.</returns>
     public static InjectionResult? AddReadinessGate(JsonObject request)
     {
@@ -84,18 +88,14 @@ internal sealed class PodAdmission(KubeApi api, Func<IEnumerable<ConsulCluster>>
         return pod;
     }
 
-    private async Task<InjectionResult?> InjectWantedAsync(V1Pod pod, CancellationToken cancellationToken)
+    private async Task<InjectionResult> InjectWantedAsync(V1Pod pod, CancellationToken cancellationToken)
     {
-        ConsulCluster[] fitting = PodMesh.Fitting(pod, clusters());
-        bool isContested = fitting.Length > 1;
-        IEnumerable<V1Pod> siblings = isContested
-            ? (await api.ListWithUnreadableAsync(KubeResources.Pods, pod.Namespace(), PodMesh.SiblingsOf(pod), cancellationToken)).Items
-            : [];
-        InjectionContext context = await ContextOfAsync(pod, PodMesh.Choose(pod, fitting, siblings), cancellationToken);
-
-        // The injectByDefault of one cluster must not put pods into the mesh of another.
-        bool byDefault = context.Mesh.InjectByDefault == true || context.Namespace?.GetLabel(DefaultInjection.NamespaceLabel) == "true";
-        return isContested && !PodInjector.IsWanted(pod, byDefault) ? null : PodInjector.Inject(pod, context);
+        ConsulCluster[] covering = MeshChoice.Covering(pod.Namespace(), clusters());
+        MeshClaims claims = await MeshClaimStore.ReadAsync(api, _claimsAgeMax, cancellationToken) ?? MeshClaims.None;
+        InjectionContext context = await ContextOfAsync(pod, PodMesh.Choose(pod, covering, claims), cancellationToken);
+        return PodMesh.WhyNotInjected(pod, covering, context) is { } warning
+            ? new InjectionResult(new PodPatch().ToJson(), [warning])
+            : PodInjector.Inject(pod, context);
     }
 
     private async Task<InjectionContext> ContextOfAsync(V1Pod pod, ConsulCluster cluster, CancellationToken cancellationToken)

@@ -238,11 +238,6 @@ internal sealed class PodInjector
         _patch.SetEntry("/metadata/labels", _pod.Metadata.Labels, MeshAnnotations.Status, MeshAnnotations.Injected);
         Annotate(MeshAnnotations.Status, MeshAnnotations.Injected);
         Annotate(MeshAnnotations.Cluster, _context.Identities.Cluster);
-        if (_pod.GetAnnotation(MeshAnnotations.Cluster) is not null)
-        {
-            Annotate(PodMesh.NamedAnnotation, "true");
-        }
-
         Annotate(MeshAnnotations.Prefix + MeshPod.TransparentAnnotation, _options.IsTransparent ? "enabled" : "disabled");
         Annotate(MeshAnnotations.Prefix + MeshPod.ServiceAnnotation, string.Join(',', _mesh.Services.Select(service => service.Name)));
         if (_mesh.Services[0].Port > 0)

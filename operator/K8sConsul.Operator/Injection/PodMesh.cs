@@ -1,41 +1,45 @@
 using k8s.Models;
-using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
 using K8sConsul.Entities.Injection;
 using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Injection;
 
-/// <summary>Applies <see cref="MeshChoice"/> to a new pod. It has joined the mesh in which its service account already has pods.</summary>
+/// <summary>Applies <see cref="MeshChoice"/> to a new pod. Pure.</summary>
 internal static class PodMesh
 {
-    /// <summary>Marks a pod that has chosen its cluster by the annotation. Other pods of its account do not follow it.</summary>
-    public const string NamedAnnotation = "k8sconsul.io/mesh-cluster-named";
-
-    public static ConsulCluster[] Fitting(V1Pod pod, IEnumerable<ConsulCluster> clusters) =>
-    [
-        .. clusters.Where(WebhookConfiguration.Injects)
-            .Where(cluster => cluster.Spec.Mesh!.Covers(pod.Namespace()) && MeshChoice.Allows(pod.Metadata, MeshChoice.NameOf(cluster))),
-    ];
-
-    /// <summary>Selects the pods that <see cref="Choose"/> needs from the pod's namespace.</summary>
-    public static Selection SiblingsOf(V1Pod pod) => new(
-        $"{MeshAnnotations.Status}={MeshAnnotations.Injected}",
-        $"spec.serviceAccountName={MeshPod.AccountOf(pod)},status.phase!=Succeeded,status.phase!=Failed");
-
     /// <exception cref="InjectionException">No cluster fits, or none comes first.</exception>
-    public static ConsulCluster Choose(V1Pod pod, ConsulCluster[] fitting, IEnumerable<V1Pod> siblings)
+    public static ConsulCluster Choose(V1Pod pod, ConsulCluster[] covering, MeshClaims claims)
     {
-        HashSet<string?> joined = [.. siblings.Where(it => it.GetAnnotation(NamedAnnotation) is null).Select(MeshPod.ClusterOf)];
         string named = pod.GetAnnotation(MeshAnnotations.Cluster) is { } name ? " " + name : "";
-        return MeshChoice.Among(fitting, cluster => joined.Contains(MeshChoice.NameOf(cluster))) switch
+        MeshChoice choice = MeshChoice.Of(pod.Metadata, covering, claims);
+        return choice.Clusters switch
         {
             [var only] => only,
-            [] => throw new InjectionException(
-                $"no ConsulCluster{named} has spec.mesh.enabled for the namespace {pod.Namespace()}, or its spec cannot be decoded"),
+            [] => throw new InjectionException(choice.WhyHeld
+                ?? $"no ConsulCluster{named} has spec.mesh.enabled for the namespace {pod.Namespace()}, or its spec cannot be decoded"),
             var several => throw new InjectionException(
                 $"several meshes include the namespace {pod.Namespace()}: limit their spec.mesh.namespaces, or set the annotation "
                 + $"{MeshAnnotations.Cluster} to {string.Join(" or ", several.Select(MeshChoice.NameOf))}"),
         };
+    }
+
+    /// <summary>The injectByDefault of a later cluster must not put pods into the mesh that has their namespace.</summary>
+    /// <param name="covering">The meshes that include the namespace. The request does not say whose webhook was called.</param>
+    /// <returns>Null if the pod gets a proxy, as it does in doubt.</returns>
+    public static string? WhyNotInjected(V1Pod pod, ConsulCluster[] covering, InjectionContext context)
+    {
+        if (covering.Length < 2 || PodInjector.IsWanted(pod) || pod.GetAnnotation(MeshAnnotations.Cluster) is not null
+            || context.Namespace is not { } own || own.GetLabel(DefaultInjection.NamespaceLabel) == "true")
+        {
+            return null;
+        }
+
+        bool isSelected = WebhookConfiguration.KeepsSelector(context.Layout.Cluster)
+            || context.Mesh.NamespaceSelector?.Selects(own.Metadata) != false;
+        return context.Mesh.InjectByDefault == true && isSelected
+            ? null
+            : $"the pod gets no proxy: its namespace belongs to the ConsulCluster {context.Identities.Cluster}, "
+                + "so the injectByDefault of another mesh does not apply";
     }
 }

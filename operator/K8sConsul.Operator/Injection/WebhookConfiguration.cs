@@ -26,7 +26,7 @@ internal sealed class WebhookConfiguration(Platform platform, string operatorNam
 
     public static string NameOf(string operatorNamespace) => "k8sconsul-" + operatorNamespace;
 
-    public static bool Injects(ConsulCluster cluster) => cluster is { Spec.Mesh.Enabled: true, Metadata.DeletionTimestamp: null };
+    public static bool Injects(ConsulCluster cluster) => MeshChoice.HasMesh(cluster);
 
     public static bool AddsGates(ConsulCluster cluster) =>
         cluster is { Spec: { Agents.Enabled: true, Registrator: { Enabled: true, ReadinessGate: true } } }

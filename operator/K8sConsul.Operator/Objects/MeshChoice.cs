@@ -5,26 +5,48 @@ using K8sConsul.Entities.Injection;
 
 namespace K8sConsul.Operator.Objects;
 
-/// <summary>Which cluster a pod, a Gateway or a mesh resource belongs to, if several fit. Pure.</summary>
-/// <remarks>Whoever creates a second cluster, or widens one, must neither take over nor disable what runs in another.</remarks>
-internal static class MeshChoice
+/// <summary>A namespace belongs to the mesh that included it first, with its pods, Gateways and mesh resources. Pure.</summary>
+/// <remarks>
+/// Whoever creates a second cluster, or widens one, must neither take over nor disable what runs in another. If the order is not known,
+/// no cluster is chosen: a guess could leave a deny rule in another mesh than its pods.
+/// </remarks>
+/// <param name="Clusters">One if the choice is clear.</param>
+/// <param name="WhyHeld">Not null if the namespace waits for a cluster that is gone. There are no clusters then.</param>
+internal sealed record MeshChoice(ConsulCluster[] Clusters, string? WhyHeld = null)
 {
-    /// <summary>An object stays in the cluster that it has joined. A new one goes to the oldest.</summary>
-    /// <param name="fitting">The clusters that take the object, and that its annotation allows.</param>
-    /// <param name="hasJoined">It is called only if there is a choice.</param>
-    /// <returns>Several only if they were created in the same second. A guess could leave a deny rule in the wrong mesh.</returns>
-    public static ConsulCluster[] Among(IEnumerable<ConsulCluster> fitting, Predicate<ConsulCluster> hasJoined)
+    /// <param name="metadata">That of the object. Its annotation takes precedence.</param>
+    /// <param name="covering">The meshes that include its namespace.</param>
+    public static MeshChoice Of(V1ObjectMeta metadata, IEnumerable<ConsulCluster> covering, MeshClaims claims)
     {
-        ConsulCluster[] all = [.. fitting];
-        if (all.Length <= 1)
+        ConsulCluster[] fitting = [.. covering.Where(it => Allows(metadata, NameOf(it))).OrderBy(it => ObjectKey.Of(it))];
+        if (fitting is [] || metadata.Annotation(MeshAnnotations.Cluster) is not null)
         {
-            return all;
+            return new MeshChoice(fitting);
         }
 
-        ConsulCluster[] preferred = Array.FindAll(all, hasJoined) is [_, ..] joined ? joined : all;
-        DateTime? oldest = preferred.Min(cluster => cluster.Metadata.CreationTimestamp);
-        return [.. preferred.Where(cluster => cluster.Metadata.CreationTimestamp == oldest).OrderBy(cluster => ObjectKey.Of(cluster))];
+        MeshClaim[] relevant = [.. claims.All.Where(claim => claim.Covers(metadata.NamespaceProperty))];
+        int first = fitting.Min(RankOf);
+        if (Array.Find(relevant, claim => claim.Rank < first && !claim.HasLapsed) is { } holder)
+        {
+            return new MeshChoice(
+                [],
+                $"the namespace {metadata.NamespaceProperty} belongs to the mesh of the ConsulCluster {holder.Cluster}, which is gone. "
+                + $"Apply that cluster again, or wait up to {MeshClaims.HoldMinutes} minutes for the next mesh to take over");
+        }
+
+        bool isDisputed = Array.Exists(
+            relevant, claim => claim.HasLapsed && claim.Rank == first && Array.Exists(fitting, it => NameOf(it) == claim.Cluster));
+        return new MeshChoice(isDisputed ? fitting : Array.FindAll(fitting, cluster => RankOf(cluster) == first));
+
+        // What is not recorded yet is newer than all that is.
+        int RankOf(ConsulCluster cluster) =>
+            relevant.Where(claim => claim.Cluster == NameOf(cluster)).Select(claim => claim.Rank).DefaultIfEmpty(int.MaxValue).Min();
     }
+
+    public static bool HasMesh(ConsulCluster cluster) => cluster is { Spec.Mesh.Enabled: true, Metadata.DeletionTimestamp: null };
+
+    public static ConsulCluster[] Covering(string inNamespace, IEnumerable<ConsulCluster> clusters) =>
+        [.. clusters.Where(cluster => HasMesh(cluster) && cluster.Spec.Mesh!.Covers(inNamespace))];
 
     /// <summary>NAMESPACE/NAME, as in <see cref="MeshAnnotations.Cluster"/>.</summary>
     public static string NameOf(ConsulCluster cluster) => ObjectKey.Of(cluster).ToString();

@@ -1,39 +1,45 @@
+using k8s.Models;
 using K8sConsul.Entities;
 using K8sConsul.Entities.Injection;
-using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Reconcilers;
 
-/// <summary>Tells a cluster that an older mesh comes first in some of its namespaces, as <see cref="MeshChoice"/> has it. Pure.</summary>
+/// <summary>Tells a cluster that <see cref="MeshChoice"/> does not give it some of the namespaces of its mesh. Pure.</summary>
 internal static class MeshOverlap
 {
     /// <summary>A cluster has this condition only while it is true.</summary>
     public const string Condition = "MeshOverlap";
 
+    /// <summary>Stands for the namespaces that no mesh lists.</summary>
+    private const string Unlisted = "*";
+
     /// <param name="clusters">Those of this installation.</param>
-    public static Problem? Of(ConsulCluster cluster, IEnumerable<ConsulCluster> clusters)
+    public static Problem? Of(ConsulCluster cluster, IEnumerable<ConsulCluster> clusters, MeshClaims claims)
     {
-        if (!WebhookConfiguration.Injects(cluster))
-        {
-            return null;
-        }
-
         string own = MeshChoice.NameOf(cluster);
-        IEnumerable<ConsulCluster> rivals = clusters.Where(other => WebhookConfiguration.Injects(other) && MeshChoice.NameOf(other) != own
-            && other.Metadata.CreationTimestamp <= cluster.Metadata.CreationTimestamp && Overlap(cluster.Spec.Mesh!, other.Spec.Mesh!));
-        if (MeshChoice.Among(rivals, _ => false) is not [var first, ..])
+        ConsulCluster[] others = [.. clusters.Where(other => MeshChoice.HasMesh(other) && MeshChoice.NameOf(other) != own)];
+        if (!MeshChoice.HasMesh(cluster) || others is [])
         {
             return null;
         }
 
-        string effect = first.Metadata.CreationTimestamp == cluster.Metadata.CreationTimestamp ? "join neither" : "join that one";
-        return new Problem(
-            Condition,
-            $"the mesh of the ConsulCluster {MeshChoice.NameOf(first)} includes namespaces of this mesh. New workloads, Gateways and "
-            + $"resources there {effect}: limit spec.mesh.namespaces, or give them the annotation {MeshAnnotations.Cluster}: {own}");
-    }
+        IEnumerable<string> names = cluster.Spec.Mesh!.Namespaces ?? others.SelectMany(it => it.Spec.Mesh!.Namespaces ?? [])
+            .Concat(claims.All.SelectMany(claim => claim.Namespaces ?? [])).Prepend(Unlisted);
+        foreach (string name in names.Where(name => cluster.Spec.Mesh!.Covers(name)))
+        {
+            var metadata = new V1ObjectMeta { NamespaceProperty = name };
+            ConsulCluster[] chosen = MeshChoice.Of(metadata, MeshChoice.Covering(name, others.Append(cluster)), claims).Clusters;
+            if (chosen.Select(MeshChoice.NameOf).FirstOrDefault(other => other != own) is { } rival)
+            {
+                string effect = chosen.Length == 1 ? "belong to that one, and this injectByDefault does not apply" : "join neither";
+                return new Problem(
+                    Condition,
+                    $"the mesh of the ConsulCluster {rival} includes namespaces of this mesh. New pods, Gateways and resources there "
+                    + $"{effect}: limit spec.mesh.namespaces, or give them the annotation {MeshAnnotations.Cluster}: {own}");
+            }
+        }
 
-    private static bool Overlap(MeshSpec one, MeshSpec other) =>
-        (one.Namespaces ?? other.Namespaces)?.Any(name => one.Covers(name) && other.Covers(name)) ?? true;
+        return null;
+    }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using K8sConsul.Entities;
+using K8sConsul.Entities.Injection;
 using K8sConsul.Mesh;
 using K8sConsul.Operator.ConfigEntries;
 using K8sConsul.Operator.Objects;
@@ -100,30 +101,11 @@ public sealed class DeclarationTests
         if (annotation is not null)
         {
             one.Resource.Metadata.Annotations =
-                new Dictionary<string, string>(StringComparer.Ordinal) { [ResourceRules.ClusterAnnotation] = annotation };
+                new Dictionary<string, string>(StringComparer.Ordinal) { [MeshAnnotations.Cluster] = annotation };
         }
 
-        Assert.Equal(expected, ResourceRules.ClusterOf(one, clusters)?.Metadata.Name ?? ResourceRules.WhyUnassigned(one, clusters).Reason);
-    }
-
-    [Theory]
-    [InlineData(null, "old")]
-    [InlineData("old", "old")]
-    [InlineData("new", "new")]
-    [InlineData("deleted", "old")]
-    public void A_resource_stays_in_its_cluster_and_a_new_one_goes_to_the_oldest(string? syncedTo, string expected)
-    {
-        ConsulCluster[] clusters = [Cluster("new"), Cluster("old")];
-        clusters[0].Metadata.CreationTimestamp = DateTime.UnixEpoch.AddDays(1);
-        clusters[1].Metadata.CreationTimestamp = DateTime.UnixEpoch;
-        Declaration one = Declare("ServiceRouter", "shop/cart");
-        if (syncedTo is not null)
-        {
-            string message = SyncStatus.Success(one, Cluster(syncedTo)).Message;
-            one.Resource.Status = new() { Conditions = [new() { Type = SyncResult.Synced, Message = message }] };
-        }
-
-        Assert.Equal(expected, ResourceRules.ClusterOf(one, clusters)?.Metadata.Name);
+        string? chosen = ResourceRules.ClusterOf(one, clusters, MeshClaims.None)?.Metadata.Name;
+        Assert.Equal(expected, chosen ?? ResourceRules.WhyUnassigned(one, clusters, MeshClaims.None).Reason);
     }
 
     [Theory]
@@ -155,7 +137,7 @@ public sealed class DeclarationTests
     {
         ConsulCluster cluster = Cluster("main");
         cluster.Spec = new() { ExternalChecks = new() { Enabled = hasChecks } };
-        Assert.Equal(isTaken, ResourceRules.ClusterOf(Declare(kind, key), [cluster]) is not null);
+        Assert.Equal(isTaken, ResourceRules.ClusterOf(Declare(kind, key), [cluster], MeshClaims.None) is not null);
     }
 
     [Fact]
@@ -196,9 +178,9 @@ public sealed class DeclarationTests
         cluster.Spec.Peering = new() { Enabled = isEnabled };
         Declaration one = Declare(kind, inNamespace + "/west");
 
-        Assert.Equal(counts, ResourceRules.ClusterOf(one, [cluster]) is not null);
-        Assert.True(
-            counts || ResourceRules.WhyUnassigned(one, [cluster]).Message.Contains("spec.peering.enabled", StringComparison.Ordinal));
+        Assert.Equal(counts, ResourceRules.ClusterOf(one, [cluster], MeshClaims.None) is not null);
+        string message = ResourceRules.WhyUnassigned(one, [cluster], MeshClaims.None).Message;
+        Assert.True(counts || message.Contains("spec.peering.enabled", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -55,11 +55,18 @@ public sealed class GatewayMeshTests
     }
 
     [Fact]
-    public void A_new_gateway_joins_the_oldest_cluster()
+    public void A_new_gateway_joins_the_mesh_that_has_its_namespace()
     {
-        AddDrill();
+        ConsulCluster drill = AddDrill();
         _running.Spec = null;
-        Assert.Equal("consul/main", _scene.Plan.Mesh?.Identities.Cluster);
+        MeshClaims claims = MeshClaims.None.Follow([_main], DateTimeOffset.UnixEpoch).Follow([_main, drill], DateTimeOffset.UnixEpoch);
+
+        Assert.Equal("consul/main", GatewayMesh.Of(_scene.Gateway, _scene.Input with { Claims = claims }, out _)?.Identities.Cluster);
+        Assert.Null(_scene.Plan.Mesh);
+
+        _main.Metadata.DeletionTimestamp = Scene.Now;
+        Assert.Null(GatewayMesh.Of(_scene.Gateway, _scene.Input with { Claims = claims }, out string why));
+        Assert.Contains("consul/main, which is gone", why);
     }
 
     [Theory]

@@ -1,57 +1,116 @@
+using System.Net;
 using System.Text.Json.Nodes;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
 using K8sConsul.Entities.Injection;
+using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
+using K8sConsul.Operator.Tests.GatewayApi;
 using K8sConsul.Operator.Tests.Reconciliation;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Operator.Tests.Injection;
 
-/// <summary>The webhook asks a real API server in which mesh the pods of an account run.</summary>
-[Tier(Tier.Ci)]
-public sealed class SecondMeshTests : NamespaceTest
+/// <summary>The leader stores which mesh came first, and the webhook of another replica reads it.</summary>
+public sealed class SecondMeshTests
 {
-    private const string Asks = MeshAnnotations.Inject + ": 'true'";
+    private const string ClaimsPath = "/api/v1/namespaces/default/configmaps/" + MeshClaimStore.ConfigMapName;
+    private const string ByDefault = "injectByDefault: true";
 
-    [Fact]
-    public async Task An_account_stays_in_the_newer_mesh_when_an_older_cluster_gets_one()
+    private readonly ManualTime _time = new();
+
+    [Theory]
+    [InlineData(ByDefault, "", "", true)]
+    [InlineData(ByDefault + ", namespaceSelector: {matchLabels: {team: a}}", ByDefault, "team", true)]
+    [InlineData(ByDefault + ", namespaceSelector: {matchLabels: {'not a key': a}}", ByDefault, "team", true)]
+    [InlineData("", ByDefault, DefaultInjection.NamespaceLabel, true)]
+    [InlineData("", ByDefault, "", false)]
+    [InlineData(ByDefault + ", namespaceSelector: {matchLabels: {team: b}}", ByDefault, "team", false)]
+    public async Task Only_the_first_mesh_decides_on_injection_by_default(string first, string second, string label, bool isInjected)
     {
-        ConsulCluster newer = Cluster("newer", day: 2);
-        await Api.CreateAsync(KubeResources.Pods, await AdmitAsync("web", Asks, newer), default);
+        await using ObjectServer server = await StartAsync(label);
+        ConsulCluster[] both = [Cluster("a-second", second), Cluster("first", first)];
+        await StoreOf(server).UpdateAsync([both[1]], default);
+        await StoreOf(server).UpdateAsync(both, default);
 
-        ConsulCluster[] both = [Cluster("older", day: 1), newer];
-        Assert.Equal($"{Namespace}/newer", MeshPod.ClusterOf(await AdmitAsync("web", Asks, both)));
-        Assert.Equal($"{Namespace}/older", MeshPod.ClusterOf(await AdmitAsync("api", Asks, both)));
+        InjectionResult result = await AdmitAsync(server, both);
+
+        Assert.Equal(isInjected ? "east/first" : null, MeshPod.ClusterOf(JsonPatch.Apply(Pod(), result.Patch)));
+        Assert.Equal(isInjected ? 0 : 1, result.Warnings.Count(it => it.Contains("gets no proxy", StringComparison.Ordinal)));
+        Assert.DoesNotContain(server.Requests, request => request.EndsWith("/pods", StringComparison.Ordinal));
     }
 
     [Fact]
-    public async Task Injection_by_default_of_a_newer_cluster_puts_no_pod_into_the_older_mesh()
+    public async Task Without_the_right_to_read_the_claims_one_mesh_works_and_two_are_ambiguous()
     {
-        ConsulCluster[] both = [Cluster("older", day: 1), Cluster("newer", day: 2)];
-        both[1].Spec.Mesh!.InjectByDefault = true;
-        Assert.Null(MeshPod.ClusterOf(await AdmitAsync("web", "", both)));
+        await using ObjectServer server = await StartAsync();
+        server.Failures[ClaimsPath] = HttpStatusCode.Forbidden;
+        ConsulCluster[] both = [Cluster("first", ByDefault), Cluster("second")];
 
-        await Server.KubectlAsync("label", "namespace", Namespace, DefaultInjection.NamespaceLabel + "=true");
-        Assert.Equal($"{Namespace}/older", MeshPod.ClusterOf(await AdmitAsync("web", "", both)));
+        Assert.Contains("east/first", (await AdmitAsync(server, both[0])).Patch);
+        await Assert.ThrowsAsync<InjectionException>(() => AdmitAsync(server, both));
+
+        MeshClaimStore store = StoreOf(server);
+        await Assert.ThrowsAsync<KubeApiException>(() => store.UpdateAsync(both, default));
+        Assert.Empty(store.Current.All);
     }
 
-    private ConsulCluster Cluster(string name, int day) => new()
+    [Fact]
+    public async Task The_store_is_silent_without_a_change_restores_a_lost_record_and_ends_with_the_last_mesh()
     {
-        Metadata = new() { NamespaceProperty = Namespace, Name = name, CreationTimestamp = DateTime.UnixEpoch.AddDays(day) },
-        Spec = new() { Mesh = new() { Enabled = true } },
-    };
+        await using ObjectServer server = await StartAsync();
+        ConsulCluster[] both = [Cluster("first"), Cluster("second")];
+        MeshClaimStore store = StoreOf(server);
+        await store.UpdateAsync([both[0]], default);
+        await store.UpdateAsync(both, default);
+        Assert.True(server.Objects.TryRemove(ClaimsPath, out string? written));
 
-    private async Task<V1Pod> AdmitAsync(string account, string annotations, params ConsulCluster[] clusters)
-    {
-        V1Pod pod = Yaml.To<V1Pod>($$"""
-            metadata: {generateName: web-, namespace: {{Namespace}}, annotations: { {{annotations}} } }
-            spec: {serviceAccountName: {{account}}, containers: [{name: main, image: image}]}
-            """);
-        var request = new JsonObject { ["namespace"] = Namespace, ["object"] = PodPatch.ToNode(pod) };
-        InjectionResult? result =
-            await new PodAdmission(Api, () => clusters, Platform.Default, "image").InjectAsync(request, byDefault: true, default);
-        return result is null ? pod : JsonPatch.Apply(pod, result.Patch);
+        server.Requests.Clear();
+        await store.UpdateAsync(both, default);
+        Assert.Empty(server.Requests);
+
+        _time.Advance(TimeSpan.FromMinutes(1));
+        await store.UpdateAsync(both, default);
+        Assert.Equal(written, server.Objects[ClaimsPath]);
+
+        MeshClaimStore successor = StoreOf(server);
+        await successor.LoadAsync(default);
+        Assert.Equal(store.Current.ToJson(), successor.Current.ToJson());
+        await successor.UpdateAsync([], default);
+        Assert.Contains("DELETE " + ClaimsPath, server.Requests);
     }
+
+    private static async Task<ObjectServer> StartAsync(string label = "")
+    {
+        ObjectServer server = await ObjectServer.StartAsync();
+        var shop = new V1Namespace { Metadata = new() { Name = "shop" } };
+        if (label.Length > 0)
+        {
+            shop.SetLabel(label, label == "team" ? "a" : "true");
+        }
+
+        server.Objects["/api/v1/namespaces/shop"] = PodPatch.ToNode(shop).ToJsonString();
+        server.Objects["/version"] = """{"major": "1", "minor": "34", "gitVersion": "v1.34.0"}""";
+        return server;
+    }
+
+    private static ConsulCluster Cluster(string name, string mesh = "")
+    {
+        ConsulCluster cluster = Yaml.To<ConsulCluster>($"spec: {{mesh: {{enabled: true, {mesh}}}}}");
+        cluster.Metadata = new() { NamespaceProperty = "east", Name = name };
+        return cluster;
+    }
+
+    private static V1Pod Pod() => Yaml.To<V1Pod>("{metadata: {namespace: shop}, spec: {containers: [{name: web}]}}");
+
+    private static async Task<InjectionResult> AdmitAsync(ObjectServer server, params ConsulCluster[] clusters)
+    {
+        var request = new JsonObject { ["namespace"] = "shop", ["object"] = PodPatch.ToNode(Pod()) };
+        var admission = new PodAdmission(server.Api, () => clusters, Platform.Default, "image");
+        return Assert.IsType<InjectionResult>(await admission.InjectAsync(request, byDefault: true, default));
+    }
+
+    private MeshClaimStore StoreOf(ObjectServer server) => new(server.Api, _time, NullLogger.Instance);
 }

@@ -18,6 +18,8 @@ internal sealed record GatewayApiInput(GatewayApiSettings Settings)
     /// <summary>Those of this installation.</summary>
     public IReadOnlyList<ConsulCluster> Clusters { get; init; } = [];
 
+    public MeshClaims Claims { get; init; } = MeshClaims.None;
+
     public IReadOnlyDictionary<ObjectKey, GatewayClass> Classes { get; init; } = None<GatewayClass>();
 
     public IReadOnlyDictionary<ObjectKey, KubeGateway> Gateways { get; init; } = None<KubeGateway>();

@@ -4,7 +4,6 @@ using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
 using K8sConsul.Entities.GatewayApi;
 using K8sConsul.Entities.Injection;
-using K8sConsul.Operator.ConfigEntries;
 using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.GatewayApi.Core;
@@ -33,13 +32,11 @@ internal sealed record GatewayMesh(ClusterLayout? Layout, MeshIdentities Identit
             return retained;
         }
 
-        IEnumerable<ConsulCluster> fitting = input.Clusters.Where(cluster => ResourceRules.HasMesh(cluster)
-            && cluster.Spec.Mesh!.Covers(own) && MeshChoice.Allows(gateway.Metadata, MeshChoice.NameOf(cluster)));
-        ConsulCluster[] candidates = MeshChoice.Among(fitting, cluster => MeshChoice.NameOf(cluster) == joined);
-        if (candidates is not [var only])
+        MeshChoice choice = Choose(gateway, joined, input);
+        if (choice.Clusters is not [var only])
         {
-            whyNone = candidates is []
-                ? $"no ConsulCluster has spec.mesh.enabled for the namespace {own}"
+            whyNone = choice.Clusters is []
+                ? choice.WhyHeld ?? $"no ConsulCluster has spec.mesh.enabled for the namespace {own}"
                 : $"several meshes include the namespace {own}: set the Gateway's annotation {MeshAnnotations.Cluster}";
             return null;
         }
@@ -66,6 +63,15 @@ internal sealed record GatewayMesh(ClusterLayout? Layout, MeshIdentities Identit
         deployment.SetAnnotation(UidAnnotation, Layout?.Cluster.Uid() ?? "");
     }
 
+    /// <summary>Like a running pod, a running gateway does not follow its namespace into another mesh.</summary>
+    private static MeshChoice Choose(KubeGateway gateway, string? joined, GatewayApiInput input)
+    {
+        ConsulCluster[] covering = MeshChoice.Covering(gateway.Namespace(), input.Clusters);
+        return Array.Find(covering, it => MeshChoice.NameOf(it) == joined) is { } kept && MeshChoice.Allows(gateway.Metadata, joined!)
+            ? new MeshChoice([kept])
+            : MeshChoice.Of(gateway.Metadata, covering, input.Claims);
+    }
+
     private static bool IsReady(ConsulCluster cluster) =>
         cluster.Status?.Conditions?.Any(condition => condition is { Type: "MeshReady", Status: "True" }) == true;
 
@@ -81,7 +87,7 @@ internal sealed record GatewayMesh(ClusterLayout? Layout, MeshIdentities Identit
     /// </summary>
     private static GatewayMesh? Retained(KubeGateway gateway, V1Deployment running, string joined, GatewayApiInput input)
     {
-        ConsulCluster? present = input.Clusters.FirstOrDefault(it => ResourceRules.HasMesh(it) && MeshChoice.NameOf(it) == joined);
+        ConsulCluster? present = input.Clusters.FirstOrDefault(it => MeshChoice.HasMesh(it) && MeshChoice.NameOf(it) == joined);
         if (present is not null && (IsReady(present) || running.Metadata.Annotation(UidAnnotation) == (present.Uid() ?? "")))
         {
             return null;

@@ -1,6 +1,5 @@
 using k8s.Models;
 using K8sConsul.Controllers.Api;
-using K8sConsul.Entities;
 using K8sConsul.Entities.GatewayApi;
 using K8sConsul.Operator.Objects;
 
@@ -18,17 +17,7 @@ internal static class NamespaceFilter
             "Same" => other == own,
             "Selector" => allowed!.Selector is { } selector
                 && input.Namespaces.TryGetValue(new ObjectKey("", other), out V1Namespace? found)
-                && Selects(selector, found.Metadata),
+                && selector.Selects(found.Metadata),
             _ => false,
         };
-
-    private static bool Selects(LabelSelectorSpec selector, V1ObjectMeta metadata) =>
-        (selector.MatchLabels?.All(label => metadata.Label(label.Key) == label.Value) ?? true)
-        && (selector.MatchExpressions ?? []).All(rule => (rule.Operator, metadata.Label(rule.Key)) switch
-        {
-            ("In", { } value) => rule.Values?.Contains(value) == true,
-            ("NotIn", var value) => value is null || rule.Values?.Contains(value) != true,
-            ("Exists", not null) or ("DoesNotExist", null) => true,
-            _ => false,
-        });
 }
