@@ -3,11 +3,12 @@ using K8sConsul.Entities.Injection;
 
 namespace K8sConsul.Operator.Injection;
 
-/// <summary>Keeps a pod in the QoS class Guaranteed, which needs equal requests and limits in every container. Pure.</summary>
+/// <summary>Tells whether a pod loses the QoS class Guaranteed, which needs equal requests and limits in every container. Pure.</summary>
+/// <remarks>The user chooses the amounts: a limit of ours could kill a busy sidecar, and a request could fill a quota.</remarks>
 internal static class GuaranteedClass
 {
-    public const string Warning = "the pod is no longer of the QoS class Guaranteed: remove its annotations "
-        + $"{MeshAnnotations.Prefix}sidecar-proxy-*-request, or set equal limits";
+    public const string Warning = "the pod is no longer of the QoS class Guaranteed: give the sidecar equal requests and limits, "
+        + $"with the annotations {MeshAnnotations.Prefix}sidecar-proxy-{{cpu,memory}}-{{request,limit}} or in spec.mesh.resources";
 
     /// <summary>Whether the pod has the class by its containers. With resources of the whole pod, the sidecar does not matter.</summary>
     public static bool DependsOnSidecar(V1Pod pod) =>
@@ -15,20 +16,6 @@ internal static class GuaranteedClass
         && MeshPod.ContainersOf(pod).All(container => Allows(container.Resources));
 
     public static bool Allows(V1ResourceRequirements? resources) => Allows(resources, "cpu") && Allows(resources, "memory");
-
-    /// <summary>The sidecar requests its limit. A limit as low as the usual request would throttle or kill it.</summary>
-    /// <param name="defaults">Those of the cluster.</param>
-    /// <param name="annotated">What the pod asks for. If it names a request, it has chosen its class itself.</param>
-    public static Amounts DefaultsFor(string resource, Amounts defaults, Amounts annotated)
-    {
-        if (annotated.Request is not null)
-        {
-            return defaults;
-        }
-
-        decimal amount = annotated.Limit ?? defaults.Limit ?? Math.Max(ResourcePolicy.NeededOf(resource).Limit ?? 0, defaults.Request ?? 0);
-        return new Amounts(amount, amount);
-    }
 
     /// <summary>A request that is absent defaults to the limit.</summary>
     private static bool Allows(V1ResourceRequirements? resources, string resource) =>

@@ -74,14 +74,14 @@ internal sealed record ResourcePolicy(IReadOnlyList<V1LimitRange> Ranges, IReadO
         return Fit(pod, resource, needsLimit ? stated with { Limit = stated.Request } : stated, annotated: default);
     }
 
-    /// <summary>What a proxy gets if something demands an amount that nobody has set.</summary>
-    public static Amounts NeededOf(string resource) => resource == "cpu" ? new Amounts(0.02m, 0.25m) : new Amounts(48 << 20, 128 << 20);
-
     /// <returns>Null also for an amount that is too large to compute with.</returns>
     public static decimal? AmountOf(IDictionary<string, ResourceQuantity>? amounts, string resource) =>
         amounts is not null && amounts.TryGetValue(resource, out ResourceQuantity? amount) && amount?.ToDouble() is < 1e24
             ? amount.ToDecimal()
             : null;
+
+    /// <summary>What a proxy gets if something demands an amount that nobody has set.</summary>
+    private static Amounts NeededOf(string resource) => resource == "cpu" ? new Amounts(0.02m, 0.25m) : new Amounts(48 << 20, 128 << 20);
 
     private static decimal? Min(decimal? left, decimal? right) => left is null || right < left ? right : left;
 

@@ -116,7 +116,6 @@ internal sealed class SidecarOptions
         {
             var defaults = new Amounts(ResourcePolicy.AmountOf(requests, resource), ResourcePolicy.AmountOf(limits, resource));
             var annotated = new Amounts(Override(requests, resource, "request"), Override(limits, resource, "limit"));
-            defaults = _isGuaranteed ? GuaranteedClass.DefaultsFor(resource, defaults, annotated) : defaults;
             Amounts fitted = context.Policy.Fit(pod, resource, defaults, annotated);
             Store(requests, resource, fitted.Request);
             Store(limits, resource, fitted.Limit);

@@ -30,7 +30,13 @@ internal static class OrdinaryWorkloads
           template:
             metadata:
               labels: {app: api}
-              annotations: {prometheus.io/scrape: 'true', prometheus.io/port: '9100'}
+              annotations:
+                prometheus.io/scrape: 'true'
+                prometheus.io/port: '9100'
+                consul.hashicorp.com/sidecar-proxy-cpu-request: 250m
+                consul.hashicorp.com/sidecar-proxy-cpu-limit: 250m
+                consul.hashicorp.com/sidecar-proxy-memory-request: 128Mi
+                consul.hashicorp.com/sidecar-proxy-memory-limit: 128Mi
             spec:
               serviceAccountName: api
               terminationGracePeriodSeconds: 40

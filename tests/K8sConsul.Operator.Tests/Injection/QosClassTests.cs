@@ -14,8 +14,7 @@ public sealed class QosClassTests : NamespaceTest
     private const string Limits = "resources: {limits: {cpu: 1, memory: 1Gi}}";
 
     [Theory]
-    [InlineData("", Limits, "")]
-    [InlineData("", Limits, "resources: {limits: {memory: 64Mi}}")]
+    [InlineData("", Limits, "resources: {requests: {cpu: 1, memory: 64Mi}, limits: {cpu: 1, memory: 64Mi}}")]
     [InlineData(Limits, Limits, "")]
     [InlineData(Limits, Limits, "resources: {limits: {memory: 64Mi}}")]
     [InlineData(Limits, "", "resources: {limits: {cpu: 2}}")]

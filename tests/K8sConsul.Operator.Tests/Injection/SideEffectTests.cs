@@ -64,33 +64,39 @@ public sealed class SideEffectTests
     }
 
     [Theory]
-    [InlineData("", "", "", "250m 128Mi")]
-    [InlineData("sidecar-proxy-cpu-limit=1", "", "", "1 128Mi")]
-    [InlineData("sidecar-proxy-cpu-limit=50m;sidecar-proxy-cpu-request=50m", "", "", "50m 128Mi")]
-    [InlineData("", "resources: {requests: {cpu: 500m, memory: 32Mi}, limits: {memory: 64Mi}}", "", "500m 64Mi")]
-    [InlineData("", "", "max: {cpu: 100m}, min: {memory: 256Mi}, maxLimitRequestRatio: {cpu: 2}", "100m 256Mi")]
-    public void A_pod_of_the_class_Guaranteed_stays_in_it(string annotations, string mesh, string range, string expected)
+    [InlineData("", "", "")]
+    [InlineData("sidecar-proxy-cpu-limit=1;sidecar-proxy-memory-limit=1Gi", "", "")]
+    [InlineData("", "resources: {requests: {cpu: 50m}, limits: {cpu: 2, memory: 1Gi}}", "")]
+    [InlineData("", "", "default: {cpu: 1, memory: 1Gi}")]
+    public void A_pod_that_loses_the_class_Guaranteed_is_warned_and_its_sidecar_has_the_usual_amounts(
+        string annotations, string mesh, string range)
     {
         var policy = new ResourcePolicy([Yaml.To<V1LimitRange>($"spec: {{limits: [{{type: Container, {range}}}]}}")], []);
-        V1Pod pod = Injected(Pod(annotations, Guaranteed), Context(mesh: mesh) with { Policy = policy });
+        InjectionContext context = Context(mesh: mesh) with { Policy = policy };
+        V1Pod pod = Injected(Pod(annotations, Guaranteed), context);
 
-        Assert.Equal(2, pod.Spec.InitContainers.Count);
-        Assert.All(
-            pod.Spec.InitContainers, it => Assert.Equal((expected, expected), (Text(it.Resources.Requests), Text(it.Resources.Limits))));
-        Assert.Null(pod.GetAnnotation(MeshAnnotations.SideEffects));
+        Assert.Equal(AmountsOf(Injected(Pod(annotations), context)), AmountsOf(pod));
+        Assert.Equal(GuaranteedClass.Warning, pod.GetAnnotation(MeshAnnotations.SideEffects));
 
-        static string Text(IDictionary<string, ResourceQuantity> amounts) => $"{amounts["cpu"]} {amounts["memory"]}";
+        static string AmountsOf(V1Pod injected) => PodPatch.ToNode(ProxyOf(injected).Resources).ToJsonString();
     }
 
-    [Fact]
-    public void A_pod_that_leaves_the_class_Guaranteed_by_its_annotations_is_warned() => Assert.Contains(
-        "Guaranteed", Assert.Single(PodInjector.Inject(Pod("sidecar-proxy-cpu-request=20m", Guaranteed), Context()).Warnings));
+    [Theory]
+    [InlineData("sidecar-proxy-cpu-request=1;sidecar-proxy-cpu-limit=1;sidecar-proxy-memory-request=1G;sidecar-proxy-memory-limit=1G", "")]
+    [InlineData("", "resources: {requests: {cpu: 500m, memory: 64Mi}, limits: {cpu: 500m, memory: 64Mi}}")]
+    public void Equal_requests_and_limits_keep_the_class_Guaranteed(string annotations, string mesh)
+    {
+        V1Pod pod = Injected(Pod(annotations, Guaranteed), Context(mesh: mesh));
+
+        Assert.Equal([true, true], pod.Spec.InitContainers.Select(it => GuaranteedClass.Allows(it.Resources)));
+        Assert.Null(pod.GetAnnotation(MeshAnnotations.SideEffects));
+    }
 
     [Theory]
     [InlineData("initContainers: [{name: setup}], " + Guaranteed)]
     [InlineData("containers: [{name: main, resources: {requests: {cpu: 500m}, limits: {cpu: 1, memory: 1Gi}}}]")]
     [InlineData("containers: [{name: main, resources: {limits: {memory: 1Gi}}}]")]
-    public void The_sidecar_of_another_pod_gets_no_limits(string spec) => Assert.Empty(ProxyOf(Injected(Pod("", spec))).Resources.Limits);
+    public void A_pod_of_another_class_is_not_warned(string spec) => Assert.Empty(PodInjector.Inject(Pod("", spec), Context()).Warnings);
 
     private static InjectionContext Context(string spec = "", string mesh = "")
     {
