@@ -35,6 +35,7 @@ public sealed class GatewayMeshTests
         _running = _scene.Add<V1Deployment>("Deployment", "shop/edge-gateway");
         _running.Metadata.Annotations = written.Metadata.Annotations;
         _running.Spec = written.Spec;
+        _scene.Gateway.Status = _scene.Status;
         _model = Model;
     }
 
@@ -85,6 +86,8 @@ public sealed class GatewayMeshTests
         }
 
         Assert.Equal((true, _model), (_scene.Plan.KeepsPods, Model));
+        _scene.Gateway.Status = _scene.Status;
+        Assert.Contains(_scene.Status.Conditions!, it => it is { Type: GatewayMesh.Condition, Reason: "DeploymentFrozen" });
 
         _backend.Status.Phase = "Succeeded";
         Assert.Equal((false, "drill/copy"), (_scene.Plan.KeepsPods, _scene.Plan.Mesh?.Identities.Cluster));
@@ -128,6 +131,17 @@ public sealed class GatewayMeshTests
         _main.Metadata.DeletionTimestamp = Scene.Now;
         _running.SetAnnotation(MeshObjects.IdentitiesAnnotation, json);
         Assert.Null(_scene.Plan.Mesh);
+    }
+
+    [Fact]
+    public void A_record_of_a_cluster_that_the_status_does_not_name_is_ignored()
+    {
+        const string Other = "bank/none";
+        _running.SetAnnotation(MeshObjects.IdentitiesAnnotation, (MeshIdentities.Of(_main) with { Cluster = Other }).ToJson());
+        _running.Spec.Template.Metadata.Annotations[MeshAnnotations.Cluster] = Other;
+        _backend.SetAnnotation(MeshAnnotations.Cluster, Other);
+
+        Assert.Equal((false, "consul/main"), (_scene.Plan.KeepsPods, _scene.Plan.Mesh?.Identities.Cluster));
     }
 
     [Fact]

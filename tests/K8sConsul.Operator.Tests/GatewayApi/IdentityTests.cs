@@ -16,7 +16,8 @@ public sealed class IdentityTests
         scene.Mesh(mesh);
         scene.Gateway.Status = scene.Status;
         V1Condition identity = Assert.Single(scene.Status.Conditions!, condition => condition.Type == Identity);
-        Assert.Equal(("True", "intentions must name this gateway as " + expected), (identity.Status, identity.Message));
+        Assert.Equal("True", identity.Status);
+        Assert.Equal("in the mesh of consul/main, intentions must name this gateway as " + expected, identity.Message);
 
         scene.Mesh("namespaces: [bank]");
         Assert.DoesNotContain(scene.Status.Conditions!, condition => condition.Type == Identity);

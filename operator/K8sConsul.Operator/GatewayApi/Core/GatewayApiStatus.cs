@@ -13,7 +13,6 @@ internal static partial class GatewayApiStatus
     private const string ListenersNotValid = "ListenersNotValid";
     private const string Invalid = "Invalid";
     private const string Pending = "Pending";
-    private const string MeshIdentity = "k8sconsul.io/MeshIdentity";
 
     /// <summary>The limits of the CRDs are 32,768 characters and 16 addresses.</summary>
     private const int MessageLengthMax = 4096;
@@ -190,11 +189,11 @@ internal static partial class GatewayApiStatus
     {
         if (mesh is null)
         {
-            conditions.Remove(MeshIdentity);
+            conditions.Remove(GatewayMesh.Condition);
         }
         else
         {
-            conditions.Set(MeshIdentity, isTrue: true, "InMesh", $"intentions must name this gateway as {mesh.Service}");
+            conditions.Set(GatewayMesh.Condition, isTrue: true, mesh.Layout is null ? "DeploymentFrozen" : "InMesh", mesh.Summary);
         }
     }
 

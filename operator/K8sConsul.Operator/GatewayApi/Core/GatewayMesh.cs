@@ -14,11 +14,17 @@ namespace K8sConsul.Operator.GatewayApi.Core;
 /// <param name="AgentIp">The cluster IP of the Service that leads to a node's agent.</param>
 internal sealed record GatewayMesh(ClusterLayout? Layout, MeshIdentities Identities, string Service, string? AgentIp)
 {
+    /// <summary>The Gateway's condition whose message is <see cref="Summary"/>.</summary>
+    public const string Condition = "k8sconsul.io/MeshIdentity";
+
     /// <summary>On the Deployment. It tells a cluster from its successor of the same name.</summary>
     private const string UidAnnotation = "k8sconsul.io/mesh-cluster-uid";
 
     /// <summary>That of the ConsulCluster.</summary>
     public string Namespace => Identities.Cluster.Split('/')[0];
+
+    public string Summary => $"{SummaryPrefix(Identities.Cluster)}intentions must name this gateway as {Service}"
+        + (Layout is null ? ". That mesh takes no new pods, so changes to the gateway's Deployment wait" : "");
 
     /// <param name="whyNone">Why the result is null.</param>
     public static GatewayMesh? Of(KubeGateway gateway, GatewayApiInput input, out string whyNone)
@@ -72,6 +78,12 @@ internal sealed record GatewayMesh(ClusterLayout? Layout, MeshIdentities Identit
             : MeshChoice.Of(gateway.Metadata, covering, input.Claims);
     }
 
+    private static string SummaryPrefix(string cluster) => $"in the mesh of {cluster}, ";
+
+    /// <summary>Tenants can edit the Deployment, but not the status. A mesh's namespace decides what the gateway may read.</summary>
+    private static bool WasReportedIn(KubeGateway gateway, string cluster) => gateway.Status?.Conditions?.Any(
+        it => it.Type == Condition && it.Message?.StartsWith(SummaryPrefix(cluster), StringComparison.Ordinal) == true) == true;
+
     private static bool IsReady(ConsulCluster cluster) =>
         cluster.Status?.Conditions?.Any(condition => condition is { Type: "MeshReady", Status: "True" }) == true;
 
@@ -93,7 +105,7 @@ internal sealed record GatewayMesh(ClusterLayout? Layout, MeshIdentities Identit
             return null;
         }
 
-        if (RecordedIn(running) is not { } identities || identities.Cluster != joined
+        if (RecordedIn(running) is not { } identities || identities.Cluster != joined || !WasReportedIn(gateway, joined)
             || !MeshChoice.Allows(gateway.Metadata, joined) || WhyDenied(gateway, identities) is not null)
         {
             return null;
