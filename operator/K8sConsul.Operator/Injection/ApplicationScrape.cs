@@ -10,6 +10,8 @@ internal sealed record ApplicationScrape(int? Port, string Path, bool UsesTls)
 {
     public const string Prefix = "prometheus.io/";
 
+    private const string ParameterPrefix = Prefix + "param_";
+
     /// <summary>Null if the proxy can read the metrics at <see cref="Url"/>.</summary>
     public string? WhyUnreadable => this switch
     {
@@ -29,6 +31,15 @@ internal sealed record ApplicationScrape(int? Port, string Path, bool UsesTls)
         }
 
         string path = pod.GetAnnotation(Prefix + "path") is { Length: > 0 } given ? "/" + given.TrimStart('/') : "/metrics";
+        foreach ((string name, string value) in pod.Annotations().OrderBy(one => one.Key, StringComparer.Ordinal))
+        {
+            if (name.StartsWith(ParameterPrefix, StringComparison.Ordinal))
+            {
+                char separator = path.Contains('?', StringComparison.Ordinal) ? '&' : '?';
+                path += $"{separator}{Uri.EscapeDataString(name[ParameterPrefix.Length..])}={Uri.EscapeDataString(value)}";
+            }
+        }
+
         return new ApplicationScrape(PortOf(pod), path, UsesTls: pod.GetAnnotation(Prefix + "scheme") == "https");
     }
 

@@ -28,7 +28,7 @@ internal sealed class SidecarMetrics
         {
             Endpoint = (annotations.Port("prometheus-scrape-port") ?? DefaultPort, PathOf("prometheus-scrape-path"));
             cutOff = cutOff?.Port == Endpoint.Value.Port ? null : cutOff;
-            MergedUrl = MergedUrlOf(mesh, cutOff);
+            MergedUrl = MergedUrlOf(mesh, cutOff, isAutomatic: isEnabled is null && !byDefault);
         }
 
         // The cluster's default does not take the scrape away from an application that has its own.
@@ -50,12 +50,18 @@ internal sealed class SidecarMetrics
 
     public string? Warning { get; }
 
-    private string? MergedUrlOf(MeshPod mesh, ApplicationScrape? cutOff)
+    /// <param name="isAutomatic">The proxy serves metrics only because it cuts off those of the application.</param>
+    private string? MergedUrlOf(MeshPod mesh, ApplicationScrape? cutOff, bool isAutomatic)
     {
         bool? isRequested = _annotations.Bool(Merging);
         if (isRequested != true)
         {
             return isRequested is null && cutOff is { WhyUnreadable: null } ? cutOff.Url : null;
+        }
+
+        if (isAutomatic && _annotations.Port(ServicePort) is null)
+        {
+            return cutOff?.Url;
         }
 
         int port = _annotations.Port(ServicePort) ?? mesh.Services[0].Port;

@@ -17,6 +17,7 @@ public sealed class SideEffectTests
     [Theory]
     [InlineData(Scrape, "20200", "9100/metrics")]
     [InlineData(Scrape + ";prometheus.io/path=stats?a=$(B)", "20200", "9100/stats?a=$$(B)")]
+    [InlineData(Scrape + ";prometheus.io/param_z=a&b;prometheus.io/param_format=text", "20200", "9100/metrics?format=text&z=a%26b")]
     [InlineData(Scrape + ";prometheus-scrape-port=9102", "9102", "9100/metrics")]
     [InlineData(Scrape + ";transparent-proxy=false;enable-metrics=true", "20200", "9100/metrics")]
     [InlineData(Scrape + ";enable-metrics-merging=true;service-metrics-port=81", "20200", "81/metrics")]
@@ -36,6 +37,16 @@ public sealed class SideEffectTests
             Assert.Equal(merged, ProxyOf(pod).Command.SingleOrDefault(flag => flag.StartsWith(Flag))?[Flag.Length..]);
             Assert.Null(pod.GetAnnotation(MeshAnnotations.SideEffects));
         }
+    }
+
+    [Theory]
+    [InlineData("false", Main, 9100)]
+    [InlineData("false", "containers: [{name: main}]", 9100)]
+    [InlineData("true", Main, 80)]
+    public void Merging_reads_the_port_of_the_service_only_if_metrics_are_turned_on(string hasMetrics, string spec, int port)
+    {
+        V1Pod pod = Injected(Pod(Scrape + ";enable-metrics-merging=true", spec), Context($"metrics: {{enabled: {hasMetrics}}}"));
+        Assert.Contains($"-merge-metrics-url=http://127.0.0.1:{port}/metrics", ProxyOf(pod).Command);
     }
 
     [Fact]
