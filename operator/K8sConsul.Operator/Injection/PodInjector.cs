@@ -82,14 +82,22 @@ internal sealed class PodInjector
             InsertSidecar();
         }
 
-        // A copy without the init containers of its original still has the volume.
-        if (_pod.Spec.Volumes?.Any(volume => volume.Name == AgentConnection.VolumeName) != true)
-        {
-            _patch.Insert("/spec/volumes", _pod.Spec.Volumes, [_containers.Volume()]);
-        }
-
+        AddVolume();
         IReadOnlyList<string> warnings = RecordWarnings();
         return new InjectionResult(_patch.ToJson(), warnings);
+    }
+
+    /// <summary>A copy without the init containers of its original still has the volume, perhaps that of another cluster.</summary>
+    private void AddVolume()
+    {
+        const string Volumes = "/spec/volumes";
+        int index = _pod.Spec.Volumes?.ToList().FindIndex(volume => volume.Name == AgentConnection.VolumeName) ?? -1;
+        if (index >= 0)
+        {
+            _patch.Remove($"{Volumes}/{index}");
+        }
+
+        _patch.Insert(Volumes, _pod.Spec.Volumes, [_containers.Volume()]);
     }
 
     /// <summary>Nobody sees admission warnings for the pods of a controller, so the registrator makes Events of the annotations.</summary>

@@ -22,6 +22,8 @@ internal sealed class PodPatch
     public void Move(string from, string path) =>
         _operations.Add((JsonNode)new JsonObject { ["op"] = "move", ["from"] = from, ["path"] = path });
 
+    public void Remove(string path) => _operations.Add((JsonNode)new JsonObject { ["op"] = "remove", ["path"] = path });
+
     public void Set(string path, JsonNode? value) =>
         _operations.Add((JsonNode)new JsonObject { ["op"] = "add", ["path"] = path, ["value"] = value });
 

@@ -6,7 +6,7 @@ using K8sConsul.Operator.Injection;
 
 namespace K8sConsul.Operator.Tests.Injection;
 
-/// <summary>Applies the operations "add" and "move". In <see cref="WebhookTests"/> the API server does that.</summary>
+/// <summary>Applies the operations "add", "move" and "remove". In <see cref="WebhookTests"/> the API server does that.</summary>
 internal static class JsonPatch
 {
     public static V1Pod Apply(V1Pod pod, string patch)
@@ -23,7 +23,11 @@ internal static class JsonPatch
             }
 
             (JsonNode parent, string key) = Locate(root, (string)operation["path"]!);
-            if (parent is JsonArray list)
+            if ((string?)operation["op"] == "remove")
+            {
+                parent.AsArray().RemoveAt(Number(key));
+            }
+            else if (parent is JsonArray list)
             {
                 list.Insert(key == "-" ? list.Count : Number(key), value);
             }

@@ -59,7 +59,8 @@ public sealed class PodCopiesTests
     {
         V1Pod copy = CopyOf(Injected(Original(), _context));
         copy.Spec.InitContainers = null;
-        Assert.Single(Injected(copy, _context).Spec.Volumes);
+        copy.Spec.Volumes[0] = new V1Volume { Name = AgentConnection.VolumeName, EmptyDir = new() };
+        Assert.NotNull(Assert.Single(Injected(copy, _context).Spec.Volumes).Projected);
     }
 
     [Theory]
