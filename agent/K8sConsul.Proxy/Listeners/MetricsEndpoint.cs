@@ -39,7 +39,7 @@ internal static class MetricsEndpoint
         client.DefaultRequestHeaders.Add("Accept", "text/plain; version=0.0.4");
         try
         {
-            byte[] text = await client.GetByteArrayAsync(application, cancellationToken);
+            byte[] text = await ReadAsync(client, application, cancellationToken);
             runtime.Metrics.MergeUp.Set(1);
             return text is [] or [.., (byte)'\n'] ? text : [.. text, (byte)'\n'];
         }
@@ -49,5 +49,20 @@ internal static class MetricsEndpoint
             runtime.Logger.MergeFailed(failure.Message);
             return [];
         }
+    }
+
+    /// <summary>Follows only a redirect that adds or removes a final slash. Another could publish any page of the application.</summary>
+    private static async Task<byte[]> ReadAsync(HttpClient client, Uri application, CancellationToken cancellationToken)
+    {
+        using HttpResponseMessage response = await client.GetAsync(application, cancellationToken);
+        if ((int)response.StatusCode is >= 300 and < 400 && response.Headers.Location is { } location
+            && Uri.TryCreate(application, location, out Uri? target) && PageOf(target) == PageOf(application))
+        {
+            return await client.GetByteArrayAsync(new Uri(target.GetLeftPart(UriPartial.Path) + application.Query), cancellationToken);
+        }
+
+        return await response.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync(cancellationToken);
+
+        static string PageOf(Uri url) => url.GetLeftPart(UriPartial.Path).TrimEnd('/');
     }
 }
