@@ -8,6 +8,8 @@ namespace K8sConsul.Cli.Commands.Proxy;
 /// <param name="netns">Null for the namespace of this process.</param>
 internal sealed class Iptables(NetworkNamespace? netns, Terminal terminal)
 {
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
+
     /// <exception cref="IOException">No backend took the rules.</exception>
     public async Task ApplyAsync(RedirectRules rules)
     {
@@ -40,8 +42,11 @@ internal sealed class Iptables(NetworkNamespace? netns, Terminal terminal)
         {
             try
             {
-                string current = await RunAsync($"{backend}-save", "--table=nat", string.Empty);
-                await RunAsync($"{backend}-restore", "--noflush", rules.Render(family, current));
+                string current = await RunAsync($"{backend}-save", ["--table=nat"], string.Empty);
+
+                // Older releases take the node's lock whatever the environment says. Those without the suffix may lack the option.
+                string[] options = backend == $"{tool}-legacy" ? ["--noflush", "--wait=5"] : ["--noflush"];
+                await RunAsync($"{backend}-restore", options, rules.Render(family, current));
                 return;
             }
             catch (IOException failure)
@@ -53,15 +58,18 @@ internal sealed class Iptables(NetworkNamespace? netns, Terminal terminal)
         throw new IOException(string.Join("; ", errors));
     }
 
-    private Task<string> RunAsync(string name, string argument, string text)
+    private async Task<string> RunAsync(string name, string[] options, string text)
     {
         string path = Programs.LookUp(name) ?? Array.Find([$"/usr/sbin/{name}", $"/sbin/{name}"], File.Exists)
             ?? throw new IOException($"{name} is not installed");
 
         // The legacy backend creates its lock file, which fails in a read-only container. Without the file nobody holds the lock.
-        IReadOnlyList<string> environment = File.Exists("/run/xtables.lock")
+        // In another namespace, the lock of this one protects nothing.
+        IReadOnlyList<string> environment = netns is null && File.Exists("/run/xtables.lock")
             ? SpawnRequest.OwnEnvironment()
             : SpawnRequest.OwnEnvironmentWith("XTABLES_LOCKFILE", "/dev/null");
-        return ProgramOutput.ReadAsync(new SpawnRequest([path, argument]) { Environment = environment }, text, netns);
+        using var timeout = new CancellationTokenSource(_timeout, terminal.Clock);
+        var request = new SpawnRequest([path, .. options]) { Environment = environment };
+        return await ProgramOutput.ReadAsync(request, text, netns, timeout.Token);
     }
 }
