@@ -47,6 +47,12 @@ spec:
         - name: cni
           {{- include "consul.cniContainer" . | nindent 10 }}
           command: [consul-cni, run, "-bin-dir={{ $values.binDir }}", "-conf-dir=/host{{ $values.confDir }}", -netns-dir=/host/netns]
+          # A pod gets its rules from the chained plugin, or from this container if that sees its network namespace.
+          readinessProbe:
+            exec:
+              command: [sh, -c, 'grep -qs k8sconsul-cni "$0"/*.conflist || ls "$1" | grep -q .', "/host{{ $values.confDir }}", /host/netns]
+            periodSeconds: 5
+            timeoutSeconds: 5
           volumeMounts:
             - {name: bin, mountPath: {{ quote $values.binDir }}, readOnly: true}
             - {name: conf, mountPath: "/host{{ $values.confDir }}"}
