@@ -128,13 +128,18 @@ public sealed class KeyAndQueryResourceTests(SelfServiceInstallation consul)
     {
         Team team = await consul.TeamAsync("team-heavy");
         await PutAsync("team-heavy/large", new string('v', 300_000));
-        await team.ApplyAsync("Keys", "out", "{prefix: NS/, mode: Mirror}");
-        await team.ExpectAsync("Keys", "out", "TooLarge");
+        await ApplyAsync("out", "{prefix: NS/, mode: Mirror}", "TooLarge");
+        await ApplyAsync("in", "{prefix: NS/, data: {a: b}}", "Synced");
 
-        // Of two successive reconciles, one may come after the pause.
-        RequestLog.Request[] requests = [.. await consul.NextReconcileAsync(), .. await consul.NextReconcileAsync()];
+        Assert.Single(consul.Requests.Requests, request => request.Path.Contains("/kv/team-heavy/?", StringComparison.Ordinal));
         await team.DeleteAsync("Keys", "out");
-        Assert.InRange(requests.Count(request => request.Path.Contains("/kv/team-heavy/", StringComparison.Ordinal)), 0, 1);
+
+        // The controller's clock stands still, so the pause does not end.
+        async Task ApplyAsync(string name, string spec, string reason)
+        {
+            await team.ApplyAsync("Keys", name, spec);
+            await Eventually.TrueAsync($"{name} is {reason}", async () => (await team.ConditionAsync("Keys", name))?.Reason == reason);
+        }
     }
 
     [Fact]
