@@ -145,7 +145,7 @@ public sealed class KubeApiServer : IAsyncDisposable
             $"--etcd-servers={etcd}", "--bind-address=127.0.0.1", $"--secure-port={_port}",
             "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/16",
             $"--tls-cert-file={CertificateFile}", $"--tls-private-key-file={KeyFile}",
-            $"--token-auth-file={tokenFile}", "--authorization-mode=RBAC",
+            $"--token-auth-file={tokenFile}", "--authorization-mode=RBAC", "--allow-privileged",
             $"--service-account-key-file={KeyFile}", $"--service-account-signing-key-file={KeyFile}",
             "--service-account-issuer=https://kubernetes.default.svc",
 

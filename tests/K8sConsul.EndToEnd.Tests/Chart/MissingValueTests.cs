@@ -41,6 +41,7 @@ public sealed class MissingValueTests : IAsyncLifetime
     [Theory]
     [InlineData("global.name=mine", "global.name=mine")]
     [InlineData("global.datacenter=dc2", "global.datacenter=dc2\n")]
+    [InlineData("cni.enabled=true", "cni.enabled=true")]
     [InlineData("server.bootstrapExpect=3", "server.replicas=3")]
     [InlineData("cluster.create=true,cluster.spec.acl.enabled=true", "global.acls.manageSystemACLs=true")]
     [InlineData("global.gossipEncryption.secretName=a,global.gossipEncryption.secretKey=b", "global.gossipEncryption.secretName=a")]
