@@ -26,7 +26,7 @@ internal sealed partial class AuthorityConfigMaps(KubeApi api, ILogger logger)
         }
     }
 
-    /// <summary>A ConfigMap that cannot be read keeps its last content. Without one, it is unusable if the read is forbidden.</summary>
+    /// <summary>A ConfigMap that cannot be read keeps its last content. A forbidden read is reported as its error.</summary>
     /// <returns>Whether the result of <see cref="Snapshot"/> may have changed.</returns>
     public async Task<bool> ReadAsync(ObjectKey key, CancellationToken cancellationToken)
     {
@@ -35,7 +35,7 @@ internal sealed partial class AuthorityConfigMaps(KubeApi api, ILogger logger)
             V1ConfigMap? map = await api.GetReferencedAsync(KubeResources.ConfigMaps, key, cancellationToken);
             string? version = map?.ResourceVersion();
             if (_read.TryGetValue(key, out (string? Version, AuthorityBundle Bundle) known)
-                && known.Version == version && known.Bundle != AuthorityBundle.Unreadable)
+                && known.Version == version && !known.Bundle.IsUnreadable)
             {
                 return false;
             }
@@ -43,11 +43,18 @@ internal sealed partial class AuthorityConfigMaps(KubeApi api, ILogger logger)
             _read[key] = (version, AuthorityBundle.Of(map));
             return true;
         }
+        catch (KubeApiException failure) when (failure.IsForbidden)
+        {
+            LogUnreadable(key, failure.Message);
+            AuthorityBundle? before = _read.GetValueOrDefault(key).Bundle;
+            _read[key] = (null, AuthorityBundle.Unreadable(before));
+            return before is not { IsUnreadable: true };
+        }
         catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
         {
-            // An unknown ConfigMap holds back its Gateways. That is right only during an outage, which passes by itself.
+            // An unknown ConfigMap holds back its Gateways. That is right during an outage, which passes by itself.
             LogUnreadable(key, failure.Message);
-            return failure is KubeApiException { IsForbidden: true } && _read.TryAdd(key, (null, AuthorityBundle.Unreadable));
+            return false;
         }
     }
 

@@ -122,6 +122,25 @@ public sealed class UnreadableObjectTests : IAsyncLifetime
         Assert.Equal("does not exist", maps.Snapshot()[_key].Error);
     }
 
+    [Fact]
+    public async Task A_known_ConfigMap_that_becomes_forbidden_is_reported_and_keeps_its_certificates()
+    {
+        string certificate = _scene.Authority("bank/tls");
+        var map = new V1ConfigMap
+        {
+            Metadata = new() { NamespaceProperty = _key.Namespace, Name = _key.Name },
+            Data = new Dictionary<string, string>(StringComparer.Ordinal) { ["ca.crt"] = certificate },
+        };
+        await _server.Api.ApplyAsync(KubeResources.ConfigMaps, map, default);
+        var maps = new AuthorityConfigMaps(_server.Api, new CollectingLogger<UnreadableObjectTests>());
+        await maps.ReadAsync(_key, default);
+
+        _server.Failures["/api/v1/namespaces/bank/configmaps/tls"] = HttpStatusCode.Forbidden;
+        Assert.True(await maps.ReadAsync(_key, default));
+        AuthorityBundle bundle = maps.Snapshot()[_key];
+        Assert.Equal((certificate, "cannot be read by the operator"), (bundle.Certificates, bundle.Error));
+    }
+
     private void RestartOperator()
     {
         var time = new ManualTime(new DateTimeOffset(Scene.Now));

@@ -15,7 +15,11 @@ internal sealed record AuthorityBundle(string Certificates, string? Error)
     /// <summary>Enough for a bundle of the public roots.</summary>
     private const int EntryLengthMax = 256 * 1024;
 
-    public static AuthorityBundle Unreadable { get; } = Unusable("cannot be read by the operator");
+    public bool IsUnreadable { get; private init; }
+
+    /// <param name="known">The last content, whose certificates stay in use. Null if there is none.</param>
+    public static AuthorityBundle Unreadable(AuthorityBundle? known) =>
+        new(known?.Certificates ?? "", "cannot be read by the operator") { IsUnreadable = true };
 
     /// <param name="map">Null if it does not exist.</param>
     public static AuthorityBundle Of(V1ConfigMap? map)
