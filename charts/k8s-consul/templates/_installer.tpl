@@ -58,6 +58,17 @@ args:
         *) refused ;;
       esac
     }
+    cluster_has() {
+      [ "$(answer "$cluster")" = 200 ] && jq -e "$1" /tmp/answer >/dev/null
+    }
+    is_ours='.metadata | .annotations["k8sconsul.io/values"] and (.deletionTimestamp | not)'
+    patch_installer() {
+      [ "$(answer -X PATCH -H 'Content-Type: application/merge-patch+json' -d "$1" "$installer")" = 200 ]
+    }
+    # Makes the cluster in the last answer the installer's owner.
+    own_installer() {
+      patch_installer "$(jq -c '{metadata: {ownerReferences: [{apiVersion, kind, name: .metadata.name, uid: .metadata.uid}]}}' /tmp/answer)"
+    }
     # The API server needs a moment to serve a kind that this release has just installed.
     for _ in $(seq 60); do
       [ "$(answer "${cluster%/*}?limit=1")" = 200 ] && break
@@ -71,26 +82,32 @@ volumeMounts:
   - {name: temporary, mountPath: /tmp}
 {{- end -}}
 
+{{- /* A backup tool restores the installer without its owner. The operator must start even if it cannot repair that. */ -}}
+{{- define "consul.operatorScript" -}}
+apply
+if cluster_has "$is_ours"; then
+  own_installer || echo "The installer's owner is unchanged: $(cat /tmp/answer)"
+fi
+{{- end -}}
+
 {{- define "consul.installerScript" -}}
-cluster_has() {
-  [ "$(answer "$cluster")" = 200 ] && jq -e "$1" /tmp/answer >/dev/null
-}
-patch_installer() {
-  [ "$(answer -X PATCH -H 'Content-Type: application/merge-patch+json' -d "$1" "$installer")" = 200 ] || refused
-}
 while cluster_has .metadata.deletionTimestamp; do
   sleep 2
 done
 apply
 [ "$(answer "$cluster")" = 200 ] || refused
-if jq -e '.metadata.annotations["k8sconsul.io/values"]' /tmp/answer >/dev/null; then
-  patch_installer "$(jq -c '{metadata: {ownerReferences: [{apiVersion, kind, name: .metadata.name, uid: .metadata.uid}]}}' /tmp/answer)"
+if jq -e "$is_ours" /tmp/answer >/dev/null; then
+  created=$(jq .metadata.creationTimestamp /tmp/answer)
+  own_installer || refused
   {{- if and .Release.IsInstall .Values.operator.replicas }}
-  echo "Waiting until the ConsulCluster {{ .Consul.cluster.name }} is ready."
-  until cluster_has 'any(.status.conditions[]?; .type == "Ready" and .status == "True")'; do
-    sleep 2
-  done
+  # "helm template" calls every revision an installation, so a cluster that is older than its installer is not waited for.
+  if jq -e ".metadata.creationTimestamp <= $created" /tmp/answer >/dev/null; then
+    echo "Waiting until the ConsulCluster {{ .Consul.cluster.name }} is ready."
+    until cluster_has 'any(.status.conditions[]?; .type == "Ready" and .status == "True")'; do
+      sleep 2
+    done
+  fi
   {{- end }}
 fi
-patch_installer '{"spec": {"replicas": 0}}'
+patch_installer '{"spec": {"replicas": 0}}' || refused
 {{- end -}}

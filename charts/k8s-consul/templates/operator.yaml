@@ -37,7 +37,7 @@ spec:
                     {{- include "consul.selectorLabels" $meta | nindent 20 }}
       {{- if .Consul.create }}
       initContainers:
-        - {{ include "consul.clusterContainer" (list . (include "consul.usualInstaller" .) "apply") | indent 10 | trim }}
+        - {{ include "consul.clusterContainer" (list . (include "consul.usualInstaller" .) (include "consul.operatorScript" .)) | indent 10 | trim }}
       {{- end }}
       containers:
         - name: operator

@@ -89,6 +89,15 @@ public sealed class InstallerTests : IAsyncLifetime
         Assert.Empty(await GetAsync(Cluster, ".metadata.uid"));
     }
 
+    [Fact]
+    public async Task The_operator_gives_a_restored_installer_its_owner_again()
+    {
+        await _server.ApplyAsync(_namespace, _installed.ClusterYaml());
+        await StartPodAsync(_installed.Operator);
+        string owner = await GetAsync("deployment/" + Installer, ".metadata.ownerReferences[0].uid");
+        Assert.Equal(await GetAsync(Cluster, ".metadata.uid"), owner);
+    }
+
     private Charts Deploy() => Charts.Deploy(_server, _namespace, "--set", "crds.install=false,server.replicas=1");
 
     private Task<string> GetAsync(string name, string field) =>
