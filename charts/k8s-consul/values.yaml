@@ -43,8 +43,8 @@ operator:
   priorityClassName: ""
   # Whether a drain of nodes evicts only one of several replicas at a time.
   disruptionBudget: true
-  # Limits the operator and the registrators to these namespaces, with Roles instead of a ClusterRole. They must exist. Empty: all.
-  watchNamespaces: []
+  # Limits the operator and the registrators to these namespaces, with Roles instead of a ClusterRole. They must exist. null or []: all.
+  watchNamespaces: null
   # With watchNamespaces: adds the Role in kube-system that "dns.forwarding: manage" needs.
   manageClusterDns: false
 
@@ -270,7 +270,7 @@ ui:
 
 # Syncs Kubernetes Services and Consul's services in both directions: see docs/guides/service-sync.md.
 syncCatalog:
-  enabled: false
+  enabled: null
   # One holds the Lease, and the others stand by.
   replicas: 1
   # Changes are written at once. This is the time between full comparisons.
@@ -325,13 +325,14 @@ connectInject:
   default: null
   # Limits "default" to the namespaces with these labels: a label selector, as a map or as a string of YAML.
   namespaceSelector: null
-  k8sAllowNamespaces: ["*"]
+  # The namespaces that can join the mesh. null: all, as with ["*"].
+  k8sAllowNamespaces: null
   # Removed from a list of allowed namespaces. kube-system and kube-public are never in the mesh.
   k8sDenyNamespaces: []
   # Here a service is named after its service account. Elsewhere it is ACCOUNT--NAMESPACE.
   defaultNamespace: default
   # Plain names for other namespaces: [{namespace: shop, services: [web, api]}].
-  identities: []
+  identities: null
   transparentProxy:
     # Redirects all TCP traffic of a pod through its proxy, which needs NET_ADMIN or cni.enabled.
     # null: off, with a warning, since HashiCorp's default is true.
@@ -436,9 +437,8 @@ terminatingGateways:
     nodeSelector: null
     annotations: null
     priorityClassName: ""
-  # Each can override the defaults.
-  gateways:
-    - name: terminating-gateway
+  # Each can override the defaults. null: [{name: terminating-gateway}].
+  gateways: null
 
 # Through these, others call the mesh. An IngressGateway resource of the same name defines the listeners.
 ingressGateways:
@@ -465,9 +465,8 @@ ingressGateways:
     nodeSelector: null
     annotations: null
     priorityClassName: ""
-  # Each can override the defaults.
-  gateways:
-    - name: ingress-gateway
+  # Each can override the defaults. null: [{name: ingress-gateway}].
+  gateways: null
 
 # Limits who can connect to servers and agents. Each list holds peers, as in the "from" of a NetworkPolicy.
 networkPolicy:
@@ -487,8 +486,8 @@ dns:
   clusterIP: null
   annotations: null
   # How the cluster's own DNS learns of the domain. manage: the operator adds a block to CoreDNS's Corefile, and removes it with the cluster.
-  # instructions: the status of the ConsulCluster says what to add. off: nothing.
-  forwarding: instructions
+  # instructions: the status of the ConsulCluster says what to add. off: nothing. null: instructions.
+  forwarding: null
 
 # Joins the datacenter with others: spec.federation of the ConsulCluster, such as {expose: NodePort, join: ["192.0.2.10:30802"]}.
 federation: {}

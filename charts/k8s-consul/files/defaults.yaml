@@ -22,7 +22,7 @@ operator:
   priority: null
   priorityClassName: ""
   disruptionBudget: true
-  watchNamespaces: []
+  watchNamespaces: null
   manageClusterDns: false
 global:
   enabled: true
@@ -155,7 +155,7 @@ ui:
     tls: []
     annotations: null
 syncCatalog:
-  enabled: false
+  enabled: null
   replicas: 1
   consulWriteInterval: 30s
   clusterId: null
@@ -191,10 +191,10 @@ connectInject:
   enabled: null
   default: null
   namespaceSelector: null
-  k8sAllowNamespaces: ["*"]
+  k8sAllowNamespaces: null
   k8sDenyNamespaces: []
   defaultNamespace: default
-  identities: []
+  identities: null
   transparentProxy:
     defaultEnabled: null
   sidecarProxy:
@@ -265,8 +265,7 @@ terminatingGateways:
     nodeSelector: null
     annotations: null
     priorityClassName: ""
-  gateways:
-    - name: terminating-gateway
+  gateways: null
 ingressGateways:
   enabled: null
   logLevel: ""
@@ -288,8 +287,7 @@ ingressGateways:
     nodeSelector: null
     annotations: null
     priorityClassName: ""
-  gateways:
-    - name: ingress-gateway
+  gateways: null
 networkPolicy:
   enabled: null
   apiFrom: [{podSelector: {}}]
@@ -300,7 +298,7 @@ dns:
   type: ClusterIP
   clusterIP: null
   annotations: null
-  forwarding: instructions
+  forwarding: null
 federation: {}
 externalChecks: {}
 monitoring:

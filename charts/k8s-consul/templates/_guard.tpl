@@ -8,11 +8,7 @@ runs. They fail while Helm renders, so nothing is changed. Without a connection 
   {{- $root := first . -}}
   {{- $given := dict -}}
   {{- range $row := $root.Files.Get "files/guarded.yaml" | fromYamlArray -}}
-    {{- range $path := compact (list $row.value $row.also) -}}
-      {{- if not (hasKey $given $path) -}}
-        {{- $_ := set $given $path (ne (include "consul.at" (list $root.Values $path)) "null") -}}
-      {{- end -}}
-    {{- end -}}
+    {{- $_ := set $given $row.value (ne (include "consul.at" (list $root.Values $row.value)) "null") -}}
     {{- if hasKey $row "default" -}}
       {{- $default := $row.default -}}
       {{- range splitList "." $row.value | reverse }}{{ $default = dict . $default }}{{ end -}}
@@ -33,6 +29,20 @@ runs. They fail while Helm renders, so nothing is changed. Without a connection 
   {{- toJson $found.value -}}
 {{- end -}}
 
+{{- /* For "if". Takes JSON. */ -}}
+{{- define "consul.isOn" -}}
+  {{- if not (has . (list "null" "false" `"off"` `""` "[]")) }}true{{ end -}}
+{{- end -}}
+
+{{- /* For the annotation k8sconsul.io/enabled: the guarded values outside of the spec that are on. */ -}}
+{{- define "consul.enabledValues" -}}
+  {{- $paths := list -}}
+  {{- range .Files.Get "files/guarded.yaml" | fromYamlArray -}}
+    {{- if and .effect (include "consul.at" (list $.Values .value) | include "consul.isOn") }}{{ $paths = append $paths .value }}{{ end -}}
+  {{- end -}}
+  {{- join "," $paths -}}
+{{- end -}}
+
 {{- define "consul.guard" -}}
   {{- if .Consul.create }}{{ include "consul.guardSpec" . }}{{ end -}}
 
@@ -45,24 +55,33 @@ runs. They fail while Helm renders, so nothing is changed. Without a connection 
     {{- $isReleased := eq (toString $.Values.cluster.create) "false" -}}
     {{- if and $former (ne $former (include "consul.fullname" $)) (not $.Values.global.name) (not $isReleased) -}}
       {{- $effect := print "abandon the cluster " $former -}}
-      {{- include "consul.refuseMissing" (list $ "global.name" $effect $former "cluster.create=false") -}}
+      {{- include "consul.refuseMissing" (list $ "global.name" $effect (toJson $former) "cluster.create=false") -}}
     {{- end -}}
 
-    {{- $cluster := $.Consul.cluster | default (dict "name" $former "namespace" $.Release.Namespace) -}}
-    {{- if and $cluster.name (not (get $.Consul.given "networkPolicy.enabled")) -}}
-      {{- $policy := lookup "networking.k8s.io/v1" "NetworkPolicy" $cluster.namespace $cluster.name -}}
-      {{- if and $policy (not (include "consul.isForeign" (list $ $policy))) -}}
-        {{- include "consul.refuseMissing" (list $ "networkPolicy.enabled" "delete the NetworkPolicy" "true" "false") -}}
+    {{- $enabled := include "consul.formerEnabledValues" (list $ . $former) | splitList "," -}}
+    {{- range $.Files.Get "files/guarded.yaml" | fromYamlArray -}}
+      {{- if and (has .value $enabled) (not (get $.Consul.given .value)) -}}
+        {{- include "consul.refuseMissing" (list $ .value .effect (kindIs "bool" .default | ternary "true" "[]") (toJson .default)) -}}
       {{- end -}}
     {{- end -}}
+  {{- end -}}
+{{- end -}}
 
-    {{- $runsGateways := contains `"OPERATOR_GATEWAY_API"` (toJson .spec.template.spec.containers) -}}
-    {{- if and $runsGateways (not (get $.Consul.given "gatewayApi.enabled")) -}}
-      {{- include "consul.refuseMissing" (list $ "gatewayApi.enabled" "leave all Gateways without updates" "true" "false") -}}
-    {{- end -}}
-
-    {{- if and (contains `"OPERATOR_CNI"` (toJson .spec.template.spec.containers)) (not (get $.Consul.given "cni.enabled")) -}}
-      {{- include "consul.refuseMissing" (list $ "cni.enabled" "take the CNI plugin from running pods" "true" "false") -}}
+{{- /* Takes the root, the operator's Deployment and the name of its cluster. Up to chart 2.1, only the objects themselves tell. */ -}}
+{{- define "consul.formerEnabledValues" -}}
+  {{- $root := first . -}}
+  {{- $operator := index . 1 -}}
+  {{- $annotations := dig "metadata" "annotations" dict $operator -}}
+  {{- if hasKey $annotations "k8sconsul.io/enabled" -}}
+    {{- get $annotations "k8sconsul.io/enabled" -}}
+  {{- else -}}
+    {{- $containers := toJson $operator.spec.template.spec.containers -}}
+    {{- if contains "OPERATOR_GATEWAY_API" $containers }}gatewayApi.enabled,{{ end -}}
+    {{- if contains "--watch-namespaces=" $containers }}operator.watchNamespaces,{{ end -}}
+    {{- with last . -}}
+      {{- $policy := lookup "networking.k8s.io/v1" "NetworkPolicy" $root.Release.Namespace . -}}
+      {{- if and $policy (not (include "consul.isForeign" (list $root $policy))) }}networkPolicy.enabled,{{ end -}}
+      {{- if lookup "apps/v1" "Deployment" $root.Release.Namespace (print . "-sync-catalog") }}syncCatalog.enabled{{ end -}}
     {{- end -}}
   {{- end -}}
 {{- end -}}
@@ -72,27 +91,46 @@ runs. They fail while Helm renders, so nothing is changed. Without a connection 
   {{- $live := include "consul.liveCluster" . | fromJson -}}
   {{- if ne (dig "metadata" "annotations" "k8sconsul.io/values" "" $live) (include "consul.specHash" .) -}}
     {{- $former := include "consul.formerSpec" . | fromJson -}}
-    {{- $off := list "null" "false" `"off"` "[]" -}}
     {{- $turnedOff := list -}}
     {{- range $row := .Files.Get "files/guarded.yaml" | fromYamlArray -}}
-      {{- if and $row.field (not (has $row.under $turnedOff)) -}}
+      {{- if has $row.under $turnedOff -}}
+        {{- $turnedOff = append $turnedOff $row.value -}}
+      {{- else if $row.field -}}
         {{- $after := include "consul.at" (list $.Consul.spec $row.field) -}}
         {{- $before := include "consul.at" (list (and (ne $after "null") $live.spec | default $former) $row.field) -}}
         {{- $isInSpec := ne (include "consul.at" (list $.Values.cluster.spec $row.field)) "null" -}}
-        {{- if or $isInSpec (get $.Consul.given $row.value) (get $.Consul.given ($row.also | default "")) -}}
-          {{- if has $after $off }}{{ $turnedOff = append $turnedOff $row.value }}{{ end -}}
-        {{- else if or (has $before $off) (eq $before $after) -}}
-        {{- else if not $row.loss -}}
-          {{- if has $after $off -}}
-            {{- include "consul.refuseMissing" (list $ $row.value (print "turn off spec." $row.field) "true" "false") -}}
-          {{- end -}}
-        {{- else if or (eq $row.loss "any") (lt (int $after) (int $before)) -}}
-          {{- $other := eq $after "null" | ternary `""` (trimAll `"` $after) -}}
-          {{- $effect := printf "change spec.%s to %s" $row.field $other -}}
-          {{- include "consul.refuseMissing" (list $ $row.value $effect (trimAll `"` $before) (empty $row.isFixed | ternary $other "")) -}}
+        {{- $hasOther := and $row.also (include "consul.at" (list $.Values $row.also) | include "consul.isOn") -}}
+        {{- $hasOwnRow := and $row.unless (include "consul.at" (list $former $row.unless) | include "consul.isOn") -}}
+        {{- if or $isInSpec $hasOther (get $.Consul.given $row.value) -}}
+          {{- if not (include "consul.isOn" $after) }}{{ $turnedOff = append $turnedOff $row.value }}{{ end -}}
+        {{- else if and (include "consul.isOn" $before) (ne $before $after) (not $hasOwnRow) -}}
+          {{- include "consul.guardField" (dict "root" $ "row" $row "before" $before "after" $after) -}}
         {{- end -}}
       {{- end -}}
     {{- end -}}
+  {{- end -}}
+{{- end -}}
+
+{{- /* Refuses the change of a field if its row calls that a loss. Takes root, row, and before and after as JSON. */ -}}
+{{- define "consul.guardField" -}}
+  {{- $row := .row -}}
+  {{- $other := hasKey $row "default" | ternary (toJson $row.default) (eq .after "null" | ternary `""` .after) -}}
+  {{- $effect := "" -}}
+  {{- if not $row.loss -}}
+    {{- if not (include "consul.isOn" .after) }}{{ $effect = print "turn off spec." $row.field }}{{ end -}}
+  {{- else if eq $row.loss "names" -}}
+    {{- range fromJsonArray .before -}}
+      {{- if ne .name (first $row.default).name }}{{ $effect = print "delete the gateway " .name }}{{ end -}}
+    {{- end -}}
+  {{- else if and $row.only (ne .before (toJson $row.only)) -}}
+  {{- else if eq .after "null" -}}
+    {{- $effect = print "remove spec." $row.field -}}
+  {{- else if or (eq $row.loss "any") (lt (int .after) (int .before)) -}}
+    {{- $effect = printf "change spec.%s to %s" $row.field (trimAll `"` .after) -}}
+  {{- end -}}
+  {{- if $effect -}}
+    {{- $keep := empty $row.loss | ternary "true" .before -}}
+    {{- include "consul.refuseMissing" (list .root $row.value $effect $keep (empty $row.isFixed | ternary $other "")) -}}
   {{- end -}}
 {{- end -}}
 
@@ -106,10 +144,11 @@ runs. They fail while Helm renders, so nothing is changed. Without a connection 
   {{- toJson $spec -}}
 {{- end -}}
 
-{{- /* Takes the root, the path of a value, what would happen, the setting that prevents it, and the one that confirms it, if any. */ -}}
+{{- /* Takes the root, the path of a value, what would happen, the setting that prevents it as JSON, and the one that confirms it, if any. */ -}}
 {{- define "consul.refuseMissing" -}}
-  {{- $message := printf "missing, which would %s; pass %s=%s" (index . 2) (index . 1) (index . 3) -}}
-  {{- with last . }}{{ $message = printf "%s, or %s if you want that" $message . }}{{ end -}}
+  {{- $keep := regexMatch `^[\[{]` (index . 3) | ternary " as before" (print "=" (trimAll `"` (index . 3))) -}}
+  {{- $message := printf "missing, which would %s; pass %s%s" (index . 2) (index . 1) $keep -}}
+  {{- with last . }}{{ $message = printf "%s, or %s if you want that" $message (trimAll `"` . | default .) }}{{ end -}}
   {{- include "consul.refuse" (list (first .) (index . 1) $message) -}}
   {{- $_ := set (first .).Consul "hasMissing" true -}}
 {{- end -}}

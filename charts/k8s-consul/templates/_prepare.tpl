@@ -40,12 +40,12 @@ Every template begins with this. It reads the values once, fails with all errors
     {{- end -}}
     {{- with .Consul.errors -}}
       {{- $lines := list "these values cannot be installed:" -}}
-      {{- range . }}{{ $lines = append $lines (print "ERROR: " .) }}{{ end -}}
-      {{- range $.Consul.warnings }}{{ $lines = append $lines (print "WARNING: " .) }}{{ end -}}
       {{- if $.Consul.hasMissing -}}
         {{- $command := printf "helm get values %s -n %s -o yaml" $.Release.Name $.Release.Namespace -}}
-        {{- $lines = append $lines (print "An upgrade drops the values that it is not given. Pass all with -f; this prints them: " $command) -}}
+        {{- $lines = append $lines (print "An upgrade drops all values that it is not given. Pass them with -f; this prints them: " $command) -}}
       {{- end -}}
+      {{- range . }}{{ $lines = append $lines (print "ERROR: " .) }}{{ end -}}
+      {{- range $.Consul.warnings }}{{ $lines = append $lines (print "WARNING: " .) }}{{ end -}}
       {{- fail (join "\n" $lines) -}}
     {{- end -}}
   {{- end -}}

@@ -4,6 +4,9 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   {{- include "consul.metadata" $meta }}
+  annotations:
+    # For the checks of the next upgrade.
+    k8sconsul.io/enabled: {{ include "consul.enabledValues" . | quote }}
 spec:
   # One works, and another is ready to go on.
   replicas: {{ .Values.operator.replicas }}

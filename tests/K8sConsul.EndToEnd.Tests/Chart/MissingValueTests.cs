@@ -51,11 +51,31 @@ public sealed class MissingValueTests : IAsyncLifetime
         Assert.Contains("pass " + expected, Refusal("operator.image=next"), StringComparison.Ordinal);
     }
 
+    /// <summary>Whoever passes only the switches that a refusal names must not lose what they select.</summary>
     [Theory]
-    [InlineData("server.replicas=1,global.logLevel=debug", "operator.image=next")]
+    [InlineData("server.replicas=1", "dns.forwarding=manage", "dns.forwarding")]
+    [InlineData(Mesh, "connectInject.namespaceSelector.matchLabels.a=b", "connectInject.namespaceSelector")]
+    [InlineData(Mesh, "connectInject.k8sAllowNamespaces={shop}", "connectInject.k8sAllowNamespaces")]
+    [InlineData(Mesh, "connectInject.identities[0].namespace=a,connectInject.identities[0].services={b}", "connectInject.identities")]
+    [InlineData(Mesh + ",ingressGateways.enabled=true", "ingressGateways.gateways[0].name=edge", "ingressGateways.gateways")]
+    [InlineData("global.tls.enabled=true", "server.serverCert.secretName=a", "server.serverCert.secretName")]
+    [InlineData("global.gossipEncryption.secretName=", "global.gossipEncryption.autoGenerate=true", "global.gossipEncryption.autoGenerate")]
+    [InlineData("cluster.existing.name=mine", "syncCatalog.enabled=true", "syncCatalog.enabled")]
+    [InlineData("operator.replicas=1", "operator.watchNamespaces={default}", "operator.watchNamespaces")]
+    public void One_lost_value_among_others_is_refused(string kept, string lost, string expected)
+    {
+        Deploy($"{kept},{lost}");
+        Assert.Equal([expected], Charts.Reported(Refusal(kept), "ERROR: "));
+    }
+
+    [Theory]
+    [InlineData("server.replicas=1,global.logLevel=debug,dns.forwarding=off", "operator.image=next")]
+    [InlineData(Mesh + ",ingressGateways.enabled=true,ingressGateways.defaults.replicas=2", Mesh + ",ingressGateways.enabled=true")]
+    [InlineData("global.gossipEncryption.secretName=a,global.gossipEncryption.secretKey=b", "global.gossipEncryption.secretName=")]
+    [InlineData("global.tls.enabled=true,server.serverCert.secretName=a", "global.tls.enabled=false")]
     [InlineData("server.replicas=3", "cluster.spec.servers.replicas=1")]
     [InlineData("global.name=mine,server.replicas=3", "cluster.create=false")]
-    [InlineData(Mesh + ",meshGateway.enabled=true", "connectInject.enabled=false,client.enabled=true")]
+    [InlineData(Mesh + ",connectInject.namespaceSelector.matchLabels.a=b", "connectInject.enabled=false,client.enabled=true")]
     public void An_upgrade_passes_if_it_loses_nothing_or_asks_for_the_loss(string installed, string upgraded)
     {
         Deploy(installed);
