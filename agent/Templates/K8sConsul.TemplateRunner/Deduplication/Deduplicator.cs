@@ -174,6 +174,12 @@ internal sealed partial class Deduplicator : IAsyncDisposable
                 }
                 else
                 {
+                    // The data went with the lock. Even if a new session takes the lock at once, it has to be published again.
+                    if (lane.Role == SharingRole.Leader)
+                    {
+                        SetRole(lane, SharingRole.Alone, "the lock was lost");
+                    }
+
                     // Looked at again at once after the first refusal, which mostly means that somebody was faster; after a second one
                     // nobody may lead for a moment, and each asks for himself.
                     index = 0;
@@ -185,10 +191,6 @@ internal sealed partial class Deduplicator : IAsyncDisposable
                     }
 
                     wasRefused = _session.Length > 0 && !await TryLockAsync(lane, reply.Value?.Value).ConfigureAwait(false);
-                    if (wasRefused && lane.Role == SharingRole.Leader)
-                    {
-                        SetRole(lane, SharingRole.Alone, "the lock was lost");
-                    }
                 }
             }
             catch (ConsulException failure)
@@ -243,8 +245,7 @@ internal sealed partial class Deduplicator : IAsyncDisposable
     private async ValueTask<bool> TryLockAsync(Lane lane, byte[]? former)
     {
         byte[] body = former is { Length: > 0 } ? former : SharedBody.NoData.ToArray();
-        var write = new KvWriteOptions { Acquire = _session, Flags = SharedKey.LockFlag };
-        if (!(await _client.SendAsync(KvApi.Put(lane.Key, body, write), _stop.Token).ConfigureAwait(false)).Value)
+        if (!await PutLockedAsync(lane, body).ConfigureAwait(false))
         {
             return false;
         }
@@ -302,7 +303,19 @@ internal sealed partial class Deduplicator : IAsyncDisposable
             body = SharedBody.TooLarge.ToArray();
         }
 
-        var write = new KvWriteOptions { Acquire = _session, Flags = SharedKey.LockFlag };
+        return await PutLockedAsync(lane, body).ConfigureAwait(false);
+    }
+
+    /// <returns>False if the lock is not ours afterwards. Without a session nothing is written, because that would ignore the lock.</returns>
+    private async ValueTask<bool> PutLockedAsync(Lane lane, byte[] body)
+    {
+        string session = _session;
+        if (session.Length == 0)
+        {
+            return false;
+        }
+
+        var write = new KvWriteOptions { Acquire = session, Flags = SharedKey.LockFlag };
         return (await _client.SendAsync(KvApi.Put(lane.Key, body, write), _stop.Token).ConfigureAwait(false)).Value;
     }
 
