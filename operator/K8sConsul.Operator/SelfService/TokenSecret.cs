@@ -19,6 +19,9 @@ internal sealed record TokenSecret(string Token, DateTime IssuedAt, string? Prev
     private const string PreviousAnnotation = "k8sconsul.io/previous-accessor";
     private const string TimeFormat = "yyyy-MM-dd'T'HH:mm:ss'Z'";
 
+    /// <summary>For the difference between the clocks of Consul and of the operator.</summary>
+    private static readonly TimeSpan _clockMargin = TimeSpan.FromSeconds(5);
+
     /// <summary>A hash of the token. Users can edit the Secret, so they must not be able to name another token's accessor there.</summary>
     public string Accessor => new Guid(SHA256.HashData(Encoding.UTF8.GetBytes(Token)).AsSpan(0, 16)).ToString();
 
@@ -121,13 +124,18 @@ internal sealed record TokenSecret(string Token, DateTime IssuedAt, string? Prev
             return restored;
         }
 
+        // The Secret may be newer than Consul's snapshot too. Then it shows that Consul's token has been replaced.
+        if (restored.IssuedAt - CreateTimeOf(valid) > _clockMargin)
+        {
+            return null;
+        }
+
         string? previous = newestFirst.FirstOrDefault(token => token != valid)?.AccessorID;
         var recovered = new TokenSecret(valid.SecretID ?? "", WholeSeconds(CreateTimeOf(valid)), previous);
         return recovered.Accessor == valid.AccessorID ? recovered : null;
     }
 
-    /// <summary>The margin is for the difference between the clocks of Consul and of the operator.</summary>
-    private static bool IsNewer(AclToken token, DateTime issuedAt) => CreateTimeOf(token) - issuedAt > TimeSpan.FromSeconds(5);
+    private static bool IsNewer(AclToken token, DateTime issuedAt) => CreateTimeOf(token) - issuedAt > _clockMargin;
 
     private static DateTime CreateTimeOf(AclToken token) =>
         DateTimeOffset.Parse(token.CreateTime, CultureInfo.InvariantCulture).UtcDateTime;

@@ -28,6 +28,8 @@ public sealed class TokenSecretTests
     [InlineData("the same after a revocation", 'a', true, null, "", null)]
     [InlineData("a restore with the status, in the overlap", 'a', false, 'a', "ab", 'b')]
     [InlineData("an old Secret and an old snapshot", 'a', true, 'b', "a", null)]
+    [InlineData("a restored Secret that is newer than the snapshot", 'b', false, null, "a", null)]
+    [InlineData("the same with a repaired owner", 'b', true, null, "a", null)]
     public void Only_a_token_that_has_no_successor_is_kept(
         string story, char inSecret, bool isOwned, char? reported, string inConsul, char? expected)
     {
