@@ -119,6 +119,8 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
     {
         if (_resourceVersion is null || time.GetElapsedTime(_listedAt) >= RelistInterval)
         {
+            // A source may wait for as long as it is denied the list.
+            _isCurrent = false;
             ResourceList<T> list = await source.ListAsync(stop).ConfigureAwait(false);
             (_resourceVersion, _listedAt) = (list.ResourceVersion, time.GetTimestamp());
             IEnumerable<T> lastReadable = list.Unreadable.Select(item => LastReadable(item.Stub)).OfType<T>();
