@@ -95,7 +95,11 @@ public static class OperatorRun
     {
         TimeProvider time = TimeProvider.System;
         IReadOnlyList<string?> namespaces = options.WatchNamespaces ?? (IReadOnlyList<string?>)[options.Namespace];
-        var claims = new MeshClaimStore(api, time, loggers.CreateLogger<MeshClaimStore>());
+        var claims = new MeshClaimStore(api, time, loggers.CreateLogger<MeshClaimStore>())
+        {
+            Owner = options.Webhook?.Owner,
+            Unreadable = () => scopes.SelectMany(scope => scope.Clusters.Unreadable.Keys).Select(key => key.ToString()),
+        };
         await claims.LoadAsync(cancellationToken).ConfigureAwait(false);
         var entries = new ConfigEntryController(api, namespaces, Readable, time, loggers) { Claims = Claims };
         var selfService = new SelfServiceController(api, [.. namespaces], Readable, time, loggers)

@@ -25,6 +25,12 @@ internal sealed partial class MeshClaimStore(KubeApi api, TimeProvider time, ILo
     private volatile MeshClaims _current = MeshClaims.None;
     private long? _readAt;
 
+    /// <summary>The names of the clusters that exist, but cannot be decoded.</summary>
+    public Func<IEnumerable<string>> Unreadable { get; init; } = () => [];
+
+    /// <summary>A ClusterRole of the installation, so that an uninstall deletes the ConfigMap.</summary>
+    public string? Owner { get; init; }
+
     /// <summary>Never ahead of what is stored, so that the controllers agree with the webhook.</summary>
     public MeshClaims Current => _current;
 
@@ -70,21 +76,17 @@ internal sealed partial class MeshClaimStore(KubeApi api, TimeProvider time, ILo
     public async Task UpdateAsync(ConsulCluster[] clusters, CancellationToken cancellationToken)
     {
         bool isDue = _readAt is not { } last || (_current.All.Count > 0 && time.GetElapsedTime(last) >= _repairInterval);
-        if (!isDue && _current.Follow(clusters, time.GetUtcNow()) == _current)
+        string[] unreadable = [.. Unreadable()];
+        if (!isDue && _current.Follow(clusters, unreadable, time.GetUtcNow()) == _current)
         {
             return;
         }
 
         MeshClaims? stored = await ReadAsync(api, TimeSpan.Zero, cancellationToken);
-        MeshClaims wanted = (stored ?? _current).Follow(clusters, time.GetUtcNow());
+        MeshClaims wanted = (stored ?? _current).Follow(clusters, unreadable, time.GetUtcNow());
         if (wanted.All.Count > 0 && wanted != stored)
         {
-            var map = new V1ConfigMap
-            {
-                Metadata = new() { NamespaceProperty = api.Namespace, Name = ConfigMapName },
-                Data = new Dictionary<string, string>(StringComparer.Ordinal) { [Key] = wanted.ToJson() },
-            };
-            await api.ApplyAsync(KubeResources.ConfigMaps, map, cancellationToken);
+            await WriteAsync(wanted, cancellationToken);
         }
         else if (wanted.All.Count == 0 && stored is not null)
         {
@@ -93,6 +95,21 @@ internal sealed partial class MeshClaimStore(KubeApi api, TimeProvider time, ILo
 
         _current = wanted;
         _readAt = time.GetTimestamp();
+    }
+
+    private async Task WriteAsync(MeshClaims claims, CancellationToken cancellationToken)
+    {
+        var map = new V1ConfigMap
+        {
+            Metadata = new() { NamespaceProperty = api.Namespace, Name = ConfigMapName },
+            Data = new Dictionary<string, string>(StringComparer.Ordinal) { [Key] = claims.ToJson() },
+        };
+        if (Owner is { Length: > 0 } && await api.GetAsync(KubeResources.ClusterRoles, null, Owner, cancellationToken) is { } role)
+        {
+            map.Metadata.OwnerReferences = [Ownership.ReferenceTo(role)];
+        }
+
+        await api.ApplyAsync(KubeResources.ConfigMaps, map, cancellationToken);
     }
 
     private async Task<bool> SucceedsAsync(Func<Task> work, CancellationToken cancellationToken)

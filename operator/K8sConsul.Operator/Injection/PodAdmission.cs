@@ -63,7 +63,7 @@ internal sealed class PodAdmission(KubeApi api, Func<IEnumerable<ConsulCluster>>
         string? own = ((request["object"] as JsonObject)?["data"] as JsonObject)?["ownCluster"]?.ToString();
         string[] meshes =
         [
-            .. clusters().Where(WebhookConfiguration.Injects).Select(cluster => MeshIdentities.Of(cluster).Cluster)
+            .. clusters().Where(MeshChoice.HasMesh).Select(cluster => MeshIdentities.Of(cluster).Cluster)
                 .Where(name => name != $"{api.Namespace}/{own}"),
         ];
         return meshes is []

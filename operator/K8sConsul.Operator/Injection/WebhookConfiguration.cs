@@ -26,8 +26,6 @@ internal sealed class WebhookConfiguration(Platform platform, string operatorNam
 
     public static string NameOf(string operatorNamespace) => "k8sconsul-" + operatorNamespace;
 
-    public static bool Injects(ConsulCluster cluster) => MeshChoice.HasMesh(cluster);
-
     public static bool AddsGates(ConsulCluster cluster) =>
         cluster is { Spec: { Agents.Enabled: true, Registrator: { Enabled: true, ReadinessGate: true } } }
         && cluster.Metadata.DeletionTimestamp is null;
@@ -36,7 +34,7 @@ internal sealed class WebhookConfiguration(Platform platform, string operatorNam
 
     /// <summary>Whether the cluster's injectByDefault cannot follow its spec, and keeps the selector that is stored.</summary>
     public static bool KeepsSelector(ConsulCluster cluster) =>
-        Injects(cluster) && cluster.Spec.Mesh is { InjectByDefault: true } mesh
+        MeshChoice.HasMesh(cluster) && cluster.Spec.Mesh is { InjectByDefault: true } mesh
         && (HasTooManyNamespaces(mesh) || NamespaceSelector.WhyInvalid(mesh) is not null);
 
     /// <param name="stored">Needed only for the clusters for which <see cref="KeepsSelector"/> is true.</param>
@@ -44,7 +42,7 @@ internal sealed class WebhookConfiguration(Platform platform, string operatorNam
     public V1MutatingWebhookConfiguration? Of(IReadOnlyList<ConsulCluster> clusters, V1MutatingWebhookConfiguration? stored)
     {
         List<V1MutatingWebhook> webhooks = [];
-        ConsulCluster[] meshes = [.. clusters.Where(Injects)];
+        ConsulCluster[] meshes = [.. clusters.Where(MeshChoice.HasMesh)];
         if (InMesh(meshes) is { } inMesh)
         {
             webhooks.Add(OnRequest("inject", WebhookServer.InjectPath, MeshAnnotations.Inject, inMesh));

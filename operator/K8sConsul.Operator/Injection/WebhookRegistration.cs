@@ -1,4 +1,3 @@
-using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
@@ -53,20 +52,17 @@ internal sealed class WebhookRegistration(KubeApi api, TimeProvider time)
         WebhookConfiguration.Trust(webhook, certificate.Bundle);
         if (endpoint.Owner is { Length: > 0 } name && await api.GetAsync(KubeResources.ClusterRoles, null, name, cancellation) is { } role)
         {
-            webhook.Metadata.OwnerReferences = [ReferenceTo(role)];
+            webhook.Metadata.OwnerReferences = [Ownership.ReferenceTo(role)];
         }
 
         // The API server must trust a certificate before a replica can load it.
         webhook = await api.ApplyAsync(WebhookConfiguration.Resource, webhook, cancellation);
         V1Secret secret = certificate.ToSecret(api.Namespace);
-        secret.Metadata.OwnerReferences = [ReferenceTo(webhook)];
+        secret.Metadata.OwnerReferences = [Ownership.ReferenceTo(webhook)];
         if (stored?.Metadata.OwnerReferences?.Any(owner => owner.Uid == webhook.Uid()) != true
             || secret.Data.Keys.Union(stored.Data?.Keys ?? [], StringComparer.Ordinal).Any(key => stored.Entry(key) != secret.Entry(key)))
         {
             await api.ApplyAsync(KubeResources.Secrets, secret, cancellation);
         }
-
-        static V1OwnerReference ReferenceTo(IKubernetesObject<V1ObjectMeta> owner) =>
-            new() { ApiVersion = owner.ApiVersion, Kind = owner.Kind, Name = owner.Name(), Uid = owner.Uid() };
     }
 }

@@ -19,19 +19,20 @@ internal sealed record MeshChoice(ConsulCluster[] Clusters, string? WhyHeld = nu
     public static MeshChoice Of(V1ObjectMeta metadata, IEnumerable<ConsulCluster> covering, MeshClaims claims)
     {
         ConsulCluster[] fitting = [.. covering.Where(it => Allows(metadata, NameOf(it))).OrderBy(it => ObjectKey.Of(it))];
-        if (fitting is [] || metadata.Annotation(MeshAnnotations.Cluster) is not null)
+        if (fitting is [])
         {
             return new MeshChoice(fitting);
         }
 
-        MeshClaim[] relevant = [.. claims.All.Where(claim => claim.Covers(metadata.NamespaceProperty))];
+        // A short name in the annotation may fit several clusters, as in a drill. The order decides among these too.
+        MeshClaim[] relevant = [.. claims.All.Where(claim => claim.Covers(metadata.NamespaceProperty) && Allows(metadata, claim.Cluster))];
         int first = fitting.Min(RankOf);
         if (Array.Find(relevant, claim => claim.Rank < first && !claim.HasLapsed) is { } holder)
         {
             return new MeshChoice(
                 [],
                 $"the namespace {metadata.NamespaceProperty} belongs to the mesh of the ConsulCluster {holder.Cluster}, which is gone. "
-                + $"Apply that cluster again, or wait up to {MeshClaims.HoldMinutes} minutes for the next mesh to take over");
+                + $"Apply that cluster again. After {MeshClaims.HoldMinutes} minutes, the next mesh takes over unless it is paused");
         }
 
         bool isDisputed = Array.Exists(

@@ -14,6 +14,9 @@ public sealed record MeshClaim(
     public bool Covers(string inNamespace) => Namespaces?.Contains(inNamespace, StringComparer.Ordinal)
         ?? !MeshSpec.SystemNamespaces.Contains(inNamespace, StringComparer.Ordinal);
 
+    /// <summary>Whether this claim would get one of the other's namespaces if that one ended.</summary>
+    public bool Succeeds(MeshClaim other) => EndedAt is null && Rank >= other.Rank && Overlaps(other);
+
     public bool Overlaps(MeshClaim other) =>
         Cluster != other.Cluster && ((Namespaces ?? other.Namespaces)?.Any(name => Covers(name) && other.Covers(name)) ?? true);
 }

@@ -39,19 +39,15 @@ public sealed partial class MeshClaims
     public string ToJson() => JsonSerializer.Serialize(_all, ClaimsJson.Default.MeshClaimArray);
 
     /// <param name="clusters">All readable clusters of this installation.</param>
+    /// <param name="unreadable">The names of its other clusters. They may be running, so their claims stay as they are.</param>
     /// <returns>This instance if nothing changes.</returns>
-    public MeshClaims Follow(IEnumerable<ConsulCluster> clusters, DateTimeOffset now)
+    public MeshClaims Follow(IEnumerable<ConsulCluster> clusters, IReadOnlyCollection<string> unreadable, DateTimeOffset now)
     {
         Dictionary<string, ConsulCluster> present = clusters.Where(cluster => cluster.Metadata.DeletionTimestamp is null)
             .DistinctBy(MeshChoice.NameOf, StringComparer.Ordinal).ToDictionary(MeshChoice.NameOf, StringComparer.Ordinal);
         HashSet<(string Cluster, string Namespace)> listed = [];
-        MeshClaim[] known =
-        [
-            .. _all.Select(claim => present.GetValueOrDefault(claim.Cluster) is { Spec.Mesh: { Enabled: true } mesh }
-                ? Narrowed(claim, mesh, listed)
-                : Ended(claim, isDeleted: !present.ContainsKey(claim.Cluster), now)).OfType<MeshClaim>(),
-        ];
-        List<MeshClaim> all = [.. known.Select(claim => Settled(claim, known)).OfType<MeshClaim>()];
+        MeshClaim[] known = [.. _all.Select(Followed).OfType<MeshClaim>()];
+        List<MeshClaim> all = [.. known.Select(claim => Settled(claim, known))];
         int rank = all.Select(claim => claim.Rank).DefaultIfEmpty().Max() + 1;
         foreach ((string name, ConsulCluster cluster) in present.OrderBy(one => one.Key, StringComparer.Ordinal))
         {
@@ -64,6 +60,18 @@ public sealed partial class MeshClaims
 
         var next = new MeshClaims([.. all]);
         return next.ToJson() == ToJson() ? this : next;
+
+        MeshClaim? Followed(MeshClaim claim) => present.GetValueOrDefault(claim.Cluster) switch
+        {
+            { Spec.Mesh: { Enabled: true } mesh } => Narrowed(claim, mesh, listed),
+            not null => Ended(claim, hold: TimeSpan.Zero, now),
+            null when unreadable.Contains(claim.Cluster, StringComparer.Ordinal) => claim,
+            null => Ended(claim, HasHeir(claim) ? TimeSpan.FromMinutes(HoldMinutes) : _memory, now),
+        };
+
+        // A paused cluster may have no agents, so it cannot serve the pods.
+        bool HasHeir(MeshClaim claim) => Array.Exists(
+            _all, other => other.Succeeds(claim) && present.GetValueOrDefault(other.Cluster) is { Spec.Paused: not true });
     }
 
     /// <param name="listed">What earlier claims list. It gets the namespaces of the result.</param>
@@ -76,24 +84,19 @@ public sealed partial class MeshClaims
     }
 
     /// <summary>A deletion may be a mistake, or a step of a restore. Turning the mesh off hands its namespaces over at once.</summary>
-    private static MeshClaim? Ended(MeshClaim claim, bool isDeleted, DateTimeOffset now)
+    private static MeshClaim? Ended(MeshClaim claim, TimeSpan hold, DateTimeOffset now)
     {
         DateTimeOffset since = claim.EndedAt ?? now;
-        bool isHeld = isDeleted && !claim.HasLapsed && now - since < TimeSpan.FromMinutes(HoldMinutes);
+        bool isHeld = !claim.HasLapsed && now - since < hold;
         return now - since < _memory ? claim with { EndedAt = since, HasLapsed = !isHeld } : null;
     }
 
-    /// <summary>The end of a claim matters only as long as a later mesh includes one of its namespaces.</summary>
-    private static MeshClaim? Settled(MeshClaim claim, MeshClaim[] known)
-    {
-        if (claim is { EndedAt: null, HasLapsed: false }
-            || Array.Exists(known, other => other.EndedAt is null && other.Rank >= claim.Rank && other.Overlaps(claim)))
-        {
-            return claim;
-        }
-
-        return claim.EndedAt is null ? claim with { HasLapsed = false } : null;
-    }
+    /// <summary>
+    /// Without a later mesh, a claim that has returned is undisputed. One that has ended keeps no new cluster waiting, but it is
+    /// remembered: its pods may still run when a second cluster appears and the first one returns.
+    /// </summary>
+    private static MeshClaim Settled(MeshClaim claim, MeshClaim[] known) =>
+        Array.Exists(known, other => other.Succeeds(claim)) ? claim : claim with { HasLapsed = claim.EndedAt is not null };
 
     [JsonSourceGenerationOptions(
         PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,

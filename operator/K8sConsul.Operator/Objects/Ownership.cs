@@ -58,6 +58,10 @@ public static class Ownership
         ApiVersion = owner.ApiVersion, Kind = owner.Kind, Name = owner.Metadata.Name, Uid = owner.Metadata.Uid, Controller = true,
     };
 
+    /// <summary>Only for garbage collection: Kubernetes deletes the object with this owner.</summary>
+    public static V1OwnerReference ReferenceTo(IKubernetesObject<V1ObjectMeta> owner) =>
+        new() { ApiVersion = owner.ApiVersion, Kind = owner.Kind, Name = owner.Name(), Uid = owner.Uid() };
+
     /// <returns>The owner references of a merge patch that gives an object to this controller.</returns>
     public static JsonArray OwnersAfterAdoption(V1ObjectMeta live, V1OwnerReference controller)
     {

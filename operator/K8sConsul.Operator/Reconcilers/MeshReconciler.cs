@@ -70,7 +70,7 @@ internal sealed class MeshReconciler(KubeApi api, IConsulGateway consul, ObjectA
         {
             _synced.Set(key, version);
         }
-        else if (WebhookConfiguration.Injects(context.Cluster))
+        else if (MeshChoice.HasMesh(context.Cluster))
         {
             throw new ReconcileException(
                 "WebhookForbidden",

@@ -60,7 +60,8 @@ public sealed class GatewayMeshTests
     {
         ConsulCluster drill = AddDrill();
         _running.Spec = null;
-        MeshClaims claims = MeshClaims.None.Follow([_main], DateTimeOffset.UnixEpoch).Follow([_main, drill], DateTimeOffset.UnixEpoch);
+        MeshClaims claims = MeshClaims.None
+            .Follow([_main], [], DateTimeOffset.UnixEpoch).Follow([_main, drill], [], DateTimeOffset.UnixEpoch);
 
         Assert.Equal("consul/main", GatewayMesh.Of(_scene.Gateway, _scene.Input with { Claims = claims }, out _)?.Identities.Cluster);
         Assert.Null(_scene.Plan.Mesh);

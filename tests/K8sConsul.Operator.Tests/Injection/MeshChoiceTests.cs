@@ -15,6 +15,7 @@ namespace K8sConsul.Operator.Tests.Injection;
 public sealed class MeshChoiceTests
 {
     private ConsulCluster[] _clusters = [];
+    private string[] _unreadable = [];
     private MeshClaims _claims = MeshClaims.None;
     private DateTimeOffset _now = DateTimeOffset.UnixEpoch;
 
@@ -33,6 +34,14 @@ public sealed class MeshChoiceTests
     [InlineData("a; a b c", "a")]
     [InlineData("a; a b; a; a b", "a")]
     [InlineData("a; b", "b")]
+    [InlineData("a; c=bank; b; a b", "ambiguous")]
+    [InlineData("a; c=bank; a; a b", "a")]
+    [InlineData("a; c=bank; 4320; b; a b", "b")]
+    [InlineData("a; a b=paused; b=paused; 60", "held")]
+    [InlineData("a; a b=paused; b=paused; 60; a b=paused", "a")]
+    [InlineData("a; a b=paused; b=paused; 60; b", "b")]
+    [InlineData("a; a b; a=unreadable b; 4320", "held")]
+    [InlineData("a; a b; a=unreadable b; 4320; a b", "a")]
     [InlineData("a; a b; b", "held")]
     [InlineData("a; a b; b; 9; a b", "a")]
     [InlineData("a; a b; b; 10", "b")]
@@ -76,6 +85,19 @@ public sealed class MeshChoiceTests
 
         Assert.Equal(("b", "b"), (PodOutcome(annotation), OutcomeOf(router)));
         Assert.StartsWith("no ConsulCluster c ", PodOutcome("c"));
+    }
+
+    [Theory]
+    [InlineData("b/consul; a/consul b/consul", "b")]
+    [InlineData("c; b/consul c; a/consul b/consul c", "b")]
+    [InlineData("b/consul; a/consul b/consul; a/consul", null)]
+    public void The_order_decides_among_the_clusters_that_a_short_name_fits(string history, string? expected)
+    {
+        Play(history);
+        Declaration router = Declare("ServiceRouter", "shop/web--shop");
+        router.Resource.SetAnnotation(MeshAnnotations.Cluster, "consul");
+
+        Assert.Equal(expected, ResourceRules.ClusterOf(router, _clusters, _claims)?.Namespace());
     }
 
     [Theory]
@@ -139,13 +161,14 @@ public sealed class MeshChoiceTests
 
     [Theory]
     [InlineData("a=shop; a; a=shop; a; a=shop; a=shop,shop", 1)]
-    [InlineData("a; a b; a", 1)]
-    [InlineData("a; a b; b; a=off b=off", 0)]
+    [InlineData("a; a b; a; a b; a", 2)]
+    [InlineData("a; a b; a; 4320", 1)]
+    [InlineData("a; a b; b; a=off b=off; 4320", 0)]
     public void Claims_do_not_accumulate(string history, int count)
     {
         Play(history);
         Assert.Equal(count, _claims.All.Count);
-        Assert.Same(_claims, _claims.Follow(_clusters, _now));
+        Assert.Same(_claims, _claims.Follow(_clusters, [], _now));
     }
 
     [Theory]
@@ -156,12 +179,17 @@ public sealed class MeshChoiceTests
     [InlineData("""[{"cluster": null, "namespaces": null, "rank": 1}]""")]
     public void Damaged_claims_are_not_read(string json) => Assert.Null(MeshClaims.Parse(json));
 
-    /// <param name="text">NAME, NAME=off or NAME=NAMESPACES.</param>
+    /// <param name="text">NAME, NAME=off, NAME=paused or NAME=NAMESPACES. NAMESPACE/NAME puts it into another namespace.</param>
     private static ConsulCluster Cluster(string text)
     {
         string[] parts = text.Split('=');
-        var mesh = new MeshSpec { Enabled = parts is not [_, "off"], Namespaces = parts is [_, var list] ? list.Split(',') : null };
-        return new() { Metadata = new() { NamespaceProperty = parts[0], Name = parts[0] }, Spec = new() { Mesh = mesh } };
+        string[] names = parts[0].Split('/');
+        string[]? namespaces = parts is [_, not "paused" and var list] ? list.Split(',') : null;
+        return new()
+        {
+            Metadata = new() { NamespaceProperty = names[0], Name = names[^1] },
+            Spec = new() { Mesh = new() { Enabled = parts is not [_, "off"], Namespaces = namespaces }, Paused = parts is [_, "paused"] },
+        };
     }
 
     private static Declaration Declare(string kind, string key) => new(
@@ -190,10 +218,12 @@ public sealed class MeshChoiceTests
             }
             else
             {
-                _clusters = [.. step.Split(' ').Select(Cluster)];
+                ILookup<bool, string> texts = step.Split(' ').ToLookup(text => text.EndsWith("=unreadable", StringComparison.Ordinal));
+                _unreadable = [.. texts[true].Select(Cluster).Select(MeshChoice.NameOf)];
+                _clusters = [.. texts[false].Select(Cluster)];
             }
 
-            _claims = MeshClaims.Parse(_claims.Follow(_clusters, _now).ToJson())!;
+            _claims = MeshClaims.Parse(_claims.Follow(_clusters, _unreadable, _now).ToJson())!;
         }
     }
 

@@ -58,7 +58,7 @@ public sealed class SecondMeshTests
     }
 
     [Fact]
-    public async Task The_store_is_silent_without_a_change_restores_a_lost_record_and_ends_with_the_last_mesh()
+    public async Task The_store_is_silent_without_a_change_restores_a_lost_record_and_ends_three_days_after_the_last_mesh()
     {
         await using ObjectServer server = await StartAsync();
         ConsulCluster[] both = [Cluster("first"), Cluster("second")];
@@ -78,6 +78,9 @@ public sealed class SecondMeshTests
         MeshClaimStore successor = StoreOf(server);
         await successor.LoadAsync(default);
         Assert.Equal(store.Current.ToJson(), successor.Current.ToJson());
+        await successor.UpdateAsync([], default);
+        Assert.DoesNotContain("DELETE " + ClaimsPath, server.Requests);
+        _time.Advance(TimeSpan.FromDays(3));
         await successor.UpdateAsync([], default);
         Assert.Contains("DELETE " + ClaimsPath, server.Requests);
     }
