@@ -328,9 +328,9 @@ connectInject:
   # The namespaces that can join the mesh. null: all, as with ["*"].
   k8sAllowNamespaces: null
   # Removed from a list of allowed namespaces. kube-system and kube-public are never in the mesh.
-  k8sDenyNamespaces: []
-  # Here a service is named after its service account. Elsewhere it is ACCOUNT--NAMESPACE.
-  defaultNamespace: default
+  k8sDenyNamespaces: null
+  # Here a service is named after its service account. Elsewhere it is ACCOUNT--NAMESPACE. null: "default".
+  defaultNamespace: null
   # Plain names for other namespaces: [{namespace: shop, services: [web, api]}].
   identities: null
   transparentProxy:
@@ -362,21 +362,24 @@ cni:
 gatewayApi:
   # Whether the operator runs Gateways. It then gets the permissions for that, and watches all pods, Services and EndpointSlices.
   enabled: null
-  # The GatewayClass that the operator creates as soon as that kind exists. Empty: none.
-  className: k8sconsul
+  # The GatewayClass that the operator creates as soon as that kind exists. null: k8sconsul. Empty: none.
+  className: null
   # The operator runs the Gateways of every class with this controller. A second installation needs other names here and above.
-  controllerName: k8sconsul.io/gateway-controller
+  # null: k8sconsul.io/gateway-controller.
+  controllerName: null
   # The other values apply to each Gateway, unless its GatewayParameters replace them. The type is LoadBalancer, NodePort or ClusterIP.
-  serviceType: LoadBalancer
+  # null: LoadBalancer.
+  serviceType: null
   # Local keeps the addresses of clients. null: Cluster.
   externalTrafficPolicy: null
   # The addresses and CIDR ranges of the load balancers whose forwarding headers a gateway believes.
-  trustedProxies: []
+  trustedProxies: null
   # Whether those load balancers speak the PROXY protocol.
-  proxyProtocol: false
+  proxyProtocol: null
   # Whether each request gets an X-Request-Id.
   generateRequestID: false
-  replicas: 2
+  # null: 2.
+  replicas: null
   # Whether a gateway logs each request, as a line of JSON.
   accessLogs: false
   # A gateway closes connections to stay within its memory limit, and 1Gi holds several thousand.

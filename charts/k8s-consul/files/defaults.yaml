@@ -192,8 +192,8 @@ connectInject:
   default: null
   namespaceSelector: null
   k8sAllowNamespaces: null
-  k8sDenyNamespaces: []
-  defaultNamespace: default
+  k8sDenyNamespaces: null
+  defaultNamespace: null
   identities: null
   transparentProxy:
     defaultEnabled: null
@@ -212,14 +212,14 @@ cni:
     limits: {memory: 256Mi}
 gatewayApi:
   enabled: null
-  className: k8sconsul
-  controllerName: k8sconsul.io/gateway-controller
-  serviceType: LoadBalancer
+  className: null
+  controllerName: null
+  serviceType: null
   externalTrafficPolicy: null
-  trustedProxies: []
-  proxyProtocol: false
+  trustedProxies: null
+  proxyProtocol: null
   generateRequestID: false
-  replicas: 2
+  replicas: null
   accessLogs: false
   resources:
     requests: {memory: 64Mi, cpu: 50m}

@@ -29,6 +29,7 @@
 - {value: connectInject.default, default: false, field: mesh.injectByDefault, under: connectInject.enabled}
 - {value: connectInject.namespaceSelector, field: mesh.namespaceSelector, loss: any, under: connectInject.default}
 - {value: connectInject.k8sAllowNamespaces, default: ["*"], field: mesh.namespaces, loss: any, under: connectInject.enabled}
+- {value: connectInject.defaultNamespace, default: default, field: mesh.defaultNamespace, loss: any, under: connectInject.enabled}
 - {value: connectInject.identities, default: [], field: mesh.identities, loss: any, under: connectInject.enabled}
 - {value: connectInject.transparentProxy.defaultEnabled, default: false, field: mesh.transparentProxy, under: connectInject.enabled}
 - {value: meshGateway.enabled, default: false, field: gateways.mesh, under: connectInject.enabled}
@@ -41,9 +42,19 @@
 - {value: ingressGateways.enabled, default: false, field: gateways.ingress, under: connectInject.enabled}
 - {value: ingressGateways.gateways, default: [{name: ingress-gateway}], field: gateways.ingress, loss: names, under: ingressGateways.enabled}
 
-# These are not in the spec, so the operator's Deployment lists those that are on. "effect" is that of turning one off.
+# These are not in the spec, so the operator's Deployment lists those that differ from their default. "effect" is that of returning to it.
 - {value: networkPolicy.enabled, default: false, effect: delete the NetworkPolicy}
 - {value: syncCatalog.enabled, default: false, effect: stop service sync}
 - {value: gatewayApi.enabled, default: false, effect: leave all Gateways without updates}
+- {value: gatewayApi.className, default: k8sconsul, effect: create another GatewayClass, under: gatewayApi.enabled}
+- value: gatewayApi.controllerName
+  default: k8sconsul.io/gateway-controller
+  effect: leave all Gateways without updates
+  under: gatewayApi.enabled
+- {value: gatewayApi.serviceType, default: LoadBalancer, effect: publish the Gateways through load balancers, under: gatewayApi.enabled}
+- {value: gatewayApi.replicas, default: 2, effect: scale the Gateways to 2 pods, under: gatewayApi.enabled}
+- {value: gatewayApi.trustedProxies, default: [], effect: hide the addresses of clients from the Gateways, under: gatewayApi.enabled}
+- {value: gatewayApi.proxyProtocol, default: false, effect: turn off the PROXY protocol at the Gateways, under: gatewayApi.enabled}
+- {value: connectInject.k8sDenyNamespaces, default: [], effect: add the denied namespaces to the mesh, under: connectInject.enabled}
 - {value: cni.enabled, default: false, effect: take the CNI plugin from running pods}
 - {value: operator.watchNamespaces, default: [], effect: give the operator rights in all namespaces}

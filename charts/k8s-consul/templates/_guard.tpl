@@ -34,13 +34,20 @@ runs. They fail while Helm renders, so nothing is changed. Without a connection 
   {{- if not (has . (list "null" "false" `"off"` `""` "[]")) }}true{{ end -}}
 {{- end -}}
 
-{{- /* For the annotation k8sconsul.io/enabled: the guarded values outside of the spec that are on. */ -}}
+{{- /* For the annotation k8sconsul.io/enabled: the guarded values outside of the spec that differ from their default. */ -}}
 {{- define "consul.enabledValues" -}}
   {{- $paths := list -}}
   {{- range .Files.Get "files/guarded.yaml" | fromYamlArray -}}
-    {{- if and .effect (include "consul.at" (list $.Values .value) | include "consul.isOn") }}{{ $paths = append $paths .value }}{{ end -}}
+    {{- $value := include "consul.at" (list $.Values .value) -}}
+    {{- if and .effect (ne $value (toJson .default)) (include "consul.isInUse" (list $ .)) }}{{ $paths = append $paths .value }}{{ end -}}
   {{- end -}}
   {{- join "," $paths -}}
+{{- end -}}
+
+{{- /* For "if": whether the switch that a row is under is on. Takes the root and the row. */ -}}
+{{- define "consul.isInUse" -}}
+  {{- $under := (last .).under -}}
+  {{- if or (not $under) (include "consul.at" (list (first .).Values $under) | include "consul.isOn") }}true{{ end -}}
 {{- end -}}
 
 {{- define "consul.guard" -}}
@@ -60,7 +67,7 @@ runs. They fail while Helm renders, so nothing is changed. Without a connection 
 
     {{- $enabled := include "consul.formerEnabledValues" (list $ . $former) | splitList "," -}}
     {{- range $.Files.Get "files/guarded.yaml" | fromYamlArray -}}
-      {{- if and (has .value $enabled) (not (get $.Consul.given .value)) -}}
+      {{- if and (has .value $enabled) (not (get $.Consul.given .value)) (include "consul.isInUse" (list $ .)) -}}
         {{- include "consul.refuseMissing" (list $ .value .effect (kindIs "bool" .default | ternary "true" "[]") (toJson .default)) -}}
       {{- end -}}
     {{- end -}}
@@ -76,7 +83,14 @@ runs. They fail while Helm renders, so nothing is changed. Without a connection 
     {{- get $annotations "k8sconsul.io/enabled" -}}
   {{- else -}}
     {{- $containers := toJson $operator.spec.template.spec.containers -}}
-    {{- if contains "OPERATOR_GATEWAY_API" $containers }}gatewayApi.enabled,{{ end -}}
+    {{- range (first $operator.spec.template.spec.containers).env -}}
+      {{- if eq .name "OPERATOR_GATEWAY_API" -}}
+        {{- $former := dict "gatewayApi" (set (fromJson .value) "enabled" true) -}}
+        {{- range $root.Files.Get "files/guarded.yaml" | fromYamlArray -}}
+          {{- if not (has (include "consul.at" (list $former .value)) (list "null" (toJson .default))) }}{{ .value }},{{ end -}}
+        {{- end -}}
+      {{- end -}}
+    {{- end -}}
     {{- if contains "--watch-namespaces=" $containers }}operator.watchNamespaces,{{ end -}}
     {{- with last . -}}
       {{- $policy := lookup "networking.k8s.io/v1" "NetworkPolicy" $root.Release.Namespace . -}}
@@ -101,9 +115,10 @@ runs. They fail while Helm renders, so nothing is changed. Without a connection 
         {{- $isInSpec := ne (include "consul.at" (list $.Values.cluster.spec $row.field)) "null" -}}
         {{- $hasOther := and $row.also (include "consul.at" (list $.Values $row.also) | include "consul.isOn") -}}
         {{- $hasOwnRow := and $row.unless (include "consul.at" (list $former $row.unless) | include "consul.isOn") -}}
+        {{- $wasSet := and (or (include "consul.isOn" $before) (eq $before `""`)) (ne $before (toJson $row.default)) -}}
         {{- if or $isInSpec $hasOther (get $.Consul.given $row.value) -}}
           {{- if not (include "consul.isOn" $after) }}{{ $turnedOff = append $turnedOff $row.value }}{{ end -}}
-        {{- else if and (include "consul.isOn" $before) (ne $before $after) (not $hasOwnRow) -}}
+        {{- else if and $wasSet (ne $before $after) (not $hasOwnRow) -}}
           {{- include "consul.guardField" (dict "root" $ "row" $row "before" $before "after" $after) -}}
         {{- end -}}
       {{- end -}}
