@@ -61,6 +61,10 @@ internal static class MeshManifests
         Container("admin", "for _ in `seq 9000`; do curl -fsS 127.0.0.1:9001/admin 2>&1; sleep 0.1; done"),
         Container("held", "(echo open; sleep 1800) | (nc 127.0.0.1 9002; echo closed)"));
 
+    /// <summary>Calls <c>api</c> by its Kubernetes Service, and logs each response.</summary>
+    public static string Caller => Pod(
+        "caller", Transparent, Container("requests", "for _ in `seq 9000`; do curl -fsS -m 10 http://api 2>&1; sleep 0.1; done"));
+
     /// <summary>For <c>kubectl exec</c> in the container <c>main</c>.</summary>
     public static string Idle(string account) => Pod(account, "", Container("main", "trap exit TERM; sleep 1800 & wait"));
 

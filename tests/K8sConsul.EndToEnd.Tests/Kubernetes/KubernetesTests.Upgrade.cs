@@ -1,0 +1,54 @@
+using K8sConsul.EndToEnd.Tests.Image;
+
+namespace K8sConsul.EndToEnd.Tests.Kubernetes;
+
+/// <summary>The manual's upgrade of a production installation from the previous release.</summary>
+public sealed partial class KubernetesTests
+{
+    [Fact]
+    [Tier(Tier.Full)]
+    public async Task An_upgrade_under_traffic_through_a_Gateway_and_the_mesh_fails_no_request_and_loses_no_write()
+    {
+        const string Images = "-o jsonpath='{.items[*].spec.containers[0].image}'";
+        Release release = Release.Previous;
+        string image = Containers.ImageUnderTest();
+        _cluster = await kubernetes.EmptyAsync();
+        await _cluster.ControlAsync($"load {release.Image}");
+        await InstallGatewayApiCrdsAsync();
+        await _cluster.RunAsync($"helm install k8s-consul '{release.Chart}' {GatewayApiOptions},operator.image={release.Image}");
+        await CreateAsync(servers: 3, SecuredMesh);
+        await _cluster.RunAsync("kubectl wait consulcluster/consul --for=condition=MeshReady --timeout=60s");
+        await _cluster.ApplyAsync(MeshBackend + "\n---\n" + MeshManifests.Api("v1", replicas: 2));
+        await FollowGatewayGuideAsync();
+        await StartGatewayRequestsAsync();
+        await StartMeshCallerAsync();
+
+        await using var writes = new PausedWrites(_consul, await SecretEntryAsync("consul-acl", "bootstrap"));
+        await WithoutGatewayFailureAsync("helm upgrade from " + release.Commit, async () =>
+        {
+            string refusal = await _cluster.RunAsync($"! helm upgrade k8s-consul {ChartFolder} --set gatewayApi.enabled=true 2>&1");
+            Assert.Contains("pass gatewayApi.serviceType", refusal, StringComparison.Ordinal);
+            await _cluster.RunAsync("helm get values k8s-consul -o yaml >values.yaml");
+            await ReplaceServersAsync($"helm upgrade k8s-consul {ChartFolder} --wait -f values.yaml --set operator.image={image}");
+            await _cluster.PrintsAsync($"kubectl get pods -l k8sconsul.io/cluster {Images}", $"^({image} ?){{6}}$");
+            await _cluster.PrintsAsync($"kubectl get pods -l k8sconsul.io/api-gateway {Images}", $"^({image} ?){{2}}$");
+            await _cluster.RunAsync("kubectl rollout status daemonset/consul-client --timeout=120s");
+        });
+        await WithoutGatewayFailureAsync("new sidecars", () => RollAsync("api-v1"));
+
+        await _cluster.PrintsAsync(SidecarImagesOf("-l version=v1"), $"^({image} ?){{2}}$");
+        Assert.Equal("v1\n", await _cluster.RunAsync("kubectl logs caller -c requests | sort -u"));
+        Tell($"{(await _cluster.RunAsync("kubectl logs caller -c requests | wc -l")).Trim()} calls in the mesh, none failed");
+        await EndWithoutOutageAsync(writes);
+        await DeleteGatewayAsync();
+    }
+
+    private async Task StartMeshCallerAsync()
+    {
+        const string Allow = """[{"op": "add", "path": "/spec/sources/-", "value": {"name": "caller", "action": "allow"}}]""";
+        await _cluster.RunAsync($"kubectl create serviceaccount caller && kubectl patch serviceintentions/api --type=json -p '{Allow}'");
+        await _cluster.PrintsAsync($"{ConsulAsAdmin} config read -kind service-intentions -name api", "caller");
+        await _cluster.ApplyAsync(MeshManifests.Caller);
+        await _cluster.PrintsAsync("kubectl logs caller -c requests", "^v1\n");
+    }
+}
