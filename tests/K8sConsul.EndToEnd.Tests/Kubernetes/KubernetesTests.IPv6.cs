@@ -67,7 +67,9 @@ public sealed partial class KubernetesTests
 
         const string Deny = """[{"op": "replace", "path": "/spec/sources/0/action", "value": "deny"}]""";
         await _cluster.RunAsync($"kubectl patch serviceintentions/api --type=json -p '{Deny}'");
-        await _cluster.PrintsAsync(Calls, "^403 403 $");
+
+        // A Service that the caller may not call is none of its upstreams, so the call arrives without a certificate and gets no response.
+        await _cluster.PrintsAsync(Calls + " || true", "^000 000 $");
         await DeleteGatewayAsync();
     }
 }
