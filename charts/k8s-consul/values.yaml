@@ -348,9 +348,10 @@ cni:
   # Of the DaemonSet. It must allow privileged pods. null: the release's.
   namespace: null
   # The runtime's folders on the nodes: its plugins, its network configuration, and the network namespaces of pods.
-  binDir: /opt/cni/bin
-  confDir: /etc/cni/net.d
-  netnsDir: /var/run/netns
+  # null: /opt/cni/bin, /etc/cni/net.d and /var/run/netns.
+  binDir: null
+  confDir: null
+  netnsDir: null
   # Transparent pods do not start on other nodes.
   nodeSelector: {}
   priorityClassName: system-node-critical

@@ -202,9 +202,9 @@ connectInject:
 cni:
   enabled: null
   namespace: null
-  binDir: /opt/cni/bin
-  confDir: /etc/cni/net.d
-  netnsDir: /var/run/netns
+  binDir: null
+  confDir: null
+  netnsDir: null
   nodeSelector: {}
   priorityClassName: system-node-critical
   resources:

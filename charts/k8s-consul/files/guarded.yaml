@@ -57,4 +57,8 @@
 - {value: gatewayApi.proxyProtocol, default: false, effect: turn off the PROXY protocol at the Gateways, under: gatewayApi.enabled}
 - {value: connectInject.k8sDenyNamespaces, default: [], effect: add the denied namespaces to the mesh, under: connectInject.enabled}
 - {value: cni.enabled, default: false, effect: take the CNI plugin from running pods}
+- {value: cni.namespace, default: "", effect: move the CNI plugin's pods, under: cni.enabled}
+- {value: cni.binDir, default: /opt/cni/bin, effect: move the CNI plugin to another folder, under: cni.enabled}
+- {value: cni.confDir, default: /etc/cni/net.d, effect: take the CNI plugin out of the nodes' configuration, under: cni.enabled}
+- {value: cni.netnsDir, default: /var/run/netns, effect: hide waiting pods from the CNI plugin, under: cni.enabled}
 - {value: operator.watchNamespaces, default: [], effect: give the operator rights in all namespaces}

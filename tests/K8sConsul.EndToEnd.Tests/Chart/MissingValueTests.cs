@@ -62,6 +62,7 @@ public sealed class MissingValueTests : IAsyncLifetime
     [InlineData(Mesh + ",connectInject.k8sAllowNamespaces={a,b}", "connectInject.k8sDenyNamespaces={b}", "connectInject.k8sDenyNamespaces")]
     [InlineData("gatewayApi.enabled=true", "gatewayApi.serviceType=ClusterIP", "gatewayApi.serviceType")]
     [InlineData("gatewayApi.enabled=true", "gatewayApi.controllerName=example.com/edge", "gatewayApi.controllerName")]
+    [InlineData("cni.enabled=true", "cni.binDir=/home/kubernetes/bin", "cni.binDir")]
     [InlineData("gatewayApi.enabled=true", "gatewayApi.replicas=5", "gatewayApi.replicas")]
     [InlineData("gatewayApi.enabled=true,gatewayApi.trustedProxies={::1}", "gatewayApi.proxyProtocol=true", "gatewayApi.proxyProtocol")]
     [InlineData(Mesh + ",ingressGateways.enabled=true", "ingressGateways.gateways[0].name=edge", "ingressGateways.gateways")]
