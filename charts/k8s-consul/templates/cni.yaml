@@ -54,7 +54,7 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
           volumeMounts:
-            - {name: bin, mountPath: {{ quote $values.binDir }}, readOnly: true}
+            - {name: bin, mountPath: {{ quote $values.binDir }}}
             - {name: conf, mountPath: "/host{{ $values.confDir }}"}
             - {name: netns, mountPath: /host/netns, mountPropagation: HostToContainer}
       volumes:

@@ -65,7 +65,12 @@ wait $! || echo "stopped while it waits: $?"
 
 # Only native code can be copied to a node.
 if [ -e "$(readlink -f "$(command -v consul)").dll" ]; then
-  printf '#!/bin/sh\nexec consul-cni\n' | install /dev/stdin bin/k8sconsul-cni
+  mkdir bin/k8sconsul-cni.d
+  install /dev/stdin bin/k8sconsul-cni <<END
+#!/bin/sh
+[ -z "\$CNI_PATH" ] || true >$PWD/bin/k8sconsul-cni.d/called
+DOTNET_ROOT=${DOTNET_ROOT:-} exec $(command -v consul-cni)
+END
 else
   consul-cni install -bin-dir "$PWD/bin" > install.log
 fi

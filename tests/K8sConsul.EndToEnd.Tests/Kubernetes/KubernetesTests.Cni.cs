@@ -72,6 +72,28 @@ public sealed partial class KubernetesTests
         Assert.Equal(original, await _cluster.RunAsync(NetworkConfigurationOf("node1")));
     }
 
+    /// <summary>The wrong folder has the usual plugins, as <c>/opt/cni/bin</c> often has where the runtime uses another.</summary>
+    [Fact]
+    [Tier(Tier.Full)]
+    public async Task On_an_ordinary_day_a_wrong_folder_of_CNI_plugins_stops_no_pod()
+    {
+        const string Log = "kubectl logs -l app.kubernetes.io/component=cni -c cni --tail=-1";
+        _cluster = await kubernetes.EmptyAsync();
+        await _cluster.RunAsync($"""
+            for lib in '{KubernetesCluster.Folder}'/node[123]/lib; do
+              rm -rf "$lib"/cni-plugins/k8sconsul-cni* && mkdir -p "$lib/unused" && touch "$lib"/unused/bridge "$lib"/unused/portmap || exit
+            done
+            """);
+        await _cluster.RunAsync(
+            $"helm install k8s-consul {ChartFolder} --wait --set cni.enabled=true,cni.binDir=/var/lib/unused,cni.confDir=/run/net.d");
+        await _cluster.PrintsAsync(Log, "(?s)(is chained.*){3}");
+
+        await DeployWebAsync();
+
+        await _cluster.RunAsync("kubectl rollout status deployment/web --timeout=120s");
+        Assert.Contains("its plugins in another folder", await _cluster.RunAsync(Log), StringComparison.Ordinal);
+    }
+
     private static string NetworkConfigurationOf(string node) =>
         $"cat /proc/$(pgrep -P $(cat '{KubernetesCluster.Folder}/{node}.pid'))/root/run/net.d/pods.conflist";
 

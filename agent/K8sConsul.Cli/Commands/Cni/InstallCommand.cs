@@ -35,7 +35,7 @@ internal sealed class InstallCommand : Command
         var files = new PluginFiles(_binFolder.Value);
         try
         {
-            files.InstallAsync(Environment.ProcessPath!, "/bin/busybox").GetAwaiter().GetResult();
+            files.InstallAsync().GetAwaiter().GetResult();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -14,18 +14,24 @@ internal sealed class NodeConfiguration(string folder, string binFolder)
 {
     private const int FileBytesMax = 1 << 20;
 
+    /// <summary>As of the last update.</summary>
+    public bool IsChained { get; private set; }
+
+    /// <param name="obstacle">Why the entry must be left out, if the caller knows a reason.</param>
     /// <returns>A line for the log.</returns>
     /// <exception cref="IOException">A file cannot be read or replaced.</exception>
-    public string Update()
+    public string Update(string? obstacle = null)
     {
         string[] files = Files();
         if (files is not [var used, .. var unused])
         {
+            IsChained = false;
             return $"The plugin is not chained yet: {folder} has no network configuration";
         }
 
-        string? obstacle = ObstacleOf(used);
+        obstacle ??= ObstacleOf(used);
         Edit(used, wantsEntry: obstacle is null);
+        IsChained = obstacle is null;
         Array.ForEach(unused, file => Edit(file, wantsEntry: false));
         return obstacle is null ? $"The plugin is chained in {used}" : $"The plugin is not chained in {used}: {obstacle}";
     }

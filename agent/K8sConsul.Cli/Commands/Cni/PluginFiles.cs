@@ -20,7 +20,29 @@ internal sealed class PluginFiles(string binFolder)
 
     private const string TrialResult = """{"cniVersion":"1.0.0","ips":[{"address":"192.0.2.1/24"}]}""";
 
+    private static readonly TimeSpan _trialTimeout = TimeSpan.FromSeconds(30);
+
     public string Launcher => Path.Combine(binFolder, PluginList.OwnType);
+
+    /// <summary>The launcher touches it whenever the runtime calls it.</summary>
+    public string CallMarker => Path.Combine(Root, "called");
+
+    private string Root => Launcher + ".d";
+
+    /// <summary>A text that changes when one of the plugin's files does.</summary>
+    public string Listing()
+    {
+        IEnumerable<string> copies = Directory.Exists(Root) ? Directory.GetDirectories(Root).SelectMany(Directory.GetFiles) : [];
+        return string.Join('\n', copies.Append(Launcher).Order(StringComparer.Ordinal).Select(static path => new FileInfo(path))
+            .Where(static file => file.Exists)
+            .Select(static file => $"{file.FullName} {file.Length} {file.UnixFileMode} {file.LastWriteTimeUtc.Ticks}"));
+    }
+
+    /// <exception cref="IOException">The installed plugin would fail a pod.</exception>
+    public Task TryAsync() => TryAsync(Launcher);
+
+    /// <summary>Installs this program.</summary>
+    public Task InstallAsync() => InstallAsync(Environment.ProcessPath!, "/bin/busybox");
 
     /// <summary>The launcher is replaced last, and only by one that has passed a trial call.</summary>
     /// <param name="program">Native code.</param>
@@ -38,7 +60,7 @@ internal sealed class PluginFiles(string binFolder)
             throw new IOException($"{binFolder} does not exist");
         }
 
-        string root = Directory.CreateDirectory(Launcher + ".d").FullName;
+        string root = Directory.CreateDirectory(Root).FullName;
         using IDisposable exclusive = PhysicalFileSystem.Instance.Lock(Path.Combine(root, "lock"));
         string folder = EmptySlot(root);
         string script = await CopyAsync(program, busybox, folder);
@@ -49,7 +71,7 @@ internal sealed class PluginFiles(string binFolder)
     }
 
     /// <returns>The path of the launcher for these copies.</returns>
-    private static async Task<string> CopyAsync(string program, string busybox, string folder)
+    private async Task<string> CopyAsync(string program, string busybox, string folder)
     {
         // With this variable, the loader lists the libraries instead of running the program.
         var trace = new SpawnRequest([program]) { Environment = ["LD_TRACE_LOADED_OBJECTS=1"] };
@@ -64,17 +86,23 @@ internal sealed class PluginFiles(string binFolder)
         Copy(busybox, Path.Combine(folder, "busybox"));
 
         string script = Path.Combine(folder, "launcher");
-        using var text = new MemoryStream(Encoding.ASCII.GetBytes(
-            $"#!{folder}/busybox sh\nexec {folder}/{loader} --library-path {folder} {folder}/{ProgramName.Cni} \"$@\"\n"));
+        using var text = new MemoryStream(Encoding.ASCII.GetBytes($"""
+            #!{folder}/busybox sh
+            [ -z "$CNI_PATH" ] || true 2>&- >{CallMarker}
+            exec {folder}/{loader} --library-path {folder} {folder}/{ProgramName.Cni} "$@"
+
+            """));
         DurableFile.Write(script, text, Executable);
         return script;
     }
 
-    /// <summary>Makes the call that a pod outside of the mesh causes.</summary>
+    /// <summary>Makes the call that a pod outside of the mesh causes. Without CNI_PATH, it does not count as the runtime's.</summary>
     private static async Task TryAsync(string script)
     {
         var call = new SpawnRequest([script]) { Environment = ["CNI_COMMAND=ADD"] };
-        string printed = await ProgramOutput.ReadAsync(call, $$"""{"cniVersion":"1.0.0","prevResult":{{TrialResult}} }""");
+        using var timeout = new CancellationTokenSource(_trialTimeout);
+        string printed = await ProgramOutput.ReadAsync(
+            call, $$"""{"cniVersion":"1.0.0","prevResult":{{TrialResult}} }""", cancellationToken: timeout.Token);
         if (!printed.Contains(TrialResult, StringComparison.Ordinal))
         {
             throw new IOException($"the copy of the plugin gave a wrong result: \"{printed}\"");

@@ -28,9 +28,10 @@ internal sealed class RunCommand : Command
     protected override string UsageText => """
         Usage: consul-cni run [options]
 
-          Keeps the plugin in the node's network configuration, and redirects the
-          traffic of pods that wait for it. When it is stopped, it restores the
-          configuration. It must run as root in the node's network namespace.
+          Keeps the plugin in the node's network configuration while the runtime can
+          call it, repairs its files, and redirects the traffic of pods that wait for
+          it. When it is stopped, it restores the configuration. It must run as root
+          in the node's network namespace.
 
         """;
 
@@ -59,22 +60,12 @@ internal sealed class RunCommand : Command
         return ExitCode.Success;
     }
 
-    /// <summary>A configuration that cannot be changed does not stop the service for waiting pods.</summary>
-    private static string Update(NodeConfiguration configuration)
-    {
-        try
-        {
-            return configuration.Update();
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            return $"Cannot update the network configuration: {failure.Message}";
-        }
-    }
-
     private async Task RunAsync(CancellationToken cancellationToken)
     {
         var configuration = new NodeConfiguration(_configurationFolder.Value, _binFolder.Value);
+        var files = new PluginFiles(_binFolder.Value);
+        var probation = new Probation(_netnsFolder.Value, files.CallMarker, Terminal.Clock);
+        var upkeep = new PluginUpkeep(configuration, files, probation, files.InstallAsync, Terminal.Clock);
         var pods = new WaitingPods(_netnsFolder.Value, (uint)_proxyUid.Value, Terminal);
         using var timer = new PeriodicTimer(_interval, Terminal.Clock);
         string[] former = [];
@@ -82,7 +73,7 @@ internal sealed class RunCommand : Command
         {
             do
             {
-                string[] lines = [Update(configuration), .. await pods.ServeAsync(cancellationToken)];
+                string[] lines = [await upkeep.StepAsync(), .. await pods.ServeAsync(cancellationToken)];
                 foreach (string line in lines.Except(former, StringComparer.Ordinal))
                 {
                     Terminal.PrintLine(line);
