@@ -71,7 +71,7 @@ global:
   # Who is asked for names outside of the domain, such as ["10.96.0.10"]. Without one such names are refused.
   recursors: []
 
-  # On every object and pod.
+  # On every object and pod except the CRDs. They have no labels, so "kubectl apply --prune -l" neither creates nor deletes them.
   extraLabels: {}
 
   openshift:

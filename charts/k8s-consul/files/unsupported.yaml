@@ -30,7 +30,9 @@
 - {harmless: true, value: connectInject.replicas, why: "the operator serves the webhook: see operator.replicas"}
 - {harmless: true, value: connectInject.resources, why: "the operator serves the webhook: see operator.resources"}
 - {harmless: true, value: connectInject.failurePolicy, why: a pod of the mesh never starts without its sidecar, unless: Fail}
-- {harmless: true, value: connectInject.cni.enabled, why: "set cni.enabled instead, after reading docs/guides/cni.md"}
+- {harmless: true, value: connectInject.cni.enabled, why: "set cni.enabled and the node's folders instead: see docs/guides/cni.md"}
+- {harmless: true, value: connectInject.cni.cniBinDir, why: set cni.binDir instead}
+- {harmless: true, value: connectInject.cni.cniNetDir, why: set cni.confDir instead}
 - {harmless: true, value: connectInject.metrics, why: "see monitoring.podMonitor, and the annotations of a pod"}
 - {harmless: true, value: connectInject.envoyExtraArgs, why: the proxy is not Envoy}
 - {harmless: true, value: connectInject.apiGateway, why: "set gatewayApi.enabled, and gatewayApi.className to consul: see docs/guides/consul-k8s.md"}

@@ -8,6 +8,7 @@ public sealed class CniValuesTests
     [Theory]
     [InlineData("cni.enabled=false")]
     [InlineData("connectInject.cni.enabled=true", "connectInject.cni.enabled")]
+    [InlineData("connectInject.cni.cniBinDir=/home/kubernetes/bin", "connectInject.cni.cniBinDir")]
     [InlineData("cni.binDir=/home/kubernetes/bin", "cni.binDir")]
     public void The_plugin_is_off_unless_its_own_value_turns_it_on(string set, params string[] warned)
     {
