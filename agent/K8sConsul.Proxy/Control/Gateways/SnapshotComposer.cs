@@ -15,8 +15,11 @@ internal sealed class SnapshotComposer(ProxyFeed emptyFeed, TimeProvider time)
     /// </summary>
     public static readonly TimeSpan ChangeDelayMax = TimeSpan.FromSeconds(3);
 
-    /// <summary>How long a starting gateway waits for the agent before it is ready with its fixed endpoints alone.</summary>
-    public static readonly TimeSpan StartDelayMax = TimeSpan.FromSeconds(10);
+    /// <summary>
+    /// How long a starting gateway waits for the agent before it is ready with its fixed endpoints alone. It must outlast a restart of the
+    /// agent, which an upgrade replaces at the same time. A gateway that is ready too early takes requests from pods that can serve them.
+    /// </summary>
+    public static readonly TimeSpan StartDelayMax = TimeSpan.FromMinutes(1);
 
     private Compiled? _served;
 
