@@ -25,6 +25,10 @@ Every template begins with this. It reads the values once, fails with all errors
 
     {{- /* With --reuse-values, Helm also leaves out the defaults of sections that chart 0.2.0 did not have. */ -}}
     {{- include "consul.fillDefaults" (list .Values (pick $defaults "cluster" "syncCatalog" "networkPolicy" "connectInject")) -}}
+    {{- if not (hasKey .Values.cni "priorityClassName") -}}
+      {{- /* These values are from a chart without the section, so the amounts are missing and were not removed. */ -}}
+      {{- $_ := set .Values.cni "resources" (.Values.cni.resources | default $defaults.cni.resources) -}}
+    {{- end -}}
     {{- include "consul.fillDefaults" (list .Values (pick $defaults "gatewayApi" "cni")) -}}
     {{- include "consul.fillDefaults" (list .Values.global (pick $defaults.global "peering")) -}}
     {{- include "consul.fillDefaults" (list .Values.ui (pick $defaults.ui "service" "ingress")) -}}
