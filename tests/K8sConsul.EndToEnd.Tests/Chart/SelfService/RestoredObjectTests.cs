@@ -49,7 +49,9 @@ public sealed class RestoredObjectTests(SelfServiceInstallation consul)
     public async Task An_older_Secret_gets_the_token_that_has_replaced_its_own(string name, bool keepsOwner)
     {
         (Team team, V1Secret saved, string revoked) = await StartAsync(name);
-        consul.Time.Advance(TimeSpan.FromSeconds(2));
+
+        // The controller's manual clock runs ahead of Consul's, so the time that it has recorded would not make the Secret older.
+        saved.SetAnnotation("k8sconsul.io/issued-at", "2020-01-01T00:00:00Z");
         await consul.Api.DeleteAsync(KubeResources.Secrets, team.Namespace, "app", default);
         await consul.UntilAsync("the token is revoked", async () => await ReadAsync(team, revoked) == Denied);
         await consul.NextReconcileAsync();
