@@ -60,7 +60,7 @@ internal sealed class FittedAmounts
     public void Fit(ResourcePolicy policy)
     {
         // The amounts of the pod as a whole are the user's, and satisfy every quota.
-        if (_template.Spec.Resources is { Requests.Count: > 0 } or { Limits.Count: > 0 })
+        if (ResourcePolicy.HasPodResources(_template.Spec))
         {
             return;
         }

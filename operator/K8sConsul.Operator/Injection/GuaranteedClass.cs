@@ -12,8 +12,7 @@ internal static class GuaranteedClass
 
     /// <summary>Whether the pod has the class by its containers. With resources of the whole pod, the sidecar does not matter.</summary>
     public static bool DependsOnSidecar(V1Pod pod) =>
-        pod.Spec.Resources is not ({ Requests.Count: > 0 } or { Limits.Count: > 0 })
-        && MeshPod.ContainersOf(pod).All(container => Allows(container.Resources));
+        !ResourcePolicy.HasPodResources(pod.Spec) && MeshPod.ContainersOf(pod).All(container => Allows(container.Resources));
 
     public static bool Allows(V1ResourceRequirements? resources) => Allows(resources, "cpu") && Allows(resources, "memory");
 

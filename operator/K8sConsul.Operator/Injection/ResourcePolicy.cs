@@ -74,6 +74,9 @@ internal sealed record ResourcePolicy(IReadOnlyList<V1LimitRange> Ranges, IReadO
         return Fit(pod, resource, needsLimit ? stated with { Limit = stated.Request } : stated, annotated: default);
     }
 
+    /// <summary>Whether the pod as a whole states requests or limits.</summary>
+    public static bool HasPodResources(V1PodSpec spec) => spec.Resources is { Requests.Count: > 0 } or { Limits.Count: > 0 };
+
     /// <returns>Null also for an amount that is too large to compute with.</returns>
     public static decimal? AmountOf(IDictionary<string, ResourceQuantity>? amounts, string resource) =>
         amounts is not null && amounts.TryGetValue(resource, out ResourceQuantity? amount) && amount?.ToDouble() is < 1e24
@@ -92,6 +95,6 @@ internal sealed record ResourcePolicy(IReadOnlyList<V1LimitRange> Ranges, IReadO
 
     /// <summary>A quota on an amount refuses a pod unless each container states that amount, or the pod as a whole has resources.</summary>
     private bool IsDemanded(V1Pod pod, params string[] names) =>
-        pod.Spec.Resources is not ({ Requests.Count: > 0 } or { Limits.Count: > 0 })
+        !HasPodResources(pod.Spec)
         && Quotas.Any(quota => quota.Spec?.Hard is { } hard && names.Any(hard.ContainsKey) && QuotaScopes.Include(quota.Spec, pod));
 }
