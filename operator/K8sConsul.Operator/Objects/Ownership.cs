@@ -53,10 +53,7 @@ public static class Ownership
         live.OwnerReferences?.All(owner => owner.Kind == kind && owner.Name == name) != false;
 
     /// <param name="owner">As it was read, with its kind.</param>
-    public static V1OwnerReference ControllerReference(IKubernetesObject<V1ObjectMeta> owner) => new()
-    {
-        ApiVersion = owner.ApiVersion, Kind = owner.Kind, Name = owner.Metadata.Name, Uid = owner.Metadata.Uid, Controller = true,
-    };
+    public static V1OwnerReference ControllerReference(IKubernetesObject<V1ObjectMeta> owner) => ReferenceTo(owner) with { Controller = true };
 
     /// <summary>Only for garbage collection: Kubernetes deletes the object with this owner.</summary>
     public static V1OwnerReference ReferenceTo(IKubernetesObject<V1ObjectMeta> owner) =>
