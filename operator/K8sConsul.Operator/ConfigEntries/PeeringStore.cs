@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json.Nodes;
 using k8s.Models;
 using K8sConsul.Contracts.Api;
@@ -147,19 +145,17 @@ internal sealed class PeeringStore(KubeApi api, ConsulGateway consul, string ser
             return false;
         }
 
-        string?[] marks = [id, .. (secret.Data?.Keys ?? []).Select(key => DigestOf(secret.Entry(key)!.Trim()))];
+        string?[] marks = [id, .. (secret.Data?.Keys ?? []).Select(key => ContentHash.Of(secret.Entry(key)!.Trim()))];
         return !_peerings.Values.Any(
             other => other.Name != acceptor.Target && marks.Contains(MetaOf(other, TokenKey), StringComparer.Ordinal));
     }
-
-    private static string DigestOf(string token) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(token)));
 
     private async Task<bool> DialAsync(
         Declaration dialer, PeeringRequest request, Peering? stored, V1Secret? secret, CancellationToken cancellationToken)
     {
         string place = $"the entry {request.SecretKey} of the Secret {request.SecretName}";
         string token = secret.Entry(request.SecretKey)?.Trim() ?? "";
-        string digest = DigestOf(token);
+        string digest = ContentHash.Of(token);
         if (token.Length == 0 || digest == MetaOf(stored, TokenKey))
         {
             // An established peering does not need its token any more.

@@ -4,7 +4,7 @@ using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities.GatewayApi;
 using K8sConsul.Operator.Execution;
-using K8sConsul.Operator.GatewayApi.Core;
+using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.GatewayApi;
 

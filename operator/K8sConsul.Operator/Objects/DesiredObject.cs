@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
@@ -15,7 +13,7 @@ public abstract record DesiredObject
 
     public abstract string Json();
 
-    public string Hash() => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Json())));
+    public string Hash() => ContentHash.Of(Json());
 
     /// <summary>Whether <see cref="ReadVersionAsync"/> needs no request.</summary>
     public abstract bool IsWatched(KubeApi api);

@@ -2,6 +2,7 @@ using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities.GatewayApi;
 using K8sConsul.Mesh;
+using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.GatewayApi.Core;
 

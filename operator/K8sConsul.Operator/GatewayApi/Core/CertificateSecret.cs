@@ -3,6 +3,7 @@ using System.Text;
 using k8s.Models;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Controllers.Api;
+using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.GatewayApi.Core;
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 
-namespace K8sConsul.Operator.GatewayApi.Core;
+namespace K8sConsul.Operator.Objects;
 
 /// <summary>Stands for content that can be large or secret.</summary>
 internal static class ContentHash
