@@ -69,5 +69,9 @@ public static class ProxyApi
     public static ConsulRequest<byte[]> ExecuteQuery(string nameOrId, string datacenter) =>
         Get($"/v1/query/{nameOrId}/execute").With("connect", "true").With(new QueryOptions { Datacenter = datacenter, AllowStale = true });
 
+    /// <summary>Tells the agent the outcomes of a proxy's work. Agents before 2.2 respond with 404.</summary>
+    internal static ConsulRequest<Nothing> Report(ReadOnlyMemory<byte> json) =>
+        new("PUT", "/v1/agent/connect/report", ApiRequest.ReadNothing) { Body = json };
+
     private static ConsulRequest<byte[]> Get(string path) => new("GET", path, static answer => answer.RequireOk().Body);
 }

@@ -19,6 +19,9 @@ public sealed record QueryMeta
     /// <summary>Whether results were left out because the token may not read them. A request without a token is never told.</summary>
     public bool IsFilteredByAcls { get; init; }
 
+    /// <summary>What a successful write left undone, with one warning on each line; empty if there is none.</summary>
+    internal string Warnings { get; init; } = string.Empty;
+
     internal static QueryMeta Of(HeaderList headers)
     {
         return new QueryMeta
@@ -28,6 +31,7 @@ public sealed record QueryMeta
             Age = TimeSpan.FromSeconds(Number(headers, "Age")),
             KnownLeader = string.Equals(headers.Find("X-Consul-KnownLeader"), "true", StringComparison.Ordinal),
             IsFilteredByAcls = string.Equals(headers.Find("X-Consul-Results-Filtered-By-ACLs"), "true", StringComparison.Ordinal),
+            Warnings = Uri.UnescapeDataString(headers.Find("X-Consul-Warning") ?? string.Empty),
         };
     }
 
