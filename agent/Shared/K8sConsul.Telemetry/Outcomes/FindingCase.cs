@@ -1,0 +1,21 @@
+namespace K8sConsul.Outcomes;
+
+/// <summary>One part to which a <see cref="PartFinding"/> applies. It is always the part that reported, or that is silent.</summary>
+/// <param name="Part">See <see cref="PartReport.Kind"/>.</param>
+/// <param name="Service">The service of a sidecar, or the name of a gateway.</param>
+/// <param name="Subject">See <see cref="Job.Subject"/>. For denied calls and application errors, it is the caller.</param>
+/// <param name="Seconds">For how long it has been failing or silent; 0 if that is not known.</param>
+/// <param name="Failed">In the last minute.</param>
+/// <param name="Succeeded">In the last minute.</param>
+/// <param name="Hidden">Whether a name or the error is empty because the token may not read it.</param>
+public sealed record FindingCase(
+    string Part = "",
+    string Node = "",
+    string Service = "",
+    string ProxyId = "",
+    string Subject = "",
+    string Error = "",
+    int Seconds = 0,
+    long Failed = 0,
+    long Succeeded = 0,
+    bool Hidden = false);

@@ -1,0 +1,198 @@
+namespace K8sConsul.Outcomes;
+
+/// <summary>
+/// The jobs and the traffic of one part: an agent, or a service that a proxy serves. Callers get a handle once, and count without a
+/// lookup. Handles only count upwards; the board finds the counts of the last minute by subtracting a sample that it took earlier.
+/// </summary>
+public sealed class JobBoard
+{
+    private static readonly TimeSpan _sampleInterval = TimeSpan.FromSeconds(10);
+
+    private readonly TimeProvider _time;
+    private readonly Lock _gate = new();
+
+    // Guarded by _gate. There is always a sample, and the oldest comes first.
+    private readonly Dictionary<(string Kind, string Subject), Job> _jobs = [];
+    private readonly Dictionary<TrafficKey, TrafficCounter> _traffic = [];
+    private readonly Dictionary<string, JobTotals> _removed = new(StringComparer.Ordinal);
+    private readonly List<Sample> _samples;
+
+    public JobBoard(TimeProvider time)
+    {
+        _time = time;
+        _samples = [new Sample(time.GetTimestamp(), [], [])];
+    }
+
+    /// <summary>Creates a board that nobody reads, for components that run without an agent.</summary>
+    public static JobBoard Unread() => new(TimeProvider.System);
+
+    /// <summary>Gets or adds a job. On a full board, all further subjects of a kind share one.</summary>
+    /// <param name="service">The service that the subject reveals, if any.</param>
+    public Job Job(JobKind kind, string subject = "", string service = "")
+    {
+        subject = ReportLimits.Cut(subject, ReportLimits.NameLengthMax);
+        lock (_gate)
+        {
+            if (subject.Length > 0 && _jobs.Count >= ReportLimits.CountersMax && !_jobs.ContainsKey((kind.Name, subject)))
+            {
+                subject = ReportLimits.Other;
+                service = string.Empty;
+            }
+
+            if (!_jobs.TryGetValue((kind.Name, subject), out Job? job))
+            {
+                job = new Job(kind, subject, service, _time);
+                _jobs.Add((kind.Name, subject), job);
+            }
+
+            return job;
+        }
+    }
+
+    /// <summary>Adds a job whose outcome is polled whenever the board is read.</summary>
+    /// <param name="error">Returns null if all is well. It must be cheap and thread-safe, and must not throw.</param>
+    public void Probe(JobKind kind, Func<string?> error, string subject = "") => Job(kind, subject).Probe = error;
+
+    /// <summary>Forgets a job that no longer exists. What its handle counts from now on is not reported.</summary>
+    public void Remove(JobKind kind, string subject = "")
+    {
+        lock (_gate)
+        {
+            if (_jobs.Remove((kind.Name, ReportLimits.Cut(subject, ReportLimits.NameLengthMax)), out Job? job))
+            {
+                _removed[kind.Name] = job.Totals().Plus(_removed.GetValueOrDefault(kind.Name));
+            }
+        }
+    }
+
+    /// <summary>Removes all jobs of a kind but those with these subjects.</summary>
+    public void Retain(JobKind kind, IEnumerable<string> subjects)
+    {
+        var kept = subjects.Select(static subject => ReportLimits.Cut(subject, ReportLimits.NameLengthMax))
+            .ToHashSet(StringComparer.Ordinal);
+        foreach (Job job in Jobs().Where(job => job.Kind == kind && !kept.Contains(job.Subject)))
+        {
+            Remove(kind, job.Subject);
+        }
+    }
+
+    /// <summary>Gets or adds a counter. On a full board, all further keys of a direction share one.</summary>
+    public TrafficCounter Traffic(TrafficKey key)
+    {
+        lock (_gate)
+        {
+            if (_traffic.Count >= ReportLimits.CountersMax && !_traffic.ContainsKey(key))
+            {
+                key = key.AsOther();
+            }
+
+            if (!_traffic.TryGetValue(key, out TrafficCounter? counter))
+            {
+                counter = new TrafficCounter();
+                _traffic.Add(key, counter);
+            }
+
+            return counter;
+        }
+    }
+
+    /// <summary>The outcomes of each of <see cref="JobKinds.All"/> since the start. They never fall.</summary>
+    public IReadOnlyList<JobTotals> Totals()
+    {
+        lock (_gate)
+        {
+            var totals = new Dictionary<string, JobTotals>(_removed, StringComparer.Ordinal);
+            foreach (Job job in _jobs.Values)
+            {
+                totals[job.Kind.Name] = job.Totals().Plus(totals.GetValueOrDefault(job.Kind.Name));
+            }
+
+            return [.. JobKinds.All.Select(kind => totals.GetValueOrDefault(kind.Name) with { Kind = kind })];
+        }
+    }
+
+    /// <summary>
+    /// The jobs with failures, and the traffic, of the last minute. The board has no timer, so call this at least every ten seconds.
+    /// </summary>
+    public (IReadOnlyList<JobReport> Jobs, IReadOnlyList<TrafficRow> Traffic) Read()
+    {
+        // Outside the lock, because a probe may take a lock under which its owner gets handles.
+        foreach (Job job in Jobs())
+        {
+            if (job.Probe is { } probe)
+            {
+                job.Record(probe());
+            }
+        }
+
+        lock (_gate)
+        {
+            long now = _time.GetTimestamp();
+            Advance(now);
+            Sample start = _samples[0];
+            int seconds = Math.Max(1, (int)Math.Round(_time.GetElapsedTime(start.Time, now).TotalSeconds));
+            return (JobsSince(start), TrafficSince(start, seconds));
+        }
+    }
+
+    private Job[] Jobs()
+    {
+        lock (_gate)
+        {
+            return [.. _jobs.Values];
+        }
+    }
+
+    private void Advance(long now)
+    {
+        while (_samples.Count > 1 && _time.GetElapsedTime(_samples[0].Time, now) > ReportLimits.Window)
+        {
+            _samples.RemoveAt(0);
+        }
+
+        if (_time.GetElapsedTime(_samples[^1].Time, now) >= _sampleInterval)
+        {
+            _samples.Add(new Sample(
+                now,
+                _jobs.Values.ToDictionary(static job => job, static job => job.Totals()),
+                _traffic.Values.ToDictionary(static counter => counter, static counter => counter.Since(before: null))));
+        }
+    }
+
+    /// <summary>Takes the kinds in turn, so that many failing jobs of one kind do not hide another kind.</summary>
+    private JobReport[] JobsSince(Sample start) =>
+    [
+        .. _jobs.Values
+            .Select(job => job.Report(start.Jobs.GetValueOrDefault(job)))
+            .OfType<JobReport>()
+            .GroupBy(static report => report.Name, StringComparer.Ordinal)
+            .SelectMany(static kind => kind.OrderByDescending(static report => report.Streak).Index())
+            .OrderBy(static ranked => ranked.Index)
+            .Take(ReportLimits.JobsMax)
+            .Select(static ranked => ranked.Item),
+    ];
+
+    /// <summary>The busiest keys get a row each. The others are added up, in one row for each direction.</summary>
+    private TrafficRow[] TrafficSince(Sample start, int seconds)
+    {
+        var active = new List<(TrafficKey Key, long[] Counts)>();
+        foreach ((TrafficKey key, TrafficCounter counter) in _traffic)
+        {
+            if (counter.Since(start.Traffic.GetValueOrDefault(counter)) is { } counts)
+            {
+                active.Add((key, counts));
+            }
+        }
+
+        var rows = new Dictionary<TrafficKey, long[]>();
+        foreach ((TrafficKey own, long[] counts) in active.OrderByDescending(static row => TrafficCounter.CallsIn(row.Counts)))
+        {
+            TrafficKey key = rows.Count < ReportLimits.TrafficRowsMax - 2 ? own : own.AsOther();
+            rows[key] = rows.TryGetValue(key, out long[]? sum) ? [.. sum.Zip(counts, static (left, right) => left + right)] : counts;
+        }
+
+        return [.. rows.Select(row => TrafficCounter.RowOf(row.Key, row.Value) with { Seconds = seconds })];
+    }
+
+    private sealed record Sample(long Time, Dictionary<Job, JobTotals> Jobs, Dictionary<TrafficCounter, long[]?> Traffic);
+}

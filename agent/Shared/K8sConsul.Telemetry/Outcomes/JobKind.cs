@@ -1,0 +1,21 @@
+namespace K8sConsul.Outcomes;
+
+/// <summary>A kind of work whose outcomes are counted. <see cref="JobKinds"/> lists them all.</summary>
+/// <param name="Name">Appears in reports, findings and metric labels, so it never changes.</param>
+/// <param name="Area">The part of <c>consul status</c> that shows its failures in an agent.</param>
+/// <param name="Summary">What it means that the job fails, as a full sentence.</param>
+/// <param name="Advice">What to do then, in full sentences.</param>
+public sealed record JobKind(string Name, string Area, string Summary, string Advice)
+{
+    /// <summary>
+    /// Whether the job maintains a state, so that its last outcome holds until the next. Other jobs serve requests, and are judged by
+    /// the last minute.
+    /// </summary>
+    public bool IsLasting { get; init; }
+
+    /// <summary>Whether its failures are only worth a notice, because they harm nothing or because any stranger can cause them.</summary>
+    public bool IsMinor { get; init; }
+
+    /// <summary>Whether it is expected to fail during an election.</summary>
+    public bool NeedsLeader { get; init; }
+}

@@ -1,0 +1,277 @@
+using System.Collections.Frozen;
+
+namespace K8sConsul.Outcomes;
+
+/// <summary>All kinds of jobs.</summary>
+public static class JobKinds
+{
+    public static readonly JobKind TlsFiles = new(
+        "tls-files",
+        "certificates",
+        "The TLS files cannot be used, so the next restart would fail.",
+        "Correct the files that the error names. The agent keeps its loaded certificates until then.")
+    { IsLasting = true };
+
+    public static readonly JobKind CertificateExpiry = new(
+        "certificate-expiry",
+        "certificates",
+        "An agent's TLS certificate has expired, or expires soon.",
+        "Replace the certificate that the error names.")
+    { IsLasting = true };
+
+    public static readonly JobKind AgentCertificate = new(
+        "agent-certificate",
+        "certificates",
+        "An agent cannot get or renew its TLS certificate.",
+        "Check the agent token, and that the servers have auto_encrypt.allow_tls and a working CA.")
+    { IsLasting = true, NeedsLeader = true };
+
+    public static readonly JobKind CaUpkeep = new(
+        "ca-upkeep",
+        "certificates",
+        "The mesh CA cannot be created, renewed or rotated.",
+        "Check the CA's provider, and its settings in \"consul connect ca get-config\".")
+    { IsLasting = true, NeedsLeader = true };
+
+    public static readonly JobKind CaSigning = new(
+        "ca-signing",
+        "certificates",
+        "The CA does not sign certificates.",
+        "Check the CA's provider, and its settings in \"consul connect ca get-config\".")
+    { NeedsLeader = true };
+
+    public static readonly JobKind Leaf = new(
+        "leaf-certificate",
+        "certificates",
+        "An agent cannot get certificates for its services.",
+        "Check the CA, and the tokens of the services. A service stops working when its certificate expires.")
+    { NeedsLeader = true };
+
+    public static readonly JobKind Disk = new(
+        "disk",
+        "disk",
+        "An agent cannot write to its data directory.",
+        "Free space on that disk, and check its permissions and the kernel's log.");
+
+    public static readonly JobKind Snapshot = new(
+        "raft-snapshot",
+        "disk",
+        "A server cannot save a snapshot, so its log keeps growing.",
+        "Free space on that disk, and check its permissions and the kernel's log.");
+
+    public static readonly JobKind Commit = new(
+        "commit",
+        "quorum",
+        "Writes are not committed.",
+        "Check the disks of the servers, and the network between them.")
+    { NeedsLeader = true };
+
+    public static readonly JobKind LeaderDuty = new(
+        "leader-duty",
+        "quorum",
+        "A background task of the leader fails.",
+        "Read the leader's log. \"consul operator raft transfer-leader\" starts the task on another server.")
+    { NeedsLeader = true };
+
+    public static readonly JobKind Accept = new(
+        "accept",
+        "agents",
+        "A port cannot accept connections.",
+        "Raise the limit that the error names, or find the client that holds the connections.");
+
+    public static readonly JobKind Configuration = new(
+        "configuration",
+        "agents",
+        "The configuration cannot be loaded, so the next restart would fail.",
+        "Correct it, check it with \"consul validate\", and run \"consul reload\".")
+    { IsLasting = true };
+
+    public static readonly JobKind Rpc = new(
+        "rpc",
+        "agents",
+        "An agent's requests do not reach the servers.",
+        "Check that it can connect to port 8300 of each server, and that their TLS settings agree.")
+    { NeedsLeader = true };
+
+    public static readonly JobKind RateLimit = new(
+        "rate-limit",
+        "agents",
+        "An agent refuses requests because of a limit on rate, connections or memory.",
+        "Raise the limit that the error names, or find the client that exceeds it.");
+
+    public static readonly JobKind Sync = new(
+        "sync",
+        "agents",
+        "An agent cannot update the catalog, so its services and checks are out of date there.",
+        "Correct what the error names. If it is a permission, check the agent token and the tokens of the services.")
+    { IsLasting = true, NeedsLeader = true };
+
+    public static readonly JobKind Views = new(
+        "views",
+        "agents",
+        "An agent does not receive changes, so it serves old data.",
+        "Check that it can connect to port 8300 of each server.")
+    { IsLasting = true, NeedsLeader = true };
+
+    public static readonly JobKind Report = new(
+        "report",
+        "agents",
+        "An agent cannot report to the leader.",
+        "Check that its agent token has node:write for its node, and that it can reach the servers.")
+    { IsLasting = true, NeedsLeader = true };
+
+    public static readonly JobKind Http = new(
+        "http",
+        "agents",
+        "Requests to the HTTP API fail with an internal error.",
+        "Correct what the error names. The agent's log has each request that failed.");
+
+    public static readonly JobKind AgentTask = new(
+        "agent-task",
+        "agents",
+        "A background task of an agent has stopped.",
+        "Read the agent's log, and restart the agent.")
+    { IsLasting = true };
+
+    public static readonly JobKind Watch = new(
+        "watch",
+        "agents",
+        "A configured watch cannot read its data.",
+        "Check the watch's parameters and its token.")
+    { IsLasting = true, NeedsLeader = true };
+
+    public static readonly JobKind WatchHandler = new(
+        "watch-handler",
+        "agents",
+        "The handler of a watch fails.",
+        "Check the handler's command or URL.")
+    { IsMinor = true };
+
+    public static readonly JobKind Check = new(
+        "check",
+        "services",
+        "An agent cannot run a health check, so its status says nothing about the service.",
+        "Correct the check's definition, or what the error names.");
+
+    public static readonly JobKind Token = new(
+        "token",
+        "tokens",
+        "A token of an agent is refused.",
+        "Give the agent a valid token with \"consul acl set-agent-token\".")
+    { IsLasting = true, NeedsLeader = true };
+
+    public static readonly JobKind Login = new(
+        "login",
+        "tokens",
+        "An auth method cannot use its identity provider.",
+        "Check the auth method's settings, and that the servers can reach its provider.");
+
+    public static readonly JobKind Datacenter = new(
+        "datacenter",
+        "replication",
+        "Requests to another datacenter fail.",
+        "Run \"consul members -wan\", and check port 8300 of that datacenter's servers.");
+
+    public static readonly JobKind Dns = new(
+        "dns",
+        "dns",
+        "DNS queries fail.",
+        "Correct what the error names. Check the agent's connection to the servers, and its DNS token.")
+    { NeedsLeader = true };
+
+    public static readonly JobKind Recursor = new(
+        "dns-recursor",
+        "dns",
+        "DNS queries for other domains fail.",
+        "Check the servers in the agent's \"recursors\".");
+
+    public static readonly JobKind LoggedError = new(
+        "logged-error",
+        "agents",
+        "An agent keeps logging errors.",
+        "Correct what the error names. The agent's log has the details.")
+    { NeedsLeader = true };
+
+    public static readonly JobKind Telemetry = new(
+        "telemetry",
+        "agents",
+        "An agent cannot send its metrics.",
+        "Check the addresses in the agent's telemetry settings.")
+    { IsMinor = true };
+
+    public static readonly JobKind Listener = new(
+        "listener",
+        "mesh",
+        "A proxy cannot open a listener.",
+        "Free the address, or give the listener another one.")
+    { IsLasting = true };
+
+    public static readonly JobKind ProxyConfig = new(
+        "proxy-config",
+        "mesh",
+        "A proxy does not get or cannot apply its configuration, so it works with an old one or none.",
+        "Correct what the error names. Check the proxy's token and its agent.")
+    { IsLasting = true, NeedsLeader = true };
+
+    public static readonly JobKind ProxyCertificate = new(
+        "proxy-certificate",
+        "mesh",
+        "A proxy lacks a valid certificate.",
+        "Check the proxy's token, the CA, and the certificate that the error names.")
+    { IsLasting = true, NeedsLeader = true };
+
+    public static readonly JobKind ProxyReady = new(
+        "proxy-ready",
+        "mesh",
+        "A proxy is not ready.",
+        "Correct what the error names. The proxy's log has the details.")
+    { IsLasting = true, NeedsLeader = true };
+
+    public static readonly JobKind JwtKeys = new(
+        "jwt-keys",
+        "mesh",
+        "A proxy cannot get the keys of a JWT provider.",
+        "Check the provider's JWKS address and its CA.")
+    { IsLasting = true };
+
+    public static readonly JobKind Upstream = new(
+        "upstream",
+        "mesh",
+        "A proxy cannot deliver calls to an upstream.",
+        "Run \"consul troubleshoot upstream\" for that caller and destination.");
+
+    public static readonly JobKind Inbound = new(
+        "inbound",
+        "mesh",
+        "A proxy fails the calls that it receives.",
+        "Correct what the error names. The proxy's log has the details.");
+
+    public static readonly JobKind Handshake = new(
+        "handshake",
+        "mesh",
+        "TLS handshakes fail at a proxy's listener.",
+        "Find out who connects. A caller must use its own proxy.")
+    { IsMinor = true };
+
+    public static readonly JobKind AccessLog = new(
+        "access-log",
+        "mesh",
+        "A proxy drops lines of its access log.",
+        "Check the log's file, or the program that reads it.")
+    { IsMinor = true };
+
+    /// <summary>Causes come before their effects. Findings have the same order.</summary>
+    public static readonly IReadOnlyList<JobKind> All =
+    [
+        TlsFiles, CertificateExpiry, AgentCertificate, CaUpkeep, CaSigning, Leaf, Disk, Snapshot, Commit, LeaderDuty, Accept,
+        Configuration, Rpc, RateLimit, Sync, Views, Report, Http, AgentTask, Watch, WatchHandler, Check, Token, Login, Datacenter, Dns,
+        Recursor, LoggedError, Telemetry, Listener, ProxyConfig, ProxyCertificate, ProxyReady, JwtKeys, Upstream, Inbound, Handshake,
+        AccessLog,
+    ];
+
+    private static readonly FrozenDictionary<string, JobKind> _byName =
+        All.ToFrozenDictionary(static kind => kind.Name, StringComparer.Ordinal);
+
+    /// <returns>Null for a kind of a later release.</returns>
+    public static JobKind? Find(string name) => _byName.GetValueOrDefault(name);
+}

@@ -1,0 +1,8 @@
+namespace K8sConsul.Outcomes;
+
+/// <summary>Calls of the last minute, summed over proxies.</summary>
+/// <param name="Rate">Calls per second.</param>
+/// <param name="SuccessRate">From 0 to 1.</param>
+/// <param name="P50">Milliseconds; null for TCP connections.</param>
+public sealed record TrafficStats(
+    double Rate, long Calls, double SuccessRate, long ApplicationErrors, long Denied, long Failed, double? P50, double? P95, double? P99);
