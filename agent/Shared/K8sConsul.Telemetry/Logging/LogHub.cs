@@ -25,9 +25,11 @@ public sealed class LogHub : ILoggerProvider, ILoggerFactory
     // Flushed and closed with the sinks, but they get no lines.
     private readonly List<QueuedSink> _adopted = [];
 
+    private Action<LogLine>? _observer;
+
     private volatile int _level;
 
-    // The least of the hub's own level and those of the subscriptions.
+    // The least of the hub's own level and those of the subscriptions and the observer.
     private volatile int _lowest;
 
     /// <summary>Lines as Consul's agent writes them.</summary>
@@ -94,6 +96,16 @@ public sealed class LogHub : ILoggerProvider, ILoggerFactory
         }
 
         return subscription;
+    }
+
+    /// <summary>Passes all warnings and errors to the observer, whatever the level. It must not block, and must not log.</summary>
+    public void ObserveProblems(Action<LogLine> observer)
+    {
+        lock (_lock)
+        {
+            _observer += observer;
+            UpdateLowest();
+        }
     }
 
     void ILoggerFactory.AddProvider(ILoggerProvider provider)
@@ -213,12 +225,18 @@ public sealed class LogHub : ILoggerProvider, ILoggerFactory
             {
                 subscription.Offer(line);
             }
+
+            if (line.Level >= LogLevel.Warning)
+            {
+                _observer?.Invoke(line);
+            }
         }
     }
 
     private void UpdateLowest()
     {
-        _lowest = Math.Min(_level, _subscriptions.Count == 0 ? int.MaxValue : _subscriptions.Min(one => (int)one.Level));
+        int lowest = _observer is null ? _level : Math.Min(_level, (int)LogLevel.Warning);
+        _lowest = Math.Min(lowest, _subscriptions.Count == 0 ? int.MaxValue : _subscriptions.Min(one => (int)one.Level));
     }
 
     private sealed class HubLogger(LogHub hub, string name) : ILogger
