@@ -73,7 +73,8 @@ public static class ServerModules
             modules.Get<PeeringModule>(),
             modules.Get<ReplicaModule>()));
         modules.Add((server, cluster) => new MeshCatalogModule(server));
-        modules.Add((server, cluster) => new SummaryModule(server));
+        modules.Add((server, cluster) => new SummaryModule(
+            server, new FailureTimes(server.Store, () => cluster.Raft.Freshness, server.Time)));
         modules.Add((server, cluster) => new SubscriptionModule(server, cluster, modules.Get<MeshCatalogModule>().ProxyInputs));
     }
 

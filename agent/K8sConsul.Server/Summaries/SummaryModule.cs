@@ -5,12 +5,16 @@ using K8sConsul.Server.Modules;
 namespace K8sConsul.Server.Summaries;
 
 /// <summary>The summaries of services, nodes and mesh topology that the web UI shows.</summary>
-internal sealed class SummaryModule(ServerContext server) : IServerModule<SummaryModule>
+internal sealed class SummaryModule(ServerContext server, FailureTimes failures) : IServerModule<SummaryModule>
 {
+    private readonly FailingChecksEndpoint _failing = new(server.Reader, failures);
     private readonly SummaryEndpoints _summaries = new(server.Reader);
     private readonly ServiceFeedEndpoint _feed = new(server.Reader);
     private readonly NodeDumpEndpoints _nodes = new(server.Reader);
     private readonly TopologyEndpoints _topology = new(server.Reader, server.Options.Datacenter, server.Options.Mesh);
+
+    /// <summary>Its loop runs on every server, whether it leads or not.</summary>
+    public FailureTimes Failures { get; } = failures;
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<SummaryModule> bind)
     {
@@ -20,6 +24,7 @@ internal sealed class SummaryModule(ServerContext server) : IServerModule<Summar
         return
         [
             new("/v1/internal/ui/services", bind.Get(ApiScope.Read, see, static m => m.ServicesAsync)),
+            new("/v1/internal/ui/failing-checks", bind.Get(ApiScope.Read, see, static m => m._failing.ReadAsync)),
             new("/v1/internal/ui/catalog-overview", bind.Get(ApiScope.Read, readOperator, static m => m._summaries.OverviewAsync)),
             new("/v1/internal/ui/nodes", bind.Get(ApiScope.Read, see, static m => m._nodes.ListAsync)),
             new("/v1/internal/ui/node/", bind.Get(ApiScope.Read, see, static m => m._nodes.ReadAsync)),
