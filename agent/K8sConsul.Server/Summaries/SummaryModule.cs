@@ -8,6 +8,7 @@ namespace K8sConsul.Server.Summaries;
 internal sealed class SummaryModule(ServerContext server, FailureTimes failures) : IServerModule<SummaryModule>
 {
     private readonly FailingChecksEndpoint _failing = new(server.Reader, failures);
+    private readonly ServiceSearchEndpoint _search = new(server.Reader);
     private readonly SummaryEndpoints _summaries = new(server.Reader);
     private readonly ServiceFeedEndpoint _feed = new(server.Reader);
     private readonly NodeDumpEndpoints _nodes = new(server.Reader);
@@ -24,6 +25,7 @@ internal sealed class SummaryModule(ServerContext server, FailureTimes failures)
         return
         [
             new("/v1/internal/ui/services", bind.Get(ApiScope.Read, see, static m => m.ServicesAsync)),
+            new("/v1/internal/ui/service-search", bind.Get(ApiScope.Read, see, static m => m._search.ReadAsync)),
             new("/v1/internal/ui/failing-checks", bind.Get(ApiScope.Read, see, static m => m._failing.ReadAsync)),
             new("/v1/internal/ui/catalog-overview", bind.Get(ApiScope.Read, readOperator, static m => m._summaries.OverviewAsync)),
             new("/v1/internal/ui/nodes", bind.Get(ApiScope.Read, see, static m => m._nodes.ListAsync)),
