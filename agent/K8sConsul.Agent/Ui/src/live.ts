@@ -1,6 +1,7 @@
 // Data that follows the cluster by blocking queries.
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { bodyOf, call, hasHiddenResults, preferStale, toApiError, type ApiError } from './api';
+import { takeSlot } from './connections';
 
 export interface Live<T> {
   /** Undefined until the first answer, and when there is no such thing. */
@@ -36,8 +37,8 @@ const restMs = 250;
 /** An election takes about this long. */
 const retryMsMax = 2000;
 
-/** For answers that cannot be waited for. */
-const pollMs = 5000;
+/** Between two reads that do not block. */
+export const pollMs = 3000;
 
 /** A path without `index`; null reads nothing. */
 export function useLive<T>(path: string | null): Live<T> {
@@ -65,9 +66,16 @@ async function follow<T, Body>(path: string, feed: Feed<T, Body>, report: (live:
   while (!end.aborted) {
     await untilVisible(end);
     const request = abortWhenHidden(end);
+
+    // After an error the read does not block, so that the notice disappears as soon as the cause does.
+    const wantsToBlock = index > 0 && !last.error;
+    const releaseSlot = wantsToBlock ? takeSlot(timeoutMs, request.abort) : undefined;
     try {
-      // After an error the read does not block, so that the notice disappears as soon as the cause does.
-      const wait = index > 0 && !last.error ? `&index=${index}&wait=${waitSeconds}s` : '';
+      if (wantsToBlock && !releaseSlot) {
+        await pause(pollMs, request.signal);
+      }
+
+      const wait = releaseSlot ? `&index=${index}&wait=${waitSeconds}s` : '';
       const signal = AbortSignal.any([request.signal, AbortSignal.timeout(timeoutMs)]);
       const response = await call('GET', preferStale(path) + feed.query(last.data) + wait, { signal });
       const next = Number(response.headers.get('X-Consul-Index') ?? 0);
@@ -100,13 +108,14 @@ async function follow<T, Body>(path: string, feed: Feed<T, Body>, report: (live:
         retryMs = Math.min(retryMs * 2, retryMsMax);
       }
     } finally {
+      releaseSlot?.();
       request.release();
     }
   }
 }
 
-/** Browsers open six connections to a host for all tabs together. A tab that nobody sees must not hold one. */
-function abortWhenHidden(end: AbortSignal): { signal: AbortSignal; release: () => void } {
+/** A tab that nobody sees must leave its connections to the others. */
+function abortWhenHidden(end: AbortSignal): { signal: AbortSignal; abort: () => void; release: () => void } {
   const request = new AbortController();
   const abort = () => {
     if (end.aborted || document.hidden) {
@@ -117,6 +126,7 @@ function abortWhenHidden(end: AbortSignal): { signal: AbortSignal; release: () =
   document.addEventListener('visibilitychange', abort);
   return {
     signal: request.signal,
+    abort: () => request.abort(),
     release: () => {
       end.removeEventListener('abort', abort);
       document.removeEventListener('visibilitychange', abort);

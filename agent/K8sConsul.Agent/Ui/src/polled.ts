@@ -1,22 +1,44 @@
-// Data that is read again every few seconds. Browsers open only six connections to a host, so not every read can be a blocking query.
+// Data that is read without blocking queries. Browsers open only six connections to a host, so not every read can be one.
 import { useEffect, useState } from 'preact/hooks';
 import { toApiError } from './api';
-import { nothing, pause, untilVisible, type Live } from './live';
+import { nothing, pause, pollMs, untilVisible, type Live } from './live';
 
-const intervalMs = 3000;
+/** Returns undefined if there is no such thing. */
+type Load<T> = (signal: AbortSignal) => Promise<T | undefined>;
 
-/** Calls `load` until `key` changes. It returns undefined if there is no such thing. */
-export function usePolled<T>(key: string, load: (signal: AbortSignal) => Promise<T | undefined>): Live<T> {
-  const [state, setState] = useState<{ key: string; live: Live<T> }>({ key, live: nothing });
+/** Calls `load` every few seconds until `key` changes. The key null reads nothing. */
+export function usePolled<T>(key: string | null, load: Load<T>): Live<T> {
+  return useLoads(key, load, () => false);
+}
+
+/** For a read that is too costly to repeat. It is repeated only until it succeeds. */
+export function useReadOnce<T>(key: string | null, load: Load<T>): Live<T> {
+  return useLoads(key, load, (live) => !live.error);
+}
+
+function useLoads<T>(key: string | null, load: Load<T>, isLast: (live: Live<T>) => boolean): Live<T> {
+  const [state, setState] = useState<{ key: string | null; live: Live<T> }>({ key, live: nothing });
   useEffect(() => {
     const end = new AbortController();
-    void poll(load, (live) => setState({ key, live }), end.signal);
+    const report = (live: Live<T>) => {
+      setState({ key, live });
+      if (isLast(live)) {
+        end.abort();
+      }
+    };
+    if (key === null) {
+      // Otherwise the former key would show its old data when it returns.
+      setState({ key, live: nothing });
+    } else {
+      void poll(load, report, end.signal);
+    }
+
     return () => end.abort();
   }, [key]);
   return state.key === key ? state.live : nothing;
 }
 
-async function poll<T>(load: (signal: AbortSignal) => Promise<T | undefined>, report: (live: Live<T>) => void, end: AbortSignal) {
+async function poll<T>(load: Load<T>, report: (live: Live<T>) => void, end: AbortSignal) {
   let last: Live<T> = nothing;
   while (!end.aborted) {
     try {
@@ -28,7 +50,7 @@ async function poll<T>(load: (signal: AbortSignal) => Promise<T | undefined>, re
 
     if (!end.aborted) {
       report(last);
-      await pause(intervalMs, end);
+      await pause(pollMs, end);
       await untilVisible(end);
     }
   }
