@@ -277,7 +277,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         ApiRoute? route = _router.Find(path, out string argument);
         if (route is null)
         {
-            using ApiResponse? page = options.Page?.Answer(path, request);
+            using ApiResponse? page = options.Page?.Answer(path, rawPath, request);
             using ApiResponse other = page ?? (path == "/" ? ApiResponse.Text(200, options.RootText) : ApiResponse.EmptyWithStatus(404));
             await _responses.WriteAsync(context, other, options, wrapped: page is not null).ConfigureAwait(false);
             return;

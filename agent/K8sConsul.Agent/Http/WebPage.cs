@@ -20,6 +20,12 @@ public sealed class WebPage(string contentPath, string folder, IReadOnlyList<Key
     /// <summary>Stands in index.html for <c>contentPath</c>, as in Consul's own page.</summary>
     private const string Placeholder = "{{.ContentPath}}";
 
+    /// <summary>
+    /// Stands in index.html for the relative URL of the page's folder. Unlike <see cref="Placeholder"/>, it is also right behind a reverse
+    /// proxy that adds a prefix to all paths.
+    /// </summary>
+    private const string RelativePlaceholder = "{{.RelativePath}}";
+
     private static readonly (string Name, string Value)[] _protection =
     [
         // Only files of this agent, no inline code, and no other site may frame the page.
@@ -30,12 +36,13 @@ public sealed class WebPage(string contentPath, string folder, IReadOnlyList<Key
         ("Referrer-Policy", "same-origin"),
     ];
 
-    private readonly Dictionary<string, BuiltFile> _built = BuiltPage.Read().ToDictionary(
-        static file => file.Key, file => BuiltFile.Of(file.Key == Index ? WithContentPath(file.Value, contentPath) : file.Value), StringComparer.Ordinal);
+    private readonly Dictionary<string, BuiltFile> _built =
+        BuiltPage.Read().ToDictionary(static file => file.Key, static file => BuiltFile.Of(file.Value), StringComparer.Ordinal);
 
     /// <param name="path">Decoded, and without <c>..</c> and empty parts.</param>
+    /// <param name="rawPath">As the browser sent it, and as it resolves relative URLs: an encoded slash separates no folders.</param>
     /// <returns>Null when the path is not the page's.</returns>
-    public ApiResponse? Answer(string path, IHttpRequestFeature request)
+    public ApiResponse? Answer(string path, string rawPath, IHttpRequestFeature request)
     {
         if (path.StartsWith(contentPath, StringComparison.Ordinal))
         {
@@ -46,12 +53,12 @@ public sealed class WebPage(string contentPath, string folder, IReadOnlyList<Key
                 return ApiResponse.EmptyWithStatus(301).WithHeader("Location", "./");
             }
 
-            return folder.Length > 0 ? FromFolder(name) : FromBuild(name, request.Headers.IfNoneMatch.ToString());
+            return folder.Length > 0 ? FromFolder(name, rawPath) : FromBuild(name, rawPath, request.Headers.IfNoneMatch.ToString());
         }
 
         if (path == "/robots.txt")
         {
-            return FromBuild("robots.txt", string.Empty);
+            return FromBuild("robots.txt", rawPath, string.Empty);
         }
 
         return path == "/" || path + "/" == contentPath ? Redirect(request.Method) : null;
@@ -63,7 +70,7 @@ public sealed class WebPage(string contentPath, string folder, IReadOnlyList<Key
             : ApiResponse.EmptyWithStatus(301))
         .WithHeader("Location", contentPath);
 
-    private ApiResponse FromFolder(string name)
+    private ApiResponse FromFolder(string name, string rawPath)
     {
         string file = Path.Join(folder, name);
         if (File.Exists(file))
@@ -74,16 +81,16 @@ public sealed class WebPage(string contentPath, string folder, IReadOnlyList<Key
 
         string index = Path.Join(folder, Index);
         return File.Exists(index)
-            ? new ApiResponse { ContentType = TypeOf(Index), FixedBody = WithContentPath(File.ReadAllBytes(index), contentPath) }
+            ? new ApiResponse { ContentType = TypeOf(Index), FixedBody = WithPaths(File.ReadAllBytes(index), rawPath) }
             : ApiResponse.EmptyWithStatus(404);
     }
 
-    private ApiResponse FromBuild(string name, string knownTags)
+    private ApiResponse FromBuild(string name, string rawPath, string knownTags)
     {
         if (!_built.TryGetValue(name, out BuiltFile? file))
         {
             name = Index;
-            file = _built[Index];
+            file = BuiltFile.Of(WithPaths(_built[Index].Content, rawPath));
         }
 
         ApiResponse answer = knownTags.Contains(file.Tag, StringComparison.Ordinal)
@@ -101,8 +108,15 @@ public sealed class WebPage(string contentPath, string folder, IReadOnlyList<Key
         return answer;
     }
 
-    private static byte[] WithContentPath(byte[] index, string contentPath) =>
-        Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(index).Replace(Placeholder, contentPath, StringComparison.Ordinal));
+    private byte[] WithPaths(byte[] index, string rawPath)
+    {
+        int depth = rawPath.AsSpan().Count('/') - contentPath.AsSpan().Count('/');
+        string relative = depth > 0 ? string.Concat(Enumerable.Repeat("../", depth)) : "./";
+        string text = Encoding.UTF8.GetString(index)
+            .Replace(Placeholder, contentPath, StringComparison.Ordinal)
+            .Replace(RelativePlaceholder, relative, StringComparison.Ordinal);
+        return Encoding.UTF8.GetBytes(text);
+    }
 
     private static string TypeOf(string name) => Path.GetExtension(name) switch
     {

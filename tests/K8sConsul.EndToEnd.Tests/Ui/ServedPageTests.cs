@@ -18,6 +18,13 @@ public sealed class ServedPageTests(DemoAgent agent, ITestOutputHelper output)
         Assert.Equal((HttpStatusCode.MovedPermanently, location), (answer.StatusCode, answer.Headers.Location!.ToString()));
     }
 
+    [Theory]
+    [InlineData("/ui/", "./")]
+    [InlineData("/ui/dc1/kv/folder/", "../../../")]
+    [InlineData("/ui/dc1/services/a%2Fb?x=/", "../../")]
+    public async Task Each_view_names_the_script_by_a_relative_URL(string path, string folder) =>
+        Assert.Contains($"src=\"{folder}page.js\"", await agent.Http.GetStringAsync(path), StringComparison.Ordinal);
+
     [Fact]
     public async Task The_first_view_is_small_and_kept_by_the_browser()
     {

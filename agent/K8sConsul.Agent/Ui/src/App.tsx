@@ -1,9 +1,9 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { read } from './api';
-import { datacentersPath } from './first.js';
+import { call, messageOf } from './api';
+import { agentRoot, datacentersPath } from './first.js';
 import { LeaderBanner } from './parts/LeaderBanner';
 import { Login } from './parts/Login';
-import { NotFound } from './parts/Notices';
+import { NotFound, Notice } from './parts/Notices';
 import { leaveFor, navigate, to, usePlace } from './router';
 import { onTokenChange } from './token';
 import { hasUnsavedEdit } from './unsaved';
@@ -35,7 +35,7 @@ const aliases = new Map([['overview', 'cluster'], ['routing-config', 'services']
 
 export function App({ loginError }: { loginError: string }) {
   const place = usePlace();
-  const datacenters = useDatacenters();
+  const { names: datacenters, error, isMisrouted } = useDatacenters();
   // Another token reloads the view, unless it has an unsaved edit: the user may have logged in to save it.
   const [login, setLogin] = useState({ reloads: 0 });
   useEffect(() => onTokenChange(() => setLogin(({ reloads }) => ({ reloads: hasUnsavedEdit() ? reloads : reloads + 1 }))), []);
@@ -86,8 +86,9 @@ export function App({ loginError }: { loginError: string }) {
         </div>
       </header>
       <main id="main" ref={main} tabindex={-1} key={login.reloads}>
-        {datacenter && <LeaderBanner datacenter={datacenter} isOnClusterView={section === 'cluster'} />}
-        {!datacenter ? <p class="empty" aria-busy="true">Loading …</p>
+        {datacenter && !isMisrouted && <LeaderBanner datacenter={datacenter} isOnClusterView={section === 'cluster'} />}
+        {isMisrouted ? <MisroutedApi /> : error && !datacenter && <Notice kind="error">{error} The page keeps retrying.</Notice>}
+        {!datacenter ? !error && !isMisrouted && <p class="empty" aria-busy="true">Loading …</p>
           : <View key={datacenter} datacenter={datacenter} page={page} parts={place.parts.slice(2)} />}
       </main>
     </>
@@ -150,20 +151,46 @@ function DatacenterMenu({ datacenter, all, section }: { datacenter: string; all:
   );
 }
 
-/** The agent's own first. */
-function useDatacenters(): string[] {
-  const [names, setNames] = useState<string[]>([]);
+function MisroutedApi() {
+  return (
+    <Notice kind="error">
+      <b>The agent's API is not at <code>{location.origin}{agentRoot}v1/</code>.</b> If this page is behind a reverse proxy, let it forward
+      that path to <code>/v1/</code> of the agent. Or let it forward one prefix to the agent's root, and leave <code>content_path</code> unset.
+    </Notice>
+  );
+}
+
+interface Datacenters {
+  /** The agent's own first. */
+  names: string[];
+  error?: string;
+  /** Something other than the agent's API has responded. */
+  isMisrouted?: boolean;
+}
+
+function useDatacenters(): Datacenters {
+  const [known, setKnown] = useState<Datacenters>({ names: [] });
   useEffect(() => {
     let retry: ReturnType<typeof setTimeout> | undefined;
-    const look = () =>
-      read<string[]>(datacentersPath).then(
-        (found) => setNames(found ?? []),
-        () => {
-          retry = setTimeout(() => void look(), 2000);
-        },
-      );
+    const look = async () => {
+      const found = await readDatacenters();
+      setKnown(found);
+      if (found.error || found.isMisrouted) {
+        retry = setTimeout(() => void look(), 2000);
+      }
+    };
     void look();
     return () => clearTimeout(retry);
   }, []);
-  return names;
+  return known;
+}
+
+async function readDatacenters(): Promise<Datacenters> {
+  try {
+    const response = await call('GET', datacentersPath);
+    const names: unknown = response.ok && response.headers.get('Content-Type')?.includes('json') && await response.json();
+    return Array.isArray(names) ? { names: names as string[] } : { names: [], isMisrouted: true };
+  } catch (failure) {
+    return { names: [], error: messageOf(failure).replace(/\.?$/, '.') };
+  }
 }

@@ -11,6 +11,12 @@ export interface Token {
 /** Where the agent serves this page, with a slash at both ends: the folder of this script. */
 export const root = new URL('.', import.meta.url).pathname;
 
+/** Where the agent itself has this page. It is the end of `root` if a reverse proxy adds a prefix. */
+const contentPath = document.documentElement.dataset['contentPath'] ?? root;
+
+/** Where the browser finds the agent's own root, with a slash at both ends. */
+export const agentRoot = new URL('../'.repeat(contentPath.split('/').length - 2), import.meta.url).pathname;
+
 /** In the browser's storage, as Consul's own page has it. */
 export const tokenKey = 'consul:token';
 
@@ -58,7 +64,8 @@ export function send(method: string, path: string, token: string | undefined, bo
     return known.answer;
   }
 
-  return fetch(path, { method, headers: token ? { 'X-Consul-Token': token } : {}, body: body ?? null, signal: signal ?? null, cache: 'no-store' });
+  const headers = token ? { 'X-Consul-Token': token } : {};
+  return fetch(agentRoot + path.slice(1), { method, headers, body: body ?? null, signal: signal ?? null, cache: 'no-store' });
 }
 
 function sendEarly(path: string): Promise<Response> {
@@ -71,7 +78,7 @@ function sendEarly(path: string): Promise<Response> {
 
 /** Whoever asks for the data later need not wait, and can draw them at once. */
 async function readAhead(response: Response): Promise<Response> {
-  if (response.ok) {
+  if (response.ok && response.headers.get('Content-Type')?.includes('json')) {
     const data: unknown = await response.json();
     response.json = () => Promise.resolve(data);
   }
