@@ -4,6 +4,7 @@ import { agentRoot, datacentersPath } from './first.js';
 import { LeaderBanner } from './parts/LeaderBanner';
 import { Login } from './parts/Login';
 import { NotFound, Notice } from './parts/Notices';
+import { WriteWarnings } from './parts/WriteWarnings';
 import { leaveFor, navigate, to, usePlace } from './router';
 import { onTokenChange } from './token';
 import { hasUnsavedEdit } from './unsaved';
@@ -88,6 +89,7 @@ export function App({ loginError }: { loginError: string }) {
       <main id="main" ref={main} tabindex={-1} key={login.reloads}>
         {datacenter && !isMisrouted && <LeaderBanner datacenter={datacenter} isOnClusterView={section === 'cluster'} />}
         {isMisrouted ? <MisroutedApi /> : error && !datacenter && <Notice kind="error">{error} The page keeps retrying.</Notice>}
+        <WriteWarnings />
         {!datacenter ? !error && !isMisrouted && <p class="empty" aria-busy="true">Loading …</p>
           : <View key={datacenter} datacenter={datacenter} page={page} parts={place.parts.slice(2)} />}
       </main>

@@ -29,6 +29,8 @@ const readOwnWritesMs = 3000;
 
 let lastWriteAt = -Infinity;
 
+const writeListeners = new Set<(warnings: string[]) => void>();
+
 export interface CallOptions {
   body?: string | undefined;
   signal?: AbortSignal | undefined;
@@ -94,7 +96,15 @@ export async function write<T>(method: string, path: string, body?: unknown): Pr
   }
 
   lastWriteAt = performance.now();
+  const warnings = decodeURIComponent(response.headers.get('X-Consul-Warning') ?? '').split('\n').filter(Boolean);
+  writeListeners.forEach((listener) => listener(warnings));
   return (await response.json()) as T;
+}
+
+/** Calls `listener` after each successful write, with the server's warnings about it. */
+export function onWrite(listener: (warnings: string[]) => void): () => void {
+  writeListeners.add(listener);
+  return () => writeListeners.delete(listener);
 }
 
 /** A path of the API in a datacenter. Each part is encoded; a query may follow. */
