@@ -1,11 +1,20 @@
 // Makes dist/, whose files the agent serves. They are committed.
 import { build } from 'esbuild';
 import { copyFile } from 'node:fs/promises';
+import { basename } from 'node:path';
 
 await build({
-  entryPoints: [{ in: 'src/first.ts', out: 'first' }, { in: 'src/main.tsx', out: 'page' }, { in: 'src/style.css', out: 'page' }],
-  // Stays a file of its own, which the others import.
-  plugins: [{ name: 'first', setup: (build) => build.onResolve({ filter: /\/first\.js$/ }, () => ({ path: './first.js', external: true })) }],
+  entryPoints: [
+    { in: 'src/first.ts', out: 'first' },
+    { in: 'src/main.tsx', out: 'page' },
+    { in: 'src/yaml.ts', out: 'yaml' },
+    { in: 'src/style.css', out: 'page' },
+  ],
+  // These stay files of their own, which the page imports.
+  plugins: [{
+    name: 'separate',
+    setup: (build) => build.onResolve({ filter: /\/(first|yaml)\.js$/ }, ({ path }) => ({ path: `./${basename(path)}`, external: true })),
+  }],
   outdir: 'dist',
   bundle: true,
   minify: true,

@@ -18,7 +18,7 @@ export function Dialog({ title, onClose, children }: { title: string; onClose: (
 interface ActionProps {
   label: string;
   /** What happens, in a sentence or two. */
-  question: string;
+  question: ComponentChildren;
   run: () => Promise<void>;
 }
 

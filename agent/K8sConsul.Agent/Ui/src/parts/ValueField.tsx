@@ -1,5 +1,4 @@
 import { indentJson } from '../indentJson';
-import { jsonProblem } from '../values';
 import type { Syntax } from './Highlighted';
 import { TextArea } from './TextArea';
 
@@ -15,13 +14,14 @@ export function formatOfName(name: string): Format {
 interface Props {
   text: string;
   format: Format;
+  /** Why the text is not valid in the format; empty if it is. */
+  problem: string;
   onText: (text: string) => void;
   onFormat: (format: Format) => void;
 }
 
-/** A key's value in a format that gives its colours. JSON is also checked while one types. */
-export function ValueField({ text, format, onText, onFormat }: Props) {
-  const problem = format === 'json' ? jsonProblem(text) : '';
+/** A key's value in a format that gives its colours. */
+export function ValueField({ text, format, problem, onText, onFormat }: Props) {
   return (
     <>
       <div class="fieldhead">
@@ -42,7 +42,7 @@ export function ValueField({ text, format, onText, onFormat }: Props) {
         syntax={format === 'text' ? undefined : format}
         onText={onText}
       />
-      <p id="value-problem" class="problem">{problem && `Invalid JSON: ${problem}`}</p>
+      <p id="value-problem" class="problem" role={problem && format === 'yaml' ? 'alert' : undefined}>{problem}</p>
     </>
   );
 }

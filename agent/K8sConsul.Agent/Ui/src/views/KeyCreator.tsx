@@ -1,23 +1,29 @@
 import { useState } from 'preact/hooks';
 import { keyPath, messageOf, write } from '../api';
 import { hasAddress, keyAddress } from '../keyAddress';
-import { ValueField, type Format } from '../parts/ValueField';
+import { formatOfName, ValueField, type Format } from '../parts/ValueField';
 import { navigate } from '../router';
 import { useUnsavedEdit } from '../unsaved';
-import { jsonProblem } from '../values';
+import { useValueCheck } from '../valueCheck';
 import { KeyPath } from './KeyPath';
 
 export function KeyCreator({ datacenter, folder }: { datacenter: string; folder: string }) {
   const [name, setName] = useState('');
   const [text, setText] = useState('');
-  const [format, setFormat] = useState<Format>('text');
+  const [chosenFormat, setFormat] = useState<Format>();
   const [error, setError] = useState('');
   const isFolder = name.endsWith('/');
+  const format = isFolder ? 'text' : chosenFormat ?? formatOfName(name);
+  const check = useValueCheck(text, format);
   useUnsavedEdit(name !== '' || text !== '');
   const create = async () => {
     if (!hasAddress(folder + name)) {
       // The browser would normalize the URL and write another key.
       setError('No part of a name can be empty, "." or "..".');
+      return;
+    }
+
+    if (!(await check.confirm())) {
       return;
     }
 
@@ -48,10 +54,10 @@ export function KeyCreator({ datacenter, folder }: { datacenter: string; folder:
           <input required value={name} spellcheck={false} autocomplete="off" aria-describedby="name-hint" onInput={(event) => setName(event.currentTarget.value)} />
         </label>
         <p class="hint" id="name-hint">A slash makes folders. With one at its end the name is a folder itself.</p>
-        {!isFolder && <ValueField text={text} format={format} onText={setText} onFormat={setFormat} />}
+        {!isFolder && <ValueField text={text} format={format} problem={check.problem} onText={setText} onFormat={setFormat} />}
         {error && <p class="problem" role="alert">{error}</p>}
         <div class="actions">
-          <button type="submit" class="primary" disabled={!isFolder && format === 'json' && jsonProblem(text) !== ''}>Create</button>
+          <button type="submit" class="primary" disabled={check.isRefused}>{check.hasWarned ? 'Create anyway' : 'Create'}</button>
           <a class="button" href={keyAddress(datacenter, 'list', folder)}>Cancel</a>
         </div>
       </form>

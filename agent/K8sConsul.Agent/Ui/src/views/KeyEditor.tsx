@@ -9,7 +9,9 @@ import { Notice, Trouble } from '../parts/Notices';
 import { formatOfName, ValueField, type Format } from '../parts/ValueField';
 import { navigate, to } from '../router';
 import { useUnsavedEdit } from '../unsaved';
-import { decodeValue, hexDump, isJsonDocument, jsonProblem, textOf } from '../values';
+import { useValueCheck } from '../valueCheck';
+import { decodeValue, hexDump, isJsonDocument, textOf } from '../values';
+import { KeyCopy } from './KeyCopy';
 import { KeyPath } from './KeyPath';
 
 const bytesShownMax = 512;
@@ -48,6 +50,7 @@ function Editor({ datacenter, name, now, answer }: EditorProps) {
   const [error, setError] = useState('');
   const isEdited = text !== (textOfEntry(base) ?? '');
   useUnsavedEdit(isEdited);
+  const check = useValueCheck(text, format);
   // What was there before an own save is no news, although it shows a moment longer.
   const [replaced, setReplaced] = useState(-1);
   const isOutdated = answer !== replaced && now?.ModifyIndex !== base?.ModifyIndex;
@@ -69,6 +72,10 @@ function Editor({ datacenter, name, now, answer }: EditorProps) {
   const save = async () => {
     setError('');
     setMessage('');
+    if (!(await check.confirm())) {
+      return;
+    }
+
     try {
       const query = { cas: String(base?.ModifyIndex ?? 0), flags: base?.Flags ?? '0' };
       if (await write<boolean>('PUT', keyPath(datacenter, name, query), text)) {
@@ -91,6 +98,12 @@ function Editor({ datacenter, name, now, answer }: EditorProps) {
 
   const bytes = decodeValue(now?.Value ?? null);
   const isText = !now || isEdited || textOf(bytes) !== null;
+  const keyActions = now && (
+    <>
+      <KeyCopy datacenter={datacenter} entry={now} isEdited={isEdited} />
+      <DeleteKey datacenter={datacenter} name={name} entry={now} />
+    </>
+  );
   return (
     <>
       {isOutdated && isEdited && !isSameValue && (
@@ -112,20 +125,28 @@ function Editor({ datacenter, name, now, answer }: EditorProps) {
             void save();
           }}
         >
-          <ValueField text={text} format={format} onText={(next) => { setText(next); setMessage(''); }} onFormat={setFormat} />
+          <ValueField
+            text={text}
+            format={format}
+            problem={check.problem}
+            onText={(next) => { setText(next); setMessage(''); }}
+            onFormat={setFormat}
+          />
           {error && <p class="problem" role="alert">{error}</p>}
           <p role="status" class="good">{message}</p>
           <div class="actions">
-            <button type="submit" class="primary" disabled={!isEdited && now !== undefined || format === 'json' && jsonProblem(text) !== ''}>Save</button>
+            <button type="submit" class="primary" disabled={!isEdited && now !== undefined || check.isRefused}>
+              {check.hasWarned && isEdited ? 'Save anyway' : 'Save'}
+            </button>
             <a class="button" href={keyAddress(datacenter, 'list', folderOf(name))}>{isEdited ? 'Cancel' : 'Back'}</a>
-            {now && <DeleteKey datacenter={datacenter} name={name} entry={now} />}
+            {keyActions}
           </div>
         </form>
       ) : (
         <>
           <Notice>This value is not text, so it cannot be edited here.</Notice>
           <pre tabindex={0} aria-label="The first bytes of the value">{hexDump(bytes, bytesShownMax)}</pre>
-          {now && <div class="actions"><DeleteKey datacenter={datacenter} name={name} entry={now} /></div>}
+          <div class="actions">{keyActions}</div>
         </>
       )}
       {now && (

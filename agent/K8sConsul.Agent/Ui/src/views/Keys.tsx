@@ -1,13 +1,13 @@
 import { useMemo } from 'preact/hooks';
-import { keyPath, write } from '../api';
+import { keyPath } from '../api';
 import { useLive } from '../live';
 import { count } from '../model';
 import { hasAddress, keyAddress, keyPlaceOf } from '../keyAddress';
-import { DangerButton } from '../parts/Dialog';
 import { emptyText, Trouble } from '../parts/Notices';
 import { Rows } from '../parts/Rows';
 import { Search } from '../parts/Search';
-import { navigate, useQueryValue } from '../router';
+import { useQueryValue } from '../router';
+import { DeleteFolder, ExportFolder, useKeysBelow } from './FolderActions';
 import { KeyCreator } from './KeyCreator';
 import { KeyEditor } from './KeyEditor';
 import { KeyPath } from './KeyPath';
@@ -22,36 +22,27 @@ export function Keys({ datacenter, parts }: { datacenter: string; parts: string[
 function Folder({ datacenter, folder }: { datacenter: string; folder: string }) {
   const live = useLive<string[]>(keyPath(datacenter, folder, { keys: '', separator: '/' }));
   const [text, setText] = useQueryValue('filter');
-  // Folders come first, and the folder's own key is not in itself.
-  const names = useMemo(
-    () => (live.data ?? []).filter((name) => name !== folder).sort((a, b) => Number(b.endsWith('/')) - Number(a.endsWith('/')) || (a < b ? -1 : 1)),
-    [live.data, folder],
-  );
-  const shown = useMemo(() => names.filter((name) => name.slice(folder.length).toLowerCase().includes(text.toLowerCase())), [names, text, folder]);
+  const below = useKeysBelow(datacenter, text ? folder : null);
+  const names = useMemo(() => listed(folder, live.data ?? []), [live.data, folder]);
+  const searched = useMemo(() => listed(folder, [...new Set([...names, ...below.data ?? []])]), [names, below.data, folder]);
+  const shown = useMemo(() => searched.filter((name) => name.slice(folder.length).toLowerCase().includes(text.toLowerCase())), [searched, text, folder]);
+  const isSearching = text !== '' && !below.data && !below.error;
   const isKnown = live.data !== undefined || live.isMissing;
   return (
     <>
       <KeyPath datacenter={datacenter} name={folder} />
       <h1>{folder === '' ? 'Key/Value' : folder}</h1>
-      <Trouble of={live} needs="key:read" />
+      <Trouble of={below.error && !live.error ? below : live} needs="key:read" />
       <div class="filters">
-        <Search label="Search in this folder" value={text} onChange={setText} />
+        <Search label="Search this folder and those below" value={text} onChange={setText} />
         <a class="button primary" href={keyAddress(datacenter, 'create', folder)}>Create</a>
-        {folder !== '' && isKnown && (
-          <DangerButton
-            label="Delete folder"
-            question={`This deletes all keys that begin with ${folder}.`}
-            run={async () => {
-              await write('DELETE', keyPath(datacenter, folder, { recurse: '' }));
-              navigate(keyAddress(datacenter, 'list', ''));
-            }}
-          />
-        )}
+        {isKnown && <ExportFolder datacenter={datacenter} folder={folder} />}
+        {folder !== '' && isKnown && <DeleteFolder datacenter={datacenter} folder={folder} />}
       </div>
       {!isKnown ? !live.error && <p class="empty" aria-busy="true">Loading …</p> : (
         <>
-          <p class="count">{shown.length === names.length ? count(names.length, 'entry', 'entries') : `${shown.length} of ${count(names.length, 'entry', 'entries')}`}</p>
-          {shown.length === 0 ? <p class="empty">{names.length === 0 ? emptyText(live, 'keys', 'This folder has no keys.') : 'No key matches.'}</p> : (
+          <p class="count">{isSearching ? 'Searching …' : text ? count(shown.length, 'match', 'matches') : count(names.length, 'entry', 'entries')}</p>
+          {shown.length === 0 ? !isSearching && <p class="empty">{names.length === 0 ? emptyText(live, 'keys', 'This folder has no keys.') : 'No key matches.'}</p> : (
             <Rows items={shown} label="Keys and folders" keyOf={(name) => name}>
               {(name) => {
                 const isFolder = name.endsWith('/');
@@ -72,4 +63,9 @@ function Folder({ datacenter, folder }: { datacenter: string; folder: string }) 
       )}
     </>
   );
+}
+
+/** Folders come first, and the folder's own key is not in itself. */
+function listed(folder: string, names: string[]): string[] {
+  return names.filter((name) => name !== folder).sort((a, b) => Number(b.endsWith('/')) - Number(a.endsWith('/')) || (a < b ? -1 : 1));
 }
