@@ -4,6 +4,7 @@ import { useLive } from '../../live';
 import { DangerButton } from '../../parts/Dialog';
 import { Notice } from '../../parts/Notices';
 import { navigate, to, usePlace } from '../../router';
+import { similarName } from '../../similarName';
 import { useUnsavedEdit } from '../../unsaved';
 import { DescriptionField } from '../acl/DescriptionField';
 import { deleteIntention, readIntention, readLock, saveIntention, titleOf, verdictOf, type Intention, type Verdict } from './intention';
@@ -138,6 +139,18 @@ function NameFields({ datacenter, intention, change }: NameProps) {
         ))}
       </div>
       <p class="hint">The name of a service, which need not be registered yet, or * for all services.</p>
+      <div role="status">
+        {services.data && (['Source', 'Destination'] as const).map((end) => {
+          const name = intention[`${end}Name`];
+          const similar = similarName(name, names);
+          return name && name !== '*' && !Object.hasOwn(services.data!, name) && (
+            <Notice key={end} kind="warning">
+              No service named <b>{name}</b> is {services.hasHidden ? 'visible to your token' : `registered in ${datacenter}`}.{' '}
+              {similar && <button type="button" onClick={() => change({ [`${end}Name`]: similar })}>Use {similar}</button>}
+            </Notice>
+          );
+        })}
+      </div>
       <datalist id="service-names">{names.map((name) => <option key={name} value={name} />)}</datalist>
     </>
   );
