@@ -1,11 +1,13 @@
+import type { FailureTimes } from '../failureTimes';
 import { isMaintenance } from '../health';
 import { compareText, toStatus, type Check } from '../model';
+import { TimeSince } from './RelativeTime';
 import { StatusMark } from './Status';
 
 const order = ['critical', 'warning', 'passing'];
 
 /** Checks with their outputs, the worst first. */
-export function Checks({ checks }: { checks: readonly Check[] }) {
+export function Checks({ checks, times }: { checks: readonly Check[]; times: FailureTimes }) {
   if (checks.length === 0) {
     return <p class="empty">No checks</p>;
   }
@@ -15,7 +17,10 @@ export function Checks({ checks }: { checks: readonly Check[] }) {
     <ul class="checks">
       {sorted.map((check) => (
         <li key={`${check.Node}/${check.CheckID}`} class={`check ${toStatus(check.Status)}`}>
-          <StatusMark status={isMaintenance(check) ? 'maintenance' : toStatus(check.Status)} />
+          <div>
+            <StatusMark status={isMaintenance(check) ? 'maintenance' : toStatus(check.Status)} />
+            <Duration of={check} times={times} />
+          </div>
           <div>
             <b>{check.Name}</b>
             <span class="muted"> {check.ServiceName ? `of ${check.ServiceID}` : 'of the node'}{check.Type ? `, ${check.Type}` : ''}</span>
@@ -26,4 +31,9 @@ export function Checks({ checks }: { checks: readonly Check[] }) {
       ))}
     </ul>
   );
+}
+
+function Duration({ of, times }: { of: Check; times: FailureTimes }) {
+  const time = times(of);
+  return time ? <span class="since"> for {time.isMinimum && 'at least '}<TimeSince time={time.since} /></span> : null;
 }

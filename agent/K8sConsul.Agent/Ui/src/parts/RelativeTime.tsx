@@ -1,4 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
+import { count } from '../model';
 
 const steps: [limitSeconds: number, unitSeconds: number, unit: Intl.RelativeTimeFormatUnit][] = [
   [60, 1, 'second'],
@@ -12,14 +13,28 @@ let format: Intl.RelativeTimeFormat | undefined;
 
 /** "3 minutes ago", which grows older by itself; the exact time shows under the pointer. */
 export function RelativeTime({ time }: { time: string }) {
-  const [now, setNow] = useState(Date.now);
-  useEffect(() => {
-    const timer = setInterval(() => setNow(Date.now()), 5000);
-    return () => clearInterval(timer);
-  }, []);
+  const now = useNow();
   const at = new Date(time);
   const seconds = Math.min(0, Math.round((at.getTime() - now) / 1000));
   const [, unitSeconds, unit] = steps.find(([limit]) => -seconds < limit)!;
   format ??= new Intl.RelativeTimeFormat('en', { numeric: 'auto' });
   return <time dateTime={time} title={at.toLocaleString()}>{format.format(Math.round(seconds / unitSeconds), unit)}</time>;
+}
+
+/** "3 minutes", in whole units. `time` is in milliseconds since 1970. */
+export function TimeSince({ time }: { time: number }) {
+  const seconds = Math.max(0, (useNow() - time) / 1000);
+  const [, unitSeconds, unit] = steps.find(([limit]) => seconds < limit)!;
+  const at = new Date(time);
+  return <time dateTime={at.toISOString()} title={`Since ${at.toLocaleString()}`}>{count(Math.floor(seconds / unitSeconds), unit)}</time>;
+}
+
+/** The present time. The component is drawn again every few seconds. */
+function useNow(): number {
+  const [, setTick] = useState(0);
+  useEffect(() => {
+    const timer = setInterval(() => setTick((tick) => tick + 1), 5000);
+    return () => clearInterval(timer);
+  }, []);
+  return Date.now();
 }

@@ -1,13 +1,15 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { apiPath, readForDisplay, write } from '../api';
+import { useFailureTimes } from '../failureTimes';
 import { healthOfNode, isNodeDown, statusOfChecks } from '../health';
 import { useLive } from '../live';
-import { type Check, type Node, type Service, type Session } from '../model';
+import { compareText, urgency, type Check, type Node, type Service, type Session } from '../model';
 import { Checks } from '../parts/Checks';
 import { DangerButton } from '../parts/Dialog';
 import { Facts, Tags } from '../parts/Facts';
 import { emptyText, Loaded, Notice, Trouble } from '../parts/Notices';
-import { StatusIcon, StatusMark } from '../parts/Status';
+import { StatusMark } from '../parts/Status';
+import { Table } from '../parts/Table';
 import { distancesFrom, type Coordinate, type Distance } from '../roundTrips';
 import { to } from '../router';
 import { groupSidecars } from '../sidecars';
@@ -21,6 +23,7 @@ export function NodeView({ datacenter, name }: { datacenter: string; name: strin
   const node = useLive<NodeServices | null>(apiPath(datacenter, ['catalog', 'node', name]));
   const checks = useLive<Check[]>(apiPath(datacenter, ['health', 'node', name]));
   const sessions = useLive<Session[]>(apiPath(datacenter, ['session', 'node', name]));
+  const times = useFailureTimes(datacenter, { node: name }, checks.data ?? []);
   return (
     <>
       <p class="path"><a href={to([datacenter, 'nodes'])}>Nodes</a></p>
@@ -29,13 +32,20 @@ export function NodeView({ datacenter, name }: { datacenter: string; name: strin
         {(found) => found === null ? <p class="empty">{node.hasHidden ? 'This node is not visible to you.' : 'There is no node with this name.'}</p> : (
           <>
             {checks.data && <NodeHealth checks={checks.data} />}
-            <Facts of={{ Address: <code>{found.Node.Address}</code>, ID: found.Node.ID && <code>{found.Node.ID}</code>, ...found.Node.Meta }} />
+            <Facts
+              of={{
+                Role: Object.hasOwn(found.Services, 'consul') ? <a href={to([datacenter, 'cluster'])}>Server</a> : undefined,
+                Address: <code>{found.Node.Address}</code>,
+                ID: found.Node.ID && <code>{found.Node.ID}</code>,
+                ...found.Node.Meta,
+              }}
+            />
             <h2>Services</h2>
             {Object.keys(found.Services).length === 0
               ? <p class="empty">{emptyText(node, 'services', 'No services')}</p>
               : <ServicesOfNode datacenter={datacenter} services={Object.values(found.Services)} checks={checks.data ?? []} />}
             <h2>Checks</h2>
-            <Loaded live={checks} missing="">{(all) => <Checks checks={all} />}</Loaded>
+            <Loaded live={checks} missing="">{(all) => <Checks checks={all} times={times} />}</Loaded>
             <h2>Sessions</h2>
             <Trouble of={sessions} />
             {sessions.data && <Sessions datacenter={datacenter} sessions={sessions.data} />}
@@ -58,27 +68,31 @@ function NodeHealth({ checks }: { checks: Check[] }) {
   ) : <p><StatusMark status={health.status} word={health.text || 'Node healthy'} /></p>;
 }
 
+/** The failing ones come first. */
 function ServicesOfNode({ datacenter, services, checks }: { datacenter: string; services: Service[]; checks: Check[] }) {
+  const checksById = Map.groupBy(checks, (check) => check.ServiceID);
+  const rows = groupSidecars(services)
+    .map(({ service, sidecarIds }) => ({
+      service,
+      isInMesh: sidecarIds.length > 0,
+      status: statusOfChecks(['', service.ID, ...sidecarIds].flatMap((id) => checksById.get(id) ?? [])),
+    }))
+    .sort((a, b) => urgency[a.status] - urgency[b.status] || compareText(a.service.Service, b.service.Service));
   return (
-    <div class="scroll">
-      <table>
-        <thead><tr><th scope="col">Service</th><th scope="col">ID</th><th scope="col">Port</th><th scope="col">Tags</th></tr></thead>
-        <tbody>
-          {groupSidecars(services).map(({ service, sidecarIds }) => (
-            <tr key={service.ID}>
-              <td>
-                <StatusIcon status={statusOfChecks(checks.filter((check) => ['', service.ID, ...sidecarIds].includes(check.ServiceID)))} />{' '}
-                <a href={to([datacenter, 'services', service.Service])}>{service.Service}</a>
-                {sidecarIds.length > 0 && <> <span class="tag l7">in mesh</span></>}
-              </td>
-              <td><code>{service.ID}</code></td>
-              <td>{service.Port || ''}</td>
-              <td><Tags tags={service.Tags} most={6} /></td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
+    <Table label="Services" columns={['Service', 'Health', 'ID', 'Port', 'Tags']}>
+      {rows.map(({ service, isInMesh, status }) => (
+        <tr key={service.ID}>
+          <td class="unbroken">
+            <a href={to([datacenter, 'services', service.Service])}>{service.Service}</a>
+            {isInMesh && <> <span class="tag l7">in mesh</span></>}
+          </td>
+          <td><StatusMark status={status} /></td>
+          <td><code>{service.ID}</code></td>
+          <td>{service.Port || ''}</td>
+          <td><Tags tags={service.Tags} most={6} /></td>
+        </tr>
+      ))}
+    </Table>
   );
 }
 

@@ -1,5 +1,5 @@
 import { useMemo } from 'preact/hooks';
-import { apiPath } from '../api';
+import { apiPath, readForDisplay } from '../api';
 import { healthOfNode, isMaintenance, type Health } from '../health';
 import { useLive } from '../live';
 import { numberText, compareText, count, type Check, type Node } from '../model';
@@ -7,6 +7,7 @@ import { emptyText, Loaded } from '../parts/Notices';
 import { Rows } from '../parts/Rows';
 import { Search, StatusFilter, countStatuses } from '../parts/Search';
 import { StatusIcon } from '../parts/Status';
+import { usePolled } from '../polled';
 import { to, useQueryValue } from '../router';
 
 interface ListedNode extends Node {
@@ -48,15 +49,23 @@ function withHealth(nodes: Node[], failing: Check[]): ListedNode[] {
     .sort((a, b) => a.health.rank - b.health.rank || compareText(a.Node, b.Node));
 }
 
+/** The leader registers the service "consul" on each server. */
+async function readServers(datacenter: string, signal: AbortSignal): Promise<Set<string>> {
+  const { data = [] } = await readForDisplay<Node[]>(apiPath(datacenter, ['catalog', 'service', 'consul']), signal);
+  return new Set(data.map((server) => server.Node));
+}
+
 function NodeList({ datacenter, nodes }: { datacenter: string; nodes: ListedNode[] }) {
   const [text, setText] = useQueryValue('filter');
   const [status, setStatus] = useQueryValue('status');
+  const servers = usePolled(datacenter, (signal) => readServers(datacenter, signal)).data;
   const counts = useMemo(() => countStatuses(nodes.map((node) => node.health.status)), [nodes]);
   const shown = useMemo(() => {
     const wanted = text.toLowerCase();
-    const matches = (node: Node) => [node.Node, node.Address, ...Object.values(node.Meta ?? {})].some((own) => own.toLowerCase().includes(wanted));
+    const matches = (node: Node) => [node.Node, node.Address, servers?.has(node.Node) ? 'server' : '', ...Object.values(node.Meta ?? {})]
+      .some((own) => own.toLowerCase().includes(wanted));
     return nodes.filter((node) => (!status || node.health.status === status) && (!wanted || matches(node)));
-  }, [nodes, text, status]);
+  }, [nodes, servers, text, status]);
   return (
     <>
       <div class="filters">
@@ -70,6 +79,7 @@ function NodeList({ datacenter, nodes }: { datacenter: string; nodes: ListedNode
             <>
               <StatusIcon status={health.status} label={health.word} />
               <a class="name" href={to([datacenter, 'nodes', name])}>{name}</a>
+              {servers?.has(name) && <span class="tag l7">server</span>}
               <span class="more"><code>{Address}</code></span>
               <span class="figures">
                 {failingServiceChecks > 0 && <span class="muted">{count(failingServiceChecks, 'service check')} failing</span>}

@@ -1,5 +1,6 @@
 import { useMemo } from 'preact/hooks';
 import { apiPath } from '../api';
+import { useFailureTimes, type FailureTimes } from '../failureTimes';
 import { countInstances, healthOfService, isNodeDown, statusOfChecks } from '../health';
 import { useLive } from '../live';
 import { count, urgency, type Instance, type Status } from '../model';
@@ -78,21 +79,28 @@ export function ServiceView({ datacenter, name, parts }: Props) {
 function InstancesTab({ datacenter, name, parts: [, node, id], instances, hasNotice }: Props & { instances: Instance[]; hasNotice: boolean }) {
   const proxies = useLive<Instance[]>(apiPath(datacenter, ['health', 'connect', name]));
   const all = useMemo(() => withSidecars(instances, proxies.data ?? []), [instances, proxies.data]);
+  const times = useFailureTimes(datacenter, { service: name }, all.flatMap((instance) => instance.Checks));
   const isChosen = (one: Instance) => one.Node.Node === node && (id === undefined || one.Service.ID === id);
   return (
     <>
       {!hasNotice && <Trouble of={proxies} needs="service:read for the sidecars too" />}
-      {node === undefined ? <Instances datacenter={datacenter} instances={all} /> : (
+      {node === undefined ? <Instances datacenter={datacenter} instances={all} times={times} /> : (
         <>
           <p><a href={to([datacenter, 'services', name])}>All {count(all.length, 'instance')}</a></p>
-          <InstanceList datacenter={datacenter} instances={all.filter(isChosen)} />
+          <InstanceList datacenter={datacenter} instances={all.filter(isChosen)} times={times} />
         </>
       )}
     </>
   );
 }
 
-function Instances({ datacenter, instances }: { datacenter: string; instances: MeshInstance[] }) {
+interface ListProps {
+  datacenter: string;
+  instances: MeshInstance[];
+  times: FailureTimes;
+}
+
+function Instances({ datacenter, instances, times }: ListProps) {
   const [text, setText] = useQueryValue('filter');
   const [status, setStatus] = useQueryValue('status');
   const [all, setAll] = useQueryValue('all');
@@ -112,13 +120,13 @@ function Instances({ datacenter, instances }: { datacenter: string; instances: M
         <StatusFilter chosen={status} counts={counts} onChange={setStatus} />
       </div>
       <p class="count">{shown.length === instances.length ? count(instances.length, 'instance') : `${shown.length} of ${count(instances.length, 'instance')}`}</p>
-      <InstanceList datacenter={datacenter} instances={all ? shown : shown.slice(0, firstMost)} />
+      <InstanceList datacenter={datacenter} instances={all ? shown : shown.slice(0, firstMost)} times={times} />
       {!all && shown.length > firstMost && <button type="button" onClick={() => setAll('1')}>Show {shown.length - firstMost} more</button>}
     </>
   );
 }
 
-function InstanceList({ datacenter, instances }: { datacenter: string; instances: MeshInstance[] }) {
+function InstanceList({ datacenter, instances, times }: ListProps) {
   if (instances.length === 0) {
     return <p class="empty">No instance matches.</p>;
   }
@@ -143,7 +151,7 @@ function InstanceList({ datacenter, instances }: { datacenter: string; instances
           />
           <details open={statusOfInstance(instance) !== 'passing'}>
             <summary>{count(instance.Checks.length, 'check')}</summary>
-            <Checks checks={instance.Checks} />
+            <Checks checks={instance.Checks} times={times} />
           </details>
           <UpstreamDetails datacenter={datacenter} instance={instance} />
         </li>

@@ -4,12 +4,13 @@ import { firstServicesPath, servicesPath } from '../first.js';
 import { useFeed } from '../live';
 import { numberText, compareText, count } from '../model';
 import { Tags } from '../parts/Facts';
-import { emptyText, Loaded } from '../parts/Notices';
+import { emptyText, Loaded, Notice } from '../parts/Notices';
 import { Rows } from '../parts/Rows';
 import { Search, StatusFilter, countStatuses } from '../parts/Search';
 import { StatusIcon } from '../parts/Status';
 import { to, usePlace, useQueryValue } from '../router';
 import { serviceFeed, type ListedService, type ServiceList, type ServiceResponse } from '../serviceList';
+import { useInstanceSearch } from '../serviceSearch';
 import { withoutSidecars } from '../sidecars';
 
 /** With more tags than this, the filter is a text field that suggests this many. */
@@ -63,6 +64,8 @@ function List({ datacenter, all, isWhole, empty }: { datacenter: string; all: Li
   const [text, setText] = useQueryValue('filter');
   const [status, setStatus] = useQueryValue('status');
   const [tag, setTag] = useQueryValue('tag');
+  const search = useInstanceSearch(datacenter, text);
+  const isSearching = text !== '' && !search.data && !search.isMissing && !search.error;
   const counts = useMemo(() => countStatuses(services.map((service) => service.health.status)), [services]);
   const tags = useMemo(() => [...new Set(services.flatMap((service) => service.Tags ?? []))].sort(), [services]);
   const shown = useMemo(() => {
@@ -71,9 +74,9 @@ function List({ datacenter, all, isWhole, empty }: { datacenter: string; all: Li
       (service) =>
         (!status || service.health.status === status) &&
         (!tag || service.Tags?.includes(tag)) &&
-        (!wanted || service.Name.toLowerCase().includes(wanted) || service.Tags?.some((own) => own.toLowerCase().includes(wanted))),
+        (!wanted || hasInNameOrTags(service, wanted) || search.data?.has(service.Name)),
     );
-  }, [services, text, status, tag]);
+  }, [services, text, search.data, status, tag]);
   if (services.length === 0) {
     return <p class="empty">{empty}</p>;
   }
@@ -84,18 +87,31 @@ function List({ datacenter, all, isWhole, empty }: { datacenter: string; all: Li
   return (
     <>
       <div class="filters">
-        <Search label="Search names and tags" value={text} onChange={setText} />
+        <Search label="Search names, tags, addresses and metadata" value={text} onChange={setText} />
         <StatusFilter chosen={status} counts={isWhole ? counts : undefined} words={words} onChange={setStatus} />
         {(tags.length > 0 || tag) && <TagFilter tags={tags} chosen={tag} onChange={setTag} />}
       </div>
+      {(search.error || search.isMissing) && (
+        <Notice kind="warning">Only names and tags were searched. {search.error?.message ?? "The servers' release cannot search more."}</Notice>
+      )}
       <p class="count">{!isWhole ? 'Loading …' : shown.length === services.length ? total : `${numberText(shown.length)} of ${total}`}</p>
-      {shown.length === 0 ? <p class="empty">No service matches.</p> : (
+      {shown.length === 0 ? <p class="empty">{isSearching ? 'Searching …' : 'No service matches.'}</p> : (
         <Rows items={shown} label="Services" keyOf={(service) => service.Name}>
-          {(service) => <ServiceRow datacenter={datacenter} service={service} />}
+          {(service) => (
+            <ServiceRow
+              datacenter={datacenter}
+              service={service}
+              match={hasInNameOrTags(service, text.toLowerCase()) ? undefined : search.data?.get(service.Name)}
+            />
+          )}
         </Rows>
       )}
     </>
   );
+}
+
+function hasInNameOrTags({ Name, Tags }: ListedService, wanted: string): boolean {
+  return [Name, ...Tags ?? []].some((own) => own.toLowerCase().includes(wanted));
 }
 
 function TagFilter({ tags, chosen, onChange }: { tags: string[]; chosen: string; onChange: (tag: string) => void }) {
@@ -114,7 +130,14 @@ function TagFilter({ tags, chosen, onChange }: { tags: string[]; chosen: string;
   );
 }
 
-function ServiceRow({ datacenter, service }: { datacenter: string; service: ListedService }) {
+interface RowProps {
+  datacenter: string;
+  service: ListedService;
+  /** The address, ID or metadata by which the search has found it. */
+  match: string | undefined;
+}
+
+function ServiceRow({ datacenter, service, match }: RowProps) {
   const { health, Instances } = service;
   const isWell = health.status === 'passing' || health.status === 'none';
   return (
@@ -122,6 +145,7 @@ function ServiceRow({ datacenter, service }: { datacenter: string; service: List
       <StatusIcon status={health.status} label={health.word} />
       <a class="name" href={to([datacenter, 'services', service.Name])}>{service.Name}</a>
       <span class="more">
+        {match && <mark>{match}</mark>}
         {service.Kind && <span class="tag">{service.Kind}</span>}
         {(service.ConnectedWithProxy || service.ConnectNative) && <span class="tag l7">in mesh</span>}
         {service.ExternalSources?.map((source) => <span key={source} class="muted">{source}</span>)}

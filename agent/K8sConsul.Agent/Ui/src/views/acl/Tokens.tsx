@@ -33,10 +33,11 @@ export function Tokens({ datacenter, id }: { datacenter: string; id: string | un
     >
       {(token) => (
         <>
-          <GrantSummary grants={token} />
+          {token.Description ? <GrantSummary grants={token} /> : <span class="more">No description</span>}
           <span class="figures">
             {token.AccessorID === currentToken()?.AccessorID && <b>Yours</b>}
             {token.Local && <span class="muted">Only {datacenter}</span>}
+            {!token.Description && <code class="muted">{token.AccessorID?.slice(0, 8)}</code>}
           </span>
         </>
       )}
@@ -82,8 +83,9 @@ export function Tokens({ datacenter, id }: { datacenter: string; id: string | un
   );
 }
 
+/** A token without a description is known by what it grants. */
 function titleOf(token: Token): string {
-  return token.Description || token.AccessorID || '';
+  return token.Description || grantLabels(token).join(', ') || 'Token without grants';
 }
 
 /** Go's zero time stands for none. */
