@@ -36,6 +36,10 @@ public static class LaterOutput
         (Pattern(@"^(! )?Hint: .*\n"), ""),
         (Pattern(@"(?<=Error querying Consul agent: Unexpected response code: \d{3}) \(.*\)$"), ""),
 
+        // What a successful write left undone.
+        (Pattern(@"^X-Consul-Warning: .*\n"), ""),
+        (Pattern(@"^(! )?Warning: .*(so nothing was|is ignored|not read as an option|keys below|listed as alive|not applied until).*\n"), ""),
+
         // Flags in the agent's usage and help. The last one has a new description.
         (Pattern(@"^  -(auto-reload-config|grpc-tls-port|read-replica|non-voting-server)\b.*\n( {4}.*\n)+\n?"), ""),
 

@@ -76,6 +76,7 @@ internal sealed class KeyringEndpoints(IAgentControl agent, IClusterApi cluster)
         }
 
         string key = KeyOf(request);
+        bool removesUnknown = request.Method == "DELETE" && !agent.Lan.LocalKeys.Contains(key, StringComparer.Ordinal);
         List<string> errors = [];
         foreach ((bool isWan, GossipPool pool) in Pools(isLocalOnly: request.IsFromRemoteDatacenter))
         {
@@ -85,7 +86,7 @@ internal sealed class KeyringEndpoints(IAgentControl agent, IClusterApi cluster)
         await AskOthersAsync(request, errors, cancellationToken).ConfigureAwait(false);
 
         ThrowIfAny(errors);
-        return ApiResponse.Empty();
+        return ApiResponse.Empty().WithWarnings(removesUnknown ? "This server did not have that key, so nothing was removed here." : null);
     }
 
     private IEnumerable<(bool IsWan, GossipPool Pool)> Pools(bool isLocalOnly)

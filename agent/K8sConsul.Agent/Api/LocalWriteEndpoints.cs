@@ -98,10 +98,9 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
                 CatalogAuthorizerOf(request)?.ChangeService(nodeName, sidecar.Id);
             }
 
-            registry.DeregisterService(request.Argument, request.Token);
+            bool wasRegistered = registry.DeregisterService(request.Argument, request.Token);
+            return ApiResponse.Empty().WithWarnings(wasRegistered ? null : NothingDeregistered("service", request.Argument));
         }
-
-        return ApiResponse.Empty();
     }
 
     private ApiResponse RegisterCheck(ApiRequest request)
@@ -137,11 +136,14 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
         lock (_lock)
         {
             CatalogAuthorizerOf(request)?.ChangeCheck(nodeName, request.Argument);
-            registry.DeregisterCheck(request.Argument, request.Token);
+            bool wasRegistered = registry.DeregisterCheck(request.Argument, request.Token);
+            return ApiResponse.Empty().WithWarnings(wasRegistered ? null : NothingDeregistered("check", request.Argument));
         }
-
-        return ApiResponse.Empty();
     }
+
+    private static string NothingDeregistered(string noun, string id) =>
+        $"This agent has no {noun} with the ID {GoText.Quote(id)}, so nothing was deregistered. "
+        + $"Ask the agent of the {noun}'s node, or use /v1/catalog/deregister for a node without an agent.";
 
     private ApiResponse Update(ApiRequest request, string status) => Update(request, status, request.Query["note"]);
 
@@ -199,16 +201,18 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
         {
             CatalogAuthorizerOf(request)?.ChangeService(nodeName, id);
             CatalogAuthorizerOf(request)?.ChangeCheck(nodeName, MaintenanceMode.ServiceCheckId(id));
+            string? warning = FindUnchangedMaintenance(request, MaintenanceMode.ServiceCheckId(id), "service");
             Refusal? refusal = Enable(request)
                 ? registry.EnableServiceMaintenance(id, request.Query["reason"], request.Token)
                 : registry.DisableServiceMaintenance(id, request.Token);
-            return refusal is null ? ApiResponse.Empty() : ApiResponse.Text(404, refusal.Text);
+            return refusal is null ? ApiResponse.Empty().WithWarnings(warning) : ApiResponse.Text(404, refusal.Text);
         }
     }
 
     private ApiResponse NodeMaintenance(ApiRequest request)
     {
         CatalogAuthorizerOf(request)?.ChangeCheck(nodeName, MaintenanceMode.NodeCheckId);
+        string? warning = FindUnchangedMaintenance(request, MaintenanceMode.NodeCheckId, "node");
         if (Enable(request))
         {
             registry.EnableNodeMaintenance(request.Query["reason"], request.Token);
@@ -218,8 +222,16 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
             registry.DisableNodeMaintenance(request.Token);
         }
 
-        return ApiResponse.Empty();
+        return ApiResponse.Empty().WithWarnings(warning);
     }
+
+    private string? FindUnchangedMaintenance(ApiRequest request, string checkId, string noun) =>
+        (Enable(request), registry.State.Current.Checks.ContainsKey(checkId)) switch
+        {
+            (true, true) => $"The {noun} is in maintenance already, so nothing was changed. It keeps its first reason.",
+            (false, false) => $"The {noun} is not in maintenance, so nothing was changed.",
+            _ => null,
+        };
 
     /// <summary>Null where ACLs are off.</summary>
     private CatalogAuthorizer? CatalogAuthorizerOf(ApiRequest request) =>

@@ -104,12 +104,19 @@ internal sealed class ConfigEntryEndpoints(StateReader reader, ConfigEntryWriter
 
         request.Authorizer.DemandAll(entry.WriteRights());
         ulong? cas = CasOf(request);
+        bool exists = reader.Current.ConfigEntry(entry.Kind, entry.Name).Entry is not null;
         bool isDeleted = cas != 0 && await writer.WriteAsync(new(entry, IsDeletion: true), cas, cancellationToken).ConfigureAwait(false);
-        return cas is not null ? ApiResponse.Json(request, isDeleted) : ApiResponse.Json(request, static json =>
+        if (cas is not null)
+        {
+            return ApiResponse.Json(request, isDeleted);
+        }
+
+        ApiResponse response = ApiResponse.Json(request, static json =>
         {
             json.BeginObject();
             json.EndObject();
         });
+        return response.WithWarnings(exists ? null : ResponseWarnings.NothingDeleted("config entry", $"{kind}/{name}"));
     }
 
     private ValueTask<ApiResponse> ListAsync(ApiRequest request, string kind, CancellationToken cancellationToken)

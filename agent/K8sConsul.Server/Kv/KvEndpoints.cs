@@ -2,8 +2,10 @@ using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Go;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Reading;
+using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Radix;
 using K8sConsul.State.Records;
@@ -178,7 +180,32 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
             entry = entry with { ModifyIndex = ParseUInt(request.Query["cas"]) };
         }
 
-        return Respond(request, await log.ApplyAsync(new KvCommand(verb, entry)).ConfigureAwait(false));
+        string?[] warnings = recurse ? [FindEmptyTree(key)] : FindUndeleted(key, request);
+        return Respond(request, await log.ApplyAsync(new KvCommand(verb, entry)).ConfigureAwait(false)).WithWarnings(warnings);
+    }
+
+    private string? FindEmptyTree(string prefix) =>
+        reader.Current.KvList(prefix).Entries.IsEmpty ? $"No key begins with {GoText.Quote(prefix)}, so nothing was deleted." : null;
+
+    /// <summary>A caller that names a folder, or a key that is only a folder, probably means the keys in it.</summary>
+    private string?[] FindUndeleted(string key, ApiRequest request)
+    {
+        StateSnapshot state = reader.Current;
+        bool exists = state.KvGet(key).Entry is not null;
+        bool isFolder = key.EndsWith('/');
+        if (exists && !isFolder)
+        {
+            return [];
+        }
+
+        string folder = isFolder ? key : key + "/";
+        bool leavesKeys = request.Authorizer.MayBelow(AclAccess.Write, AclResource.Key, folder)
+            && state.KvList(folder).Entries.Any(entry => entry.Key != key);
+        return
+        [
+            exists ? null : ResponseWarnings.NothingDeleted("key", key),
+            leavesKeys ? $"The keys below {GoText.Quote(folder)} remain. To delete them, add the option \"recurse\"." : null,
+        ];
     }
 
     private static ApiResponse Respond(ApiRequest request, ApplyOutcome outcome) => outcome.Result.Refused is { } reason

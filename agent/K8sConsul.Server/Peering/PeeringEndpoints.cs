@@ -166,7 +166,7 @@ internal sealed partial class PeeringEndpoints(
     {
         if (store.Current.Peering(request.Argument).Peering is not { } peering)
         {
-            return ApiResponse.Empty();
+            return ApiResponse.Empty().WithWarnings(ResponseWarnings.NothingDeleted("peering", request.Argument));
         }
 
         if (PeerMonitor.CanBeQueried(peering))

@@ -1,6 +1,7 @@
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Consensus;
+using K8sConsul.State;
 using K8sConsul.State.Acl;
 using K8sConsul.State.Commands;
 
@@ -48,5 +49,24 @@ internal static class AclRequests
     {
         await log.ApplyAsync(new AclDeleteCommand(kind, [id])).ConfigureAwait(false);
         return ApiResponse.Json(request, value: true);
+    }
+
+    /// <summary>Deletes a record that the caller has named. That also succeeds if it does not exist, but with a warning.</summary>
+    public static async ValueTask<ApiResponse> DeleteAsync(
+        ICommandLog log, ApiRequest request, CommandType kind, string id, StateSnapshot state)
+    {
+        (string noun, bool exists) = kind switch
+        {
+            CommandType.AclTokenDelete => ("token", state.AclToken(id).Token is not null),
+            CommandType.AclPolicyDelete => ("policy", state.AclPolicy(id).Policy is not null),
+            CommandType.AclRoleDelete => ("role", state.AclRole(id).Role is not null),
+            CommandType.AclAuthMethodDelete => ("auth method", state.AclAuthMethod(id).Method is not null),
+            CommandType.AclBindingRuleDelete => ("binding rule", state.AclBindingRule(id).Rule is not null),
+            _ => throw new ArgumentOutOfRangeException(nameof(kind)),
+        };
+
+        // The ID is not repeated: the usual mistake with a token is to give its secret.
+        ApiResponse response = await DeleteAsync(log, request, kind, id).ConfigureAwait(false);
+        return response.WithWarnings(exists ? null : $"There is no such {noun}, so nothing was deleted.");
     }
 }

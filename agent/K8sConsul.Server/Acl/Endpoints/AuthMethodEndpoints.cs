@@ -60,7 +60,7 @@ public sealed class AuthMethodEndpoints(StateReader reader, ICommandLog log, Acl
     }
 
     internal ValueTask<ApiResponse> DeleteAsync(ApiRequest request, CancellationToken cancellationToken) =>
-        AclRequests.DeleteAsync(log, request, CommandType.AclAuthMethodDelete, RequireName(request));
+        AclRequests.DeleteAsync(log, request, CommandType.AclAuthMethodDelete, RequireName(request), reader.Current);
 
     private async ValueTask<ApiResponse> StoreAsync(ApiRequest request, AuthMethodRecord method)
     {

@@ -68,8 +68,8 @@ public sealed class BindingRuleEndpoints(StateReader reader, ICommandLog log, Ti
         return StoreAsync(request, rule with { Id = present.Id, AuthMethod = rule.AuthMethod.Length > 0 ? rule.AuthMethod : present.AuthMethod });
     }
 
-    internal ValueTask<ApiResponse> DeleteAsync(ApiRequest request, CancellationToken cancellationToken) =>
-        AclRequests.DeleteAsync(log, request, CommandType.AclBindingRuleDelete, AclRequests.RequireId(request, "binding rule"));
+    internal ValueTask<ApiResponse> DeleteAsync(ApiRequest request, CancellationToken cancellationToken) => AclRequests.DeleteAsync(
+        log, request, CommandType.AclBindingRuleDelete, AclRequests.RequireId(request, "binding rule"), reader.Current);
 
     private async ValueTask<ApiResponse> StoreAsync(ApiRequest request, BindingRuleRecord rule)
     {

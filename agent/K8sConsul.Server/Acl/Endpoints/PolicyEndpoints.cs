@@ -78,7 +78,7 @@ public sealed class PolicyEndpoints(StateReader reader, ICommandLog log)
             throw ApiRefusedException.Failed($"Delete operation not permitted on the builtin {builtin.Name} policy");
         }
 
-        return await AclRequests.DeleteAsync(log, request, CommandType.AclPolicyDelete, id).ConfigureAwait(false);
+        return await AclRequests.DeleteAsync(log, request, CommandType.AclPolicyDelete, id, reader.Current).ConfigureAwait(false);
     }
 
     private async ValueTask<ApiResponse> StoreAsync(ApiRequest request, PolicyRecord policy)
@@ -95,7 +95,8 @@ public sealed class PolicyEndpoints(StateReader reader, ICommandLog log)
 
         await AclRequests.StoreAsync(log, AclContents.Hashed(policy)).ConfigureAwait(false);
         PolicyRecord stored = reader.Current.AclPolicy(policy.Id).Policy ?? throw ApiRefusedException.Failed($"cannot find policy {policy.Id}");
-        return ApiResponse.Json(request, json => AclJson.WritePolicy(json, stored, withRules: true));
+        return ApiResponse.Json(request, json => AclJson.WritePolicy(json, stored, withRules: true))
+            .WithWarnings(RuleText.Read(policy.Rules).Problems.Select(static problem => $"{problem.Message}: it is ignored."));
     }
 
     private ValueTask<ApiResponse> ReadAsync(ApiRequest request, StateQuery<PolicyRecord?> query, CancellationToken cancellationToken) => reader.ReadAsync(

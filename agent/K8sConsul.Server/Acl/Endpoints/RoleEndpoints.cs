@@ -71,7 +71,7 @@ public sealed class RoleEndpoints(StateReader reader, ICommandLog log)
     internal async ValueTask<ApiResponse> DeleteAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         string id = AclRequests.RequireId(request, "role");
-        return await AclRequests.DeleteAsync(log, request, CommandType.AclRoleDelete, id).ConfigureAwait(false);
+        return await AclRequests.DeleteAsync(log, request, CommandType.AclRoleDelete, id, reader.Current).ConfigureAwait(false);
     }
 
     /// <param name="links">The links of a role or token.</param>

@@ -170,7 +170,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
 
         return string.Equals(id, request.Authorizer.AccessorId, StringComparison.OrdinalIgnoreCase)
             ? throw ApiRefusedException.Failed("Deletion of the request's authorization token is not permitted")
-            : await AclRequests.DeleteAsync(log, request, CommandType.AclTokenDelete, id).ConfigureAwait(false);
+            : await AclRequests.DeleteAsync(log, request, CommandType.AclTokenDelete, id, reader.Current).ConfigureAwait(false);
     }
 
     private async ValueTask<ApiResponse> CloneAsync(ApiRequest request, string id)
