@@ -51,10 +51,9 @@ internal static class CommandLine
             return ExitCode.Failure;
         }
 
-        if (command is CommandGroup && invocation.Arguments is [[not '-', ..] word, ..] && UnknownCommand.Explain(invocation.Command, word) is { } advice)
+        if (command is CommandGroup && invocation.Arguments is [[not '-', ..] word, ..])
         {
-            terminal.Error(advice);
-            return ExitCode.Failure;
+            return UnknownInGroup(invocation.Command, command, word, terminal);
         }
 
         if (command is ClientCommand client)
@@ -110,6 +109,21 @@ internal static class CommandLine
         }
 
         return ExitCode.UnknownCommand;
+    }
+
+    private static int UnknownInGroup(string name, Command group, string word, Terminal terminal)
+    {
+        if (UnknownCommand.Explain(name, word) is { } advice)
+        {
+            terminal.Error(advice);
+        }
+        else
+        {
+            terminal.ErrorLines(HelpText.Of(name, group));
+            terminal.Hint($"There is no command \"{name} {word}\". Use one of the subcommands above.");
+        }
+
+        return ExitCode.Failure;
     }
 
     private static int Dispatch(string name, IReadOnlyList<string> arguments, Terminal terminal)

@@ -1,3 +1,5 @@
+using K8sConsul.Agent.Configuration.Schema;
+
 namespace K8sConsul.Cli.Hints;
 
 /// <summary>What follows the error for a wrong flag, in place of the list of all flags.</summary>
@@ -12,7 +14,7 @@ internal static class FlagHint
     {
         string help = $"Run \"consul {command} -h\" to list the options.";
         bool isUnknown = error.StartsWith(NotDefined, StringComparison.Ordinal);
-        return isUnknown && UnknownCommand.Closest(error[NotDefined.Length..], flags) is { } meant
+        return isUnknown && Spelling.Closest(error[NotDefined.Length..], flags) is { } meant
             ? $"Did you mean -{meant}? {help}"
             : help;
     }

@@ -149,7 +149,7 @@ public sealed class MergeTests : IDisposable
     public void Fragments_are_named_by_their_number()
     {
         Assert.Equal(
-            "failed to parse flags-1.hcl: 1 error occurred:\n\t* invalid config key foo\n\n",
+            "failed to parse flags-1.hcl: 1 error occurred:\n\t* invalid config key foo (line 1)\n\n",
             Load(new ConfigInputs { HclFragments = ["server = true", "foo = 1"] }).Error);
     }
 

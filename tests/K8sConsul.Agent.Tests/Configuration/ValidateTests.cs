@@ -64,8 +64,8 @@ public sealed partial class ValidateTests
         }
     }
 
-    /// <summary>Consul does not tell where a mistake in a JSON text is.</summary>
-    [GeneratedRegex(@" \(line \d+, column \d+\)")]
+    /// <summary>Consul does not tell where a mistake is, or which key may be meant.</summary>
+    [GeneratedRegex(@" \(line \d+[^)]*\)")]
     private static partial Regex Place();
 
     private static string Judge(RecordedCase one)

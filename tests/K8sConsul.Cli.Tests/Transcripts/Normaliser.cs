@@ -70,7 +70,7 @@ internal sealed partial class Normaliser
         return text;
     }
 
-    /// <summary>Ours adds the place of a mistake in a JSON text, which Consul does not tell.</summary>
+    /// <summary>Ours adds the place of a mistake in a configuration, which Consul does not tell.</summary>
     public static string WithoutPlaces(string text)
     {
         return Place().Replace(text, string.Empty);
@@ -93,7 +93,7 @@ internal sealed partial class Normaliser
     [GeneratedRegex("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Uuid();
 
-    [GeneratedRegex(@" \(line \d+, column \d+\)", RegexOptions.None, 1000)]
+    [GeneratedRegex(@" \(line \d+[^)]*\)", RegexOptions.None, 1000)]
     private static partial Regex Place();
 
     [GeneratedRegex(@"\.tmp\d+", RegexOptions.None, 1000)]

@@ -81,7 +81,7 @@ internal static partial class Masks
     [GeneratedRegex(@"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}(Z|[+-]\d{4})", RegexOptions.ExplicitCapture, TimeoutMs)]
     private static partial Regex Time();
 
-    [GeneratedRegex(@" \(line \d+, column \d+\)", RegexOptions.None, TimeoutMs)]
+    [GeneratedRegex(@" \(line \d+[^)]*\)", RegexOptions.None, TimeoutMs)]
     private static partial Regex Place();
 
     /// <summary>32 bytes in base64.</summary>

@@ -10,7 +10,7 @@ namespace K8sConsul.Agent.Configuration.Schema;
 internal sealed class SettingsDecoder
 {
     private readonly List<string> _mistakes = [];
-    private readonly List<string> _unknownKeys = [];
+    private readonly List<UnknownKey> _unknownKeys = [];
 
     private SettingsDecoder()
     {
@@ -21,7 +21,7 @@ internal sealed class SettingsDecoder
     /// <param name="schema">What it may hold.</param>
     /// <param name="unknownKeys">Keys without meaning, with their paths as spelt: those of inner objects first.</param>
     /// <param name="error">Empty when every known key fits.</param>
-    public static Settings Decode(ConfigObject tree, ObjectSchema schema, out IReadOnlyList<string> unknownKeys, out string error)
+    public static Settings Decode(ConfigObject tree, ObjectSchema schema, out IReadOnlyList<UnknownKey> unknownKeys, out string error)
     {
         var decoder = new SettingsDecoder();
         Settings settings = decoder.DecodeObject(tree, schema, string.Empty);
@@ -54,7 +54,8 @@ internal sealed class SettingsDecoder
 
         foreach (string key in tree.Keys.Where(key => !used.Contains(key)))
         {
-            _unknownKeys.Add(path.Length == 0 ? key : $"{path}.{key}");
+            string? meant = Spelling.Closest(key.ToLowerInvariant(), schema.Members.Select(static member => member.Key));
+            _unknownKeys.Add(new UnknownKey(path.Length == 0 ? key : $"{path}.{key}", PlaceOf(tree[key], meant)));
         }
 
         return settings;
@@ -113,7 +114,7 @@ internal sealed class SettingsDecoder
     {
         if (value is not ConfigList list)
         {
-            _mistakes.Add($"'{path}': source data must be an array or slice, got {value.GoKind}");
+            _mistakes.Add($"'{path}': source data must be an array or slice, got {value.GoKind}{PlaceOf(value)}");
             return null;
         }
 
@@ -167,12 +168,12 @@ internal sealed class SettingsDecoder
                 return Truncated(real.Value);
             case (ScalarType.Unsigned or ScalarType.Unsigned32 or ScalarType.Unsigned64, ConfigInteger integer):
                 return integer.Value >= 0 ? Fitting(integer.Value, type) : Negative(
-                    path, integer.Value.ToString(CultureInfo.InvariantCulture));
+                    path, integer.Value.ToString(CultureInfo.InvariantCulture), value);
             case (ScalarType.Unsigned or ScalarType.Unsigned32 or ScalarType.Unsigned64, ConfigReal real):
                 return real.Value >= 0 ? Fitting(Truncated(real.Value), type) : Negative(
-                    path, real.Value.ToString("F6", CultureInfo.InvariantCulture));
+                    path, real.Value.ToString("F6", CultureInfo.InvariantCulture), value);
             default:
-                _mistakes.Add($"'{path}' expected type '{TypeName(type)}', got unconvertible type '{value.GoTypeName}'");
+                _mistakes.Add($"'{path}' expected type '{TypeName(type)}', got unconvertible type '{value.GoTypeName}'{PlaceOf(value)}");
                 return null;
         }
     }
@@ -188,16 +189,24 @@ internal sealed class SettingsDecoder
         return type == ScalarType.Unsigned32 ? Math.Min(value, uint.MaxValue) : value;
     }
 
-    private object? Negative(string path, string shown)
+    private object? Negative(string path, string shown, ConfigValue value)
     {
-        _mistakes.Add($"cannot parse '{path}', {shown} overflows uint");
+        _mistakes.Add($"cannot parse '{path}', {shown} overflows uint{PlaceOf(value)}");
         return null;
     }
 
     private object? NotAMap(ConfigValue value, string path)
     {
-        _mistakes.Add($"'{path}' expected a map, got '{value.GoKind}'");
+        _mistakes.Add($"'{path}' expected a map, got '{value.GoKind}'{PlaceOf(value)}");
         return null;
+    }
+
+    /// <summary>Our addition to Consul's text for a mistake.</summary>
+    private static string PlaceOf(ConfigValue value, string? meant = null)
+    {
+        string suggestion = meant is null ? string.Empty : $"; did you mean {meant}?";
+        int line = value.Position.Line;
+        return line > 0 ? string.Create(CultureInfo.InvariantCulture, $" (line {line}{suggestion})") : string.Empty;
     }
 
     private static string TypeName(ScalarType type)

@@ -36,7 +36,7 @@ internal sealed record ConfigSource(string Name, bool IsJson, ReadOnlyMemory<byt
         string mistake = outcome.ErrorPosition is { Line: > 0 } place
             ? string.Create(CultureInfo.InvariantCulture, $"{outcome.Error} (line {place.Line}, column {place.Column})")
             : outcome.Error;
-        IReadOnlyList<string> unknownKeys = [];
+        IReadOnlyList<UnknownKey> unknownKeys = [];
         if (outcome.Root is not null)
         {
             settings = SettingsDecoder.Decode(outcome.Root, AgentSchema.Root, out unknownKeys, out mistake);
@@ -48,7 +48,7 @@ internal sealed record ConfigSource(string Name, bool IsJson, ReadOnlyMemory<byt
         }
 
         var mistakes = new ErrorList();
-        foreach (string key in unknownKeys)
+        foreach ((string key, string where) in unknownKeys)
         {
             if (key is "acl_enforce_version_8")
             {
@@ -56,7 +56,7 @@ internal sealed record ConfigSource(string Name, bool IsJson, ReadOnlyMemory<byt
                 continue;
             }
 
-            mistakes.Add($"invalid config key {key}");
+            mistakes.Add($"invalid config key {key}{where}");
         }
 
         mistake = mistake.Length == 0 && mistakes.Any ? mistakes.ToString() : mistake;
