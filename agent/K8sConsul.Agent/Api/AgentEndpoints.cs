@@ -173,19 +173,22 @@ internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs)
         bool prune = request.Query.Has("prune");
         bool wanOnly = request.Query.Has("wan");
         GossipPool pool = wanOnly ? agent.Wan ?? throw ApiRefusedException.Failed("Must be a server to remove a WAN member") : agent.Lan;
+        string? warning = pool.Members.Find(node) is { Status: MemberStatus.Alive }
+            ? "The member is still listed as alive. If it is running, it will join again; \"consul leave\" on its machine stops it."
+            : null;
         bool known = await pool.ForceLeaveAsync(node, prune, cancellationToken).ConfigureAwait(false);
         if (!wanOnly && agent.Wan is { } wan)
         {
             await wan.ForceLeaveAsync($"{node}.{agent.Self.Datacenter}", prune, cancellationToken).ConfigureAwait(false);
         }
 
-        return known ? ApiResponse.Empty() : ApiResponse.Text(500, $"agent: No node found with name '{node}'");
+        return known ? ApiResponse.Empty().WithWarnings(warning) : ApiResponse.Text(500, $"agent: No node found with name '{node}'");
     }
 
     private async ValueTask<ApiResponse> ReloadAsync(ApiRequest request, CancellationToken cancellationToken) =>
         await agent.ReloadAsync(cancellationToken).ConfigureAwait(false) is { } error
             ? ApiResponse.Text(500, error)
-            : ApiResponse.Empty();
+            : ApiResponse.Empty().WithWarnings(agent.ReloadWarnings);
 
     /// <summary>The log as it is written, until the client goes. Headers leave at once.</summary>
     private ApiResponse Monitor(ApiRequest request)

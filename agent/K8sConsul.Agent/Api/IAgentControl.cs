@@ -23,6 +23,9 @@ internal interface IAgentControl
     /// <returns>Why that failed, or null.</returns>
     Task<string?> ReloadAsync(CancellationToken cancellationToken);
 
+    /// <inheritdoc cref="AgentSetup.ReloadWarnings"/>
+    IReadOnlyList<string> ReloadWarnings { get; }
+
     /// <summary>The figures of <c>consul info</c>, by group.</summary>
     Task<SortedDictionary<string, SortedDictionary<string, string>>> StatsAsync();
 

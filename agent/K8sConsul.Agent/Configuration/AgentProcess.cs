@@ -61,6 +61,9 @@ public sealed record AgentSetup(
 {
     /// <summary>Reads an environment variable; null when it is not set.</summary>
     public Func<string, string?> Environment { get; init; } = static _ => null;
+
+    /// <summary>What the last successful reload did not apply.</summary>
+    public Func<IReadOnlyList<string>> ReloadWarnings { get; init; } = static () => [];
 }
 
 public enum AgentEnd

@@ -45,6 +45,8 @@ internal sealed class AgentControl(
 
     public Task<string?> ReloadAsync(CancellationToken cancellationToken) => requests.ReloadAsync(cancellationToken);
 
+    public IReadOnlyList<string> ReloadWarnings => requests.ReloadWarnings();
+
     public async Task<SortedDictionary<string, SortedDictionary<string, string>>> StatsAsync()
     {
         LocalSnapshot local = state.Current;

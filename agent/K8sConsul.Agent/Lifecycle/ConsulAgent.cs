@@ -20,7 +20,7 @@ public sealed partial class ConsulAgent : IAgentProcess, IAsyncDisposable
     public ConsulAgent(AgentSetup setup)
     {
         _agent = new AgentContext(setup);
-        _requests = new AgentRequests(end => _completed.TrySetResult(end), setup.RequestReload);
+        _requests = new AgentRequests(end => _completed.TrySetResult(end), setup.RequestReload, setup.ReloadWarnings);
     }
 
     public string NodeId => _agent.NodeId;

@@ -34,7 +34,7 @@ public sealed class AgentCommandTests : IDisposable
     [InlineData("==> config: -config-format must be either 'hcl' or 'json'", "-dev", "-config-format=zz")]
     [InlineData("==> 'bootstrap_expect > 0' not allowed in dev mode", "-dev", "-bootstrap-expect", "3")]
     [InlineData("==> datacenter cannot be \"a.b\". Please use only [a-z0-9-_]", "-dev", "-datacenter", "a.b")]
-    [InlineData("==> failed to parse flags-0.hcl: 1 error occurred:\n\t* invalid config key foo\n\n", "-dev", "-hcl", "foo=1")]
+    [InlineData("==> failed to parse flags-0.hcl: 1 error occurred:\n\t* invalid config key foo (line 1)\n\n", "-dev", "-hcl", "foo=1")]
     public async Task What_is_wrong_before_the_start_is_told_on_the_error_stream(string expected, params string[] arguments)
     {
         Assert.Equal(1, await Start(arguments));
@@ -258,13 +258,14 @@ public sealed class AgentCommandTests : IDisposable
         _signals.Send(AgentSignal.Hangup);
         await Written("Reload config failed");
         Assert.Contains(
-            $"[ERROR] agent: Reload config failed: error=\"failed to parse {file}: 1 error occurred:\\n\\t* invalid config key foo\\n\\n\"\n",
+            $"[ERROR] agent: Reload config failed: error=\"failed to parse {file}: 1 error occurred:\\n\\t* invalid config key foo (line 1)\\n\\n\"\n",
             _output.Content,
             StringComparison.Ordinal);
 
         await File.WriteAllTextAsync(file, "log_level = \"ERR\" node_meta { a = \"b\" } domain = \"x\"");
         Assert.Null(await _agent.Setup!.RequestReload(CancellationToken.None));
         Assert.Equal("reload NodeMeta, LogLevel", _agent.Calls.Last());
+        Assert.EndsWith("until the agent restarts: domain.", Assert.Single(_agent.Setup.ReloadWarnings()), StringComparison.Ordinal);
 
         // The level has changed: nothing is told of the end.
         _agent.End(AgentEnd.Left);

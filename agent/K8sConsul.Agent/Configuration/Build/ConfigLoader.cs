@@ -25,9 +25,12 @@ public sealed class ConfigOutcome
     /// <summary>The <see cref="Warnings"/> that say that the agent runs without something that the configuration asks for.</summary>
     public IReadOnlySet<string> Losses { get; }
 
-    internal static ConfigOutcome Accepted(RuntimeConfig config, ConfigWarnings warnings)
+    /// <summary>The keys of all sources, merged; empty when refused.</summary>
+    internal Settings Settings { get; private init; } = Settings.Empty;
+
+    internal static ConfigOutcome Accepted(RuntimeConfig config, Settings settings, ConfigWarnings warnings)
     {
-        return new ConfigOutcome(config, string.Empty, warnings);
+        return new ConfigOutcome(config, string.Empty, warnings) { Settings = settings };
     }
 
     internal static ConfigOutcome Refused(string error, ConfigWarnings warnings)
@@ -68,12 +71,23 @@ public sealed class ConfigLoader(ConfigHost host)
 
             return UnbuiltFeatures.MissedIn(settings) is { } missed
                 ? ConfigOutcome.Refused(missed, warnings)
-                : ConfigOutcome.Accepted(config, warnings);
+                : ConfigOutcome.Accepted(config, settings, warnings);
         }
         catch (ConfigRefusedException refused)
         {
             return ConfigOutcome.Refused(refused.Message, warnings);
         }
+    }
+
+    /// <summary>Whether the files define services or checks, and nothing else.</summary>
+    public static bool HasOnlyDefinitions(ConfigInputs inputs)
+    {
+        var warnings = new ConfigWarnings();
+        Settings settings = Settings.Empty;
+        return ConfigFiles.TryFind(inputs.Paths, inputs.Format, warnings, out List<ConfigSource> files, out _)
+            && TryAdd(files, warnings, ref settings, out _)
+            && settings.Keys.Count > 0
+            && settings.Keys.All(static key => key is "services" or "checks");
     }
 
     private const string BadFormat = "config: -config-format must be either 'hcl' or 'json'";

@@ -1,6 +1,6 @@
 namespace K8sConsul.Agent.Configuration;
 
-/// <summary>What a reload may change. Everything else keeps its value until the agent starts again, without a word.</summary>
+/// <summary>What a reload may change. <see cref="RestartKeys"/> names the changes that must wait for a restart.</summary>
 [Flags]
 public enum ReloadScope
 {
@@ -61,6 +61,7 @@ public sealed record ReloadPlan(ReloadScope Scope, RuntimeConfig Config)
         }
     }
 
+    /// <remarks><see cref="RestartKeys"/> lists the keys of what is taken here.</remarks>
     private static RuntimeConfig Taken(RuntimeConfig running, RuntimeConfig wanted)
     {
         return running with

@@ -31,6 +31,10 @@ internal sealed class AgentCommand : Command
 
           Runs a server or a client agent in the foreground, until it gets SIGINT or
           SIGTERM. SIGHUP reloads its configuration.
+
+              $ consul agent -dev
+              $ consul agent -config-dir=/etc/k8s-consul
+
         """;
 
     protected override void OnRefused(string error)
@@ -68,8 +72,12 @@ internal sealed class AgentCommand : Command
         using (log)
         using (IAgentSignals signals = _takeSignals())
         {
-            var reloader = new AgentReloader(loader, inputs, config, log.Hub, Terminal.Clock);
-            var setup = new AgentSetup(config, log.Hub, Terminal.Clock, reloader.ReloadAsync) { Environment = Terminal.Environment };
+            var reloader = new AgentReloader(loader, inputs, outcome, log.Hub, Terminal.Clock);
+            var setup = new AgentSetup(config, log.Hub, Terminal.Clock, reloader.ReloadAsync)
+            {
+                Environment = Terminal.Environment,
+                ReloadWarnings = () => reloader.Warnings,
+            };
             if (!_factory.TryCreate(setup, out IAgentProcess? process, out error))
             {
                 return Refuse(error);

@@ -7,18 +7,23 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.Cli.Commands.Agent;
 
 /// <summary>Reads the configuration again and hands the process what may change. SIGHUP and the HTTP API both come here.</summary>
-internal sealed class AgentReloader(ConfigLoader loader, ConfigInputs inputs, RuntimeConfig config, LogHub log, TimeProvider time)
+/// <param name="started">The accepted configuration that the agent starts with.</param>
+internal sealed class AgentReloader(ConfigLoader loader, ConfigInputs inputs, ConfigOutcome started, LogHub log, TimeProvider time)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     // Two reloads at a time would compare with the same running configuration; the later one waits.
     private readonly SemaphoreSlim _one = new(1);
     private readonly ILogger _logger = log.CreateLogger(LogNames.Agent);
-    private readonly ConfigWatcher? _watcher = config.AutoReload ? new ConfigWatcher(inputs, config.Tls) : null;
-    private RuntimeConfig _running = config;
+    private readonly ConfigWatcher? _watcher = started.Config!.AutoReload ? new ConfigWatcher(inputs, started.Config.Tls) : null;
+    private RuntimeConfig _running = started.Config!;
 
     /// <summary>Also of a reload that failed: the certificate that it lacked may appear later.</summary>
-    private volatile TlsConfig _watchedTls = config.Tls;
+    private volatile TlsConfig _watchedTls = started.Config!.Tls;
+    private volatile string[] _warnings = [];
+
+    /// <inheritdoc cref="AgentSetup.ReloadWarnings"/>
+    public IReadOnlyList<string> Warnings => _warnings;
 
     /// <summary>Set once the process is made, which needs this object to be made itself.</summary>
     public IAgentProcess? Process { get; set; }
@@ -71,6 +76,7 @@ internal sealed class AgentReloader(ConfigLoader loader, ConfigInputs inputs, Ru
             _watchedTls = outcome.Config.Tls;
             var plan = ReloadPlan.Between(_running, outcome.Config);
             await Process!.ReloadAsync(plan, stop);
+            NoteUnapplied(outcome);
 
             // Only now, as a refused reload must change nothing.
             log.Level = level;
@@ -90,5 +96,19 @@ internal sealed class AgentReloader(ConfigLoader loader, ConfigInputs inputs, Ru
         {
             _one.Release();
         }
+    }
+
+    /// <summary>The caller of the reload is also told the warnings that the start did not have. The log has those already.</summary>
+    private void NoteUnapplied(ConfigOutcome outcome)
+    {
+        string[] warnings = [.. outcome.Warnings.Except(started.Warnings, StringComparer.Ordinal)];
+        if (RestartKeys.Between(started, outcome) is [_, ..] keys)
+        {
+            string warning = $"These changed settings are not applied until the agent restarts: {string.Join(", ", keys)}.";
+            _logger.ConfigWarning(warning);
+            warnings = [warning, .. warnings];
+        }
+
+        _warnings = warnings;
     }
 }

@@ -30,6 +30,10 @@ internal sealed class ValidateCommand : Command
 
           Loads configuration files as an agent would, and reports their errors. Name
           all files of the agent together, because some rules span several files.
+          Files that define only services and checks can also be validated alone.
+
+              $ consul validate /etc/k8s-consul
+              $ consul validate web.hcl
 
           The exit code is 1 for an invalid configuration, and otherwise 0.
         """;
@@ -52,7 +56,15 @@ internal sealed class ValidateCommand : Command
             return Fail($"Config validation failed: {unread} is not read: its name must end in .hcl or .json, or -config-format be given");
         }
 
-        ConfigOutcome outcome = new ConfigLoader(_host).Load(new ConfigInputs { Paths = arguments, Format = _format.Value });
+        var inputs = new ConfigInputs { Paths = arguments, Format = _format.Value };
+        bool hasOnlyDefinitions = ConfigLoader.HasOnlyDefinitions(inputs);
+        if (hasOnlyDefinitions)
+        {
+            // The settings that other files would have are assumed to allow these definitions.
+            inputs = inputs with { DevMode = true, HclFragments = ["enable_local_script_checks = true"] };
+        }
+
+        ConfigOutcome outcome = new ConfigLoader(_host).Load(inputs);
         if (outcome.Config is null)
         {
             return FailWithLines($"Config validation failed: {outcome.Error}");
@@ -76,6 +88,11 @@ internal sealed class ValidateCommand : Command
         }
 
         Terminal.Print("Configuration is valid!");
+        if (hasOnlyDefinitions)
+        {
+            Terminal.Hint("These files define only services and checks. An agent also needs settings of its own, such as data_dir.");
+        }
+
         return ExitCode.Success;
     }
 }
