@@ -86,7 +86,7 @@ internal static class CommandTable
         new("catalog services", "List the services of a datacenter"),
         new("config", "Manage config entries"),
         new("config delete", "Delete a config entry"),
-        new("config list", "List the config entries of one kind"),
+        new("config list", "List the config entries"),
         new("config read", "Print a config entry as JSON"),
         new("config write", "Create or replace a config entry"),
         new("connect", "Run and configure the service mesh"),

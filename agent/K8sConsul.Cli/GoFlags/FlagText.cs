@@ -35,8 +35,8 @@ internal static class FlagText
     public static string Help(string usage, FlagSet flags)
     {
         var text = new StringBuilder(usage.Trim()).Append("\n\n");
-        AppendGroup(text, "HTTP API Options", flags, FlagGroup.HttpApi);
         AppendGroup(text, "Command Options", flags, FlagGroup.Command);
+        AppendGroup(text, "HTTP API Options", flags, FlagGroup.HttpApi);
         return text.ToString().TrimEnd('\n');
     }
 

@@ -248,14 +248,14 @@ public sealed class FlagSetTests
     }
 
     [Fact]
-    public void Help_lists_the_API_flags_first_and_keeps_back_quotes_in_descriptions()
+    public void Help_lists_the_API_flags_last_and_keeps_back_quotes_in_descriptions()
     {
         var flags = new FlagSet();
         flags.Bool("quiet", "When given, a successful run will produce no output.");
         flags.Optional("http-addr", "The `address` and port.", FlagKinds.ConsulString, FlagGroup.HttpApi);
         const string Expected =
-            "Usage: consul x [options]\n\nHTTP API Options\n\n  -http-addr=<address>\n     The `address` and port.\n\n"
-            + "Command Options\n\n  -quiet\n     When given, a successful run will produce no output.";
+            "Usage: consul x [options]\n\nCommand Options\n\n  -quiet\n     When given, a successful run will produce no output.\n\n"
+            + "HTTP API Options\n\n  -http-addr=<address>\n     The `address` and port.";
         Assert.Equal(Expected, FlagText.Help("\nUsage: consul x [options]\n", flags));
     }
 

@@ -38,6 +38,7 @@ public sealed class ListingTests(SecuredAgent agent) : IClassFixture<SecuredAgen
 
     [Theory]
     [InlineData("health -all -node=app", 0, "passing ")]
+    [InlineData("config list", 0, "service-intentions/web\n")]
     [InlineData("health -passing web", 0, "1 of 1")]
     [InlineData("health -tag=critical web", 0, "0 of 2")]
     [InlineData("health -node=n1 web", 2, "No instances of \"web\" match the options.\n")]
@@ -147,6 +148,11 @@ public sealed class ListingTests(SecuredAgent agent) : IClassFixture<SecuredAgen
     [InlineData("consul health -node a", "app\n")]
     [InlineData("consul catalog nodes -service=w", "-service=web\n")]
     [InlineData("consul health -token=unknown w", "")]
+    [InlineData("consul acl policy read -name global-m", "global-management\n")]
+    [InlineData("consul acl token create -policy-name=global-m", "-policy-name=global-management\n")]
+    [InlineData("consul config read -kind service-intentions -name ", "web\n")]
+    [InlineData("consul config read -kind service-defaults -name ", "")]
+    [InlineData("consul config delete -name w", "web\n")]
     public async Task Completion_offers_live_names_that_are_safe_in_a_shell(string line, string choices)
     {
         RunResult result = await RawRun.OfAsync(agent.Address, "", ("COMP_LINE", line), ("CONSUL_HTTP_TOKEN", SecuredAgent.Management));

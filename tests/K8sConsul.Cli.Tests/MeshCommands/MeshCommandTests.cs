@@ -308,7 +308,7 @@ public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClass
     [InlineData("config write -", 1, "^Failed to decode", "kind = {")]
     [InlineData("config write -modify-index 3 -", 1, "without -cas", "kind = \"mesh\"")]
     [InlineData("config write missing.hcl", 1, "^Failed to load data: Failed to read file")]
-    [InlineData("config list", 1, "Must specify the -kind parameter")]
+    [InlineData("config read", 1, "Must specify the -kind parameter")]
     [InlineData("config delete -kind mesh -name mesh -cas", 1, "greater than 0")]
     [InlineData("intention check a", 2, "exactly two arguments")]
     [InlineData("intention create a b -deny", 1, "Must specify two arguments")]

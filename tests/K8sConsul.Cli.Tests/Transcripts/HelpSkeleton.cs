@@ -43,7 +43,7 @@ internal static partial class HelpSkeleton
         var skeleton = new StringBuilder();
         bool inHelp = false;
         bool inOptions = false;
-        foreach (string line in text.Split('\n'))
+        foreach (string line in OwnOptionsFirst().Replace(text, "${http}\n\n${own}").Split('\n'))
         {
             if (!inHelp)
             {
@@ -112,6 +112,10 @@ internal static partial class HelpSkeleton
     /// <summary>With its description: one line in the list behind a mistake, and an empty one more in a help.</summary>
     [GeneratedRegex(@"^  -(?<name>[a-z-]+)[ =]?.*\n +\t?~.*\n\n?", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
     private static partial Regex FlagRow();
+
+    /// <summary>The real program lists the two groups in the other order.</summary>
+    [GeneratedRegex(@"(?<own>Command Options(\n+ .*)+)\n\n(?<http>HTTP API Options(\n+ .*)+)", RegexOptions.ExplicitCapture, 10_000)]
+    private static partial Regex OwnOptionsFirst();
 
     [GeneratedRegex(@" \(default .*\)$", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Default();

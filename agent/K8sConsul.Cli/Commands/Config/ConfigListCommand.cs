@@ -16,24 +16,26 @@ internal sealed class ConfigListCommand : ConfigCommand
     public ConfigListCommand(Terminal terminal)
         : base(terminal)
     {
-        _kind = Flags.String("kind", "The kind to list. Required.");
+        string kinds = string.Join(", ", ConfigEntryKinds.Names.Where(ConfigEntryKinds.IsSupported).Order(StringComparer.Ordinal));
+        _kind = Flags.String("kind", $"The kind to list. One of: {kinds}.");
         _filter = Flags.String("filter", "A filter expression that the entries must satisfy.");
         AddFormatFlag();
     }
 
     protected override string UsageText => """
-        Usage: consul config list [options] -kind <config kind>
+        Usage: consul config list [options]
 
-          Prints the names of the config entries of one kind.
+          Prints all config entries as KIND/NAME, or the names of those of one kind.
 
+              $ consul config list
               $ consul config list -kind service-router
 
         """;
 
     protected override int Execute(ConsulClient client, IReadOnlyList<string> arguments)
     {
-        string kind = Required(_kind);
-        string failed = $"Error listing config entries for kind {GoText.Quote(kind)}";
+        string kind = _kind.Value;
+        string failed = kind.Length > 0 ? $"Error listing config entries for kind {GoText.Quote(kind)}" : "Error listing config entries";
         QueryOptions query = Http.Query with { Filter = _filter.Value };
         List<JsonElement> entries = Attempt(failed, () => Read(client, ConfigEntryApi.List(kind, query)));
         return WantsJson
@@ -41,5 +43,9 @@ internal sealed class ConfigListCommand : ConfigCommand
             : Print(Attempt(failed, () => entries.ConvertAll(NameOf)));
     }
 
-    private static string NameOf(JsonElement entry) => MeshTree.DecodeEntry(MeshJson.ToTree(entry), strict: false).Name;
+    private string NameOf(JsonElement json)
+    {
+        ConfigEntry entry = MeshTree.DecodeEntry(MeshJson.ToTree(json), strict: false);
+        return _kind.Value.Length > 0 ? entry.Name : $"{entry.Kind}/{entry.Name}";
+    }
 }

@@ -18,8 +18,10 @@ internal sealed class IntentionListCommand : IntentionCommand
     protected override string UsageText => """
         Usage: consul intention list [options]
 
-          Prints all intentions by precedence. The action is empty for an intention
+          Prints all intentions by precedence. The action is "L7" for an intention
           with HTTP permissions. The exit code is 2 if there are no intentions.
+
+              $ consul intention list
 
         """;
 
@@ -44,6 +46,9 @@ internal sealed class IntentionListCommand : IntentionCommand
         return ExitCode.Success;
     }
 
-    private static string[] Row(Intention intention) =>
-        [intention.Id, SourceOf(intention), intention.Action, intention.DestinationName, $"{intention.Precedence}"];
+    private static string[] Row(Intention intention)
+    {
+        string action = intention.Permissions.Count > 0 ? "L7" : intention.Action;
+        return [intention.Id, SourceOf(intention), action, intention.DestinationName, $"{intention.Precedence}"];
+    }
 }
