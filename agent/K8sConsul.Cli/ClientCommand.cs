@@ -19,6 +19,9 @@ internal abstract class ClientCommand : Command
     /// <summary>Whether the last response would have said so. Only reads from the servers do, and only to a caller with a token.</summary>
     private bool _isFilteringReported;
 
+    /// <summary>What the agent said about the command's writes. It is printed last, so that it follows the message of success.</summary>
+    private readonly List<string> _warnings = [];
+
     /// <summary>The age of the oldest response from a server without a leader; null if there was none.</summary>
     private TimeSpan? _leaderlessAge;
 
@@ -47,6 +50,7 @@ internal abstract class ClientCommand : Command
     public override int Run(IReadOnlyList<string> arguments)
     {
         int code = base.Run(arguments);
+        _warnings.ForEach(Warn);
         if (_leaderlessAge is { } age)
         {
             string howOld = age < ReadFreshness.StoredAge ? $"is {GoDuration.Format(age)} old" : "is of unknown age";
@@ -110,6 +114,7 @@ internal abstract class ClientCommand : Command
     {
         (T value, QueryMeta meta) = client.Send(request);
         NoteAge(meta);
+        NoteWarnings(meta);
         _isFiltered |= meta.IsFilteredByAcls;
         _isFilteringReported = _hasToken && meta.LastIndex > 0;
         if (value is ICollection { Count: 0 } and not byte[])
@@ -126,6 +131,7 @@ internal abstract class ClientCommand : Command
     {
         (T value, QueryMeta meta) = client.Send(request);
         NoteAge(meta);
+        NoteWarnings(meta);
         return value;
     }
 
@@ -161,4 +167,6 @@ internal abstract class ClientCommand : Command
 
         return arguments.Count > expected;
     }
+
+    private void NoteWarnings(QueryMeta meta) => _warnings.AddRange(meta.Warnings.Split('\n', StringSplitOptions.RemoveEmptyEntries));
 }

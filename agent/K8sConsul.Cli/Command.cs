@@ -45,12 +45,15 @@ internal abstract class Command
     /// <summary>Of a flag asked for as <c>-h=true</c>, which is too odd for the program's own help.</summary>
     protected virtual int HelpFlagCode => ExitCode.Failure;
 
+    /// <summary>What the command does with the arguments that follow its flags.</summary>
+    protected virtual ArgumentUse ArgumentUse => ArgumentUse.Values;
+
     public virtual int Run(IReadOnlyList<string> arguments)
     {
         FlagParseResult parsed = Flags.Parse(arguments);
         if (parsed.IsParsed)
         {
-            return _format?.Mistake is { } mistake ? Fail(mistake) : Execute(Flags.Arguments);
+            return _format?.Mistake is { } mistake ? Fail(mistake) : ExecuteWithWarnings(arguments);
         }
 
         if (parsed.Status == FlagParseStatus.HelpRequested)
@@ -102,6 +105,12 @@ internal abstract class Command
         return ExitCode.Success;
     }
 
+    /// <summary>Says on the error stream that the command did not do all that it was asked to.</summary>
+    protected void Warn(string warning)
+    {
+        Terminal.Error($"Warning: {warning}");
+    }
+
     protected int Fail(string message)
     {
         Terminal.Error(message);
@@ -132,5 +141,25 @@ internal abstract class Command
     {
         Terminal.Error(message);
         return ShowHelp;
+    }
+
+    /// <summary>Neither warning repeats a value, which may be a secret.</summary>
+    private int ExecuteWithWarnings(IReadOnlyList<string> given)
+    {
+        if (ArgumentUse != ArgumentUse.CommandLine && !given.Contains("--", StringComparer.Ordinal))
+        {
+            foreach (string name in Flags.LateFlags())
+            {
+                Warn($"-{name} follows an argument, so it is not read as an option. Put options before the arguments.");
+            }
+        }
+
+        int code = Execute(Flags.Arguments);
+        if (code == ExitCode.Success && ArgumentUse == ArgumentUse.Ignored && Flags.Arguments.Count > 0)
+        {
+            Warn("The command takes only options, so the argument after them is ignored.");
+        }
+
+        return code;
     }
 }

@@ -64,6 +64,9 @@ public sealed class CommandTableTests
     [InlineData("list-peers", "There is no command \"list-peers\". Did you mean \"operator raft list-peers\"?", 127)]
     [InlineData("get a", "There is no command \"get\". Did you mean \"intention get\" or \"kv get\"?", 127)]
     [InlineData("kv gte a", "There is no command \"kv gte\". Did you mean \"kv get\"?", 1)]
+    [InlineData("kv list a", "There is no command \"kv list\". Did you mean \"kv get -keys\"?", 1)]
+    [InlineData("kv set a b", "There is no command \"kv set\". Did you mean \"kv put\"?", 1)]
+    [InlineData("services list", "There is no command \"services list\". Did you mean \"catalog services\"?", 1)]
     [InlineData("operator list-peers", "There is no command \"operator list-peers\". Did you mean \"operator raft list-peers\"?", 1)]
     public void Words_that_name_no_command_are_explained(string arguments, string explanation, int code)
     {
@@ -71,6 +74,14 @@ public sealed class CommandTableTests
         var terminal = new Terminal(Stream.Null, error, () => Stream.Null, _ => null, TimeProvider.System);
         Assert.Equal(code, CommandLine.Run(arguments.Split(' '), terminal));
         Assert.Equal(explanation + "\n", System.Text.Encoding.UTF8.GetString(error.ToArray()));
+    }
+
+    [Fact]
+    public async Task A_word_that_is_like_no_subcommand_is_named_after_the_help()
+    {
+        string error = (await RawRun.OfAsync("unused", "snapshot frobnicate")).Error;
+        Assert.StartsWith("Usage: consul snapshot", error, StringComparison.Ordinal);
+        Assert.Contains("Hint: There is no command \"snapshot frobnicate\".", error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -22,7 +22,7 @@ internal sealed class ForceLeaveCommand : ClientCommand
           Marks a failed member as "left", so that the other agents stop trying to
           reach it. A member that is still running joins again.
 
-          -prune    Also remove the member from the member list.
+              $ consul force-leave -prune app-3
 
         """;
 

@@ -17,6 +17,8 @@ internal sealed class InfoCommand : ClientCommand
 
           Shows the agent's internal statistics, such as those of Raft and gossip.
 
+              $ consul info
+
         """;
 
     protected override int Execute(IReadOnlyList<string> arguments)

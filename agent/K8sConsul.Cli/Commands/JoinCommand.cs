@@ -20,6 +20,9 @@ internal sealed class JoinCommand : ClientCommand
           Makes the running agent join a cluster. The address of any one member is
           enough.
 
+              $ consul join 10.0.0.1
+              $ consul join -wan 10.1.0.1
+
         """;
 
     protected override int Execute(IReadOnlyList<string> arguments)

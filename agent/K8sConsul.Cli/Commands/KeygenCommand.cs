@@ -12,6 +12,8 @@ internal sealed class KeygenCommand(Terminal terminal) : Command(terminal)
 
           Prints a new gossip encryption key, for the agent's "encrypt" setting.
 
+              $ consul keygen
+
         """;
 
     protected override int Execute(IReadOnlyList<string> arguments)

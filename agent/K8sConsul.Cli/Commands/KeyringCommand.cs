@@ -30,6 +30,8 @@ internal sealed class KeyringCommand : ClientCommand
         AddFormatFlag();
     }
 
+    protected override ArgumentUse ArgumentUse => ArgumentUse.Ignored;
+
     protected override string UsageText => """
         Usage: consul keyring [options]
 
@@ -38,6 +40,9 @@ internal sealed class KeyringCommand : ClientCommand
 
           Send this command to a server. A change applies to the LAN and WAN gossip
           pools. The exit code is 1 if any member fails or does not respond.
+
+              $ consul keyring -list
+              $ consul keyring -install="$(consul keygen)"
 
         """;
 

@@ -10,6 +10,8 @@ internal sealed class LeaveCommand(Terminal terminal) : ClientCommand(terminal, 
 
           Makes the agent leave the cluster gracefully and shut down.
 
+              $ consul leave
+
         """;
 
     protected override int Execute(IReadOnlyList<string> arguments)

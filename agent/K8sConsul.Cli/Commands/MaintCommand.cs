@@ -24,6 +24,8 @@ internal sealed class MaintCommand : ClientCommand
         AddFormatFlag();
     }
 
+    protected override ArgumentUse ArgumentUse => ArgumentUse.Ignored;
+
     protected override string UsageText => """
         Usage: consul maint [options]
 
@@ -38,6 +40,9 @@ internal sealed class MaintCommand : ClientCommand
           The command applies to the whole node, unless you give -service.
 
           Without -enable or -disable, it lists what is in maintenance on this agent.
+
+              $ consul maint -enable -service=web-1 -reason="new release"
+              $ consul maint -disable -service=web-1
 
         """;
 

@@ -35,6 +35,8 @@ internal sealed class MembersCommand : ClientCommand
           Lists the members of the cluster as the agent knows them. The exit code is 2
           if no member is listed.
 
+              $ consul members -status=failed
+
         """;
 
     protected override int Execute(IReadOnlyList<string> arguments)

@@ -26,6 +26,8 @@ internal sealed class MonitorCommand : ClientCommand
           independent of the agent's log level, so you can see DEBUG messages without
           a restart.
 
+              $ consul monitor -log-level=debug
+
         """;
 
     protected override int Execute(IReadOnlyList<string> arguments)

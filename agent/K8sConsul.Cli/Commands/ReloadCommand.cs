@@ -5,10 +5,15 @@ namespace K8sConsul.Cli.Commands;
 
 internal sealed class ReloadCommand(Terminal terminal) : ClientCommand(terminal, ClientFlagSets.Client)
 {
+    protected override ArgumentUse ArgumentUse => ArgumentUse.Ignored;
+
     protected override string UsageText => """
         Usage: consul reload
 
-          Makes the agent read its configuration again, as SIGHUP does.
+          Makes the agent read its configuration again, as SIGHUP does. A warning
+          names the changed settings that need a restart.
+
+              $ consul reload
 
         """;
 

@@ -19,6 +19,8 @@ internal sealed class VersionCommand : Command
           Shows the version of Consul's API that this program implements, and then
           the program's own release.
 
+              $ consul version
+
         """;
 
     protected override int Execute(IReadOnlyList<string> arguments)

@@ -116,6 +116,18 @@ internal sealed class FlagSet
         return new FlagParseResult(FlagParseStatus.Parsed, string.Empty);
     }
 
+    /// <summary>The names of the flags that stand among the <see cref="Arguments"/>, and so were not parsed.</summary>
+    public IEnumerable<string> LateFlags()
+    {
+        foreach (string argument in _arguments)
+        {
+            if (argument.StartsWith('-') && argument.Split('=', 2)[0].TrimStart('-') is var name && _flags.ContainsKey(name))
+            {
+                yield return name;
+            }
+        }
+    }
+
     private FlagParseResult TakeFlag(GoFlagReader reader)
     {
         if (!_flags.TryGetValue(reader.Name, out Flag? flag))

@@ -11,7 +11,8 @@ internal abstract class AclCommand<T>(Terminal terminal, AclKind<T> kind, Client
 {
     protected AclKind<T> Kind { get; } = kind;
 
-    /// <summary>Positional arguments are ignored, as in Consul.</summary>
+    protected override ArgumentUse ArgumentUse => ArgumentUse.Ignored;
+
     protected sealed override int Execute(IReadOnlyList<string> arguments)
     {
         int mistake = Check();

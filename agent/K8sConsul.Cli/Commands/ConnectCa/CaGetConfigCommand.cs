@@ -18,6 +18,8 @@ internal sealed class CaGetConfigCommand(Terminal terminal) : OperatorCommand(te
           Prints the configuration of the CA as JSON. A private key is shown as
           "hidden", which set-config reads as the stored key.
 
+              $ consul connect ca get-config > ca.json
+
         """;
 
     protected override int Execute(IReadOnlyList<string> arguments)

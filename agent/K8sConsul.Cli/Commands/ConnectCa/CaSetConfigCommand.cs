@@ -20,11 +20,15 @@ internal sealed class CaSetConfigCommand : OperatorCommand
             "Rotate even if the present root cannot sign the new one. Connections may fail until all proxies have the new root.");
     }
 
+    protected override ArgumentUse ArgumentUse => ArgumentUse.Ignored;
+
     protected override string UsageText => """
         Usage: consul connect ca set-config [options]
 
           Replaces the configuration of the CA. Another key, key type or root
           certificate starts a rotation of the root.
+
+              $ consul connect ca set-config -config-file=ca.json
 
         """;
 

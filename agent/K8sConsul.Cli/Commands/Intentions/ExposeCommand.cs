@@ -25,6 +25,8 @@ internal sealed class ExposeCommand : IntentionCommand
         _hosts = Flags.Strings("host", "A host name that the gateway routes to the service. Repeatable.");
     }
 
+    protected override ArgumentUse ArgumentUse => ArgumentUse.Ignored;
+
     protected override string UsageText => """
         Usage: consul connect expose [options]
 

@@ -59,6 +59,11 @@ internal sealed class KvImportCommand : ClientCommand
             Terminal.Error($"Warning: {warning}");
         }
 
+        if (entries.Count == 0)
+        {
+            Warn("The data has no keys, so nothing was imported.");
+        }
+
         // The agent redirects to the normalized path, which would be outside the prefix.
         if (_prefix.Value.Length > 0 && entries.Exists(static entry => $"/{entry.Key}/".Contains("/../", StringComparison.Ordinal)))
         {

@@ -127,7 +127,25 @@ internal sealed class KvPutCommand : ClientCommand
         }
 
         Terminal.PrintLine(done);
+        WarnOfUnusedFlags();
         return ExitCode.Success;
+    }
+
+    private void WarnOfUnusedFlags()
+    {
+        if (_modifyIndex.IsSet && !_cas.Value)
+        {
+            Warn("Without -cas, -modify-index is ignored.");
+        }
+
+        if (new[] { _cas, _acquire, _release }.Where(static flag => flag.Value).ToArray() is [var used, _, ..])
+        {
+            Warn($"Of -cas, -acquire and -release, only -{used.Name} applies, and any other is ignored.");
+        }
+        else if (_session.IsSet && !_acquire.Value && !_release.Value)
+        {
+            Warn("Without -acquire or -release, -session is ignored.");
+        }
     }
 
     /// <summary>Consul 1.8.7 stores an empty value where the base64 is wrong; we refuse, and store nothing.</summary>

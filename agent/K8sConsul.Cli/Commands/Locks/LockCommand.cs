@@ -51,6 +51,8 @@ internal sealed class LockCommand : ClientCommand
         _verbose = Flags.Bool("verbose", "Print each step.");
     }
 
+    protected override ArgumentUse ArgumentUse => ArgumentUse.CommandLine;
+
     protected override string UsageText => """
         Usage: consul lock [options] prefix child...
 

@@ -20,6 +20,8 @@ internal sealed class AutopilotGetConfigCommand : OperatorCommand
 
           Shows how Autopilot is configured.
 
+              $ consul operator autopilot get-config
+
         """;
 
     protected override int Execute(IReadOnlyList<string> arguments)

@@ -55,10 +55,14 @@ internal sealed class AutopilotSetConfigCommand : OperatorCommand
             FlagKinds.ConsulString);
     }
 
+    protected override ArgumentUse ArgumentUse => ArgumentUse.Ignored;
+
     protected override string UsageText => """
         Usage: consul operator autopilot set-config [options]
 
           Changes the Autopilot settings. A setting without a flag keeps its value.
+
+              $ consul operator autopilot set-config -min-quorum=3
 
         """;
 
@@ -84,6 +88,11 @@ internal sealed class AutopilotSetConfigCommand : OperatorCommand
         }
 
         Terminal.Print(isWritten ? "Configuration updated!" : "Configuration could not be atomically updated, please try again");
+        if (isWritten && !Flags.Flags.Any(static flag => flag is { Group: FlagGroup.Command, IsSet: true }))
+        {
+            Warn("No option names a setting, so nothing was changed.");
+        }
+
         return isWritten ? ExitCode.Success : ExitCode.Failure;
     }
 

@@ -25,6 +25,8 @@ internal sealed class AutopilotStateCommand : OperatorCommand
           Shows the health, role and release of each server. This needs a leader;
           "consul status" does not.
 
+              $ consul operator autopilot state
+
         """;
 
     protected override int Execute(IReadOnlyList<string> arguments)

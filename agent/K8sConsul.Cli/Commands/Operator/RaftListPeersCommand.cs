@@ -24,6 +24,8 @@ internal sealed class RaftListPeersCommand : OperatorCommand
           Lists the servers in the Raft configuration, with the state and the last log
           index of each. Without a leader, use -stale.
 
+              $ consul operator raft list-peers -stale
+
         """;
 
     protected override int Execute(IReadOnlyList<string> arguments)

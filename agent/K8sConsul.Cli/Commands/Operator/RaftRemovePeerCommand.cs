@@ -18,6 +18,8 @@ internal sealed class RaftRemovePeerCommand : OperatorCommand
         _id = Flags.String("id", "The peer's ID in Raft's configuration.");
     }
 
+    protected override ArgumentUse ArgumentUse => ArgumentUse.Ignored;
+
     protected override string UsageText => """
         Usage: consul operator raft remove-peer [options]
 
@@ -25,6 +27,8 @@ internal sealed class RaftRemovePeerCommand : OperatorCommand
 
           Use it for a server that is gone but still counts towards the quorum. If
           "consul members" still lists the server, use "consul force-leave" instead.
+
+              $ consul operator raft remove-peer -address=10.0.0.3:8300
 
         """;
 

@@ -18,10 +18,14 @@ internal sealed class RaftTransferLeaderCommand : OperatorCommand
         _id = Flags.String("id", "The ID of the new leader. By default, the current leader chooses one.");
     }
 
+    protected override ArgumentUse ArgumentUse => ArgumentUse.Ignored;
+
     protected override string UsageText => """
         Usage: consul operator raft transfer-leader [options]
 
           Transfers leadership to another server.
+
+              $ consul operator raft transfer-leader
 
         """;
 

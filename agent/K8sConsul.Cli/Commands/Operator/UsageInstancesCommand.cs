@@ -30,6 +30,8 @@ internal sealed class UsageInstancesCommand : OperatorCommand
           Shows how many nodes, services and instances are registered. Billable
           instances exclude the servers, and the proxies and gateways of the mesh.
 
+              $ consul operator usage instances
+
         """;
 
     protected override int Execute(IReadOnlyList<string> arguments)

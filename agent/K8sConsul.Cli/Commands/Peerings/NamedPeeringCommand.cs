@@ -16,6 +16,8 @@ internal abstract class NamedPeeringCommand : ClientCommand
 
     protected string Name => _name.Value;
 
+    protected override ArgumentUse ArgumentUse => ArgumentUse.Ignored;
+
     protected override int Execute(IReadOnlyList<string> arguments)
     {
         if (Name.Length == 0)

@@ -43,6 +43,8 @@ internal sealed class ExecCommand : ClientCommand
             TimeSpan.FromMilliseconds(200));
     }
 
+    protected override ArgumentUse ArgumentUse => ArgumentUse.CommandLine;
+
     protected override string UsageText => """
         Usage: consul exec [options] [-|command...]
 

@@ -18,6 +18,8 @@ internal sealed class ServicesExportCommand : ClientCommand
         _peers = Flags.String("consumer-peers", "The peers to export it to, separated by commas. Required.");
     }
 
+    protected override ArgumentUse ArgumentUse => ArgumentUse.Ignored;
+
     protected override string UsageText => """
         Usage: consul services export [options]
 

@@ -66,6 +66,12 @@ internal sealed class ServicesRegisterCommand : ClientCommand
             return Fail($"Error: {mistake}");
         }
 
+        Flag[] describing = [_address, _id, _kind, _meta, _port, _tags, _taggedAddresses];
+        foreach (Flag flag in describing.Where(flag => flag.IsSet && arguments.Count > 0))
+        {
+            Warn($"The files define the services, so -{flag.Name} is ignored.");
+        }
+
         using ConsulClient? client = TryConnect();
         return client is null ? ExitCode.Failure : Register(client, services);
     }

@@ -42,6 +42,8 @@ internal sealed class WatchCommand : ClientCommand
         _tags = Flags.Strings("tag", "A tag that the instances must have, for the type service. Repeatable.");
     }
 
+    protected override ArgumentUse ArgumentUse => ArgumentUse.CommandLine;
+
     protected override string UsageText => """
         Usage: consul watch [options] [child...]
 
