@@ -95,7 +95,7 @@ public sealed partial class CheckScheduler
                 {
                     if (result is { } found)
                     {
-                        Judge(check, found);
+                        Judge(check, Veto?.Invoke(check.Id) is { } reason ? CheckResult.Critical(reason) : found);
                     }
 
                     Enqueue(check, Now + check.Definition.Interval);

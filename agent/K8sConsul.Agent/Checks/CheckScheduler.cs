@@ -75,6 +75,9 @@ public sealed partial class CheckScheduler : ICheckRunner, IAsyncDisposable
 
     public string NodeName { get; }
 
+    /// <summary>Given a check's ID, says why it fails whatever its probe has found, or returns null. It is called under a lock.</summary>
+    public Func<string, string?>? Veto { get; set; }
+
     /// <summary>The probes of all kinds that this build runs.</summary>
     public static IReadOnlyDictionary<CheckKind, IProbe> StandardProbes(ProbeTls tls, TimeProvider time) => new Dictionary<CheckKind, IProbe>
     {

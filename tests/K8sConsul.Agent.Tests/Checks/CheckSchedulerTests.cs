@@ -42,6 +42,16 @@ public sealed class CheckSchedulerTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_veto_replaces_the_result_of_a_probe()
+    {
+        _scheduler.Veto = id => id == "c" ? "not ready" : null;
+        _scheduler.Start("c", Tcp, token: "");
+        _ = _scheduler.RunNowAsync("c");
+        (await _probe.NextRun()).End(CheckResult.Passing("well"));
+        Assert.Equal(("c", CheckStatus.Critical, "not ready"), await NextResult());
+    }
+
+    [Fact]
     public async Task A_stopped_check_gives_no_result_any_more()
     {
         _scheduler.Start("c", Tcp, token: "");

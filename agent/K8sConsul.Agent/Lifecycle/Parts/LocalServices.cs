@@ -37,6 +37,8 @@ internal sealed partial class LocalServices : IAgentPart
             AgentContext.Stagger,
             agent.Time,
             _logger);
+        ProxyReadiness = new ProxyReadiness(() => _state.Current, id => _ = _scheduler.RunNowAsync(id), agent.Time);
+        _scheduler.Veto = ProxyReadiness.WhyCheckFails;
         var catalog = new CatalogSync(cluster, () => agent.Source, _logger) { FindRefusalAsync = gossip.Lan.FindIdentityRefusalAsync };
         Sync = new AntiEntropy(_state, catalog, agent.Tokens, AgentContext.Stagger, agent.Time, _logger);
         RegistrationStore? store = config.Identity.DataDirectory.Length == 0
@@ -51,6 +53,8 @@ internal sealed partial class LocalServices : IAgentPart
     public LocalRegistry Registry { get; }
 
     public AntiEntropy Sync { get; }
+
+    public ProxyReadiness ProxyReadiness { get; }
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {
