@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using K8sConsul.Mesh;
+using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Admin;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Context;
@@ -16,11 +17,12 @@ using K8sConsul.Proxy.Upstreams;
 namespace K8sConsul.Proxy;
 
 /// <summary>Serves the traffic of one service from the last snapshot that it was given. It never calls the agent.</summary>
-internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
+internal sealed class DataPlane : IAsyncDisposable
 {
     private readonly Lock _lock = new();
-    private readonly ListenerSet _listeners = new(runtime);
-    private readonly CertificateStore _certificates = new(runtime);
+    private readonly ProxyRuntime _runtime;
+    private readonly ListenerSet _listeners;
+    private readonly CertificateStore _certificates;
     private Dictionary<ClusterConfig, Cluster> _clusters = [];
     private Dictionary<ApplicationConfig, Application> _applications = [];
     private ServiceContext? _service;
@@ -31,6 +33,21 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
     /// for it would take a working pod out of service because of its agent or the servers.
     /// </summary>
     private bool _hasStarted;
+
+    public DataPlane(ProxyRuntime runtime)
+    {
+        _runtime = runtime;
+        Jobs = new JobBoard(runtime.Time);
+        _listeners = new ListenerSet(runtime, Jobs);
+        _certificates = new CertificateStore(runtime);
+        Jobs.Probe(JobKinds.Listener, () => Config?.Defect);
+        Jobs.Probe(JobKinds.ProxyCertificate, () => CertificateProblem() ?? FindExpiredCertificate(), "listeners");
+        Jobs.Probe(JobKinds.ProxyConfig, () => _service?.Links.Problems is [var first, ..] ? first : null, "linked services");
+        Jobs.Probe(JobKinds.JwtKeys, () => _service?.Jwt.FindKeyProblem());
+    }
+
+    /// <summary>The outcomes of this service's work, for its reports.</summary>
+    public JobBoard Jobs { get; }
 
     public ProxyConfig? Config => _service?.Config;
 
@@ -44,7 +61,7 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
         {
             return _snapshot is { ServesWithoutAgent: true } ? _listeners.Error
                 : _snapshot?.Credentials is not { } credentials ? "waiting for the configuration and the certificates"
-                : credentials.Expires <= runtime.Time.GetUtcNow() ? "the certificate has expired"
+                : credentials.Expires <= _runtime.Time.GetUtcNow() ? "the certificate has expired"
                 : !_hasStarted && _clusters.Values.FirstOrDefault(IsAwaited) is { } late ? $"waiting for {late.Config.Query.Name}"
                 : _listeners.Error;
         }
@@ -56,6 +73,9 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
 
     /// <inheritdoc cref="JwtVerifiers.LoadKeys"/>
     public string[] LoadJwtKeys() => _service?.Jwt.LoadKeys() ?? [];
+
+    /// <inheritdoc cref="GatewayFacts.Of"/>
+    public PartFact[] Facts() => Config is { } config ? GatewayFacts.Of(config, _listeners.Errors, _certificates) : [];
 
     /// <returns>Null before the first snapshot.</returns>
     public ServiceStatus? Status()
@@ -80,7 +100,7 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
                 // No connection may outlive the identity that it was authenticated with.
                 _listeners.Update([]);
                 RetirePools();
-                _service = new ServiceContext(runtime, snapshot);
+                _service = new ServiceContext(_runtime, snapshot, Jobs);
                 _hasStarted = false;
             }
             else if (_service.Config.OutgoingTls != snapshot.Config.OutgoingTls)
@@ -90,6 +110,7 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
 
             _snapshot = snapshot;
             _service.Update(snapshot);
+            _listeners.Suspend(snapshot.RefusesCallers);
             if (!ReferenceEquals(previous, snapshot.Config))
             {
                 Configure(_service, previous);
@@ -107,7 +128,7 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
             _hasStarted = _hasStarted || (snapshot.Credentials is not null && !_clusters.Values.Any(IsAwaited));
             if (snapshot.Credentials is { } credentials)
             {
-                runtime.Metrics.CertificateExpiry.WithLabels(snapshot.Config.Service).Set(credentials.Expires.ToUnixTimeSeconds());
+                _runtime.Metrics.CertificateExpiry.WithLabels(snapshot.Config.Service).Set(credentials.Expires.ToUnixTimeSeconds());
             }
         }
     }
@@ -141,6 +162,11 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
         return next;
     }
 
+    private string? FindExpiredCertificate() => _certificates.Current
+        .Where(pair => pair.Value.Expires <= _runtime.Time.GetUtcNow())
+        .Select(static pair => $"certificate {pair.Key} has expired")
+        .FirstOrDefault();
+
     private bool IsAwaited(Cluster cluster) => !cluster.IsLoaded && !Config!.OnDemand.Contains(cluster.Config.Query);
 
     private void Configure(ServiceContext service, ProxyConfig? previous)
@@ -148,13 +174,13 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
         ProxyConfig config = service.Config;
         foreach (string warning in config.Warnings.Except(previous?.Warnings ?? [], StringComparer.Ordinal))
         {
-            runtime.Logger.ConfigWarning(config.Service, warning);
+            _runtime.Logger.ConfigWarning(config.Service, warning);
         }
 
         IEnumerable<ApplicationConfig> ports = config.Listeners
             .OfType<PublicListenerConfig>().SelectMany(static listener => listener.TargetPorts.Values.Append(listener.Application))
             .Concat(config.Listeners.OfType<ExposeListenerConfig>().Select(static listener => listener.Application));
-        _applications = Reconcile(_applications, ports, port => new Application(port, runtime), static old => old.Retire());
+        _applications = Reconcile(_applications, ports, port => new Application(port, _runtime), static old => old.Retire());
         _clusters = Reconcile(_clusters, config.Clusters, cluster => new Cluster(cluster, service), static old => old.RetirePools());
         _certificates.Update(config.Listeners);
         service.Jwt = service.Jwt.Update(config.JwtProviders, VerifierOf);
@@ -163,19 +189,19 @@ internal sealed class DataPlane(ProxyRuntime runtime) : IAsyncDisposable
     }
 
     private JwtVerifier VerifierOf(JwtProvider provider) =>
-        new(provider, (field, path) => PemFiles.ReadBytes(field, path, runtime.TlsDirectories), runtime.Time, runtime.Logger);
+        new(provider, (field, path) => PemFiles.ReadBytes(field, path, _runtime.TlsDirectories), _runtime.Time, _runtime.Logger);
 
     private ListenerHandler HandlerOf(ListenerConfig listener, Router router, ServiceContext service) => listener switch
     {
         PublicListenerConfig config => new PublicHandler(config, new SidecarTarget(config, _applications, service), service),
         TerminatingListenerConfig config => new TerminatingHandler(config, _clusters, service),
-        ExposeListenerConfig config => new ExposeHandler(config, _applications[config.Application], service.Config.Service, runtime),
+        ExposeListenerConfig config => new ExposeHandler(config, _applications[config.Application], service.Config.Service, _runtime),
         UpstreamListenerConfig config => new UpstreamHandler(config.Upstream, router),
         TransparentListenerConfig config => new TransparentHandler(config, router, service),
         IngressListenerConfig config => new IngressHandler(config, router, service),
         ApiListenerConfig config => new ApiHandler(config, _certificates, router, service),
         MeshListenerConfig config => new MeshGatewayHandler(config, _clusters, service),
-        MetricsListenerConfig => MetricsEndpoint.Create(runtime),
+        MetricsListenerConfig => MetricsEndpoint.Create(_runtime),
         _ => throw new UnreachableException(),
     };
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Contracts.Model;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Admin;
 using K8sConsul.Proxy.Configuration;
@@ -57,13 +58,13 @@ public sealed class ProxyHost : IAsyncDisposable
         foreach (ProxySource source in options.Sources)
         {
             var plane = new DataPlane(_runtime);
-            _services.Add((new ServiceWatcher(source, _session, options.WaitsForRegistration, plane.Apply), plane));
+            _services.Add((new ServiceWatcher(source, _session, plane.Jobs, options.WaitsForRegistration, PublisherOf(plane)), plane));
         }
 
         if (options.Gateway is { } gateway)
         {
             var plane = new DataPlane(_runtime);
-            _services.Add((new GatewayWatcher(gateway, _session, plane.Apply), plane));
+            _services.Add((new GatewayWatcher(gateway, _session, plane.Jobs, PublisherOf(plane)), plane));
         }
     }
 
@@ -81,6 +82,7 @@ public sealed class ProxyHost : IAsyncDisposable
         using var serving = new CancellationTokenSource();
         Task[] watchers = [.. _services.Select(service => service.Watcher.RunAsync(watching.Token))];
         Task announcing = AnnounceAsync(serving.Token);
+        Task reporting = ReportAsync(serving.Token);
         try
         {
             Task[] handover = _handover is null ? [] : [_handover.Replaced, _gaveUp.Task];
@@ -99,6 +101,8 @@ public sealed class ProxyHost : IAsyncDisposable
         }
         finally
         {
+            await serving.CancelAsync();
+            await reporting;
             await watching.CancelAsync();
 
             // A watcher would register again, so the watchers end first.
@@ -134,6 +138,25 @@ public sealed class ProxyHost : IAsyncDisposable
 
         _probes.Retire();
     }
+
+    private Action<ProxySnapshot> PublisherOf(DataPlane plane) => snapshot =>
+    {
+        if (plane == _services[0].Plane && plane.Config is null)
+        {
+            _options.Identified?.Invoke(snapshot.Config.Service);
+        }
+
+        plane.Apply(snapshot);
+    };
+
+    private Task ReportAsync(CancellationToken stop) => Task.WhenAll(
+        from service in _services
+        let reporter = new OutcomeReporter(service.Watcher, service.Plane, _session)
+        {
+            HasPredecessor = () => _handover is { HasPredecessor: true },
+            IsDraining = () => _isDraining,
+        }
+        select reporter.RunAsync(stop));
 
     private void OpenEndpoints()
     {
@@ -217,8 +240,21 @@ public sealed class ProxyHost : IAsyncDisposable
     }
 
     /// <summary>A listener's certificate is no matter of readiness, because the other listeners work without it.</summary>
-    private string? Problem() =>
-        NotReady() ?? _services.Select(static service => service.Plane.CertificateProblem()).OfType<string>().FirstOrDefault();
+    private string? CertificateProblem() =>
+        _services.Select(static service => service.Plane.CertificateProblem()).OfType<string>().FirstOrDefault();
+
+    /// <summary>For a proxy that updates its own check.</summary>
+    private CheckUpdate Health()
+    {
+        if (NotReady() is { } reason)
+        {
+            return new CheckUpdate { Status = HealthCheck.Critical, Output = reason };
+        }
+
+        return CertificateProblem() is { } problem
+            ? new CheckUpdate { Status = HealthCheck.Warning, Output = problem }
+            : new CheckUpdate { Status = HealthCheck.Passing };
+    }
 
     /// <summary>
     /// Readiness is not enough: the predecessor may still have certificates and JWT keys that cannot be read now, and a gateway with a
@@ -226,7 +262,7 @@ public sealed class ProxyHost : IAsyncDisposable
     /// </summary>
     private string? WhyUnfitToReplace()
     {
-        if (Problem() is { } problem)
+        if ((NotReady() ?? CertificateProblem()) is { } problem)
         {
             return problem;
         }
@@ -285,7 +321,7 @@ public sealed class ProxyHost : IAsyncDisposable
             }
 
             Task takingOver = _handover?.TakeOverAsync(stop) ?? Task.CompletedTask;
-            await Task.WhenAll([takingOver, .. _options.Sources.Select(source => source.AnnounceAsync(_session, Problem, stop))]);
+            await Task.WhenAll([takingOver, .. _options.Sources.Select(source => source.AnnounceAsync(_session, Health, stop))]);
         }
     }
 

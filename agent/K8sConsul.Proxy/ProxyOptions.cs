@@ -45,6 +45,9 @@ public sealed record ProxyOptions(ConsulClientOptions Agent, IReadOnlyList<Proxy
     /// <summary>Tells a service manager that the proxy is ready. It returns why it could not, or null.</summary>
     public Func<string?>? ReportReady { get; init; }
 
+    /// <summary>Is told the name of the first service, before that has a listener.</summary>
+    public Action<string>? Identified { get; init; }
+
     public TimeSpan ShutdownDelay { get; init; }
 
     public TimeSpan ShutdownGracePeriod { get; init; }

@@ -22,7 +22,7 @@ public sealed class EjectionTests : MeshTest
     public void A_shortage_of_the_proxy_itself_ejects_no_instance(SocketError error, bool ejects, string ip = "127.0.0.1")
     {
         ProxyConfig config = ConfigCompiler.Compile(Web.Feed([]));
-        var service = new ServiceContext(Runtime, new ProxySnapshot(config, Web.Credentials, []));
+        var service = new ServiceContext(Runtime, new ProxySnapshot(config, Web.Credentials, []), Web.Plane.Jobs);
         var cluster = new Upstreams.Cluster(config.Clusters.Single(), service);
         var address = new IPEndPoint(IPAddress.Parse(ip), Web.Port);
         cluster.Update([new CatalogInstance(new InstanceAddress(address, "db", "dc1"))], GatewayChoice.None);

@@ -21,7 +21,7 @@ public sealed class ListenerSetTests
         SharedSockets? sockets = hasHandoverSocket ? new(new UnixDomainSocketEndPoint("unused")) : null;
         sockets?.TakeCharge();
         await using var runtime = new ProxyRuntime(log, new ManualTime(DateTimeOffset.UtcNow)) { SharedSockets = sockets };
-        await using var listeners = new ListenerSet(runtime);
+        await using var listeners = new ListenerSet(runtime, runtime.Jobs);
         int port = Ports.Take();
         var config = new MetricsListenerConfig(new IPEndPoint(IPAddress.Loopback, port));
         listeners.Update([(config, new ClosingHandler())]);

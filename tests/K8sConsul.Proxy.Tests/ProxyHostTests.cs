@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
+using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Admin;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Control;
@@ -19,6 +21,7 @@ public sealed class ProxyHostTests : MeshTest
     private readonly int _admin = Ports.Take();
     private readonly ConcurrentQueue<string> _logins = [];
     private readonly ConcurrentQueue<string> _logouts = [];
+    private readonly ConcurrentQueue<PartReport> _reports = [];
     private readonly Dictionary<string, Sidecar> _registered = [];
     private volatile string[] _entries = [];
     private volatile int _failWith;
@@ -27,6 +30,8 @@ public sealed class ProxyHostTests : MeshTest
     private volatile string _leader = "";
     private volatile bool _isDeregistered;
     private volatile bool _refusesLogins;
+    private volatile bool _isLeafRefused;
+    private volatile bool _takesNoReports;
     private int _leaderRequests;
 
     [Fact]
@@ -111,16 +116,63 @@ public sealed class ProxyHostTests : MeshTest
             await UntilAsync(() => Volatile.Read(ref _leaderRequests) > 8);
             Assert.Equal("200 ok\n", await CallAsync(_admin, "GET /ready"));
 
+            await using Stream open = await ConnectAsync(Web.UpstreamPort);
+            Assert.Equal("200 db GET /", await SendRawAsync(open));
+
+            // The agent learns of it only because its check cannot connect.
             _leader = "127.0.0.1:8300";
             await UntilAsync("it is not ready", async () => (await CallAsync(_admin, "GET /ready")).StartsWith("503 no valid token"));
-            Assert.Equal("200 db GET /", await CallAsync());
+            await UntilAsync("the public listener is closed", async () => !await IsListeningAsync(_registered["db"].Port));
+            Assert.True(await IsListeningAsync(Web.UpstreamPort));
+            Assert.Equal("200 db GET /", await SendRawAsync(open));
 
             await File.WriteAllTextAsync(file, "token-2");
             _refusesLogins = false;
             await UntilAsync("it is ready again", async () => await CallAsync(_admin, "GET /ready") == "200 ok\n");
+            await UntilAsync("calls work again", async () => await CallAsync() == "200 db GET /");
+
+            // A connection of the closed listener is still subject to intentions.
+            _entries = [DenyWeb];
+            await UntilAsync("the open connection is closed", async () => await SendRawAsync(open) == "closed");
         });
 
         File.Delete(file);
+    }
+
+    [Fact]
+    public async Task Each_service_reports_from_its_first_feed_until_it_leaves()
+    {
+        _isLeafRefused = true;
+        await RunAsync(await OptionsAsync(), async () =>
+        {
+            await UntilAsync("db reports", () => Task.FromResult(_reports.Any(FailsForItsLeaf)));
+            _isLeafRefused = false;
+            await ReadyAsync();
+            Assert.Equal("200 db GET /", await CallAsync());
+            await UntilAsync("the call is reported", () => Task.FromResult(_reports.Any(HasTheCall)));
+        });
+
+        IEnumerable<string> left = _reports.Where(report => report.Leaving).Select(report => report.Service);
+        Assert.Equal(["db", "web"], left.Order(StringComparer.Ordinal));
+
+        static bool FailsForItsLeaf(PartReport report) =>
+            report is { Kind: ServiceKinds.Sidecar, Service: "db", NotReady.Length: > 0, Jobs: [{ Subject: "leaf" }] };
+
+        static bool HasTheCall(PartReport report) => report is { Service: "web", NotReady: "", Jobs: [], Traffic: [{ Succeeded: 1 }] };
+    }
+
+    [Fact]
+    public async Task An_agent_that_takes_no_reports_causes_no_warning()
+    {
+        _takesNoReports = true;
+        await RunAsync(await OptionsAsync(), async () =>
+        {
+            await ReadyAsync();
+            await UntilAsync("a report is refused", () => Task.FromResult(Log.Lines.Any(line => line.Contains("did not take the report"))));
+            Assert.Equal("200 db GET /", await CallAsync());
+        });
+
+        Assert.DoesNotContain(Log.Lines, line => line.Contains("Call to the agent failed"));
     }
 
     [Fact]
@@ -158,7 +210,7 @@ public sealed class ProxyHostTests : MeshTest
         await using var session = new AgentSession(options.Agent, login: null, Runtime);
         using var stop = new CancellationTokenSource();
         ProxySnapshot? last = null;
-        Task watching = new ServiceWatcher(options.Sources[0], session, waits: true, next => Web.Plane.Apply(last = next))
+        Task watching = new ServiceWatcher(options.Sources[0], session, Web.Plane.Jobs, waits: true, next => Web.Plane.Apply(last = next))
             .RunAsync(stop.Token);
         await Eventually.TrueAsync(() => Web.Plane.NotReady() is null, "it is ready");
 
@@ -393,6 +445,19 @@ public sealed class ProxyHostTests : MeshTest
         }
     }
 
+    private static async Task<bool> IsListeningAsync(int port)
+    {
+        try
+        {
+            await using Stream stream = await ConnectAsync(port);
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
+
     private bool HasTakenOver() => Log.Lines.Any(line => line.Contains("Took over the listeners"));
 
     private async Task ReadyAsync()
@@ -422,6 +487,8 @@ public sealed class ProxyHostTests : MeshTest
     {
         _ when token == _deletedToken => 403,
         [.., "login"] when _refusesLogins => 500,
+        [.., "leaf", _] when _isLeafRefused => 500,
+        [.., "report"] when _takesNoReports => 404,
         [.., "proxy-config", not ""] when _isDeregistered => 404,
         _ => _failWith,
     };
@@ -459,6 +526,7 @@ public sealed class ProxyHostTests : MeshTest
             [.., "roots"] => TestCa.Roots(TestCa.Shared),
             [.., "leaf", var service] => TestCa.Shared.Leaf([TestCa.UriOf(service)]),
             [.., "login"] => Login(await JsonSerializer.DeserializeAsync<JsonElement>(context.Request.Body)),
+            [.., "report"] => Take(await JsonSerializer.DeserializeAsync(context.Request.Body, OutcomeJson.Default.PartReport)),
             _ => Logout(token),
         };
         await context.Response.Body.WriteAsync(body as byte[] ?? JsonSerializer.SerializeToUtf8Bytes(body), context.RequestAborted);
@@ -473,6 +541,12 @@ public sealed class ProxyHostTests : MeshTest
             CreateTime = "2020-01-01T00:00:00.123456789Z",
             ExpirationTime = "2020-01-02T00:00:00Z",
         };
+    }
+
+    private bool Take(PartReport? report)
+    {
+        _reports.Enqueue(report!);
+        return true;
     }
 
     private bool Logout(string token)

@@ -29,6 +29,9 @@ internal sealed partial class ConfigCompiler
     private readonly List<string> _warnings = [];
     private readonly List<ListenerConfig> _listeners = [];
 
+    /// <summary>Those of the warnings that leave calls unserved.</summary>
+    private readonly List<string> _defects = [];
+
     private ConfigCompiler(ProxyFeed feed)
     {
         _feed = feed;
@@ -82,8 +85,16 @@ internal sealed partial class ConfigCompiler
             _warnings.Add("mesh: PeerThroughMeshGateways has no effect; the servers of peers must reach each other's HTTP API");
         }
 
+        if (_feed.Service.Kind != ServiceKinds.Sidecar && !_listeners.Exists(static listener => listener.IsInbound))
+        {
+            _defects.Add($"the gateway has no listeners; check its {_feed.Service.Kind} entry");
+        }
+
         return new ProxyConfig(service)
         {
+            Kind = _feed.Service.Kind,
+            ProxyId = _feed.Service.Id,
+            Defect = _defects.FirstOrDefault(),
             Listeners = _listeners,
             Clusters = [.. _routes.Clusters],
             OnDemand = _implicit.Count > EagerQueriesMax || _feed.Service.Kind == ServiceKinds.MeshGateway ? _implicit : [],
@@ -102,9 +113,10 @@ internal sealed partial class ConfigCompiler
         IntentionSource[] sources = [.. _feed.Entries.OfType<ServiceIntentionsEntry>().SelectMany(static entry => entry.Sources)];
         bool deniesAll = isSidecar && sources is [{ Name: MeshNames.Wildcard, Action: Intention.Deny }];
         string[] causes = [.. EscapeHatches.Inbound.Where(key => deniesAll && EscapeHatches.Find([key], _proxy.Config) is not null)];
-        _warnings.AddRange(causes.Select(static key =>
+        _defects.AddRange(causes.Select(static key =>
             $"this proxy denies all callers even while it is ready, because it cannot enforce {key}; "
             + "remove that key from the Config of its registration and of proxy-defaults"));
+        _warnings.AddRange(_defects);
         var others = _proxy.Config.Where(pair => !causes.Contains(pair.Key, StringComparer.OrdinalIgnoreCase)).ToDictionary();
         return ProxySettings.Read(others, _feed.Service.Kind, _warnings);
     }
@@ -282,7 +294,8 @@ internal sealed partial class ConfigCompiler
         }
         catch (Exception failure) when (failure is FormatException or ArgumentException or OverflowException)
         {
-            _warnings.Add($"{name} is not served: {failure.Message}");
+            _defects.Add($"{name} is not served: {failure.Message}");
+            _warnings.Add(_defects[^1]);
         }
     }
 }

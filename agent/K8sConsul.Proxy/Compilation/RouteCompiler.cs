@@ -1,3 +1,4 @@
+using System.Globalization;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
 
@@ -38,7 +39,7 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
             }
 
             Clusters.Add(cluster);
-            return RouteTable.SingleRoute(name, template.Protocol, new Split(100, [cluster]));
+            return RouteTable.SingleRoute(name, template.Protocol, new Split(100, [cluster])) with { Place = PlaceOf(definition) };
         }
 
         if (upstream.Chain is not { } chain)
@@ -49,8 +50,12 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
             return RouteTable.SingleRoute(name, template.Protocol, new Split(100, []) { NoClusters = reason });
         }
 
-        IEnumerable<ChainRoute> routes = chain.Nodes[chain.StartNode].Routes.DefaultIfEmpty(new ChainRoute { NextNode = chain.StartNode });
-        return new RouteTable(name, template.Protocol, [.. routes.Select(route => CompileRoute(chain, route, template, ingress, permits))]);
+        ChainRoute[] routes = [.. chain.Nodes[chain.StartNode].Routes.DefaultIfEmpty(new ChainRoute { NextNode = chain.StartNode })];
+        IEnumerable<Route> compiled = routes.Select((route, index) => CompileRoute(chain, route, template, ingress, permits) with
+        {
+            Name = index < routes.Length - 1 ? index.ToString(CultureInfo.InvariantCulture) : string.Empty,
+        });
+        return new RouteTable(name, template.Protocol, [.. compiled]) { Place = PlaceOf(definition) };
     }
 
     /// <summary>Adds a cluster of all local instances of an upstream, whatever its chain says, for calls to their own addresses.</summary>
@@ -81,6 +86,16 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
             BaseEjectionTime = ConfigValues.Timeout(check.BaseEjectionTime) ?? defaults.BaseEjectionTime,
             Interval = ConfigValues.Timeout(check.Interval) ?? defaults.Interval,
         };
+    }
+
+    private string PlaceOf(UpstreamDefinition upstream)
+    {
+        if (upstream.DestinationPeer.Length > 0)
+        {
+            return upstream.DestinationPeer;
+        }
+
+        return upstream.Datacenter == feed.Datacenter ? string.Empty : upstream.Datacenter;
     }
 
     private ClusterConfig ReadSettings(FeedUpstream upstream, IngressService? ingress)
@@ -179,6 +194,7 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
         {
             Query = new InstanceQuery(target.Service, target.Datacenter, target.Subset.Filter),
             Selection = template.Selection is { } selection ? selection with { IsRerouted = IsRerouted(target, template) } : null,
+            Subset = target.ServiceSubset,
             OnlyPassing = target.Subset.OnlyPassing,
             Near = PreferredLocality(target),
             DialedDirectly = target.TransparentProxy.DialedDirectly,

@@ -128,6 +128,7 @@ internal sealed class RuleCompiler(BackendCompiler backends, RequestNormalizatio
 
     private static RouteOverrides OverridesOf(GatewayRule rule) => new()
     {
+        Route = rule.Route,
         Timeouts = new RequestTimeouts(ConfigValues.Timeout(rule.RequestTimeout), ConfigValues.Timeout(rule.IdleTimeout))
         {
             Attempt = ConfigValues.Timeout(rule.BackendTimeout),

@@ -84,7 +84,7 @@ internal sealed class SniTableCompiler(ProxyFeed feed, GatewaySettings settings,
     {
         var query = new InstanceQuery(service.Name, feed.Datacenter, subset.Filter);
         ClusterConfig cluster = ClusterOf(query, subsetName.Length == 0 ? service.Name : $"{subsetName}.{service.Name}");
-        return new SniTarget(cluster with { OnlyPassing = subset.OnlyPassing })
+        return new SniTarget(cluster with { Subset = subsetName, OnlyPassing = subset.OnlyPassing })
         {
             LoadBalancer = service.LoadBalancer is { IsHashBased: false } balancing ? balancing : null,
         };

@@ -1,4 +1,5 @@
 using K8sConsul.Mesh;
+using K8sConsul.Outcomes;
 
 namespace K8sConsul.Proxy.Configuration;
 
@@ -19,6 +20,9 @@ internal sealed record NoInstanceReason(string Code, string Text)
     public static readonly NoInstanceReason NoSuchQuery = new(InstanceAbsence.NoSuchService, "no such prepared query");
 
     public static readonly NoInstanceReason UnsupportedTarget = new("unsupported", "ExternalSNI is not supported");
+
+    /// <summary>Failing health checks are the application's own errors. For any other reason, the mesh does not find the service.</summary>
+    public CallOutcome Outcome => Code == NoEndpoints.Code ? CallOutcome.ApplicationError : CallOutcome.Failed;
 
     /// <param name="absence">A value of <see cref="InstanceAbsence"/>.</param>
     public static NoInstanceReason OfAbsence(string absence, InstanceQuery query)

@@ -17,6 +17,12 @@ internal enum Protocol
 /// <summary>All that one service's proxy does, except for certificates and instances, which change on their own. Immutable.</summary>
 internal sealed record ProxyConfig(string Service)
 {
+    /// <summary>One of <see cref="ServiceKinds"/>.</summary>
+    public string Kind { get; init; } = ServiceKinds.Sidecar;
+
+    /// <summary>The ID of the registration; empty if there is none.</summary>
+    public string ProxyId { get; init; } = string.Empty;
+
     public IReadOnlyList<ListenerConfig> Listeners { get; init; } = [];
 
     public IReadOnlyList<ClusterConfig> Clusters { get; init; } = [];
@@ -35,6 +41,9 @@ internal sealed record ProxyConfig(string Service)
 
     /// <summary>Settings that have no effect.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>Why a listener is missing or refuses all its callers; null if none does.</summary>
+    public string? Defect { get; init; }
 }
 
 internal abstract record ListenerConfig(EndPoint Address)

@@ -6,12 +6,18 @@ namespace K8sConsul.Proxy.Configuration;
 /// <summary>An upstream's discovery chain, flattened. The last route matches everything; for TCP it is the only one.</summary>
 internal sealed record RouteTable(string Name, Protocol Protocol, Route[] Routes)
 {
+    /// <summary>The peer or the other datacenter that the upstream names; empty for none.</summary>
+    public string Place { get; init; } = string.Empty;
+
     public static RouteTable SingleRoute(string name, Protocol protocol, Split split) =>
         new(name, protocol, [new Route(new HttpMatcher(null), [split])]);
 }
 
 internal sealed record Route(HttpMatcher Matcher, Split[] Splits)
 {
+    /// <summary>Its position in the service router, for reports; empty for the default route.</summary>
+    public string Name { get; init; } = string.Empty;
+
     /// <summary>Replaces the first <see cref="MatchedLength"/> characters of the path, unless it is empty.</summary>
     public string PrefixRewrite { get; init; } = string.Empty;
 
@@ -89,6 +95,9 @@ internal sealed record ClusterConfig(InstanceQuery Query, Protocol Protocol, str
 
     /// <summary>The destination in metrics and logs, if that is not the name in <see cref="Query"/>.</summary>
     public string? Label { get; init; }
+
+    /// <summary>The name of the resolver's subset, for reports.</summary>
+    public string Subset { get; init; } = string.Empty;
 
     public bool OnlyPassing { get; init; }
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Overload;
 using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Transport;
@@ -16,6 +17,7 @@ internal sealed class ProxyRuntime : IDiagnostics, IAsyncDisposable
     {
         Logger = logger;
         Time = time;
+        Jobs = new JobBoard(time);
         Links = new LinkMonitor(time);
         Failures = new FailureLog(logger, time);
         _accessLog = new(() => new AccessLog(this, Output, ErrorOutput));
@@ -64,6 +66,8 @@ internal sealed class ProxyRuntime : IDiagnostics, IAsyncDisposable
 
     public ProxyMetrics Metrics { get; } = new();
 
+    public JobBoard Jobs { get; }
+
     public OwnPorts OwnPorts { get; } = new();
 
     public LinkMonitor Links { get; }
@@ -75,6 +79,9 @@ internal sealed class ProxyRuntime : IDiagnostics, IAsyncDisposable
     public void ReportBug(Exception failure)
     {
         Metrics.Bugs.Inc();
+
+        // The message might quote a request.
+        Jobs.Job(JobKinds.Inbound, "internal errors").Failed($"{failure.GetType().Name}; see the proxy's log");
         Logger.InternalError(failure.ToString());
     }
 

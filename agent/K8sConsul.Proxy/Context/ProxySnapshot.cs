@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Identity;
+using K8sConsul.Proxy.Telemetry;
 
 namespace K8sConsul.Proxy.Context;
 
@@ -21,6 +22,16 @@ internal sealed record ProxySnapshot(
 
     /// <summary>The proxy is useful without the agent, so its readiness depends neither on its certificate nor on the catalog.</summary>
     public bool ServesWithoutAgent { get; init; }
+
+    /// <summary>The proxy is not ready and cannot tell its agent, so it closes its inbound listeners to fail its check.</summary>
+    public bool RefusesCallers { get; init; }
+
+    /// <summary>The name of a query's service in reports.</summary>
+    public string NameOf(InstanceQuery query)
+    {
+        string? datacenter = query.Datacenter == Credentials?.Datacenter ? null : query.Datacenter;
+        return CallCounters.NameOf(query.Name, query.Peer.Length > 0 ? query.Peer : datacenter);
+    }
 
     /// <summary>The words that name the datacenter of a query; empty for the proxy's own.</summary>
     public string PlaceOf(InstanceQuery query)

@@ -1,13 +1,15 @@
+using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Identity;
 using K8sConsul.Proxy.Jwt;
 using K8sConsul.Proxy.Overload;
+using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Transport;
 
 namespace K8sConsul.Proxy.Context;
 
 /// <summary>Gives connections and pools, which outlive a snapshot, the current one of their service.</summary>
-internal sealed class ServiceContext(ProxyRuntime runtime, ProxySnapshot first)
+internal sealed class ServiceContext(ProxyRuntime runtime, ProxySnapshot first, JobBoard jobs)
 {
     private volatile ProxySnapshot _snapshot = first;
     private volatile JwtVerifiers _jwt = JwtVerifiers.None;
@@ -15,6 +17,8 @@ internal sealed class ServiceContext(ProxyRuntime runtime, ProxySnapshot first)
     public ProxyRuntime Runtime => runtime;
 
     public RateCounters Rates { get; } = new(runtime.Time);
+
+    public CallCounters Calls { get; } = new(jobs, first.Config.Service);
 
     public ProxyConfig Config => _snapshot.Config;
 
@@ -26,6 +30,9 @@ internal sealed class ServiceContext(ProxyRuntime runtime, ProxySnapshot first)
 
     /// <inheritdoc cref="ProxySnapshot.WhyNoInstance(Split)"/>
     public NoInstanceReason? WhyNoInstance(Split split) => _snapshot.WhyNoInstance(split);
+
+    /// <inheritdoc cref="ProxySnapshot.NameOf"/>
+    public string NameOf(InstanceQuery query) => _snapshot.NameOf(query);
 
     /// <summary>Replaced before the listeners get a new configuration.</summary>
     public JwtVerifiers Jwt

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
+using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Timing;
@@ -24,10 +25,13 @@ internal sealed class AgentWatch(string name, AgentSession session)
     private volatile string? _error;
 
     /// <summary>The pause after a success. For blocking queries it only coalesces bursts of changes.</summary>
-    public TimeSpan Interval { get; init; } = TimeSpan.FromMilliseconds(20);
+    public TimeSpan Interval { get; set; } = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Whether a failure ends the watch with that exception.</summary>
     public Predicate<Exception>? IsFatal { get; init; }
+
+    /// <summary>Is told the outcome of each attempt.</summary>
+    public Job? Job { get; init; }
 
     /// <summary>Called after each attempt.</summary>
     public Action? Attempted { get; init; }
@@ -102,6 +106,7 @@ internal sealed class AgentWatch(string name, AgentSession session)
         }
 
         _error = error;
+        Job?.Record(error);
         Attempted?.Invoke();
     }
 }

@@ -17,4 +17,7 @@ internal static partial class ControlLog
 
     [LoggerMessage(9883, LogLevel.Error, "Intentions cannot be read without a valid token, failing readiness: error={Error}")]
     public static partial void LockedOut(this ILogger logger, string error);
+
+    [LoggerMessage(9884, LogLevel.Debug, "The agent did not take the report: error={Error}")]
+    public static partial void ReportFailed(this ILogger logger, string error);
 }

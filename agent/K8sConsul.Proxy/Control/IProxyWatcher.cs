@@ -1,8 +1,13 @@
+using K8sConsul.Proxy.Configuration;
+
 namespace K8sConsul.Proxy.Control;
 
 /// <summary>Follows the configuration of one proxy, and publishes it to a <c>DataPlane</c>.</summary>
 internal interface IProxyWatcher
 {
+    /// <summary>What the agent has last sent, also while a certificate is missing; null before its first feed.</summary>
+    ProxyConfig? Config { get; }
+
     /// <summary>Why calls to the agent fail at present; null if they do not.</summary>
     string? Error { get; }
 

@@ -2,6 +2,7 @@ using System.Text.Json;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
+using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Telemetry;
 
@@ -17,17 +18,22 @@ internal sealed class InstanceWatcher : IAsyncDisposable
     /// <summary>The agent takes 4,096. A mesh gateway can need more.</summary>
     private const int TargetsPerRequestMax = 1024;
 
+    private const string HealthWatch = "upstream instances";
+
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(2);
 
     private readonly AgentSession _session;
+    private readonly JobBoard _jobs;
     private readonly Action<InstanceQuery, InstanceUpdate> _publish;
     private readonly KeyedTasks<InstanceQuery[]> _health;
     private readonly KeyedTasks<InstanceQuery> _preparedQueries;
     private InstanceQuery[] _services = [];
+    private IReadOnlySet<InstanceQuery> _queries = new HashSet<InstanceQuery>();
 
-    public InstanceWatcher(AgentSession session, Action<InstanceQuery, InstanceUpdate> publish)
+    public InstanceWatcher(AgentSession session, JobBoard jobs, Action<InstanceQuery, InstanceUpdate> publish)
     {
         _session = session;
+        _jobs = jobs;
         _publish = publish;
         _health = new(WatchHealthAsync);
         _preparedQueries = new(PollAsync);
@@ -43,6 +49,17 @@ internal sealed class InstanceWatcher : IAsyncDisposable
         }
 
         await _preparedQueries.SetAsync([.. queries.Except(services)]);
+        foreach (InstanceQuery ended in _queries.Except(queries))
+        {
+            Record(ended, error: null);
+        }
+
+        if (services.Count == 0)
+        {
+            _jobs.Remove(JobKinds.ProxyConfig, HealthWatch);
+        }
+
+        _queries = queries;
     }
 
     public async ValueTask DisposeAsync()
@@ -55,7 +72,7 @@ internal sealed class InstanceWatcher : IAsyncDisposable
     {
         TimeProvider time = _session.Runtime.Time;
         Target[] all = [];
-        return new AgentWatch("upstream instances", _session).RunAsync(
+        return new AgentWatch(HealthWatch, _session) { Job = _jobs.Job(JobKinds.ProxyConfig, HealthWatch) }.RunAsync(
             async (client, isFresh, cancellationToken) =>
             {
                 all = isFresh ? [.. queries.Select(static query => new Target(query))] : all;
@@ -90,6 +107,7 @@ internal sealed class InstanceWatcher : IAsyncDisposable
             List<CatalogInstance> instances = query.ListsMeshGateways || query.Peer.Length > 0
                 ? CatalogReader.Gateways(result.Member("Instances"), query)
                 : CatalogReader.Instances(result.Member("Instances"), query.Name, query.Datacenter);
+            Record(query, error: null);
             _publish(query, new InstanceUpdate(instances, NoInstanceReason.OfAbsence(target.Absence, query)));
             return;
         }
@@ -102,7 +120,23 @@ internal sealed class InstanceWatcher : IAsyncDisposable
         }
 
         (target.Index, target.Error, target.FailedAt) = (0, error, _session.Runtime.Time.GetTimestamp());
+        Record(query, error);
         _publish(query, new InstanceUpdate(Instances: null, NoInstanceReason.OfLookupError(error)));
+    }
+
+    /// <summary>A query has a job only while it fails, because a mesh gateway can have thousands.</summary>
+    private void Record(InstanceQuery query, string? error)
+    {
+        string name = CallCounters.NameOf(query.Name, query.Peer.Length > 0 ? query.Peer : query.Datacenter);
+        string subject = query.Filter.Length > 0 ? $"instances of {name} where {query.Filter}" : $"instances of {name}";
+        if (error is null)
+        {
+            _jobs.Remove(JobKinds.ProxyConfig, subject);
+        }
+        else
+        {
+            _jobs.Job(JobKinds.ProxyConfig, subject, query.Name).Failed(error);
+        }
     }
 
     private Task PollAsync(InstanceQuery query, CancellationToken stop) =>
@@ -116,6 +150,7 @@ internal sealed class InstanceWatcher : IAsyncDisposable
                     JsonElement root = result.RootElement;
                     List<CatalogInstance> instances =
                         CatalogReader.Instances(root.Member("Nodes"), root.Text("Service") ?? "", root.Text("Datacenter") ?? "");
+                    Record(query, error: null);
                     _publish(query, new InstanceUpdate(instances, NoInstanceReason.NoQueryResult));
                 }
                 catch (ConsulException failure) when (failure.StatusCode != 0)
@@ -123,6 +158,9 @@ internal sealed class InstanceWatcher : IAsyncDisposable
                     InstanceUpdate update = failure.StatusCode == 404
                         ? new([], NoInstanceReason.NoSuchQuery)
                         : new(Instances: null, NoInstanceReason.OfLookupError(failure.Body));
+
+                    // Like a service that does not exist, a missing query fails only the calls to it.
+                    Record(query, update.Instances is null ? failure.Body : null);
                     _publish(query, update);
                     throw;
                 }

@@ -4,7 +4,8 @@ namespace K8sConsul.Proxy.Control;
 /// Notices that a watch has lost its token for good, so that a proxy whose intentions are frozen does not stay ready.
 /// A token also fails, or cannot be renewed, while the servers are away. That must not count, so each refusal needs a leader.
 /// </summary>
-internal sealed class LockoutDetector(AgentSession session)
+/// <param name="changed">Called after <see cref="IsLockedOut"/> has changed.</param>
+internal sealed class LockoutDetector(AgentSession session, Action changed)
 {
     /// <summary>Between two refusals, the session logs in again or reads the token's file again.</summary>
     private const int RefusalsMax = 3;
@@ -18,7 +19,11 @@ internal sealed class LockoutDetector(AgentSession session)
     public void ReportSuccess()
     {
         _refusals = 0;
-        _isLockedOut = false;
+        if (_isLockedOut)
+        {
+            _isLockedOut = false;
+            changed();
+        }
     }
 
     public async Task ReportRefusalAsync(string error, CancellationToken cancellationToken)
@@ -33,6 +38,7 @@ internal sealed class LockoutDetector(AgentSession session)
         {
             _isLockedOut = true;
             session.Runtime.Logger.LockedOut(error);
+            changed();
         }
     }
 }

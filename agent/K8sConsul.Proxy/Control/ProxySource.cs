@@ -1,6 +1,7 @@
 using System.Text.Json;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Contracts.Model;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Compilation;
 using K8sConsul.Proxy.Configuration;
@@ -11,6 +12,17 @@ namespace K8sConsul.Proxy.Control;
 /// <summary>Where one proxy's definition comes from.</summary>
 public abstract class ProxySource
 {
+    private const string ManagementPolicyId = "00000000-0000-0000-0000-000000000001";
+
+    private protected static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(10);
+    private protected static readonly TimeSpan FailingInterval = TimeSpan.FromSeconds(2);
+
+    /// <summary>Whether ACLs apply to the token. It is asked once, because a proxy that waits looks for its registration often.</summary>
+    private bool? _isRestricted;
+
+    /// <summary>Whether the proxy's check is one that the agent runs. A check with a TTL fails by itself when the token is lost.</summary>
+    internal virtual bool IsCheckedByAgent => true;
+
     /// <param name="hash">Blocks while the feed has this hash; null returns at once.</param>
     internal abstract Task<ProxyFeed> ReadAsync(ConsulClient client, string? hash, TimeSpan wait, CancellationToken cancellationToken);
 
@@ -18,8 +30,8 @@ public abstract class ProxySource
     internal virtual ProxyConfig Compile(ProxyFeed feed) => ConfigCompiler.Compile(feed);
 
     /// <summary>Runs from when the proxy is ready until it begins to stop, for a proxy that registers itself.</summary>
-    /// <param name="problem">What is wrong with the proxy at present; null if nothing is.</param>
-    internal virtual Task AnnounceAsync(AgentSession session, Func<string?> problem, CancellationToken stop) => Task.CompletedTask;
+    /// <param name="health">The present result of the proxy's check.</param>
+    internal virtual Task AnnounceAsync(AgentSession session, Func<CheckUpdate> health, CancellationToken stop) => Task.CompletedTask;
 
     /// <summary>Runs until the proxy is ready for the first time, for a proxy that reports in its check why it is not.</summary>
     /// <param name="notReady">The present reason; null if the proxy has just become ready.</param>
@@ -37,6 +49,37 @@ public abstract class ProxySource
     internal static Task<ProxyFeed> ReadGatewayByNameAsync(
         ConsulClient client, FeedService gateway, string? hash, TimeSpan wait, CancellationToken cancellationToken) =>
         FetchAsync(client, ProxyApi.WithKind(ProxyApi.Config(gateway.Service, upstreams: [], hash, wait), gateway.Kind), cancellationToken);
+
+    /// <summary>Updates a check with a TTL. A failing one is updated more often, so that it soon passes again.</summary>
+    private protected static async Task SendHeartbeatAsync(
+        AgentWatch watch, ConsulClient client, string check, CheckUpdate health, CancellationToken cancellationToken)
+    {
+        await client.SendAsync(AgentApi.UpdateCheck(check, health), cancellationToken);
+        watch.Interval = health.Status == HealthCheck.Critical ? FailingInterval : HeartbeatInterval;
+    }
+
+    /// <summary>The agent leaves out of its list of services what the token may not read.</summary>
+    /// <returns>The words to add to an error that says that no such proxy is registered; empty if ACLs cannot be the reason.</returns>
+    private protected async Task<string> ExplainAbsenceAsync(ConsulClient client, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (_isRestricted is null)
+            {
+                AclToken? token = (await client.SendAsync(AclApi.OwnToken(new() { AllowStale = true }), cancellationToken)).Value;
+                _isRestricted = token?.Policies?.Exists(static policy => policy.ID == ManagementPolicyId) != true;
+            }
+        }
+        catch (ConsulException failure)
+        {
+            // The status 401 means "ACL support disabled".
+            _isRestricted = failure.StatusCode != 401;
+        }
+
+        return _isRestricted.Value
+            ? ", or ACLs hide it. The proxy needs a token with service:write on its service and service:read on its registration"
+            : string.Empty;
+    }
 
     /// <summary>States this proxy's format version, so that the agent sends no field that the proxy would skip.</summary>
     private protected static async Task<ProxyFeed> FetchAsync(
@@ -75,7 +118,8 @@ public sealed class SidecarOf(string serviceId) : ProxySource
         return _proxyId = ids switch
         {
             [string id] => id,
-            [] => throw new ConsulException($"No sidecar proxy registered for {serviceId}"),
+            [] => throw new ConsulException(
+                $"No sidecar proxy registered for {serviceId}{await ExplainAbsenceAsync(client, cancellationToken)}"),
             _ => throw new ConsulException($"More than one sidecar proxy registered for {serviceId}.\n"
                 + $"    Start proxy with -proxy-id and one of the following IDs: {string.Join(", ", ids)}"),
         };

@@ -42,7 +42,9 @@ public sealed class RegisteredGateway(string kind, string id, string name) : Pro
         return ids switch
         {
             [string only] => only,
-            [] => throw new ConsulException($"No {wanted} is registered with this agent. Add -register to register one"),
+            [] => throw new ConsulException(
+                $"No {wanted} is registered with this agent{await ExplainAbsenceAsync(client, cancellationToken)}. "
+                + "Add -register to register one"),
             _ => throw new ConsulException(
                 $"More than one {wanted} is registered with this agent. Choose one with -proxy-id: {string.Join(", ", ids)}"),
         };

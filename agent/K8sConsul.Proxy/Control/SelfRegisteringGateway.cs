@@ -12,9 +12,6 @@ namespace K8sConsul.Proxy.Control;
 /// <param name="registration">As the flags give it, with an ID. If its check has a TTL, the gateway updates it.</param>
 public sealed class SelfRegisteringGateway(ServiceRegistration registration) : ProxySource
 {
-    private static readonly TimeSpan _heartbeatInterval = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan _startReportInterval = TimeSpan.FromSeconds(2);
-
     private readonly string _id = registration.ID ?? throw new ArgumentException("The registration has no ID.", nameof(registration));
     private readonly OwnRegistration _own = new(registration.ID);
 
@@ -28,6 +25,8 @@ public sealed class SelfRegisteringGateway(ServiceRegistration registration) : P
 
     /// <summary>Unless a listener has the registration's port, the gateway registers that of its first listener.</summary>
     public bool RegistersListenerPort { get; init; }
+
+    internal override bool IsCheckedByAgent => registration.Check?.TTL is null;
 
     internal override async Task<ProxyFeed> ReadAsync(ConsulClient client, string? hash, TimeSpan wait, CancellationToken cancellationToken)
     {
@@ -75,7 +74,7 @@ public sealed class SelfRegisteringGateway(ServiceRegistration registration) : P
             return;
         }
 
-        await new AgentWatch("check", session) { Interval = _startReportInterval }.RunAsync(
+        await new AgentWatch("check", session) { Interval = FailingInterval }.RunAsync(
             async (client, _, cancellationToken) =>
             {
                 // A check that is not critical may be kept so by a working gateway with this ID, whose ports are the ones in use.
@@ -89,9 +88,10 @@ public sealed class SelfRegisteringGateway(ServiceRegistration registration) : P
             stop);
     }
 
-    internal override async Task AnnounceAsync(AgentSession session, Func<string?> problem, CancellationToken stop)
+    internal override async Task AnnounceAsync(AgentSession session, Func<CheckUpdate> health, CancellationToken stop)
     {
-        await new AgentWatch("registration", session) { Interval = _heartbeatInterval }.RunAsync(
+        var watch = new AgentWatch("registration", session) { Interval = HeartbeatInterval };
+        await watch.RunAsync(
             async (client, isFresh, cancellationToken) =>
             {
                 // The agent syncs a service with the token that registered it, and that token may have been replaced.
@@ -102,11 +102,7 @@ public sealed class SelfRegisteringGateway(ServiceRegistration registration) : P
 
                 if (registration.Check is { TTL: not null, CheckID: { } check })
                 {
-                    // A problem is only a warning, because the other listeners still serve.
-                    CheckUpdate update = problem() is { } text
-                        ? new() { Status = HealthCheck.Warning, Output = text }
-                        : new() { Status = HealthCheck.Passing };
-                    await client.SendAsync(AgentApi.UpdateCheck(check, update), cancellationToken);
+                    await SendHeartbeatAsync(watch, client, check, health(), cancellationToken);
                 }
             },
             stop);

@@ -5,6 +5,7 @@ using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Mesh;
+using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Gateways.Terminating;
@@ -20,6 +21,7 @@ internal sealed class ServiceWatcher : IProxyWatcher
     private readonly FeedFollower _feed;
     private readonly LockoutDetector _lockout;
     private readonly AgentSession _session;
+    private readonly JobBoard _jobs;
     private readonly LinkWatcher _links;
     private readonly GatewayHostWatcher _gatewayHosts;
     private readonly AgentWatch _configWatch;
@@ -30,7 +32,7 @@ internal sealed class ServiceWatcher : IProxyWatcher
 
     // Guards the fields below, and keeps snapshots in order.
     private readonly Lock _lock = new();
-    private ProxyConfig? _config;
+    private volatile ProxyConfig? _config;
     private HashSet<InstanceQuery> _watched = [];
     private ConnectRoots? _roots;
     private ConnectLeaf? _leaf;
@@ -39,22 +41,26 @@ internal sealed class ServiceWatcher : IProxyWatcher
     private ImmutableDictionary<InstanceQuery, NoInstanceReason> _absences = [];
 
     /// <param name="waits">Whether the first read of the configuration is repeated if it fails. Later ones always are.</param>
-    public ServiceWatcher(ProxySource source, AgentSession session, bool waits, Action<ProxySnapshot> publish)
+    public ServiceWatcher(ProxySource source, AgentSession session, JobBoard jobs, bool waits, Action<ProxySnapshot> publish)
     {
         _feed = new FeedFollower(source, session);
-        _lockout = new LockoutDetector(session);
+        _lockout = new LockoutDetector(session, () => Change(static () => { }));
         _session = session;
+        _jobs = jobs;
         _gatewayHosts = new GatewayHostWatcher(session.Runtime, publish);
         _links = new LinkWatcher(session, _gatewayHosts.Update);
         _configWatch = new AgentWatch("configuration", session)
         {
             Attempted = ReportAgent,
+            Job = jobs.Job(JobKinds.ProxyConfig, "configuration"),
             Lockout = _lockout,
             IsFatal = failure => !waits && _config is null && failure is not ConsulException { StatusCode: >= 500 },
         };
-        _rootsWatch = new AgentWatch("roots", session) { Attempted = ReportAgent };
-        _leafWatch = new AgentWatch("leaf", session) { Attempted = ReportAgent };
+        _rootsWatch = new AgentWatch("roots", session) { Attempted = ReportAgent, Job = jobs.Job(JobKinds.ProxyCertificate, "roots") };
+        _leafWatch = new AgentWatch("leaf", session) { Attempted = ReportAgent, Job = jobs.Job(JobKinds.ProxyCertificate, "leaf") };
     }
+
+    public ProxyConfig? Config => _config;
 
     public string? Error => _configWatch.Error ?? _feed.RegistrationError ?? _rootsWatch.Error ?? _leafWatch.Error;
 
@@ -104,7 +110,7 @@ internal sealed class ServiceWatcher : IProxyWatcher
 
     private async Task WatchInstancesAsync()
     {
-        await using var watcher = new InstanceWatcher(_session, SetInstances);
+        await using var watcher = new InstanceWatcher(_session, _jobs, SetInstances);
         while (await _queriesChanged.Reader.WaitToReadAsync() && _queriesChanged.Reader.TryRead(out _))
         {
             lock (_lock)
@@ -186,7 +192,13 @@ internal sealed class ServiceWatcher : IProxyWatcher
             change();
             if (_config is not null && _credentials is not null && _leaf?.Service == _config.Service)
             {
-                _links.Update(new ProxySnapshot(_config, _credentials, _instances) { Absences = _absences, Demand = Demand }, _roots!);
+                var snapshot = new ProxySnapshot(_config, _credentials, _instances)
+                {
+                    Absences = _absences,
+                    Demand = Demand,
+                    RefusesCallers = _lockout.IsLockedOut && _feed.Source.IsCheckedByAgent,
+                };
+                _links.Update(snapshot, _roots!);
             }
         }
     }

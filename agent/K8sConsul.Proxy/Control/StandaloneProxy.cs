@@ -9,8 +9,6 @@ namespace K8sConsul.Proxy.Control;
 /// <summary>A proxy that is defined by flags. Intentions, chains and central settings still come from the agent.</summary>
 public sealed class StandaloneProxy : ProxySource
 {
-    private static readonly TimeSpan _heartbeatInterval = TimeSpan.FromSeconds(10);
-
     private readonly string _service;
     private readonly (string Host, int Port) _listen = (string.Empty, 0);
     private readonly (string Host, int Port) _application = (string.Empty, 0);
@@ -36,6 +34,16 @@ public sealed class StandaloneProxy : ProxySource
     public IEnumerable<string> UpstreamDescriptions =>
         _upstreams.Select(static upstream => $"{upstream.DestinationName} => {upstream.LocalBindAddress}:{upstream.LocalBindPort}");
 
+    internal override bool IsCheckedByAgent => false;
+
+    /// <summary>Empty if the proxy does not register.</summary>
+    private string Id => RegisterId switch
+    {
+        null => string.Empty,
+        "" => $"{_service}-proxy",
+        _ => $"{_service}-proxy-{RegisterId}",
+    };
+
     internal override async Task<ProxyFeed> ReadAsync(ConsulClient client, string? hash, TimeSpan wait, CancellationToken cancellationToken)
     {
         IEnumerable<string> names = _upstreams.Where(IsService).Select(static upstream => upstream.DestinationName);
@@ -56,7 +64,7 @@ public sealed class StandaloneProxy : ProxySource
         };
         return feed with
         {
-            Service = new FeedService { Kind = "connect-proxy", Address = _listen.Host, Port = _listen.Port, Proxy = proxy },
+            Service = new FeedService { Id = Id, Kind = "connect-proxy", Address = _listen.Host, Port = _listen.Port, Proxy = proxy },
             Upstreams =
             [
                 .. from flag in _upstreams
@@ -68,14 +76,14 @@ public sealed class StandaloneProxy : ProxySource
     }
 
     /// <summary>Keeps the proxy in the catalog, with a TTL check, until it is stopped.</summary>
-    internal override async Task AnnounceAsync(AgentSession session, Func<string?> problem, CancellationToken stop)
+    internal override async Task AnnounceAsync(AgentSession session, Func<CheckUpdate> health, CancellationToken stop)
     {
         if (RegisterId is null)
         {
             return;
         }
 
-        string id = RegisterId is { Length: > 0 } ? $"{_service}-proxy-{RegisterId}" : $"{_service}-proxy";
+        string id = Id;
         var own = new OwnRegistration(id);
         var registration = new ServiceRegistration
         {
@@ -87,7 +95,8 @@ public sealed class StandaloneProxy : ProxySource
             Proxy = new ServiceProxy { DestinationServiceName = _service },
             Check = new CheckRegistration { CheckID = $"{id}-ttl", Name = "proxy heartbeat", TTL = "30s", Status = "passing" },
         };
-        await new AgentWatch("registration", session) { Interval = _heartbeatInterval }.RunAsync(
+        var watch = new AgentWatch("registration", session) { Interval = HeartbeatInterval };
+        await watch.RunAsync(
             async (client, isFresh, cancellationToken) =>
             {
                 if (isFresh)
@@ -96,7 +105,7 @@ public sealed class StandaloneProxy : ProxySource
                 }
 
                 // Also right after registering: only an updated status survives a restart of the agent.
-                await client.SendAsync(AgentApi.UpdateCheck($"{id}-ttl", new CheckUpdate { Status = "passing" }), cancellationToken);
+                await SendHeartbeatAsync(watch, client, $"{id}-ttl", health(), cancellationToken);
             },
             stop);
         await own.DeregisterAsync(session);

@@ -1,6 +1,7 @@
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Jwt;
 using K8sConsul.Mesh;
+using K8sConsul.Outcomes;
 using K8sConsul.Outside;
 using K8sConsul.Proxy.Messages;
 using K8sConsul.Proxy.Telemetry;
@@ -21,6 +22,9 @@ internal sealed class JwtVerifier
     private readonly CachedDocument<SigningKeys> _keys;
     private readonly SignatureCache? _signed;
 
+    /// <summary>Null unless the last fetch of the keys has failed.</summary>
+    private volatile FetchFailure? _failure;
+
     /// <param name="provider">Valid by <see cref="JwtProviderRules"/>.</param>
     /// <param name="readFile">See <see cref="KeySetReader"/>.</param>
     public JwtVerifier(JwtProvider provider, Func<string, string, byte[]> readFile, TimeProvider time, ILogger logger)
@@ -30,7 +34,11 @@ internal sealed class JwtVerifier
         _time = time;
         _signed = provider.Spec.CacheConfig is { Size: > 0 } cache ? new SignatureCache(cache.Size) : null;
         var reader = new KeySetReader(provider.Spec.JsonWebKeySet!, readFile, time);
-        _keys = new(reader.ReadAsync, reader.Schedule(), time, failure => logger.JwtKeysFailed(provider.Name, failure.Message));
+        _keys = new(() => FetchAsync(reader), reader.Schedule(), time, failure =>
+        {
+            _failure = new FetchFailure(failure.Message, time.GetTimestamp());
+            logger.JwtKeysFailed(provider.Name, failure.Message);
+        });
         if (provider.Spec.JsonWebKeySet!.Remote is not { FetchAsynchronously: true })
         {
             _keys.Prefetch();
@@ -43,6 +51,13 @@ internal sealed class JwtVerifier
 
     /// <inheritdoc cref="CachedDocument{T}.TryLoad"/>
     public bool TryLoadKeys() => _keys.TryLoad();
+
+    /// <summary>
+    /// Why the keys cannot be fetched; null if they can. Only requests cause fetches, so an old failure may be over: without keys this
+    /// tries again, and with keys it is forgotten.
+    /// </summary>
+    public string? FindKeyProblem() =>
+        _failure is { } failure && (!_keys.TryLoad() || _time.GetElapsedTime(failure.At) < ReportLimits.Window) ? failure.Error : null;
 
     /// <summary>Accepts a request only if it has a token, and all its tokens are valid.</summary>
     /// <param name="tokens">From <see cref="Locations"/>.</param>
@@ -133,4 +148,13 @@ internal sealed class JwtVerifier
 
         return check;
     }
+
+    private async Task<SigningKeys> FetchAsync(KeySetReader reader)
+    {
+        SigningKeys keys = await reader.ReadAsync();
+        _failure = null;
+        return keys;
+    }
+
+    private sealed record FetchFailure(string Error, long At);
 }

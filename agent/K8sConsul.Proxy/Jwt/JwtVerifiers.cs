@@ -30,6 +30,11 @@ internal sealed class JwtVerifiers
     /// <returns>The providers that have no keys yet.</returns>
     public string[] LoadKeys() => [.. _byName.Where(static pair => !pair.Value.TryLoadKeys()).Select(static pair => pair.Key)];
 
+    /// <inheritdoc cref="JwtVerifier.FindKeyProblem"/>
+    public string? FindKeyProblem() => _byName
+        .Select(static pair => pair.Value.FindKeyProblem() is { } problem ? $"provider {pair.Key}: {problem}" : null)
+        .FirstOrDefault(static problem => problem is not null);
+
     /// <summary>Removes what an application would take for a verified payload. Every request needs this, with or without a token.</summary>
     public void DropPayloadHeaders(HeaderList headers)
     {

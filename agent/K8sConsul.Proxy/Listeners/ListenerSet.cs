@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Serving;
@@ -8,21 +9,29 @@ using K8sConsul.Proxy.Telemetry;
 namespace K8sConsul.Proxy.Listeners;
 
 /// <summary>Keeps the open listeners equal to the configured ones. An address that cannot be bound is tried again.</summary>
-internal sealed class ListenerSet(ProxyRuntime runtime) : IAsyncDisposable
+internal sealed class ListenerSet(ProxyRuntime runtime, JobBoard jobs) : IAsyncDisposable
 {
     private static readonly TimeSpan _bindInterval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<EndPoint, Listener> _open = [];
+
+    /// <summary>Closed by <see cref="Suspend"/>. Their connections go on, and later configurations still apply to them.</summary>
+    private readonly List<KeyValuePair<EndPoint, Listener>> _suspended = [];
     private readonly List<Task> _closing = [];
     private readonly HashSet<string> _reported = new(StringComparer.Ordinal);
     private (ListenerConfig Config, ListenerHandler Handler)[] _wanted = [];
     private ITimer? _retry;
+    private volatile Dictionary<EndPoint, string> _errors = [];
+    private bool _isSuspended;
     private bool _inboundClosed;
     private bool _allClosed;
 
     /// <summary>Why a listener for traffic is not open; null if all are.</summary>
-    public string? Error { get; private set; }
+    public string? Error => _errors.Values.FirstOrDefault();
+
+    /// <summary>The same for each address.</summary>
+    public IReadOnlyDictionary<EndPoint, string> Errors => _errors;
 
     /// <summary>The accepted sockets that are open.</summary>
     public int SocketCount
@@ -31,7 +40,7 @@ internal sealed class ListenerSet(ProxyRuntime runtime) : IAsyncDisposable
         {
             lock (_lock)
             {
-                return _open.Values.Sum(static listener => listener.SocketCount);
+                return _open.Concat(_suspended).Sum(static pair => pair.Value.SocketCount);
             }
         }
     }
@@ -42,8 +51,9 @@ internal sealed class ListenerSet(ProxyRuntime runtime) : IAsyncDisposable
         {
             _wanted = wanted;
             _closing.RemoveAll(static task => task.IsCompletedSuccessfully);
+            _suspended.RemoveAll(static pair => pair.Value.Drained.IsCompleted);
             List<Task> unbinding = [];
-            foreach ((EndPoint address, Listener listener) in _open.ToArray())
+            foreach ((EndPoint address, Listener listener) in _open.Concat(_suspended).ToArray())
             {
                 ListenerHandler? handler = Array.Find(wanted, next => next.Config.Address.Equals(address)).Handler;
                 if (handler?.GetType() == listener.Handler.GetType())
@@ -54,21 +64,37 @@ internal sealed class ListenerSet(ProxyRuntime runtime) : IAsyncDisposable
                 {
                     // Its connections end too: later intentions would not reach them.
                     _open.Remove(address);
+                    _suspended.RemoveAll(pair => pair.Value == listener);
                     _closing.Add(listener.DisposeAsync().AsTask());
                     unbinding.Add(listener.Unbound);
                 }
             }
 
-            // A new listener may need the port of one that closes.
-            var unbound = Task.WhenAll(unbinding);
-            if (unbound.IsCompleted)
+            BindAfter(unbinding);
+        }
+    }
+
+    /// <summary>Closes the inbound listeners, or opens them again.</summary>
+    public void Suspend(bool isSuspended)
+    {
+        lock (_lock)
+        {
+            if (isSuspended == _isSuspended)
             {
-                BindMissing();
+                return;
             }
-            else
+
+            _isSuspended = isSuspended;
+            foreach ((ListenerConfig config, _) in _wanted)
             {
-                _closing.Add(BindAfterAsync(unbound));
+                if (isSuspended && config.IsInbound && _open.Remove(config.Address, out Listener? listener))
+                {
+                    listener.Drain();
+                    _suspended.Add(new(config.Address, listener));
+                }
             }
+
+            BindAfter([]);
         }
     }
 
@@ -83,7 +109,8 @@ internal sealed class ListenerSet(ProxyRuntime runtime) : IAsyncDisposable
                 [.. _wanted.Where(pair => IsClosed(pair.Config))
                     .Select(pair => _open.GetValueOrDefault(pair.Config.Address)).OfType<Listener>()];
             Array.ForEach(draining, static listener => listener.Drain());
-            return Task.WhenAll(draining.Select(static listener => listener.Drained));
+            IEnumerable<Listener> all = draining.Concat(_suspended.Select(static pair => pair.Value));
+            return Task.WhenAll(all.Select(static listener => listener.Drained));
         }
     }
 
@@ -97,7 +124,21 @@ internal sealed class ListenerSet(ProxyRuntime runtime) : IAsyncDisposable
         }
     }
 
-    private bool IsClosed(ListenerConfig config) => _allClosed || (_inboundClosed && config.IsInbound);
+    private bool IsClosed(ListenerConfig config) => _allClosed || ((_inboundClosed || _isSuspended) && config.IsInbound);
+
+    /// <summary>A new listener may need the port of one that closes.</summary>
+    private void BindAfter(IEnumerable<Task> unbinding)
+    {
+        var unbound = Task.WhenAll(unbinding.Concat(_suspended.Select(static pair => pair.Value.Unbound)));
+        if (unbound.IsCompleted)
+        {
+            BindMissing();
+        }
+        else
+        {
+            _closing.Add(BindAfterAsync(unbound));
+        }
+    }
 
     private async Task BindAfterAsync(Task unbound)
     {
@@ -111,19 +152,38 @@ internal sealed class ListenerSet(ProxyRuntime runtime) : IAsyncDisposable
         {
             _retry?.Dispose();
             _retry = null;
-            string? error = null;
+            Dictionary<EndPoint, string> errors = [];
             foreach ((ListenerConfig config, ListenerHandler handler) in _wanted)
             {
                 if (!IsClosed(config) && !_open.ContainsKey(config.Address) && Bind(config, handler) is { } failure)
                 {
                     // The services of a pod share a central metrics address, and one listener serves them all.
-                    error ??= config is MetricsListenerConfig ? null : failure;
+                    if (config is not MetricsListenerConfig)
+                    {
+                        errors[config.Address] = failure;
+                    }
+
                     _retry ??= runtime.Time.CreateTimer(_ => BindMissing(), state: null, _bindInterval, Timeout.InfiniteTimeSpan);
                 }
             }
 
-            Error = error;
+            Report(errors);
         }
+    }
+
+    private void Report(Dictionary<EndPoint, string> errors)
+    {
+        foreach (EndPoint address in _errors.Keys.Except(errors.Keys))
+        {
+            jobs.Remove(JobKinds.Listener, address.ToString()!);
+        }
+
+        foreach ((EndPoint address, string error) in errors)
+        {
+            jobs.Job(JobKinds.Listener, address.ToString()!).Failed(error);
+        }
+
+        _errors = errors;
     }
 
     private string? Bind(ListenerConfig config, ListenerHandler handler)

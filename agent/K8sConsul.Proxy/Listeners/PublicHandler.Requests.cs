@@ -23,6 +23,7 @@ internal sealed partial class PublicHandler
 
         // 1. Observe, first, so that refused requests are counted and logged too.
         exchange.Observe(service, caller.Metrics);
+        exchange.Calls = caller.Calls;
 
         // 2. Check the size, before the proxy adds headers, so that the limit applies to what the caller sent.
         // 3. Normalize, before any rule reads the request. This also drops a forged identity.

@@ -2,6 +2,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Text;
 using K8sConsul.Mesh;
+using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Identity;
@@ -81,7 +82,13 @@ internal sealed partial class PublicHandler(PublicListenerConfig config, IInboun
             admitting = Current(connection) is { } current && current.Admit(connection, caller) ? current : null;
         }
 
-        return admitting?.ServeAsync(connection, caller) ?? GreetAsync(connection, caller, Greeting.Denied);
+        if (admitting is not null)
+        {
+            return admitting.ServeAsync(connection, caller);
+        }
+
+        caller.Calls?.Count(CallOutcome.Denied);
+        return GreetAsync(connection, caller, Greeting.Denied);
     }
 
     private bool IsOverLimit(Connection connection)
@@ -126,6 +133,7 @@ internal sealed partial class PublicHandler(PublicListenerConfig config, IInboun
 
             string hash = Convert.ToHexStringLower(tls.RemoteCertificate!.GetCertHash(HashAlgorithmName.SHA256));
             TrustedPeer? importer = config.Importers.OfTrustDomain(peer.TrustDomain);
+            service.Calls.Handshakes.Succeeded();
             return new Caller(
                 peer.Name,
                 Encoding.UTF8.GetBytes($"By={Quote(credentials.Uri)};Hash={hash};URI={Quote(peer.ToString())}"),
@@ -134,6 +142,7 @@ internal sealed partial class PublicHandler(PublicListenerConfig config, IInboun
             {
                 Peer = importer,
                 TargetPort = targetPort,
+                Calls = service.Calls.Inbound(CallCounters.NameOf(peer.Name, importer?.Name), _name),
             };
         }
         catch (AuthenticationException failure)
@@ -167,12 +176,14 @@ internal sealed partial class PublicHandler(PublicListenerConfig config, IInboun
         {
             await target.ConnectAsync(connection, async callee =>
             {
+                caller.Calls?.Count(CallOutcome.Succeeded);
                 await GreetAsync(connection, caller, Greeting.Opaque);
                 await service.RelayAsync(connection, callee, caller.Metrics);
             });
         }
         catch (ConnectException failure)
         {
+            caller.Calls?.CountError(failure);
             caller.Metrics.ConnectFailures.Inc();
             _runtime.Failures.Report(caller.Metrics, failure.Error, failure.Message);
             await GreetAsync(connection, caller, Greeting.Unavailable);

@@ -1,3 +1,4 @@
+using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Http;
 using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Transport;
@@ -165,6 +166,11 @@ internal sealed class MemoryGuard(IProcessMemory memory, IDiagnostics diagnostic
         if (chosen.Count > 0 && _logLimiter.TryTake(LogLinesPerSecond, LogBurst))
         {
             diagnostics.Logger.ConnectionsShed(chosen.Count, chosen[0].Remote, used / Mebibyte, memory.LimitBytes / Mebibyte);
+        }
+
+        if (chosen.Count > 0)
+        {
+            diagnostics.Jobs.Job(JobKinds.Inbound, "memory").Failed("connections were closed for lack of memory");
         }
 
         diagnostics.Metrics.ShedConnections.Inc(chosen.Count);

@@ -14,6 +14,8 @@ internal sealed record Caller(string Service, byte[] ClientCertHeader, SslApplic
     /// <summary>The peered cluster that it belongs to; null for this cluster.</summary>
     public TrustedPeer? Peer { get; init; }
 
+    public CallCounter? Calls { get; init; }
+
     /// <summary>For logs and metrics.</summary>
     public string Name => NameOf(Service, Peer?.Name);
 

@@ -186,7 +186,7 @@ internal static class MeshTls
         Greeting greeting = GreetingOf(received);
         return greeting is Greeting.Opaque or Greeting.Http or Greeting.Denied || (greeting, offer) is (Greeting.Tunnel, Offer.Tunnel)
             ? greeting
-            : throw new IOException("the proxy cannot reach its application");
+            : throw new ConnectException("the proxy cannot reach its application") { BlamesApplication = true };
     }
 
     private static SslServerAuthenticationOptions ServerOptions(

@@ -1,3 +1,4 @@
+using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Http;
 using K8sConsul.Proxy.Messages;
 
@@ -101,9 +102,11 @@ internal sealed partial class Attempt
             string details = response.Headers.Text(LocalReply.ProxyStatusHeader) is { } status
                 ? $": {LocalReply.DetailsOf(status)}"
                 : string.Empty;
-            return Unprocessed(exchange, LocalReply.Unreachable.Because("the proxy cannot reach its application" + details));
+            string cause = "the proxy cannot reach its application" + details;
+            return Unprocessed(exchange, LocalReply.Unreachable with { Cause = cause, CountsAs = CallOutcome.ApplicationError });
         }
 
+        exchange.IsDeniedByCallee = callee.IsOwnProxy && LocalReply.IsDenial(response);
         bool wasReset = response.Headers.Remove(LocalReply.ResetHeader) && callee.TakesExtensions;
         if (retry.Count > 0 && exchange.Body.CanReplay && !_caller.IsHalfClosed && (retry.On(response) || (wasReset && retry.OnReset)))
         {
@@ -192,7 +195,11 @@ internal sealed partial class Attempt
 
     private Outcome WithoutResponse(StreamFault fault) => fault.Kind == FaultKind.Refused
         ? new Outcome(OutcomeKind.Refused, LocalReply.Unreachable.Because(fault.Cause), BlamesCallee: null)
-        : Blame(OutcomeKind.Reset, ReplyTo(fault, LocalReply.Reset));
+        : Blame(OutcomeKind.Reset, ReplyTo(fault, LocalReply.Reset with { CountsAs = ResponsibleFor(fault) }));
+
+    /// <summary>Our proxies end only the stream when their application fails. If the connection is lost, the mesh has failed.</summary>
+    private CallOutcome? ResponsibleFor(StreamFault fault) =>
+        !callee.IsOwnProxy || fault.Kind == FaultKind.Reset ? CallOutcome.ApplicationError : null;
 
     /// <summary>An application that was told of a half-close may close its connection, as nginx and Kestrel do.</summary>
     private Outcome Blame(OutcomeKind kind, LocalReply reply) =>

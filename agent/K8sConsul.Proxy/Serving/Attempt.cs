@@ -49,7 +49,7 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
             }
             catch (ConnectException failure)
             {
-                Outcome failed = Unprocessed(exchange, LocalReply.Unreachable with { Error = failure.Error, Cause = failure.Message });
+                Outcome failed = Unprocessed(exchange, LocalReply.Of(failure));
                 return failure.BlamesPeer ? failed : failed with { BlamesCallee = null };
             }
             catch (InterruptedException interrupted)

@@ -47,6 +47,7 @@ internal static class ConnectionReports
         this ServiceContext service, Connection connection, TrafficMetrics traffic, string reason, ProxyError error)
     {
         ProxyRuntime runtime = service.Runtime;
+        service.Calls.CountRefusal(error, reason);
         if (runtime.Failures.Count(traffic, error.ToCode()))
         {
             runtime.Logger.Refused(service.Config.Service, connection.Remote, reason);

@@ -1,8 +1,10 @@
 using System.Diagnostics;
 using System.Net;
+using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Messages;
 using K8sConsul.Proxy.Telemetry;
+using K8sConsul.Proxy.Transport;
 
 namespace K8sConsul.Proxy.Serving;
 
@@ -18,6 +20,12 @@ internal sealed partial class Exchange
     private LocalReply? _reply;
 
     public TrafficMetrics? Metrics { get; set; }
+
+    /// <summary>Null unless the request belongs in the proxy's report.</summary>
+    public CallCounter? Calls { get; set; }
+
+    /// <inheritdoc cref="LocalReply.IsDenial"/>
+    public bool IsDeniedByCallee { get; set; }
 
     /// <summary>The callee of the last attempt.</summary>
     public EndPoint? Peer { get; set; }
@@ -62,9 +70,14 @@ internal sealed partial class Exchange
     {
         if (reply.Status != LocalReply.CallerGone.Status && reply.Status != LocalReply.Denied.Status && reply.Status >= 400)
         {
-            string cause = reply.Cause ?? reply.Text;
-            runtime.Failures.Report(Metrics!, reply.Label, Peer is null ? cause : $"{cause} (last tried: {Peer})");
+            runtime.Failures.Report(Metrics!, reply.Label, DetailsOf(reply));
         }
+    }
+
+    private string DetailsOf(LocalReply reply)
+    {
+        string cause = reply.Cause ?? reply.Text;
+        return Peer is null ? cause : $"{cause} (last tried: {Peer})";
     }
 
     private void Record()
@@ -80,6 +93,11 @@ internal sealed partial class Exchange
         int? grpcStatus = request.IsGrpc ? GrpcStatus ?? _reply?.GrpcStatus : null;
         TimeSpan duration = runtime.Time.GetElapsedTime(_started);
         Metrics!.CountRequest(status, grpcStatus, duration);
+        if (Calls is { } calls && !IsCopy)
+        {
+            CountCall(calls, status, grpcStatus, duration);
+        }
+
         _span?.SetTag("http.request.method", request.Method)
             .SetTag("url.path", View.Path.ToString())
             .SetTag("http.response.status_code", status)
@@ -99,6 +117,26 @@ internal sealed partial class Exchange
                 Received = Body.BytesReceived,
                 Sent = BytesSent,
             });
+        }
+    }
+
+    private void CountCall(CallCounter calls, int status, int? grpcStatus, TimeSpan duration)
+    {
+        if (_reply is { } reply && reply.Status == status)
+        {
+            calls.CountError(reply.Error, DetailsOf(reply), reply.CountsAs, duration);
+        }
+        else if (Response is null)
+        {
+            calls.CountError(ProxyError.InternalError, "an internal error; see the proxy's log", known: null, duration);
+        }
+        else if (IsDeniedByCallee)
+        {
+            calls.Count(CallOutcome.Denied, duration);
+        }
+        else
+        {
+            calls.Count(Outcomes.IsFailure(status, grpcStatus) ? CallOutcome.ApplicationError : CallOutcome.Succeeded, duration);
         }
     }
 

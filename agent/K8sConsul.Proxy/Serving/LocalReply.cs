@@ -1,4 +1,5 @@
 using System.Text;
+using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Http;
 using K8sConsul.Proxy.Messages;
 using K8sConsul.Proxy.Telemetry;
@@ -40,7 +41,11 @@ internal sealed record LocalReply(int Status, int GrpcStatus, string Text, Proxy
     public static readonly LocalReply Misdirected =
         new(421, 14, "misdirected request", ProxyError.DestinationNotFound, ResponseFlag.NoRoute);
     public static readonly LocalReply RateLimited =
-        new(429, 8, "too many requests", ProxyError.RequestError, ResponseFlag.RateLimited) { CauseCode = "rate_limited" };
+        new(429, 8, "too many requests", ProxyError.RequestError, ResponseFlag.RateLimited)
+        {
+            CauseCode = "rate_limited",
+            CountsAs = CallOutcome.Denied,
+        };
     public static readonly LocalReply HeadersTooLarge =
         new(431, 8, "request headers too large", ProxyError.RequestError, ResponseFlag.CallerProtocolError);
     public static readonly LocalReply CallerGone =
@@ -75,6 +80,9 @@ internal sealed record LocalReply(int Status, int GrpcStatus, string Text, Proxy
     /// <summary>The cause in metrics and in the log.</summary>
     public string Label => CauseCode ?? Error.ToCode();
 
+    /// <summary>Who is responsible, if that does not follow from <see cref="Error"/>.</summary>
+    public CallOutcome? CountsAs { get; init; }
+
     public string? Location { get; init; }
 
     /// <summary>A header that belongs to the status, such as <c>Retry-After</c>.</summary>
@@ -90,7 +98,21 @@ internal sealed record LocalReply(int Status, int GrpcStatus, string Text, Proxy
     public static LocalReply Invalid(int status, string cause) =>
         (status == HeadersTooLarge.Status ? HeadersTooLarge : BadRequest) with { Status = status, Cause = cause };
 
+    public static LocalReply Of(ConnectException failure) => Unreachable with
+    {
+        Error = failure.Error,
+        Cause = failure.Message,
+        CountsAs = failure.BlamesApplication ? CallOutcome.ApplicationError : null,
+    };
+
     public LocalReply Because(string cause) => this with { Cause = cause };
+
+    /// <summary>Whether a response from one of our proxies is its refusal by an intention, a JWT or a rate limit.</summary>
+    public static bool IsDenial(MessageHead response)
+    {
+        bool refuses = response.Status is 401 or 403 or 429 || (!response.HasBody && GrpcFields.StatusOf(response.Headers) is 7 or 8 or 16);
+        return refuses && response.Headers.Text(ProxyStatusHeader) is not null;
+    }
 
     /// <summary>The details in a value that <see cref="ProxyStatus"/> has written, as plain text.</summary>
     public static string DetailsOf(string proxyStatus)

@@ -1,6 +1,7 @@
 using System.Text;
 using K8sConsul.Logging;
 using K8sConsul.Mesh;
+using K8sConsul.Outcomes;
 using K8sConsul.Posix;
 
 namespace K8sConsul.Proxy.Telemetry;
@@ -14,6 +15,7 @@ internal sealed class AccessLog : IAsyncDisposable
     private const int BatchCharactersMax = 32 * 1024;
 
     private readonly IDiagnostics _diagnostics;
+    private readonly Job _writes;
     private readonly Stream _output;
     private readonly Stream _errorOutput;
     private readonly LogQueue<(AccessLogsConfig Sink, string Text)> _lines;
@@ -24,6 +26,7 @@ internal sealed class AccessLog : IAsyncDisposable
     public AccessLog(IDiagnostics diagnostics, Stream output, Stream errorOutput)
     {
         _diagnostics = diagnostics;
+        _writes = diagnostics.Jobs.Job(JobKinds.AccessLog);
         _output = output;
         _errorOutput = errorOutput;
         _lines = new LogQueue<(AccessLogsConfig Sink, string Text)>(BatchCharactersMax, WriteBatch);
@@ -35,6 +38,7 @@ internal sealed class AccessLog : IAsyncDisposable
         if (_lines.Add((config.Settings, text), text.Length) is > 0 and int dropped)
         {
             _diagnostics.Metrics.DroppedAccessLogs.Inc(dropped);
+            _writes.Failed("the output is too slow");
         }
     }
 
@@ -52,11 +56,13 @@ internal sealed class AccessLog : IAsyncDisposable
             try
             {
                 Append(lines.Key, Encoding.UTF8.GetBytes(string.Concat(lines)));
+                _writes.Succeeded();
                 _isFailing = false;
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
             {
                 _diagnostics.Metrics.DroppedAccessLogs.Inc(lines.Count());
+                _writes.Failed(failure.Message);
                 if (!_isFailing)
                 {
                     _diagnostics.Logger.AccessLogFailed(failure.Message);

@@ -1,3 +1,4 @@
+using K8sConsul.Outcomes;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Proxy.Telemetry;
@@ -10,6 +11,9 @@ internal interface IDiagnostics
     TimeProvider Time { get; }
 
     ProxyMetrics Metrics { get; }
+
+    /// <summary>The jobs that belong to no single service. They are in the report of each.</summary>
+    JobBoard Jobs { get; }
 
     /// <summary>Counts and logs an exception that no input explains.</summary>
     void ReportBug(Exception failure);

@@ -21,9 +21,13 @@ internal sealed class ConnectException : IOException
             AuthenticationException => ProxyError.TlsProtocolError,
             _ => ProxyError.DestinationUnavailable,
         };
+        BlamesApplication = cause is ConnectException { BlamesApplication: true };
     }
 
     public ProxyError Error { get; }
+
+    /// <summary>The callee's proxy was reached, and has said that it cannot deliver the connection.</summary>
+    public bool BlamesApplication { get; init; }
 
     /// <summary>The attempt waited in vain, for the peer or for the resolution of its link address.</summary>
     public bool TimedOut => Error == ProxyError.ConnectionTimeout;

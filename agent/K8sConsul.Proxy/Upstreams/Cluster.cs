@@ -1,4 +1,6 @@
 using System.Threading.RateLimiting;
+using K8sConsul.Mesh;
+using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Telemetry;
@@ -29,6 +31,13 @@ internal sealed class Cluster(ClusterConfig config, ServiceContext service)
     public LoadBalancer<Instance> Balancer { get; } = new(config.Outliers, service.Runtime.Time, service.Runtime.Random);
 
     public TrafficMetrics Metrics { get; } = service.Runtime.Metrics.Outbound(service.Config.Service, config.Label ?? config.Query.Name);
+
+    /// <summary>Whether the instances are applications. A mesh gateway adds no TLS either, but it relays to proxies.</summary>
+    public bool CallsApplications => config.Outside is not null && service.Config.Kind != ServiceKinds.MeshGateway;
+
+    /// <summary>For the connections that reach this cluster without a route.</summary>
+    public CallCounter Calls => field ??= service.Calls.Outbound(
+        config.Query.Name, new TrafficKey(Destination: service.NameOf(config.Query), Subset: config.Subset), CallsApplications);
 
     public ConcurrencyLimiter? Limiter { get; } =
         config.ActiveMax is { } limit ? new(new ConcurrencyLimiterOptions { PermitLimit = limit, QueueLimit = config.PendingMax }) : null;

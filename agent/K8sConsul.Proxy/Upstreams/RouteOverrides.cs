@@ -11,6 +11,9 @@ internal sealed record RouteOverrides
     /// <summary>For a request without an idle timeout. Otherwise clients that stall could take all connections of a port.</summary>
     public static readonly TimeSpan DefaultIdleTimeout = TimeSpan.FromMinutes(5);
 
+    /// <summary>The name of the gateway's route, for reports.</summary>
+    public string? Route { get; init; }
+
     public RequestTimeouts Timeouts { get; init; }
 
     public RetryPolicy? Retry { get; init; }

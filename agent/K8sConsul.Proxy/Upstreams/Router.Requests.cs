@@ -25,7 +25,9 @@ internal sealed partial class Router
         Cluster[] targets = Resolve(split);
 
         // 3. Observe, as soon as the destination is known, so that every later refusal is counted and logged under it.
-        exchange.Observe(service, targets is [var first, ..] ? first.Metrics : TrafficTo(upstream.Name));
+        Cluster? first = targets.Length > 0 ? targets[0] : null;
+        exchange.Observe(service, first?.Metrics ?? TrafficTo(upstream.Name));
+        exchange.Calls = _counters.Of(upstream, overrides?.Route ?? route.Name, split, first);
 
         // 4. Rewrite, after matching and before the attempts, so that each attempt sends the same request.
         if ((refusal ?? RequestRules.Rewrite(exchange, route, split)) is { } invalid)
@@ -53,10 +55,15 @@ internal sealed partial class Router
             }
 
             // 7. Try instances until one responds or nothing allows another attempt.
-            (bool hadInstance, LocalReply? reply) = await SendAsync(exchange, overrides?.Retry ?? route.Retry, picker, overrides);
-            if (!hadInstance)
+            (Cluster? last, LocalReply? reply) = await SendAsync(exchange, overrides?.Retry ?? route.Retry, picker, overrides);
+            if (last is null)
             {
                 return NoInstance(split);
+            }
+
+            if (last != first)
+            {
+                exchange.Calls = _counters.Of(upstream, overrides?.Route ?? route.Name, split, last);
             }
 
             return reply?.Error == ProxyError.RequestDenied ? overrides?.Denial ?? reply : reply;
@@ -95,8 +102,9 @@ internal sealed partial class Router
             _ => overrides?.VersionFor(request) ?? (request.Version == MessageVersion.Http2 ? VersionChoice.Http2 : VersionChoice.Http1),
         };
 
+    /// <returns>The target of the last attempt, which is null if no instance was left for it.</returns>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<(bool HadInstance, LocalReply? Reply)> SendAsync(
+    private async ValueTask<(Cluster? Last, LocalReply? Reply)> SendAsync(
         Exchange exchange, RetryPolicy retry, InstancePicker picker, RouteOverrides? overrides)
     {
         Pick? next = await NextAsync(exchange, picker, startOver: false);
@@ -119,7 +127,7 @@ internal sealed partial class Router
             bool isRepeatable = isUnprocessed || outcome.Kind == OutcomeKind.Discarded || (isUnanswered && allowed.OnReset);
             if (!isRepeatable || !exchange.Body.CanReplay)
             {
-                return (true, outcome.Reply);
+                return (cluster, outcome.Reply);
             }
 
             // No application has seen an unprocessed request, so it goes to the other instances without using up a retry.
@@ -128,7 +136,7 @@ internal sealed partial class Router
             {
                 if (isUnprocessed && !allowed.OnConnectFailure)
                 {
-                    return (true, outcome.Reply);
+                    return (cluster, outcome.Reply);
                 }
 
                 await PauseAsync(exchange, RetryPolicy.Backoff(retries++, _runtime.Random));
@@ -138,7 +146,7 @@ internal sealed partial class Router
             cluster.Metrics.Retries.Inc();
         }
 
-        return (false, null);
+        return (null, null);
     }
 
     private Task<bool> PauseAsync(Exchange exchange, TimeSpan pause) => exchange.WaitAsync(async cancellationToken =>
@@ -148,6 +156,6 @@ internal sealed partial class Router
     });
 
     private LocalReply NoInstance(Split split) => service.WhyNoInstance(split) is { } reason
-        ? LocalReply.NoInstance with { Cause = reason.Text, CauseCode = reason.Code }
+        ? LocalReply.NoInstance with { Cause = reason.Text, CauseCode = reason.Code, CountsAs = reason.Outcome }
         : LocalReply.NoInstance;
 }

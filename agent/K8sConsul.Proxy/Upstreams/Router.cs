@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using K8sConsul.Mesh;
+using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Security;
@@ -15,6 +16,7 @@ internal sealed partial class Router(ServiceContext service, IReadOnlyDictionary
 {
     private readonly ProxyRuntime _runtime = service.Runtime;
     private readonly ConcurrentDictionary<Split, Cluster[]> _resolved = new(ReferenceEqualityComparer.Instance);
+    private readonly RouteCounters _counters = new(service);
 
     public Task ServeAsync(Connection connection, RouteTable upstream)
     {
@@ -40,13 +42,14 @@ internal sealed partial class Router(ServiceContext service, IReadOnlyDictionary
                 cluster.Metrics.ConnectFailures.Inc();
                 if (instance == claims[^1].Instance)
                 {
+                    cluster.Calls.CountError(failure);
                     _runtime.Failures.Report(cluster.Metrics, failure.Error, failure.Message);
                 }
 
                 continue;
             }
 
-            await RelayAsync(connection, cluster, callee);
+            await RelayAsync(connection, cluster, cluster.Calls, callee);
             break;
         }
 
@@ -147,16 +150,21 @@ internal sealed partial class Router(ServiceContext service, IReadOnlyDictionary
     {
         Split split = upstream.Routes[^1].Choose(_runtime.Random);
         ulong? hash = RequestHash.Of(split.LoadBalancer, connection.Remote, request: null);
-        using var picker = new InstancePicker(Resolve(split), split.LoadBalancer, hash);
+        Cluster[] targets = Resolve(split);
+        CallCounter calls = _counters.Of(upstream, string.Empty, split, targets.FirstOrDefault());
+        using var picker = new InstancePicker(targets, split.LoadBalancer, hash);
         if (!await picker.AdmitAsync(connection.Aborted))
         {
-            _runtime.Failures.Report(TrafficTo(upstream.Name), ProxyError.ConnectionLimitReached, "max_connections is reached");
+            const string Reason = "max_connections is reached";
+            calls.CountError(ProxyError.ConnectionLimitReached, Reason);
+            _runtime.Failures.Report(TrafficTo(upstream.Name), ProxyError.ConnectionLimitReached, Reason);
             return;
         }
 
         ConnectException? lastFailure = null;
         while (await picker.NextAsync(startOver: false, connection.Aborted) is var (cluster, instance))
         {
+            calls = _counters.Of(upstream, string.Empty, split, cluster);
             (Link, Greeting) callee;
             try
             {
@@ -171,21 +179,22 @@ internal sealed partial class Router(ServiceContext service, IReadOnlyDictionary
             }
 
             cluster.Report(instance, failed: false);
-            await RelayAsync(connection, cluster, callee);
+            await RelayAsync(connection, cluster, calls, callee);
             return;
         }
 
-        LocalReply none = NoInstance(split);
-        _runtime.Failures.Report(
-            TrafficTo(upstream.Name), lastFailure?.Error.ToCode() ?? none.Label, lastFailure?.Message ?? none.Cause ?? none.Text);
+        LocalReply error = lastFailure is null ? NoInstance(split) : LocalReply.Of(lastFailure);
+        calls.CountError(error.Error, error.Cause ?? error.Text, error.CountsAs);
+        _runtime.Failures.Report(TrafficTo(upstream.Name), error.Label, error.Cause ?? error.Text);
     }
 
     private Task<(Link, Greeting)> ConnectAsync(Connection connection, Cluster cluster, InstanceAddress instance) =>
         InstanceDialer.ConnectAsync(instance, cluster.Config, Offer.Opaque, service, connection.Aborted);
 
-    private async Task RelayAsync(Connection connection, Cluster cluster, (Link Link, Greeting Greeting) callee)
+    private async Task RelayAsync(Connection connection, Cluster cluster, CallCounter calls, (Link Link, Greeting Greeting) callee)
     {
         using Link link = callee.Link;
+        calls.Count(callee.Greeting == Greeting.Denied ? CallOutcome.Denied : CallOutcome.Succeeded);
         if (callee.Greeting == Greeting.Denied)
         {
             _runtime.Failures.Report(

@@ -139,7 +139,10 @@ internal sealed class TunnelPool(InstanceAddress address, ClusterConfig cluster,
         }
 
         stream.Dispose();
-        throw new ConnectException($"connect to {address.EndPoint}: the proxy cannot reach its application, or is at its limit");
+        throw new ConnectException($"connect to {address.EndPoint}: the proxy cannot reach its application, or is at its limit")
+        {
+            BlamesApplication = true,
+        };
     }
 
     private Exception Failure(Deadline deadline, CancellationToken cancellationToken) => cancellationToken.IsCancellationRequested

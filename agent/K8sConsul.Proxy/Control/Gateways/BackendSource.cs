@@ -25,6 +25,8 @@ internal sealed class BackendSource(string service) : ProxySource
     /// <summary>The feed of a gateway that has not heard from an agent.</summary>
     public ProxyFeed EmptyFeed { get; } = new() { Service = new FeedService { Kind = ServiceKinds.ApiGateway, Service = service } };
 
+    internal override bool IsCheckedByAgent => false;
+
     public static GatewayBackend[] BackendsOf(GatewayModel model) =>
         [.. model.Backends.Where(static backend => backend.Kind is GatewayBackend.Mesh or GatewayBackend.Catalog)];
 

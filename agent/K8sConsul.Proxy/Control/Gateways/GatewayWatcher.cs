@@ -1,3 +1,5 @@
+using K8sConsul.Outcomes;
+using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Transport;
 using K8sConsul.Timing;
@@ -18,15 +20,18 @@ internal sealed class GatewayWatcher : IProxyWatcher
     private volatile AgentInput? _fromAgent;
     private volatile string? _notReady = "waiting for the ConfigMap";
 
-    public GatewayWatcher(ConfigMapGateway gateway, AgentSession session, Action<ProxySnapshot> publish)
+    public GatewayWatcher(ConfigMapGateway gateway, AgentSession session, JobBoard jobs, Action<ProxySnapshot> publish)
     {
         _gateway = gateway;
         _runtime = session.Runtime;
         _publish = publish;
         _reader = new ModelReader(gateway, _runtime, Take);
         _backends = new BackendSource(gateway.Service);
-        _agent = new ServiceWatcher(_backends, session, waits: true, Take);
+        _agent = new ServiceWatcher(_backends, session, jobs, waits: true, Take);
+        jobs.Probe(JobKinds.ProxyConfig, () => KubernetesError, "Kubernetes");
     }
+
+    public ProxyConfig? Config => _agent.Config;
 
     public string? Error => _agent.Error;
 

@@ -28,13 +28,13 @@ internal sealed partial class ApiHandler
         // 3. Apply the limits, before the token, because verifying one is expensive.
         if ((LimitRate(exchange, rule, policy) ?? LimitSize(exchange, rule, policy)) is { } excess)
         {
-            return await Reply(exchange, excess);
+            return await Refuse(exchange, rule, excess);
         }
 
         // 4. Verify the token.
         if (policy.Jwt is { } required && await JwtStep.CheckAsync(exchange, Service.Jwt, required) is { } refusal)
         {
-            return await RefuseToken(exchange, refusal.Because($"route {rule.Route}: {refusal.Cause ?? refusal.Text}"));
+            return await RefuseToken(exchange, rule, refusal.Because($"route {rule.Route}: {refusal.Cause ?? refusal.Text}"));
         }
 
         // 5. Copy the request, last, so that mirrors get only what a backend would.
@@ -50,18 +50,18 @@ internal sealed partial class ApiHandler
     {
         string cause = $"route {rule.Route} does not allow the address {exchange.ClientAddress?.ToString() ?? "of an unknown client"}";
         Service.Runtime.Failures.Report(TrafficOf(exchange.Connection), "address_not_allowed", cause);
-        return Reply(exchange, LocalReply.Denied.Because(cause));
+        return Refuse(exchange, rule, LocalReply.Denied.Because(cause));
     }
 
     /// <summary>The exchange reports every refusal but a denial.</summary>
-    private ValueTask<LocalReply?> RefuseToken(Exchange exchange, LocalReply refusal)
+    private ValueTask<LocalReply?> RefuseToken(Exchange exchange, ApiRule rule, LocalReply refusal)
     {
         if (refusal.Status == LocalReply.Denied.Status)
         {
             Service.Runtime.Failures.Report(TrafficOf(exchange.Connection), "jwt_claim_missing", refusal.Cause!);
         }
 
-        return Reply(exchange, refusal);
+        return Refuse(exchange, rule, refusal);
     }
 
     /// <summary>The client's own limit comes first, so that what it sends in excess takes nothing from the others.</summary>
@@ -69,12 +69,14 @@ internal sealed partial class ApiHandler
     {
         if (policy.ClientRate is { } own && !Service.Rates.TryTake(own, exchange.Client))
         {
-            return Refuse(own, $"route {rule.Route}: the client {exchange.ClientAddress} exceeds its ClientRate");
+            return Limited(own, $"route {rule.Route}: the client {exchange.ClientAddress} exceeds its ClientRate");
         }
 
-        return policy.Rate is { } shared && !Service.Rates.TryTake(shared) ? Refuse(shared, $"route {rule.Route} exceeds its Rate") : null;
+        return policy.Rate is { } shared && !Service.Rates.TryTake(shared)
+            ? Limited(shared, $"route {rule.Route} exceeds its Rate")
+            : null;
 
-        static LocalReply Refuse(RateLimit limit, string cause) => LocalReply.RateLimited with
+        static LocalReply Limited(RateLimit limit, string cause) => LocalReply.RateLimited with
         {
             Cause = cause,
             Header = ("Retry-After", limit.RefillSeconds.ToString(CultureInfo.InvariantCulture)),

@@ -1,12 +1,17 @@
+using System.Collections.Concurrent;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Messages;
 using K8sConsul.Proxy.Serving;
+using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Upstreams;
 
 namespace K8sConsul.Proxy.Gateways.Api;
 
 internal sealed partial class ApiHandler
 {
+    /// <summary>By the name of the route.</summary>
+    private readonly ConcurrentDictionary<string, CallCounter> _refusals = new(StringComparer.Ordinal);
+
     /// <summary>The steps of a request before those of <see cref="Router.ForwardAsync"/>, in their order.</summary>
     public override ValueTask<LocalReply?> HandleAsync(Exchange exchange)
     {
@@ -58,7 +63,7 @@ internal sealed partial class ApiHandler
         ApiTarget target = rule.Choose(Service.Runtime.Random);
         if (target.Error is { } error)
         {
-            return Reply(exchange, LocalReply.InvalidRoute.Because($"route {rule.Route}: {error}"));
+            return Refuse(exchange, rule, LocalReply.InvalidRoute.Because($"route {rule.Route}: {error}"));
         }
 
         exchange.ResponseHeaders = target.ResponseHeaders;
@@ -103,6 +108,12 @@ internal sealed partial class ApiHandler
     }
 
     private RouteTable UpstreamOf(ApiTarget target) => target.Upstreams is [var only] ? only : Router.Choose(target.Upstreams, key: null);
+
+    private ValueTask<LocalReply?> Refuse(Exchange exchange, ApiRule rule, LocalReply reply)
+    {
+        exchange.Calls = _refusals.GetOrAdd(rule.Route, static (route, calls) => calls.WithoutBackend(route), Service.Calls);
+        return Reply(exchange, reply);
+    }
 
     private ValueTask<LocalReply?> Reply(Exchange exchange, LocalReply reply)
     {

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Authentication;
+using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Security;
@@ -192,6 +193,7 @@ internal sealed class MeshGatewayHandler(
             {
                 // What happens later says nothing about another gateway: it also closes when one service has no instance.
                 cluster.Report(instance, failed: false);
+                cluster.Calls.Count(CallOutcome.Succeeded);
                 Watch(link, connection, target.IsRemote ? config.RemoteKeepAlive : null);
                 await service.RelayAsync(connection, link, cluster.Metrics);
                 return;
@@ -199,7 +201,9 @@ internal sealed class MeshGatewayHandler(
         }
 
         NoInstanceReason reason = service.WhyNoInstance(new Split(100, [target.Cluster])) ?? NoInstanceReason.NotLoaded;
-        _runtime.Failures.Report(cluster.Metrics, lastFailure?.Error.ToCode() ?? reason.Code, lastFailure?.Message ?? reason.Text);
+        string details = lastFailure?.Message ?? reason.Text;
+        cluster.Calls.CountError(ProxyError.DestinationUnavailable, details, lastFailure is null ? reason.Outcome : CallOutcome.Failed);
+        _runtime.Failures.Report(cluster.Metrics, lastFailure?.Error.ToCode() ?? reason.Code, details);
     }
 
     /// <summary>

@@ -1,0 +1,50 @@
+using K8sConsul.Outcomes;
+using K8sConsul.Proxy.Transport;
+
+namespace K8sConsul.Proxy.Telemetry;
+
+/// <summary>Counts the requests or connections of one row of a proxy's report, and decides who is responsible for an error.</summary>
+/// <param name="job">Fails only for what is the mesh's fault, because only that makes the datacenter degraded.</param>
+/// <param name="callsApplication">The next hop is an application, and not another proxy.</param>
+internal sealed class CallCounter(TrafficCounter traffic, Job job, bool callsApplication)
+{
+    /// <summary>Counts a call that the mesh has done its part of.</summary>
+    /// <param name="duration">Null for a TCP connection.</param>
+    public void Count(CallOutcome outcome, TimeSpan? duration = null)
+    {
+        traffic.Count(outcome, duration);
+        job.Succeeded();
+    }
+
+    /// <summary>Counts a call that the proxy has ended with an error of its own.</summary>
+    /// <param name="known">Who is responsible, if the place of the error knows more than its type says.</param>
+    public void CountError(ProxyError error, string details, CallOutcome? known = null, TimeSpan? duration = null)
+    {
+        CallOutcome? outcome = known ?? OutcomeOf(error, callsApplication);
+        if (outcome == CallOutcome.Failed)
+        {
+            traffic.Count(CallOutcome.Failed, duration);
+            job.Failed(details);
+        }
+        else if (outcome is { } other)
+        {
+            Count(other, duration);
+        }
+    }
+
+    public void CountError(ConnectException failure) =>
+        CountError(failure.Error, failure.Message, failure.BlamesApplication ? CallOutcome.ApplicationError : null);
+
+    /// <summary>An error is the mesh's fault unless it is known to be somebody else's.</summary>
+    /// <returns>Null if the call had no destination, or if its caller was at fault. It then says nothing about any service.</returns>
+    public static CallOutcome? OutcomeOf(ProxyError error, bool callsApplication) => error switch
+    {
+        ProxyError.RequestError or ProxyError.InternalResponse or ProxyError.DestinationNotFound => null,
+        ProxyError.RequestDenied => CallOutcome.Denied,
+        ProxyError.ResponseTimeout or ProxyError.ResponseIncomplete or ProxyError.ResponseHeadersTooLarge or ProxyError.ProtocolError =>
+            CallOutcome.ApplicationError,
+        ProxyError.DestinationUnavailable or ProxyError.ConnectionRefused or ProxyError.ConnectionTimeout or ProxyError.ConnectionTerminated
+            when callsApplication => CallOutcome.ApplicationError,
+        _ => CallOutcome.Failed,
+    };
+}

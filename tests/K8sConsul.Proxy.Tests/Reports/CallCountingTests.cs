@@ -1,0 +1,148 @@
+using System.Net;
+using System.Net.Sockets;
+using K8sConsul.Outcomes;
+using K8sConsul.Proxy.Telemetry;
+using K8sConsul.Proxy.Tests.Support;
+using K8sConsul.Proxy.Transport;
+using Microsoft.AspNetCore.Http;
+
+namespace K8sConsul.Proxy.Tests.Reports;
+
+/// <summary>Each call is counted once at each end, and only the mesh's own faults fail a job.</summary>
+public sealed class CallCountingTests : MeshTest
+{
+    [Fact]
+    public void An_error_of_a_new_type_is_the_mesh_s_fault() =>
+        Assert.Equal(CallOutcome.Failed, CallCounter.OutcomeOf((ProxyError)int.MaxValue, callsApplication: true));
+
+    [Theory]
+    [InlineData("tcp")]
+    [InlineData("http")]
+    public async Task Successes_and_denials_are_counted_at_both_ends(string protocol)
+    {
+        Sidecar db = await AddServiceAsync();
+        Apply(Speaking(protocol));
+        Assert.Equal("200 db GET /", await CallAsync());
+        Apply(Speaking(protocol), DenyWeb);
+        await CallAsync();
+
+        Assert.Equal(["out web>db: 1 0 1 0"], Web.Plane.Traffic());
+        Assert.Equal(["in web>db: 1 0 1 0"], db.Plane.Traffic());
+        Assert.Empty(Web.Plane.Failures().Concat(db.Plane.Failures()));
+    }
+
+    [Theory]
+    [InlineData("tcp", true)]
+    [InlineData("tcp", false)]
+    [InlineData("http", true)]
+    public async Task A_dead_application_is_not_the_mesh_s_fault(string protocol, bool multiplex)
+    {
+        Sidecar db = AddSidecar("db", Ports.Take());
+        Web.UpstreamConfig["multiplex"] = multiplex;
+        Apply(Speaking(protocol));
+        await CallAsync();
+        db.IsHealthy = false;
+        Apply(Speaking(protocol));
+        await CallAsync();
+
+        Assert.Equal(["out web>db: 0 2 0 0"], Web.Plane.Traffic());
+        Assert.Equal(["in web>db: 0 1 0 0"], db.Plane.Traffic());
+        Assert.Empty(Web.Plane.Failures().Concat(db.Plane.Failures()));
+    }
+
+    [Fact]
+    public async Task An_application_that_resets_is_not_the_mesh_s_fault()
+    {
+        Sidecar db = await AddServiceAsync(context =>
+        {
+            context.Abort();
+            return Task.CompletedTask;
+        });
+        Apply(Http);
+
+        Assert.StartsWith("503", await CallAsync());
+
+        Assert.Equal(["out web>db: 0 1 0 0"], Web.Plane.Traffic());
+        Assert.Equal(["in web>db: 0 1 0 0"], db.Plane.Traffic());
+    }
+
+    [Theory]
+    [InlineData("tcp", "dead proxy", "connect to")]
+    [InlineData("http", "dead proxy", "connect to")]
+    [InlineData("tcp", "wrong identity", "connect to")]
+    [InlineData("http", "wrong identity", "connect to")]
+    [InlineData("tcp", "no sidecar", "no instance with a sidecar")]
+    [InlineData("http", "no sidecar", "no instance with a sidecar")]
+    public async Task A_call_that_the_mesh_cannot_deliver_fails_the_upstream_s_job(string protocol, string fault, string error)
+    {
+        Sidecar db = await AddServiceAsync(name: fault == "no sidecar" ? "other" : "db");
+        db.Credentials = fault == "wrong identity" ? TestCa.Shared.Credentials("other") : db.Credentials;
+        Apply(Speaking(protocol));
+        if (fault == "dead proxy")
+        {
+            await db.Plane.DisposeAsync();
+        }
+
+        await CallAsync();
+
+        Assert.Equal(["out web>db: 0 0 0 1"], Web.Plane.Traffic());
+        Assert.Matches($@"^upstream \[db\] .*{error}", Assert.Single(Web.Plane.Failures()));
+    }
+
+    [Fact]
+    public async Task Requests_are_counted_by_route_target_and_subset_with_their_latency()
+    {
+        (await AddServiceAsync()).Filter = "v1 in Service.Tags";
+        (await AddServiceAsync(Failing)).Filter = "v2 in Service.Tags";
+        await AddServiceAsync(name: "backup");
+        Apply(
+            Http,
+            "{'Kind':'service-resolver','Name':'db','DefaultSubset':'v1',"
+                + "'Subsets':{'v1':{'Filter':'v1 in Service.Tags'},'v2':{'Filter':'v2 in Service.Tags'}}}",
+            "{'Kind':'service-resolver','Name':'gone','Failover':{'*':{'Service':'backup'}}}",
+            "{'Kind':'service-router','Name':'db','Routes':[{'Match':{'HTTP':{'PathPrefix':'/new'}},'Destination':{'ServiceSubset':'v2'}},"
+                + "{'Match':{'HTTP':{'PathPrefix':'/old'}},'Destination':{'Service':'gone'}}]}");
+
+        foreach (string path in new[] { "/", "/", "/new", "/old" })
+        {
+            await CallAsync("GET " + path);
+        }
+
+        Assert.Equal(["out web>db 0 v2: 0 1 0 0", "out web>db 1 backup: 1 0 0 0", "out web>db v1: 2 0 0 0"], Web.Plane.Traffic());
+        Assert.Equal(4, Web.Plane.Jobs.Read().Traffic.Sum(static row => row.Latency.Sum()));
+        Assert.Empty(Web.Plane.Failures());
+
+        static Task Failing(HttpContext context)
+        {
+            context.Response.StatusCode = 500;
+            return Task.CompletedTask;
+        }
+    }
+
+    [Fact]
+    public async Task A_stranger_s_handshake_is_only_a_minor_failure()
+    {
+        Sidecar db = await AddServiceAsync();
+        Apply();
+
+        Assert.Equal("closed", await CallAsync(db.Port));
+
+        Assert.Equal((JobKinds.Handshake.Name, true), db.Plane.Jobs.Read().Jobs.Select(static job => (job.Name, job.Minor)).Single());
+    }
+
+    [Fact]
+    public void A_listener_fails_until_its_port_is_free()
+    {
+        using var occupant = new TcpListener(IPAddress.Loopback, Web.UpstreamPort);
+        occupant.Start();
+        Apply();
+        Assert.StartsWith($"listener [127.0.0.1:{Web.UpstreamPort}] listen", Assert.Single(Web.Plane.Failures()));
+
+        occupant.Stop();
+        Time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Empty(Web.Plane.Failures());
+    }
+
+    private static string Speaking(string protocol) => Http.Replace("http", protocol, StringComparison.Ordinal);
+}
