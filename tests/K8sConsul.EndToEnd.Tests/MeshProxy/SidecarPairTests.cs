@@ -76,7 +76,7 @@ public sealed class SidecarPairTests : IAsyncDisposable
         await Eventually.TrueAsync(() => receiver.Spans.Count(span => span.Trace == Trace) >= 2, "both spans have arrived");
         ReceivedSpan outbound = Assert.Single(receiver.Spans, span => span.Parent == Parent);
         ReceivedSpan inbound = Assert.Single(receiver.Spans, span => span.Parent == outbound.Id);
-        Assert.Equal(("outbound db", "inbound db", "consul-proxy"), (outbound.Name, inbound.Name, inbound.Service));
+        Assert.Equal(("outbound db", "inbound db", "db-proxy"), (outbound.Name, inbound.Name, inbound.Service));
         Assert.Contains(Leader, inbound.Text);
         Assert.All(receiver.Spans, span => Assert.DoesNotContain("secret", span.Text));
     }

@@ -11,7 +11,6 @@ using K8sConsul.Mesh;
 using K8sConsul.Posix;
 using K8sConsul.Proxy;
 using K8sConsul.Proxy.Control;
-using K8sConsul.Tracing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Cli.Commands.Proxy;
@@ -122,7 +121,8 @@ internal sealed class ProxyCommand : ClientCommand
             ? options with { Gateway = GatewayFromConfigMap() }
             : options with { Sources = await SourcesAsync(options, signals.Stop) };
         options = WithDaemonSettings(options);
-        using IDisposable? tracing = TraceExport.Start("consul-proxy", Environment.MachineName, ProxyHost.TraceSource);
+        using var tracing = new ProxyTracing();
+        options = options with { Identified = tracing.Identify };
         using var hub = new LogHub(level, _logJson.Value, Terminal.Clock) { FlushTimeout = ProxyHost.LogFlushTimeout };
         var output = new StreamSink(Terminal.Output, _logJson.Value ? string.Empty : "    ");
         hub.Add(output);
