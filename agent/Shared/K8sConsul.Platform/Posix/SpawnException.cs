@@ -1,4 +1,4 @@
 namespace K8sConsul.Posix;
 
-/// <summary>A program could not be started; the message is Go's, such as <c>fork/exec /x: no such file or directory</c>.</summary>
+/// <summary>A program did not start, or exceeded a limit. An example is <c>fork/exec /x: no such file or directory</c>.</summary>
 public sealed class SpawnException(string message) : Exception(message);
