@@ -108,12 +108,12 @@ internal static class DebugConfig
         values["ServerPort"] = config.Ports.Server;
         values["RetryJoinIntervalLAN"] = config.Join.RetryIntervalLan;
         values["RetryJoinIntervalWAN"] = config.Join.RetryIntervalWan;
-        values["RetryJoinLAN"] = config.Join.RetryLan;
+        values["RetryJoinLAN"] = config.Join.RetryLan.Select(JoinEntry.Redacted);
         values["RetryJoinMaxAttemptsLAN"] = config.Join.RetryMaxLan;
         values["RetryJoinMaxAttemptsWAN"] = config.Join.RetryMaxWan;
-        values["RetryJoinWAN"] = config.Join.RetryWan;
-        values["StartJoinAddrsLAN"] = config.Join.StartLan;
-        values["StartJoinAddrsWAN"] = config.Join.StartWan;
+        values["RetryJoinWAN"] = config.Join.RetryWan.Select(JoinEntry.Redacted);
+        values["StartJoinAddrsLAN"] = config.Join.StartLan.Select(JoinEntry.Redacted);
+        values["StartJoinAddrsWAN"] = config.Join.StartWan.Select(JoinEntry.Redacted);
         values["NonVotingServer"] = config.Server.ReadReplica;
     }
 

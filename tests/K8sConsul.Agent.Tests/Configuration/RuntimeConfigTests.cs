@@ -114,8 +114,8 @@ public sealed class RuntimeConfigTests
 
     [Theory]
     [InlineData("telemetry { circonus_api_token = \"x\" }", "telemetry.circonus_api_token")]
-    [InlineData("retry_join = [\"a\", \"provider=aws x=y\"]", "retry_join")]
-    [InlineData("start_join = [\"provider=aws\"]", "start_join")]
+    [InlineData("retry_join = [\"a\", \"provider=gce x=y\"]", "retry_join")]
+    [InlineData("start_join = [\"provider=azure\"]", "start_join")]
     public void A_feature_that_is_not_built_is_refused_by_name(string source, string key)
     {
         ConfigOutcome outcome = Load(source);

@@ -181,10 +181,10 @@ internal sealed partial class RuntimeConfigBuilder
     {
         return new JoinConfig
         {
-            StartLan = _values.Hosts("start_join", _settings.Texts("start_join")),
-            StartWan = _values.Hosts("start_join_wan", _settings.Texts("start_join_wan")),
-            RetryLan = _values.Hosts("retry_join", _settings.Texts("retry_join")),
-            RetryWan = _values.Hosts("retry_join_wan", _settings.Texts("retry_join_wan")),
+            StartLan = _values.JoinEntries("start_join", _settings.Texts("start_join")),
+            StartWan = _values.JoinEntries("start_join_wan", _settings.Texts("start_join_wan")),
+            RetryLan = _values.JoinEntries("retry_join", _settings.Texts("retry_join")),
+            RetryWan = _values.JoinEntries("retry_join_wan", _settings.Texts("retry_join_wan")),
             RetryIntervalLan = Duration("retry_interval"),
             RetryIntervalWan = Duration("retry_interval_wan"),
             RetryMaxLan = Integer(_settings, "retry_max"),

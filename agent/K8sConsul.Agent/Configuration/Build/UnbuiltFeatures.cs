@@ -11,6 +11,7 @@ namespace K8sConsul.Agent.Configuration;
 internal static class UnbuiltFeatures
 {
     private const string ProxyPort = "the gRPC port for proxies";
+    private const string OtherProviders = "other providers than aws and k8s (exec= can query any cloud)";
     private const string OldTls = "TLS before 1.2";
     private const string UiMetrics = "metrics in the web UI";
 
@@ -23,10 +24,10 @@ internal static class UnbuiltFeatures
         new("experiments", "experiments", Asks),
         new("partition", "admin partitions", value => value is not ("" or "default")),
         new("primary_gateways", "mesh gateways", Asks),
-        new("retry_join", "auto-join by other providers than k8s", AsksForOtherProvider),
-        new("retry_join_wan", "auto-join by other providers than k8s", AsksForOtherProvider),
-        new("start_join", "auto-join by other providers than k8s", AsksForOtherProvider),
-        new("start_join_wan", "auto-join by other providers than k8s", AsksForOtherProvider),
+        new("retry_join", OtherProviders, AsksForOtherProvider),
+        new("retry_join_wan", OtherProviders, AsksForOtherProvider),
+        new("start_join", OtherProviders, AsksForOtherProvider),
+        new("start_join_wan", OtherProviders, AsksForOtherProvider),
         new("telemetry.circonus_api_token", "telemetry to Circonus", Asks),
         new("telemetry.circonus_submission_url", "telemetry to Circonus", Asks),
     ];
@@ -123,9 +124,7 @@ internal static class UnbuiltFeatures
     private static bool AsksForOtherProvider(object value)
     {
         return value is List<string> entries
-            && entries.Exists(entry => ProviderArguments.AreIn(entry)
-                && ProviderArguments.Parse(entry, out Dictionary<string, string> arguments) is null
-                && arguments.GetValueOrDefault("provider") != "k8s");
+            && entries.Exists(static entry => JoinEntry.ProviderOf(entry, out _) is not (null or "k8s" or AwsArguments.Provider));
     }
 
     private sealed record Row(string Path, string Missing, Predicate<object> Asks)

@@ -125,19 +125,28 @@ internal sealed class ValueReader(AddressTemplate templates)
         }
     }
 
-    /// <summary>Host names and other texts stay as they are; what a template makes is split at blanks.</summary>
-    public List<string> Hosts(string name, IReadOnlyList<string> texts)
+    /// <summary>Host names, commands and queries stay as they are; what a template makes is split at blanks.</summary>
+    public List<string> JoinEntries(string name, IReadOnlyList<string> texts)
     {
         var hosts = new List<string>();
         foreach (string text in texts.Where(text => text.Length > 0))
         {
-            if (!templates.TryExpand(text, out string expanded, out string error))
+            if (JoinEntry.FindError(text) is { } mistake)
+            {
+                Mistakes.Add($"{name}: {mistake}");
+            }
+            else if (!JoinEntry.IsAddress(text))
+            {
+                hosts.Add(text);
+            }
+            else if (templates.TryExpand(text, out string expanded, out string error))
+            {
+                hosts.AddRange(string.Equals(expanded, text, StringComparison.Ordinal) ? [text] : Fields(expanded));
+            }
+            else
             {
                 Mistakes.Add($"{name}: error parsing {GoText.Quote(text)}: {error}");
-                continue;
             }
-
-            hosts.AddRange(string.Equals(expanded, text, StringComparison.Ordinal) ? [text] : Fields(expanded));
         }
 
         return hosts;

@@ -1,3 +1,4 @@
+using System.Buffers;
 using K8sConsul.Hcl;
 
 namespace K8sConsul.Agent.Configuration;
@@ -6,7 +7,10 @@ namespace K8sConsul.Agent.Configuration;
 /// <remarks>The grammar and the texts of errors are go-discover's.</remarks>
 internal static class ProviderArguments
 {
-    public static bool AreIn(string entry) => entry.Contains("provider=", StringComparison.Ordinal);
+    private const string Blanks = " \t\r\n";
+    private const int KeyLengthMax = 32;
+
+    private static readonly SearchValues<char> _keyLetters = SearchValues.Create("abcdefghijklmnopqrstuvwxyz_-");
 
     /// <returns>Null where the entry is well formed, or else what is wrong with it.</returns>
     public static string? Parse(string entry, out Dictionary<string, string> arguments)
@@ -15,22 +19,23 @@ internal static class ProviderArguments
         ReadOnlySpan<char> rest = entry.AsSpan().Trim();
         while (rest.Length > 0)
         {
-            int end = rest.IndexOfAny('=', ' ');
+            int end = rest.IndexOfAny("=" + Blanks);
             string key = (end < 0 ? rest : rest[..end]).ToString();
-            if (end < 0 || rest[end] != '=')
+            rest = rest[key.Length..].TrimStart();
+            if (rest is not ['=', ..])
             {
-                return $"{key}: missing '='";
+                return $"{Shown(key)}: missing '='";
             }
 
-            rest = rest[(end + 1)..];
+            rest = rest[1..].TrimStart();
             if (TakeValue(ref rest, out string value) is { } mistake)
             {
-                return $"{key}: {mistake}";
+                return $"{Shown(key)}: {mistake}";
             }
 
             if (!arguments.TryAdd(key, value))
             {
-                return $"{key}: duplicate key";
+                return $"{Shown(key)}: duplicate key";
             }
 
             rest = rest.TrimStart();
@@ -38,6 +43,17 @@ internal static class ProviderArguments
 
         return null;
     }
+
+    /// <returns>Null, or a message that names the first key that the provider does not have.</returns>
+    public static string? FindUnknownKey(Dictionary<string, string> arguments, string provider, IReadOnlyList<string> keys)
+    {
+        string? unknown = arguments.Keys.FirstOrDefault(key => !keys.Contains(key, StringComparer.Ordinal));
+        return unknown is null ? null : $"{Shown(unknown)}: unknown key; those of {provider} are {string.Join(", ", keys)}";
+    }
+
+    /// <summary>A secret that has lost its key stands where a key is expected, so only a word with the form of a key is shown.</summary>
+    public static string Shown(string key) =>
+        key.Length <= KeyLengthMax && !key.AsSpan().ContainsAnyExcept(_keyLetters) ? key : JoinEntry.Hidden;
 
     private static string? TakeValue(ref ReadOnlySpan<char> rest, out string value)
     {
@@ -60,8 +76,8 @@ internal static class ProviderArguments
             return HclLiteral.TryUnquote(quoted, interpolation: false, out value) ? null : "invalid syntax";
         }
 
-        int space = rest.IndexOf(' ');
-        value = (space < 0 ? rest : rest[..space]).ToString();
+        int blank = rest.IndexOfAny(Blanks);
+        value = (blank < 0 ? rest : rest[..blank]).ToString();
         rest = rest[value.Length..];
         return value.Length == 0 ? "missing value"
             : value.Contains('=', StringComparison.Ordinal) ? "a value with '=' needs quotes"

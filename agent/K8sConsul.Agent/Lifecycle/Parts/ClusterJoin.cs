@@ -20,7 +20,7 @@ internal sealed partial class ClusterJoin(
     private static readonly TimeSpan _rejoinIntervalMax = TimeSpan.FromDays(1);
 
     private readonly ILogger _logger = agent.Logger;
-    private readonly JoinTargets _targets = new(agent.Logger);
+    private readonly JoinTargets _targets = new(agent.Time, agent.Logger);
 
     /// <summary>Why the last attempt to join the LAN pool failed; empty if it succeeded, or none was made.</summary>
     public string LanError { get; private set; } = string.Empty;
@@ -110,8 +110,11 @@ internal sealed partial class ClusterJoin(
     private async Task<string?> AttemptAsync(JoinPlan plan, CancellationToken cancellationToken)
     {
         LogJoining(plan.Cluster);
-        IReadOnlyList<string> targets = await _targets.FindAsync(plan.Cluster, plan.Addresses, cancellationToken).ConfigureAwait(false);
-        string? failure = await JoinOnceAsync(plan.Pool, plan.Cluster, targets, cancellationToken).ConfigureAwait(false);
+        (IReadOnlyList<string> targets, IReadOnlyList<string> errors) =
+            await _targets.FindAsync(plan.Cluster, plan.Addresses, cancellationToken).ConfigureAwait(false);
+        string? failure = targets.Count == 0
+            ? string.Join(": ", errors.Prepend("No servers to join"))
+            : await JoinOnceAsync(plan.Pool, plan.Cluster, targets, cancellationToken).ConfigureAwait(false);
         NoteOutcome(plan, failure);
         return failure;
     }
@@ -127,11 +130,6 @@ internal sealed partial class ClusterJoin(
     /// <returns>Null when somebody answered, or else why nobody did.</returns>
     private async Task<string?> JoinOnceAsync(GossipPool pool, string cluster, IReadOnlyList<string> addresses, CancellationToken cancellationToken)
     {
-        if (addresses.Count == 0)
-        {
-            return "No servers to join";
-        }
-
         JoinResult result = await pool.JoinAsync(addresses, ignoreOldEvents: true, cancellationToken).ConfigureAwait(false);
         if (result.Succeeded)
         {

@@ -1,50 +1,74 @@
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Membership.AutoJoin.Aws;
 using K8sConsul.Kubernetes;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Membership.AutoJoin;
 
-/// <summary>Turns the entries of <c>retry_join</c> into addresses, anew for each attempt: pods come and go.</summary>
-internal sealed partial class JoinTargets(ILogger logger)
+/// <summary>Turns the entries of <c>retry_join</c> into addresses, anew for each attempt: pods and machines come and go.</summary>
+/// <remarks>An entry can start a program, so only the agent's own configuration may supply one.</remarks>
+internal sealed partial class JoinTargets(TimeProvider time, ILogger logger)
 {
     /// <param name="cluster">Which of the pools is joined, for the log.</param>
-    /// <returns>Plain entries as they are, and what the providers know. An entry that fails is logged and gives nothing.</returns>
-    public async Task<IReadOnlyList<string>> FindAsync(string cluster, IReadOnlyList<string> entries, CancellationToken cancellationToken)
+    /// <returns>Plain entries as they are, and what the others give. An entry that fails is logged, and adds its error.</returns>
+    public async Task<(IReadOnlyList<string> Addresses, IReadOnlyList<string> Errors)> FindAsync(
+        string cluster, IReadOnlyList<string> entries, CancellationToken cancellationToken)
     {
-        List<string> targets = [];
+        List<string> addresses = [];
+        List<string> errors = [];
         foreach (string entry in entries)
         {
-            if (ProviderArguments.AreIn(entry))
+            if (JoinEntry.IsAddress(entry))
             {
-                targets.AddRange(await DiscoverAsync(cluster, entry, cancellationToken).ConfigureAwait(false));
+                addresses.Add(entry);
+                continue;
             }
-            else
+
+            try
             {
-                targets.Add(entry);
+                IReadOnlyList<string> found = await DiscoverAsync(entry, cancellationToken).ConfigureAwait(false);
+                LogDiscovered(cluster, string.Join(' ', found));
+                addresses.AddRange(found);
+            }
+            catch (Exception failure) when (failure is DiscoveryException or KubernetesException)
+            {
+                LogCannotDiscover(cluster, JoinEntry.Redacted(entry), failure.Message);
+                errors.Add(failure.Message);
             }
         }
 
-        return targets;
+        return (addresses, errors);
     }
 
-    private async Task<IReadOnlyList<string>> DiscoverAsync(string cluster, string entry, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<string>> DiscoverAsync(string entry, CancellationToken cancellationToken)
     {
-        if ((ProviderArguments.Parse(entry, out Dictionary<string, string> arguments) ?? KubernetesQuery.FindError(arguments)) is { } mistake)
+        // The configuration has refused these mistakes, but not in what a template gives.
+        if (JoinEntry.FindError(entry) is { } refused)
         {
-            LogCannotDiscover(cluster, entry, mistake);
-            return [];
+            throw new DiscoveryException(refused);
         }
 
-        try
+        if (JoinEntry.CommandOf(entry) is { } command)
         {
-            IReadOnlyList<string> found = await KubernetesQuery.Of(arguments).FindAsync(cancellationToken).ConfigureAwait(false);
-            LogDiscovered(cluster, string.Join(' ', found));
-            return found;
+            return await JoinCommand.RunAsync(command, time, cancellationToken).ConfigureAwait(false);
         }
-        catch (KubernetesException failure)
+
+        if (ProviderArguments.Parse(entry, out Dictionary<string, string> arguments) is { } malformed)
         {
-            LogCannotDiscover(cluster, entry, failure.Message);
-            return [];
+            throw new DiscoveryException(malformed);
+        }
+
+        switch (arguments.GetValueOrDefault("provider"))
+        {
+            case AwsArguments.Provider:
+                var query = new Ec2Query(new AwsArguments(arguments), AwsHost.OfThisMachine(time));
+                return await query.FindAsync(cancellationToken).ConfigureAwait(false);
+            case "k8s" when KubernetesQuery.FindError(arguments) is { } mistake:
+                throw new DiscoveryException(mistake);
+            case "k8s":
+                return await KubernetesQuery.Of(arguments).FindAsync(cancellationToken).ConfigureAwait(false);
+            default:
+                throw new DiscoveryException("no provider");
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using K8sConsul.Agent.Configuration;
 using K8sConsul.Kubernetes;
 using K8sConsul.Kubernetes.Access;
 using K8sConsul.Kubernetes.Resources;
@@ -32,11 +33,7 @@ internal sealed record KubernetesQuery
 
     /// <summary>A misspelt selector would select every pod of the namespace, so unknown keys are refused.</summary>
     /// <returns>Null, or what is wrong with the arguments.</returns>
-    public static string? FindError(Dictionary<string, string> arguments)
-    {
-        string? unknown = arguments.Keys.FirstOrDefault(key => !s_keys.Contains(key, StringComparer.Ordinal));
-        return unknown is null ? null : $"{unknown}: unknown key; those of k8s are {string.Join(", ", s_keys)}";
-    }
+    public static string? FindError(Dictionary<string, string> arguments) => ProviderArguments.FindUnknownKey(arguments, "k8s", s_keys);
 
     public static KubernetesQuery Of(Dictionary<string, string> arguments) => new()
     {

@@ -78,7 +78,7 @@ internal sealed class AgentFlags
         new("join-wan", "start_join_wan", "The older form of -retry-join-wan. Repeatable."),
         new("primary-gateway", "primary_gateways", "Refused: federation through mesh gateways is not supported."),
         new("recursor", "recursors", "A DNS server for names outside the domain. Repeatable."),
-        new("retry-join", "retry_join", "An agent to join, with retries, or a provider=k8s query. Repeatable."),
+        new("retry-join", "retry_join", "An agent to join, with retries; also provider=aws, provider=k8s or exec=. Repeatable."),
         new("retry-join-wan", "retry_join_wan", "A server of another datacenter to join, with retries. Repeatable."),
         new("serf-lan-allowed-cidrs", "serf_lan_allowed_cidrs", "A CIDR block that LAN members must be in. Repeatable."),
         new("serf-wan-allowed-cidrs", "serf_wan_allowed_cidrs", "A CIDR block that WAN members must be in. Repeatable."),

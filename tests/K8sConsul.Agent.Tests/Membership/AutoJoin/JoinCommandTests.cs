@@ -1,0 +1,77 @@
+using K8sConsul.Agent.Membership.AutoJoin;
+
+namespace K8sConsul.Agent.Tests.Membership.AutoJoin;
+
+public sealed class JoinCommandTests
+{
+    private readonly ManualTime _time = new();
+
+    [Theory]
+    [InlineData("", "")]
+    [InlineData(" 10.0.0.1\t10.0.0.2:8311\r\n\"10.0.0.3\"\n", "10.0.0.1 10.0.0.2:8311 10.0.0.3")]
+    [InlineData("fd00::1 [fd00::2]:8311 fe80::1%3", "fd00::1 [fd00::2]:8311 fe80::1%3")]
+    public void The_output_is_a_list_of_addresses(string output, string expected) =>
+        Assert.Equal(expected, string.Join(' ', JoinCommand.AddressesIn(output)));
+
+    [Theory]
+    [InlineData("None")]
+    [InlineData("404")]
+    [InlineData("0x7f.0.0.1")]
+    [InlineData("10.0.0.1:99999")]
+    [InlineData("exec=id")]
+    [InlineData("\"")]
+    public void Another_word_fails_the_whole_output(string word) => Assert.Equal(
+        "word 2 of the command's output is not an IP address",
+        Assert.Throws<DiscoveryException>(() => JoinCommand.AddressesIn("10.0.0.1 " + word)).Message);
+
+    [Fact]
+    public async Task Standard_error_is_not_output() =>
+        Assert.Equal(["10.0.0.1"], await RunAsync("sh", "-c", "echo 10.0.0.1; head -c 200000 /dev/zero >&2"));
+
+    [Theory]
+    [InlineData("echo $(echo)", "word 1 of the command's output is not an IP address")]
+    [InlineData("/absent SECRET", "/absent: fork/exec /absent: no such file or directory")]
+    [InlineData("yes 10.0.0.1", "yes: printed more than 65536 bytes")]
+    public async Task A_failure_says_why(string command, string expected) =>
+        Assert.Equal(expected, (await Assert.ThrowsAsync<DiscoveryException>(() => RunAsync(command.Split(' ')))).Message);
+
+    [Fact]
+    public async Task An_error_text_does_not_repeat_the_arguments()
+    {
+        const string Script = "echo 10.0.0.1; printf 'bad %s\\nbad %s' \"$0\" \"${1#*=}\" >&2; exit 3";
+        DiscoveryException failure = await Assert.ThrowsAsync<DiscoveryException>(() => RunAsync("sh", "-c", Script, "FIRST", "-t=SECOND"));
+        Assert.Equal("sh: exit status 3: bad hidden\\nbad hidden", failure.Message);
+    }
+
+    [Fact]
+    public async Task A_command_that_hangs_is_killed()
+    {
+        Task<IReadOnlyList<string>> run = RunAsync("sleep", "600");
+        await Eventually.TrueAsync(() => _time.Armed > 0, "the timeout is armed");
+        _time.Advance(JoinCommand.Timeout);
+        Assert.Equal("sleep: did not finish within 30s", (await Assert.ThrowsAsync<DiscoveryException>(() => run)).Message);
+    }
+
+    [Fact]
+    public async Task An_entry_that_fails_leaves_the_others_and_logs_no_secret()
+    {
+        SkipOnWindows();
+        var log = new CollectingLogger<JoinTargets>();
+        string[] entries = ["exec=false SECRET", "a:1", "secret_access_key=SECRET", "exec=echo 10.0.0.1"];
+
+        var (addresses, errors) = await new JoinTargets(_time, log).FindAsync("LAN", entries, CancellationToken.None).InTimeAsync();
+
+        Assert.Equal(["a:1", "10.0.0.1"], addresses);
+        Assert.Equal(["false: exit status 1: ", "no provider"], errors);
+        Assert.Contains(log.Lines, line => line.Contains("address=exec=false hidden ", StringComparison.Ordinal));
+        Assert.DoesNotContain("SECRET", string.Concat(log.Lines));
+    }
+
+    private static void SkipOnWindows() => Assert.SkipWhen(OperatingSystem.IsWindows(), "needs POSIX programs");
+
+    private Task<IReadOnlyList<string>> RunAsync(params string[] command)
+    {
+        SkipOnWindows();
+        return JoinCommand.RunAsync(command, _time, CancellationToken.None).InTimeAsync();
+    }
+}
