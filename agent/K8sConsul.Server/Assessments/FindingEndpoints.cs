@@ -1,0 +1,110 @@
+using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Gossip;
+using K8sConsul.Outcomes;
+using K8sConsul.State;
+
+namespace K8sConsul.Server.Assessments;
+
+/// <summary>The leader's side of reports: it receives them, and serves the findings and the traffic. Consul has none of these.</summary>
+/// <param name="members">The LAN pool, without the servers of other clusters.</param>
+internal sealed class FindingEndpoints(StateStore state, Func<MemberList> members, TimeProvider time)
+{
+    private const int Conflict = 409;
+
+    private static readonly TimeSpan _followInterval = TimeSpan.FromSeconds(5);
+
+    private static readonly long _clockMax = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
+
+    // Null while this server does not lead.
+    private volatile ReportStore? _store;
+    private volatile ServiceSums? _services;
+
+    /// <summary>A new leader has no store until it has applied its log. That is the same as an empty one.</summary>
+    private ReportStore Store => _store ?? new ReportStore(time);
+
+    /// <summary>The leader duty.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        var store = new ReportStore(time);
+        _store = store;
+        try
+        {
+            while (true)
+            {
+                store.Follow(members());
+                await Task.Delay(_followInterval, time, cancellationToken).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            _store = null;
+            _services = null;
+        }
+    }
+
+    /// <summary><c>PUT /v1/internal/reports/NODE</c></summary>
+    public ValueTask<ApiResponse> ReceiveAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        NodeReport report = OutcomeBodies.Read(request, OutcomeJson.Default.NodeReport);
+        if (report.Node != request.Argument || request.IsFromRemoteDatacenter)
+        {
+            throw ApiRefusedException.BadRequest("an agent reports only about its own node, and to its own datacenter");
+        }
+
+        MemberList pool = members();
+        Member sender = pool.Find(report.Node)
+            ?? throw new ApiRefusedException(Conflict, "the leader does not know this agent as a member");
+        if (!string.Equals(sender.Tag(ConsulTags.Identity), report.NodeId, StringComparison.OrdinalIgnoreCase))
+        {
+            throw new ApiRefusedException(Conflict, "the node name is taken by another agent");
+        }
+
+        List<PartReport> parts = ReportAdmission.PartsOf(report, ReportStore.KindOf(sender), state.Current, request.Authorizer);
+        var stored = StoredReport.Of(parts, Math.Clamp(report.ClockUnixMs, 0, _clockMax), pool.Count);
+        return new(OutcomeBodies.Respond(request, Store.Put(sender.Name, stored, pool.Count), OutcomeJson.Default.ReportReceipt));
+    }
+
+    /// <summary><c>GET /v1/operator/findings</c></summary>
+    public ValueTask<ApiResponse> FindingsAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        Assessment assessment = FindingRules.Assess(Store.Evidence(members()), request.Authorizer);
+        return new(OutcomeBodies.Respond(request, assessment, OutcomeJson.Default.Assessment));
+    }
+
+    /// <summary><c>GET /v1/internal/ui/traffic</c>, for all services or with <c>?service</c> for one.</summary>
+    public ValueTask<ApiResponse> TrafficAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        Authorizer reader = request.Authorizer;
+        ReportStore store = Store;
+        Evidence evidence = store.Evidence(members());
+        var summary = new TrafficSummary(evidence.IsSettling, [], [], [], [], []);
+        if (request.Query["service"] is not { Length: > 0 } service)
+        {
+            summary = summary with { Services = [.. Services(store).Where(found => MayRead(found.Name))] };
+        }
+        else if (MayRead(service))
+        {
+            summary = TrafficSummaries.Of(service, store.Traffic(), evidence, reader);
+        }
+
+        return new(OutcomeBodies.Respond(request, summary, OutcomeJson.Default.TrafficSummary));
+
+        bool MayRead(string name) => reader.May(AclAccess.Read, AclResource.Service, name);
+    }
+
+    /// <summary>The sums take every row of the datacenter, so all readers share them for a fraction of the agents' interval.</summary>
+    private ServiceTraffic[] Services(ReportStore store)
+    {
+        if (_services is { } known && time.GetElapsedTime(known.Time) < ReportSchedule.IntervalFor(members().Count) / 4)
+        {
+            return known.Services;
+        }
+
+        ServiceTraffic[] services = TrafficSummaries.Services(store.Traffic().SelectMany(static node => node.Rows()));
+        _services = new ServiceSums(time.GetTimestamp(), services);
+        return services;
+    }
+
+    private sealed record ServiceSums(long Time, ServiceTraffic[] Services);
+}

@@ -1,0 +1,55 @@
+using K8sConsul.Outcomes;
+
+namespace K8sConsul.Server.Assessments;
+
+/// <summary>When the failures of a job mean that its part is not well.</summary>
+internal static class JobRules
+{
+    /// <summary>How long a lasting job may fail while its part starts or takes over from another.</summary>
+    private const int GraceSeconds = 5;
+
+    /// <summary>The same for a job that needs the servers. It is longer than an election.</summary>
+    private const int LeaderGraceSeconds = 10;
+
+    private const int FailuresMin = 3;
+
+    private const int FailedPercentMin = 10;
+
+    /// <summary>Failures between successes count only if they went on for this long, and so are more than one short interruption.</summary>
+    private const int SpanSecondsMin = 10;
+
+    /// <summary>A job has recovered if it has succeeded since its last failure, and that is this long ago.</summary>
+    private const int RecoverySeconds = 15;
+
+    /// <summary>Agents and proxies need a moment to find a new leader.</summary>
+    private static readonly TimeSpan _afterElection = TimeSpan.FromSeconds(5);
+
+    public static bool IsFailing(JobReport job)
+    {
+        if (job.Minor)
+        {
+            return false;
+        }
+
+        if (job.Lasting)
+        {
+            return job.Streak > 0 && job.Seconds >= (NeedsLeader(job) ? LeaderGraceSeconds : GraceSeconds);
+        }
+
+        if (job.Streak >= FailuresMin)
+        {
+            return true;
+        }
+
+        bool isFrequent = job.Failed >= FailuresMin && job.Failed * 100 >= (job.Failed + job.Succeeded) * FailedPercentMin;
+        bool hasRecovered = job.Streak == 0 && job.QuietSeconds >= RecoverySeconds;
+        return isFrequent && !hasRecovered && job.Seconds - job.QuietSeconds >= SpanSecondsMin;
+    }
+
+    /// <summary>Whether the job has not failed since the last election, and may just not have tried again.</summary>
+    /// <param name="age">Of the report.</param>
+    public static bool IsExplainedByElection(JobReport job, TimeSpan age, Evidence evidence) =>
+        evidence.IsSettling && NeedsLeader(job) && TimeSpan.FromSeconds(job.QuietSeconds) + age + _afterElection > evidence.LeaderAge;
+
+    private static bool NeedsLeader(JobReport job) => JobKinds.Find(job.Name)?.NeedsLeader == true;
+}

@@ -1,0 +1,44 @@
+using K8sConsul.Acl;
+using K8sConsul.Outcomes;
+
+namespace K8sConsul.Server.Assessments;
+
+/// <summary>Hides what a token may not read in findings and traffic.</summary>
+internal sealed class NameFilter(Authorizer reader)
+{
+    private const string HiddenError = "an error that the token may not read";
+
+    /// <summary>An error can quote any name, also one that is in no catalog. So free text needs the right to read all of them.</summary>
+    private readonly bool _showsText =
+        reader.MayAll(AclAccess.Read, AclResource.Service) && reader.MayAll(AclAccess.Read, AclResource.Node);
+
+    /// <summary>The clients of a gateway have no name, and neither has the sum of the rows beyond a limit.</summary>
+    public bool ShowsService(string name) =>
+        name is "" or ReportLimits.Other || reader.May(AclAccess.Read, AclResource.Service, ReportRules.ServiceOf(name));
+
+    public bool ShowsNode(string name) => reader.May(AclAccess.Read, AclResource.Node, name);
+
+    public PartFact Apply(PartFact fact) => _showsText || fact.Error.Length == 0 ? fact : fact with { Error = HiddenError };
+
+    public FindingCase Apply(Sighting seen)
+    {
+        FindingCase found = seen.Case;
+        bool showsNode = ShowsNode(found.Node);
+        bool showsService = ShowsService(found.Service);
+
+        // With agent:read, the same errors can be read in the agent's log. The text about a clock is our own, and has no names.
+        bool showsText = _showsText
+            || seen.Name == FindingNames.Clock
+            || (ReportRules.IsAgent(found.Part) && reader.May(AclAccess.Read, AclResource.Agent, found.Node));
+        bool showsSubject = seen.SubjectService.Length > 0 ? showsService && ShowsService(seen.SubjectService) : showsText;
+        FindingCase shown = found with
+        {
+            Node = showsNode ? found.Node : string.Empty,
+            Service = showsService ? found.Service : string.Empty,
+            ProxyId = showsNode && showsService ? found.ProxyId : string.Empty,
+            Subject = showsSubject ? found.Subject : string.Empty,
+            Error = showsText ? found.Error : string.Empty,
+        };
+        return shown with { Hidden = shown != found };
+    }
+}

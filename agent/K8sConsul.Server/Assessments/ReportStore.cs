@@ -1,0 +1,114 @@
+using K8sConsul.Gossip;
+using K8sConsul.Outcomes;
+
+namespace K8sConsul.Server.Assessments;
+
+/// <summary>
+/// The last report of each live member, in the memory of the leader. Each term of leadership has a new store. It is thread-safe.
+/// </summary>
+internal sealed class ReportStore(TimeProvider time)
+{
+    private static readonly Version _firstRelease = new(2, 2);
+
+    private readonly long _started = time.GetTimestamp();
+    private readonly Lock _gate = new();
+
+    // Guarded by _gate, by node name.
+    private readonly Dictionary<string, Arrival> _reports = new(StringComparer.Ordinal);
+    private Dictionary<string, long> _expectedSince = new(StringComparer.Ordinal);
+
+    public static string KindOf(Member member) => IsServer(member) ? PartReport.Server : PartReport.Agent;
+
+    public ReportReceipt Put(string node, StoredReport report, int members)
+    {
+        TimeSpan interval = ReportSchedule.IntervalFor(members);
+        lock (_gate)
+        {
+            _reports[node] = new Arrival(report, time.GetTimestamp(), ReportSchedule.LifetimeFor(interval));
+        }
+
+        return new ReportReceipt((int)interval.TotalSeconds, (int)time.GetElapsedTime(_started).TotalSeconds);
+    }
+
+    /// <summary>Notes since when each member should report, and forgets those that are gone. Call it every few seconds.</summary>
+    public void Follow(MemberList members)
+    {
+        Member[] live = [.. members.All.Where(IsLive)];
+        bool arrive = ReportsArrive(live);
+        long now = time.GetTimestamp();
+        lock (_gate)
+        {
+            Dictionary<string, long> known = _expectedSince;
+            _expectedSince = live.Where(member => arrive && SendsReports(member))
+                .ToDictionary(static member => member.Name, member => known.GetValueOrDefault(member.Name, now), StringComparer.Ordinal);
+            foreach (string node in _reports.Keys.Where(node => members.Find(node) is not { } member || !IsLive(member)).ToArray())
+            {
+                _reports.Remove(node);
+            }
+        }
+    }
+
+    /// <summary>Members that have failed, left or are stopping are not included, because gossip already tells of them.</summary>
+    public Evidence Evidence(MemberList members)
+    {
+        Member[] live = [.. members.All.Where(IsLive)];
+        bool arrive = ReportsArrive(live);
+        lock (_gate)
+        {
+            NodeEvidence[] nodes = [.. live.Select(member => Current(member) ?? Missing(member, arrive)).OfType<NodeEvidence>()];
+            return new Evidence(nodes, time.GetElapsedTime(_started));
+        }
+    }
+
+    public PackedTraffic[] Traffic()
+    {
+        lock (_gate)
+        {
+            return [.. _reports.Values.Where(IsCurrent).Select(static arrival => arrival.Report.Traffic)];
+        }
+    }
+
+    private static bool IsLive(Member member) => member.Status == MemberStatus.Alive && !RestartTags.IsStopping(member);
+
+    private static bool IsServer(Member member) => member.Tag("role") == ConsulTags.ServerRole;
+
+    private static bool SendsReports(Member member) =>
+        Version.TryParse(member.Tag(ConsulTags.ReleaseTag).Split('-')[0], out Version? release) && release >= _firstRelease;
+
+    /// <summary>A server of an earlier release does not pass on the reports of the agents that use it.</summary>
+    private static bool ReportsArrive(Member[] live) => live.Where(IsServer).All(SendsReports);
+
+    private bool IsCurrent(Arrival arrival) => time.GetElapsedTime(arrival.Time) <= arrival.Lifetime;
+
+    private NodeEvidence? Current(Member member)
+    {
+        if (!_reports.TryGetValue(member.Name, out Arrival arrival) || !IsCurrent(arrival))
+        {
+            return null;
+        }
+
+        // The age is monotonic, so all offsets change together when the leader's own clock jumps.
+        TimeSpan age = time.GetElapsedTime(arrival.Time);
+        TimeSpan offset = DateTimeOffset.FromUnixTimeMilliseconds(arrival.Report.ClockUnixMs) - time.GetUtcNow() + age;
+        return new NodeEvidence(member.Name, arrival.Report.Parts, age, offset);
+    }
+
+    /// <returns>Null while the member still has time for its first report.</returns>
+    private NodeEvidence? Missing(Member member, bool reportsArrive)
+    {
+        if (!reportsArrive || !SendsReports(member))
+        {
+            return new NodeEvidence(member.Name, [new PartReport(KindOf(member), Unreported: true)]);
+        }
+
+        if (!_expectedSince.TryGetValue(member.Name, out long since) || time.GetElapsedTime(since) < ReportSchedule.SettlingTime)
+        {
+            return null;
+        }
+
+        TimeSpan silence = time.GetElapsedTime(_reports.TryGetValue(member.Name, out Arrival last) ? last.Time : since);
+        return new NodeEvidence(member.Name, [new PartReport(KindOf(member), SilentSeconds: (int)silence.TotalSeconds)]);
+    }
+
+    private readonly record struct Arrival(StoredReport Report, long Time, TimeSpan Lifetime);
+}

@@ -1,0 +1,190 @@
+using K8sConsul.Acl;
+using K8sConsul.Mesh;
+using K8sConsul.Outcomes;
+using K8sConsul.Server.Assessments;
+
+using static K8sConsul.Agent.Tests.Server.Assessments.Samples;
+
+namespace K8sConsul.Agent.Tests.Server.Assessments;
+
+public sealed class FindingRulesTests
+{
+    private static readonly TimeSpan _longAgo = TimeSpan.FromHours(1);
+
+    [Theory]
+    [InlineData(0, 2, 2, 30, 0, false)] // Too few to tell.
+    [InlineData(100_000, 3, 3, 0, 0, true)] // An outage that has just begun, after a busy minute.
+    [InlineData(0, 3, 3, 50, 50, true)] // Nothing has succeeded since.
+    [InlineData(70, 30, 0, 55, 1, true)] // A share keeps failing.
+    [InlineData(91, 9, 1, 55, 0, false)] // The share is small.
+    [InlineData(10, 30, 0, 4, 1, false)] // One short interruption.
+    [InlineData(70, 30, 0, 55, 15, false)] // It has recovered.
+    public void Requests_are_judged_by_their_recent_outcomes(int succeeded, int failed, int streak, int seconds, int quiet, bool degrades)
+    {
+        var job = new JobReport("dns", Succeeded: succeeded, Failed: failed, Streak: streak, Seconds: seconds, QuietSeconds: quiet);
+
+        PartFinding found = Assert.Single(Assess(AgentWith(job)).Findings);
+
+        Assert.Equal(("dns", "dns", degrades), (found.Name, found.Area, found.Degrades));
+    }
+
+    [Theory]
+    [InlineData("tls-files", 4, false)]
+    [InlineData("tls-files", 5, true)]
+    [InlineData("sync", 9, false)]
+    [InlineData("sync", 10, true)]
+    public void A_lasting_job_degrades_after_its_grace(string name, int seconds, bool degrades)
+    {
+        var job = new JobReport(name, Lasting: true, Streak: 1, Seconds: seconds, QuietSeconds: seconds);
+
+        Assert.Equal(degrades, Assert.Single(Assess(AgentWith(job)).Findings).Degrades);
+    }
+
+    [Fact]
+    public void Every_kind_has_its_own_finding_and_only_the_minor_ones_do_not_degrade()
+    {
+        foreach (JobKind kind in JobKinds.All)
+        {
+            PartFinding found = Assert.Single(Assess(AgentWith(Failing(kind))).Findings);
+
+            Assert.Equal((kind.Name, !kind.IsMinor, kind.Summary), (found.Name, found.Degrades, found.Summary));
+        }
+    }
+
+    [Fact]
+    public void Idle_parts_are_well()
+    {
+        Assessment assessment = Assess(AgentWith(), Sidecar("web"), Sidecar("api", Received("web", "api", succeeded: 5)));
+
+        Assert.Equal((1, 2, 0), (assessment.Agents, assessment.Proxies, assessment.Findings.Count));
+    }
+
+    [Theory]
+    [InlineData("rpc", 20, 18, false)] // The last failure was during the election.
+    [InlineData("rpc", 20, 2, true)] // It still fails under the new leader.
+    [InlineData("rpc", 61, 58, true)]
+    [InlineData("dns-recursor", 20, 18, true)] // It needs no leader.
+    public void An_election_explains_only_the_failures_until_its_end(string name, int leaderSeconds, int quiet, bool degrades)
+    {
+        PartReport agent = AgentWith(Failing(JobKinds.Find(name)!) with { QuietSeconds = quiet });
+        var evidence = new Evidence([new NodeEvidence("n1", [agent])], TimeSpan.FromSeconds(leaderSeconds));
+
+        Assert.Equal(degrades, Assert.Single(FindingRules.Assess(evidence, Authorizer.Unlimited).Findings).Degrades);
+    }
+
+    [Fact]
+    public void Denied_calls_and_errors_of_an_application_are_notices_of_the_callee()
+    {
+        PartReport caller = Sidecar("web", Sent("web", "api", 0, errors: 500));
+
+        Assessment assessment = Assess(AgentWith(), caller, Sidecar("api", Received("web", "api", 1, errors: 7, denied: 3)));
+
+        Assert.Equal(
+            [("application-errors", false, "api", "web", 7L), ("denied-calls", false, "api", "web", 3L)],
+            assessment.Findings.Select(it => (it.Name, it.Degrades, it.Cases[0].Service, it.Cases[0].Subject, it.Cases[0].Failed)));
+    }
+
+    [Fact]
+    public void A_failure_counts_against_its_sender_whatever_it_claims()
+    {
+        PartReport web = Sidecar("web") with { Jobs = [Failing(JobKinds.Upstream, "api", "api"), Failing(JobKinds.Commit)] };
+
+        Assert.All(Assess(AgentWith(), web).Findings, found => Assert.Equal(("mesh", "web"), (found.Area, found.Cases[0].Service)));
+    }
+
+    [Fact]
+    public void A_silent_gateway_degrades_and_one_of_an_earlier_release_does_not()
+    {
+        var gateway = new PartReport(ServiceKinds.ApiGateway, "edge", "edge-1");
+
+        Assessment assessment = Assess(AgentWith(), gateway with { SilentSeconds = 25 }, gateway with { Unreported = true });
+
+        Assert.Equal(
+            [("silent", "gateways", true), ("not-reporting", "gateways", false)],
+            assessment.Findings.Select(it => (it.Name, it.Area, it.Degrades)));
+        Assert.Equal(0, assessment.Proxies);
+    }
+
+    [Fact]
+    public void Jobs_of_a_later_release_share_one_finding()
+    {
+        JobReport job = Failing(JobKinds.Dns);
+
+        PartFinding found = Assert.Single(Assess(AgentWith(job with { Name = "new" }, job with { Name = "silent" })).Findings);
+
+        Assert.Equal(("other-job", true), (found.Name, found.Degrades));
+        Assert.Equal(["new", "silent"], found.Cases.Select(it => it.Subject));
+    }
+
+    [Theory]
+    [InlineData(new[] { 0 }, "")]
+    [InlineData(new[] { 0, 9, -20 }, "")]
+    [InlineData(new[] { 0, 1, 90 }, "n2")]
+    [InlineData(new[] { 0, -7200, -7201 }, "n0")] // The leader's own clock is ahead.
+    [InlineData(new[] { 0, -7200 }, "n0 n1")]
+    public void Clocks_are_compared_with_the_majority(int[] offsets, string blamed)
+    {
+        NodeEvidence[] nodes =
+            [.. offsets.Select((offset, n) => new NodeEvidence($"n{n}", [AgentWith()], ClockOffset: TimeSpan.FromSeconds(offset)))];
+
+        Assessment assessment = FindingRules.Assess(new Evidence(nodes, _longAgo), Authorizer.Unlimited);
+
+        Assert.Equal(blamed, string.Join(' ', assessment.Findings.SelectMany(it => it.Cases).Select(it => it.Node)));
+    }
+
+    [Fact]
+    public void A_finding_counts_all_cases_and_lists_some()
+    {
+        NodeEvidence[] nodes = [.. Enumerable.Range(0, 50).Select(n => new NodeEvidence($"n{n}", [AgentWith(Failing(JobKinds.Dns))]))];
+
+        PartFinding found = Assert.Single(FindingRules.Assess(new Evidence(nodes, _longAgo), Authorizer.Unlimited).Findings);
+
+        Assert.Equal((50, PartFinding.CasesMax), (found.Count, found.Cases.Count));
+    }
+
+    [Fact]
+    public void A_token_sees_only_the_names_that_it_may_read_and_all_counts()
+    {
+        AclRule nodes = AclRule.All(AclResource.Node, AclAccess.Read);
+        PartReport web = Sidecar("web") with { Jobs = [Failing(JobKinds.Upstream, "api@dc2", "api@dc2")] };
+        var whole = new FindingCase(ServiceKinds.Sidecar, "n1", "web", "web-proxy", "api@dc2", "broken", Seconds: 60, Failed: 9);
+        FindingCase withoutText = whole with { Error = "", Hidden = true };
+
+        Assert.Equal(whole, Seen(web, nodes, AclRule.All(AclResource.Service, AclAccess.Read)));
+        Assert.Equal(withoutText, Seen(web, nodes, Reads("web"), Reads("api")));
+        Assert.Equal(withoutText with { Subject = "" }, Seen(web, nodes, Reads("web")));
+        Assert.Equal(withoutText with { Service = "", ProxyId = "", Subject = "" }, Seen(web, nodes, Reads("api")));
+        Assert.Equal(withoutText with { Node = "", Service = "", ProxyId = "", Subject = "" }, Seen(web));
+    }
+
+    [Fact]
+    public void The_errors_of_an_agent_are_shown_to_a_token_that_may_read_its_log()
+    {
+        PartReport agent = AgentWith(Failing(JobKinds.Sync));
+
+        Assert.Equal("broken", Seen(agent, AclRule.One(AclResource.Agent, "n1", AclAccess.Read)).Error);
+        Assert.Empty(Seen(agent, AclRule.One(AclResource.Agent, "n2", AclAccess.Read)).Error);
+    }
+
+    [Fact]
+    public void Merging_adds_what_only_the_agent_knows_and_counts_nothing_twice()
+    {
+        Assessment leaders = Assess(AgentWith(Failing(JobKinds.Dns)));
+        Assessment local = Assess(AgentWith(Failing(JobKinds.Dns) with { Failed = 20 }, Failing(JobKinds.Report)));
+
+        Assessment merged = Assessment.Merge(leaders, local)!;
+
+        Assert.Equal([("report", 1, 9L), ("dns", 1, 20L)], merged.Findings.Select(it => (it.Name, it.Count, it.Cases.Single().Failed)));
+    }
+
+    private static Assessment Assess(params PartReport[] parts) =>
+        FindingRules.Assess(new Evidence([new NodeEvidence("n1", parts)], _longAgo), Authorizer.Unlimited);
+
+    private static FindingCase Seen(PartReport part, params AclRule[] rules)
+    {
+        Assessment assessment = FindingRules.Assess(new Evidence([new NodeEvidence("n1", [part])], _longAgo), TokenWith(rules));
+        PartFinding found = Assert.Single(assessment.Findings);
+        Assert.Equal((true, 1), (found.Degrades, found.Count));
+        return Assert.Single(found.Cases);
+    }
+}
