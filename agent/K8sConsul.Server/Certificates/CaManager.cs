@@ -1,4 +1,5 @@
 using K8sConsul.Api;
+using K8sConsul.Outcomes;
 using K8sConsul.Server.Certificates.Vault;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Modules;
@@ -64,6 +65,7 @@ internal sealed partial class CaManager(
     {
         TimeSpan retry = RetryIntervalMin;
         _seen = null;
+        Job job = server.Jobs.Job(JobKinds.CaUpkeep);
         try
         {
             while (true)
@@ -76,13 +78,15 @@ internal sealed partial class CaManager(
                     CaStatus? primary = await ReconcileAsync(cancellationToken).ConfigureAwait(false);
                     retry = RetryIntervalMin;
                     _vaultFailure = null;
+                    job.Succeeded();
                     await WaitAsync(watches, primary, UntilNextCheck(), cancellationToken).ConfigureAwait(false);
                 }
                 catch (Exception failure) when (failure is ApiRefusedException or ConsensusException)
                 {
                     cancellationToken.ThrowIfCancellationRequested();
-                    LogFailed(
-                        states.Current.IsInitialized || Mesh.CaConfig.Length > 0 ? LogLevel.Warning : LogLevel.Debug, failure.Message);
+                    bool isInUse = states.Current.IsInitialized || Mesh.CaConfig.Length > 0;
+                    LogFailed(isInUse ? LogLevel.Warning : LogLevel.Debug, failure.Message);
+                    job.Record(isInUse ? failure.Message : null);
                     await WaitAsync(watches, primary: null, retry, cancellationToken).ConfigureAwait(false);
                     retry = retry < RetryIntervalMax ? 2 * retry : retry;
                 }
@@ -92,6 +96,7 @@ internal sealed partial class CaManager(
         {
             _isLeading = false;
             _vaultFailure = null;
+            server.Jobs.Remove(JobKinds.CaUpkeep);
         }
     }
 

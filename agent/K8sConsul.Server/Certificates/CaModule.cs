@@ -1,6 +1,7 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Gossip;
+using K8sConsul.Outcomes;
 using K8sConsul.Server.Certificates.Vault;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Settings;
@@ -35,7 +36,7 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
         States = new CaStateCache(server.Store);
         _vaultClients = new VaultClients(States, server.Options.Mesh, server.Time);
         _vaultMonitor = new VaultMonitor(server, States, _vaultClients);
-        Signers = new CaSigners(_vaultClients, _vaultMonitor, server.Time);
+        Signers = new CaSigners(_vaultClients, _vaultMonitor, server.Jobs.Job(JobKinds.CaSigning), server.Time);
         var vault = new VaultProvider(_vaultClients, _vaultMonitor, server.Time, server.Loggers.CreateLogger<VaultProvider>());
         PrimaryCaClient? primary = server.Options.Acl.HasPrimaryElsewhere ? new(server) : null;
         Manager = new CaManager(server, States, new CaPlanner(server, Signers, vault, primary, ingressNames, members), vault, primary);

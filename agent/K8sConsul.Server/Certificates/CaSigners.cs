@@ -1,11 +1,12 @@
 using K8sConsul.Api;
 using K8sConsul.Go;
+using K8sConsul.Outcomes;
 using K8sConsul.Server.Certificates.Vault;
 
 namespace K8sConsul.Server.Certificates;
 
 /// <summary>Chooses the signer for a version of the CA.</summary>
-internal sealed class CaSigners(VaultClients vault, VaultMonitor monitor, TimeProvider time)
+internal sealed class CaSigners(VaultClients vault, VaultMonitor monitor, Job signing, TimeProvider time)
 {
     /// <exception cref="ApiRefusedException">The version has no key that this server can use.</exception>
     public ICaSigner Of(CaState ca) => ca switch
@@ -22,8 +23,20 @@ internal sealed class CaSigners(VaultClients vault, VaultMonitor monitor, TimePr
     };
 
     /// <returns>The leaf and its chain, as PEM.</returns>
-    public async ValueTask<string> SignLeafAsync(CaState ca, LeafProfile leaf, CancellationToken cancellationToken) =>
-        await Of(ca).SignLeafAsync(leaf, cancellationToken).ConfigureAwait(false) + ca.Chain;
+    public async ValueTask<string> SignLeafAsync(CaState ca, LeafProfile leaf, CancellationToken cancellationToken)
+    {
+        try
+        {
+            string pem = await Of(ca).SignLeafAsync(leaf, cancellationToken).ConfigureAwait(false);
+            signing.Succeeded();
+            return pem + ca.Chain;
+        }
+        catch (Exception failure) when (!cancellationToken.IsCancellationRequested && failure is not ApiRefusedException { Status: 400 })
+        {
+            signing.Failed(failure.Message);
+            throw;
+        }
+    }
 
     /// <returns>The leaf and its chain, as PEM.</returns>
     public ValueTask<string> SignAgentAsync(CaState ca, CertificateSigningRequest request, CancellationToken cancellationToken)

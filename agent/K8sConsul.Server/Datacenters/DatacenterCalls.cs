@@ -5,6 +5,7 @@ using K8sConsul.Api.Memory;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Gossip;
 using K8sConsul.Grpc;
+using K8sConsul.Outcomes;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Telemetry;
 using Microsoft.Extensions.Logging;
@@ -32,6 +33,9 @@ public sealed partial class DatacenterCalls(
     /// <summary>One for each datacenter that was ever called.</summary>
     private readonly ConcurrentDictionary<string, Connections> _connections = new(StringComparer.Ordinal);
 
+    /// <summary>Gets a job for each known datacenter, which counts whether requests reach it.</summary>
+    public JobBoard Jobs { get; init; } = JobBoard.Unread();
+
     /// <exception cref="ApiRefusedException">500: the datacenter is not known, or none of its servers can be reached.</exception>
     public async ValueTask<ApiResponse> InvokeAsync(string datacenter, ApiRequest request, bool streamed, CancellationToken cancellationToken)
     {
@@ -51,7 +55,10 @@ public sealed partial class DatacenterCalls(
 
             try
             {
-                return await connections.Forwarder.SendAsync(server, request, toLeader: false, streamed, cancellationToken).ConfigureAwait(false);
+                ApiResponse response = await connections.Forwarder
+                    .SendAsync(server, request, toLeader: false, streamed, cancellationToken).ConfigureAwait(false);
+                connections.Job.Record(response.Code == RefusalCode.NoLeader ? "it has no leader" : null);
+                return response;
             }
             catch (RpcException error)
             {
@@ -69,6 +76,8 @@ public sealed partial class DatacenterCalls(
                 }
             }
         }
+
+        connections.Job.Failed(failure?.Status.Detail ?? "none of its servers is alive");
 
         // Of a write whose connection broke nobody knows whether it was done.
         bool isUnreachable = failure is null || GrpcFailure.WasNotSent(failure) || (isRead && failure.StatusCode == StatusCode.Unavailable);
@@ -124,11 +133,12 @@ public sealed partial class DatacenterCalls(
     private Connections Connect(string datacenter)
     {
         var pool = new RpcPool(tls, datacenter, isFar: true);
-        return new Connections(pool, new ServerOrder(seed), new ApiForwarder(pool, budget, time));
+        Job job = Jobs.Job(JobKinds.Datacenter, datacenter);
+        return new Connections(pool, new ServerOrder(seed), new ApiForwarder(pool, budget, time), job);
     }
 
     [LoggerMessage(1151, LogLevel.Error, "RPC failed to server in DC: datacenter={Datacenter} server={Server} method={Method} path={Path} error={Error}")]
     private partial void LogFailed(string datacenter, string server, string method, string path, string error);
 
-    private sealed record Connections(RpcPool Pool, ServerOrder Order, ApiForwarder Forwarder);
+    private sealed record Connections(RpcPool Pool, ServerOrder Order, ApiForwarder Forwarder, Job Job);
 }

@@ -1,4 +1,5 @@
 using K8sConsul.Api;
+using K8sConsul.Outcomes;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Datacenters;
@@ -20,6 +21,9 @@ public sealed class RouteDispatcher(
 {
     /// <summary>One hop to the datacenter that the caller names, and one from there to the primary datacenter.</summary>
     private const int HopsMax = 2;
+
+    /// <summary>Counts whether consensus carries out the writes that reach this server.</summary>
+    public Job Commits { get; init; } = JobBoard.Unread().Job(JobKinds.Commit);
 
     private static ReadMeta FailedReadMeta => new(0, KnownLeader: false, TimeSpan.Zero, Consistency: null);
 
@@ -88,6 +92,11 @@ public sealed class RouteDispatcher(
 
             if (response.ForwardDatacenter is not { } datacenter)
             {
+                if (IsWrite(route, operation) && response.Status < 400)
+                {
+                    Commits.Succeeded();
+                }
+
                 return response;
             }
 
@@ -104,6 +113,11 @@ public sealed class RouteDispatcher(
         }
         catch (ConsensusException failure)
         {
+            if (IsWrite(route, operation) && failure.Failure is not (ConsensusFailure.TooLarge or ConsensusFailure.Stopping))
+            {
+                Commits.Failed(failure.Message);
+            }
+
             ApiResponse response = ApiResponse.Refusal(500, failure.Message, failure.Code);
             return HasMetaOnFailure(route, operation.Scope) ? response.WithMeta(FailedReadMeta) : response;
         }
@@ -136,6 +150,10 @@ public sealed class RouteDispatcher(
         };
         return isOfPrimary && acl.HasPrimaryElsewhere ? acl.PrimaryDatacenter : null;
     }
+
+    /// <summary>Reports, which are internal, do not go through the log, so they say nothing about it.</summary>
+    private static bool IsWrite(ApiRoute route, ApiOperation operation) =>
+        operation.Method != "GET" && operation.Scope != ApiScope.Read && !route.IsInternal;
 
     private bool IsOwn(string datacenter) => string.Equals(datacenter, options.Datacenter, StringComparison.Ordinal);
 

@@ -1,4 +1,5 @@
 using K8sConsul.Api;
+using K8sConsul.Outcomes;
 using K8sConsul.Raft;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Clocks;
@@ -62,7 +63,10 @@ internal sealed class ClusterParts : IAsyncDisposable
             options.Memory,
             time,
             metrics.Rpc,
-            loggers.CreateLogger<DatacenterCalls>());
+            loggers.CreateLogger<DatacenterCalls>())
+        {
+            Jobs = options.Jobs,
+        };
         var source = new ApiSource(options.NodeName, options.Datacenter, string.Empty);
         DatacenterWatch = new DatacenterWatch(
             WideArea,
@@ -78,7 +82,10 @@ internal sealed class ClusterParts : IAsyncDisposable
             Throttle = options.Throttle,
         };
         Gate = new ConsistencyGate(Raft, forwarder, Authorizers, apiOptions, time, random.NextDouble, metrics.Rpc);
-        Dispatcher = new RouteDispatcher(Raft, Gate, _datacenters, Authorizers, apiOptions, metrics.Rpc);
+        Dispatcher = new RouteDispatcher(Raft, Gate, _datacenters, Authorizers, apiOptions, metrics.Rpc)
+        {
+            Commits = options.Jobs.Job(JobKinds.Commit),
+        };
 
         var budgeted = new BudgetedLog(Raft.ApplyAsync, store, options.Memory.Data);
         var clocks = new ClockFetcher(Raft, options.Raft.Self, Pool, RpcAddressOf);

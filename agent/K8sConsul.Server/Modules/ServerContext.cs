@@ -1,4 +1,5 @@
 using K8sConsul.Api;
+using K8sConsul.Outcomes;
 using K8sConsul.Server.Clocks;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Reading;
@@ -25,4 +26,6 @@ internal sealed record ServerContext(
 {
     /// <summary>The source of this server's own requests.</summary>
     public ApiSource Source => new(Options.NodeName, Options.Datacenter, string.Empty);
+
+    public JobBoard Jobs => Options.Jobs;
 }

@@ -3,6 +3,7 @@ using K8sConsul.Api;
 using K8sConsul.Api.Memory;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
+using K8sConsul.Outcomes;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Dispatch;
@@ -33,6 +34,9 @@ public sealed record ConsulServerOptions
 
     /// <summary>The budget that the server shares with the rest of its agent.</summary>
     public MemoryBudget Memory { get; init; } = MemoryBudget.OfProcess(TimeProvider.System);
+
+    /// <summary>The board on which the whole agent counts the outcomes of its jobs.</summary>
+    public JobBoard Jobs { get; init; } = JobBoard.Unread();
 
     /// <summary>Become a cluster of one when there is no log yet.</summary>
     public bool Bootstrap { get; init; }
