@@ -1,5 +1,6 @@
 using K8sConsul.Api;
 using K8sConsul.Server.Acl;
+using K8sConsul.Server.Assessments;
 using K8sConsul.Server.Autopilot;
 using K8sConsul.Server.Catalog;
 using K8sConsul.Server.Certificates;
@@ -72,6 +73,7 @@ public static class ServerModules
             modules.Get<CaModule>(),
             modules.Get<PeeringModule>(),
             modules.Get<ReplicaModule>()));
+        modules.Add((server, cluster) => new FindingModule(server, cluster));
         modules.Add((server, cluster) => new MeshCatalogModule(server));
         modules.Add((server, cluster) => new SummaryModule(
             server, new FailureTimes(server.Store, () => cluster.Raft.Freshness, server.Time)));

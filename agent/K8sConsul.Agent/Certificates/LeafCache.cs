@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using K8sConsul.Api;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Outcomes;
 using K8sConsul.Server.Certificates;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -41,6 +42,9 @@ internal sealed partial class LeafCache(
 
     /// <summary>Blocking readers renew at a random time within this period after a rotation.</summary>
     public TimeSpan RotationSpread { get; init; }
+
+    /// <summary>Counts the signing requests. The servers' rate limit is a failure only once it leaves a reader without a leaf.</summary>
+    public Job Job { get; init; } = JobBoard.Unread().Job(JobKinds.Leaf);
 
     /// <summary>The earliest expiry among the leaves in use.</summary>
     public DateTimeOffset? EarliestExpiry
@@ -145,6 +149,11 @@ internal sealed partial class LeafCache(
             && failure is not null
             && (failure.Status == TooManyRequests ? waited >= SigningTimeout : reader.HasAwaitedSigning))
         {
+            if (failure.Status == TooManyRequests)
+            {
+                Job.Failed(failure.Message);
+            }
+
             throw new ApiRefusedException(failure.Status, failure.Message) { Code = failure.Code };
         }
 
@@ -181,6 +190,7 @@ internal sealed partial class LeafCache(
         try
         {
             leaf = await SignAsync(reader, ca, entry.LastIndex, stopping).ConfigureAwait(false);
+            Job.Succeeded();
         }
         catch (ApiRefusedException denied) when (denied.Status == 403)
         {
@@ -195,6 +205,10 @@ internal sealed partial class LeafCache(
             var refused = error as ApiRefusedException;
             failure = new Failure(refused?.Status ?? 500, refused?.Code ?? RefusalCode.None, message, count + 1, retryAt);
             LogFailed(reader.Service, message);
+            if (failure.Status != TooManyRequests)
+            {
+                Job.Failed(message);
+            }
         }
 
         lock (_lock)

@@ -4,6 +4,7 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Api;
 using K8sConsul.Metrics;
+using K8sConsul.Outcomes;
 using K8sConsul.Server.Certificates;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -22,7 +23,13 @@ internal sealed class MeshCertificates : IAgentPart
     private readonly LeafCache _leaves;
 
     public MeshCertificates(
-        IClusterApi cluster, ApiSource source, Func<RuntimeConfig> config, MetricsRegistry metrics, TimeProvider time, ILogger logger)
+        IClusterApi cluster,
+        ApiSource source,
+        Func<RuntimeConfig> config,
+        MetricsRegistry metrics,
+        JobBoard jobs,
+        TimeProvider time,
+        ILogger logger)
     {
         _cluster = cluster;
         _source = source;
@@ -33,11 +40,14 @@ internal sealed class MeshCertificates : IAgentPart
         _leaves = new LeafCache(_watch, cluster.InvokeAsync, source, time, Random.Shared.NextDouble, logger)
         {
             RotationSpread = config().Mesh.RotationSpread,
+            Job = jobs.Job(JobKinds.Leaf),
         };
         metrics.Gauge("mesh.leaf.expiry", () => (float?)(_leaves.EarliestExpiry - time.GetUtcNow())?.TotalSeconds);
     }
 
     public string Name => "mesh certificates";
+
+    public Exception? Failure => _watching.Failure;
 
     public IEnumerable<ApiRoute> Routes()
     {

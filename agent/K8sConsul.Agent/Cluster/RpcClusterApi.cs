@@ -9,7 +9,9 @@ using K8sConsul.Contracts.Client;
 using K8sConsul.Gossip;
 using K8sConsul.Grpc;
 using K8sConsul.Metrics;
+using K8sConsul.Outcomes;
 using K8sConsul.Server;
+using K8sConsul.Server.Assessments;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Settings;
 using K8sConsul.Server.Subscriptions.Wire;
@@ -55,6 +57,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     private readonly Counter _calls;
     private readonly Counter _failures;
     private readonly Counter _exceeded;
+    private volatile bool _hasReachedServer;
     private Task _rebalancing = Task.CompletedTask;
     private volatile ServerList _alive = new(MemberList.Empty, LastForeign: null, []);
 
@@ -86,6 +89,9 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
 
     public string Name => "connections to servers";
 
+    /// <summary>Counts whether requests reach a server, whatever it responds.</summary>
+    public required Job Job { get; init; }
+
     /// <summary>The number of servers that requests can be sent to now.</summary>
     public int KnownServers => Servers().Count;
 
@@ -102,7 +108,9 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         var backoff = new ExponentialBackoff(holdTimeout / HoldFraction, holdTimeout);
         int retries = 0;
         string failure = "No known Consul servers";
-        if (!TryStartCall())
+
+        // Reports must not use up the applications' limit, and must get through when it is exceeded.
+        if (!request.Path.StartsWith(ReportSchedule.Path, StringComparison.Ordinal) && !TryStartCall())
         {
             return ApiResponse.EmptyWithStatus(429);
         }
@@ -124,6 +132,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
                     }
 
                     _cluster.NoteResponse(request, response);
+                    NoteReached();
                     return response;
                 }
                 catch (RpcException error) when (ApiForwarder.WasTooLarge(error))
@@ -142,7 +151,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
                     // The server may have executed the request, so it is not sent again.
                     _failures.Increment();
                     _order.MoveToEnd(server);
-                    return ApiResponse.Text(500, $"rpc error making call: {error.Status.Detail}");
+                    return Unreached($"rpc error making call: {error.Status.Detail}");
                 }
             }
 
@@ -150,7 +159,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
             if ((servers.Count == 0 && !mustWait) || _time.GetElapsedTime(started) + wait > holdTimeout)
             {
                 string? cause = KnownServers == 0 ? _lan.ForeignServers?.LastFound ?? _cluster.WhyNoServers : null;
-                return ApiResponse.Text(500, cause is null ? failure : $"{failure}: {cause}");
+                return Unreached(cause is null ? failure : $"{failure}: {cause}");
             }
 
             await Task.Delay(wait, _time, cancellationToken).ConfigureAwait(false);
@@ -209,6 +218,23 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         {
             _pool.Dispose();
         }
+    }
+
+    private void NoteReached()
+    {
+        Job.Succeeded();
+        _hasReachedServer = true;
+    }
+
+    /// <summary>Requests fail until an agent has joined, which is no fault. If it never does, its syncs and reports show that.</summary>
+    private ApiResponse Unreached(string error)
+    {
+        if (_hasReachedServer)
+        {
+            Job.Failed(error);
+        }
+
+        return ApiResponse.Text(500, error);
     }
 
     private async Task RebalanceAsync(CancellationToken cancellationToken)

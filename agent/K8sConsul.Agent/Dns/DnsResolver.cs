@@ -1,5 +1,6 @@
 using System.Net;
 using K8sConsul.Dns;
+using K8sConsul.Outcomes;
 
 namespace K8sConsul.Agent.Dns;
 
@@ -7,7 +8,7 @@ namespace K8sConsul.Agent.Dns;
 /// Finds out what there is to say about a name below the domain. Completes at once where the catalog does, except for host names
 /// outside, about which recursors are asked.
 /// </summary>
-internal sealed partial class DnsResolver(IDnsCatalog catalog, IRecursor recursor, IDnsMetrics metrics, ulong seed)
+internal sealed partial class DnsResolver(IDnsCatalog catalog, IRecursor recursor, IDnsMetrics metrics, Job job, ulong seed)
 {
     // Each order is drawn from a generator of its own, so that threads share no more than this counter.
     private ulong _shuffles = seed;
@@ -203,17 +204,16 @@ internal sealed partial class DnsResolver(IDnsCatalog catalog, IRecursor recurso
     {
         DnsConsistency consistency = configuration.Consistency;
         DnsLookup<T> found = await lookUp(consistency).ConfigureAwait(false);
-        if (!consistency.AllowStale)
+        if (consistency.AllowStale && found.LastContact > consistency.MaxStale)
         {
-            return found;
+            found = await lookUp(consistency with { AllowStale = false, UseCache = false }).ConfigureAwait(false);
+        }
+        else if (consistency.AllowStale)
+        {
+            CountIfStale(found.LastContact);
         }
 
-        if (found.LastContact > consistency.MaxStale)
-        {
-            return await lookUp(consistency with { AllowStale = false, UseCache = false }).ConfigureAwait(false);
-        }
-
-        CountIfStale(found.LastContact);
+        job.Record(found.Status == DnsLookupStatus.Failed ? found.Error ?? "no server has data that is recent enough" : null);
         return found;
     }
 

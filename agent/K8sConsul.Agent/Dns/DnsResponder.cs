@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using K8sConsul.Dns;
+using K8sConsul.Outcomes;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Dns;
@@ -35,6 +36,7 @@ internal sealed partial class DnsResponder
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly DnsResolver _resolver;
+    private readonly Job _lookups;
     private readonly AnswerCache _cache = new();
 
     // Replaced whole on reload; each query is answered by the one it found first.
@@ -48,14 +50,16 @@ internal sealed partial class DnsResponder
         DnsConfiguration configuration,
         TimeProvider time,
         ulong seed,
-        ILogger logger)
+        ILogger logger,
+        JobBoard? jobs = null)
     {
         _recursor = recursor;
         _metrics = metrics;
         _configuration = configuration;
         _time = time;
         _logger = logger;
-        _resolver = new DnsResolver(catalog, recursor, metrics, seed);
+        _lookups = (jobs ?? JobBoard.Unread()).Job(JobKinds.Dns);
+        _resolver = new DnsResolver(catalog, recursor, metrics, _lookups, seed);
         _soa = SoaOfSecond.Make(configuration, 0);
     }
 
@@ -128,6 +132,7 @@ internal sealed partial class DnsResponder
             && lastContact <= configuration.Options.MaxStale)
         {
             _resolver.CountIfStale(lastContact);
+            _lookups.Succeeded();
             length = Render(answer, in query, transport, configuration, scratch, reply);
             Count(answer.IsReverse, started);
             return RespondResult.Replied;

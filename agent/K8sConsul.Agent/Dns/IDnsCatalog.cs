@@ -77,6 +77,9 @@ internal enum DnsLookupStatus
 internal readonly record struct DnsLookup<T>(DnsLookupStatus Status, T? Value, IDnsDataVersion? Version, TimeSpan LastContact)
     where T : class
 {
+    /// <summary>Why the look-up has <see cref="DnsLookupStatus.Failed"/>, if that is known.</summary>
+    public string? Error { get; init; }
+
     public static DnsLookup<T> Found(T value, IDnsDataVersion? version, TimeSpan lastContact = default)
         => new(DnsLookupStatus.Found, value, version, lastContact);
 

@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using K8sConsul.Dns;
+using K8sConsul.Outcomes;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
@@ -15,6 +16,9 @@ internal sealed partial class Recursor(TimeProvider time, ILogger logger) : IRec
 {
     private const int TcpLengthPrefix = 2;
 
+    /// <summary>Counts whether any recursor has an answer to a forwarded query.</summary>
+    public Job Job { get; init; } = JobBoard.Unread().Job(JobKinds.Recursor);
+
     public async ValueTask<int> ForwardAsync(
         DnsConfiguration configuration,
         ReadOnlyMemory<byte> query,
@@ -22,11 +26,13 @@ internal sealed partial class Recursor(TimeProvider time, ILogger logger) : IRec
         Memory<byte> reply,
         CancellationToken cancellation)
     {
+        string error = "no recursor is configured";
         foreach (EndPoint recursor in InOrder(configuration))
         {
             int length = await ExchangeAsync(recursor, configuration, query, transport, reply, cancellation).ConfigureAwait(false);
             if (length == 0)
             {
+                error = $"{recursor} does not respond";
                 continue;
             }
 
@@ -34,12 +40,15 @@ internal sealed partial class Recursor(TimeProvider time, ILogger logger) : IRec
             _ = DnsHeader.TryRead(reply.Span[..length], out DnsHeader header);
             if (header.RCode is RCode.NoError or RCode.NameError)
             {
+                Job.Succeeded();
                 return length;
             }
 
+            error = $"{recursor} responds with {header.RCode}";
             LogRefused(logger, recursor, header.RCode);
         }
 
+        Job.Failed(error);
         return 0;
     }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Text;
 using System.Text.Json;
 using K8sConsul.Agent.Cluster;
 using K8sConsul.Api;
@@ -21,7 +22,7 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
         using ApiResponse answer = await InvokeAsync($"/v1/catalog/node/{name}", consistency, cancellation, datacenterAsked).ConfigureAwait(false);
         if (answer.Status != 200)
         {
-            return DnsLookup<DnsNode>.Without(WhyNot(answer), ResponseAge.Of(answer));
+            return Missing<DnsNode>(answer);
         }
 
         CatalogNodeServices? found = JsonSerializer.Deserialize(answer.Body.Span, ConsulJsonContext.Default.CatalogNodeServices);
@@ -44,7 +45,7 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
         using ApiResponse answer = await InvokeAsync($"/v1/health/{endpoint}/{query.Service}", consistency, cancellation, query.Datacenter, query.Tag).ConfigureAwait(false);
         if (answer.Status != 200)
         {
-            return DnsLookup<IReadOnlyList<DnsInstance>>.Without(WhyNot(answer), ResponseAge.Of(answer));
+            return Missing<IReadOnlyList<DnsInstance>>(answer);
         }
 
         List<ServiceEntry> entries = JsonSerializer.Deserialize(answer.Body.Span, ConsulJsonContext.Default.ListServiceEntry) ?? [];
@@ -58,7 +59,10 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
         if (answer.Status != 200)
         {
             bool isUnknown = answer.Status == 403 || answer.Code == RefusalCode.UnknownPeer;
-            return DnsLookup<IReadOnlyList<DnsInstance>>.Without(isUnknown ? DnsLookupStatus.NotFound : DnsLookupStatus.Failed);
+            return DnsLookup<IReadOnlyList<DnsInstance>>.Without(isUnknown ? DnsLookupStatus.NotFound : DnsLookupStatus.Failed) with
+            {
+                Error = ErrorOf(answer),
+            };
         }
 
         List<ServiceEntry> entries = JsonSerializer.Deserialize(answer.Body.Span, ConsulJsonContext.Default.ListServiceEntry) ?? [];
@@ -77,7 +81,7 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
 
         if (answer.Status != 200)
         {
-            return DnsLookup<DnsReverseMatch>.Without(DnsLookupStatus.Failed);
+            return DnsLookup<DnsReverseMatch>.Without(DnsLookupStatus.Failed) with { Error = ErrorOf(answer) };
         }
 
         return GoJsonParser.Parse(answer.Body.Span).Members is [var (kind, name), ..]
@@ -92,7 +96,7 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
             await InvokeAsync(MeshCatalogPaths.VirtualIp + service, consistency, cancellation, datacenterAsked).ConfigureAwait(false);
         return response.Status == 200
             ? DnsLookup<IPAddress>.Found(IPAddress.Parse(response.Body.Span), version: null, ResponseAge.Of(response))
-            : DnsLookup<IPAddress>.Without(WhyNot(response), ResponseAge.Of(response));
+            : Missing<IPAddress>(response);
     }
 
     public async ValueTask<DnsLookup<DnsQueryResult>> ExecuteQueryAsync(DnsPreparedQuery query, DnsConsistency consistency, CancellationToken cancellation)
@@ -101,7 +105,7 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
             $"/v1/query/{query.NameOrId}/execute", consistency, cancellation, query.Datacenter, client: query.Source).ConfigureAwait(false);
         if (answer.Status != 200)
         {
-            return DnsLookup<DnsQueryResult>.Without(WhyNot(answer), ResponseAge.Of(answer));
+            return Missing<DnsQueryResult>(answer);
         }
 
         PreparedQueryResult found = JsonSerializer.Deserialize(answer.Body.Span, ConsulJsonContext.Default.PreparedQueryResult) ?? new();
@@ -202,6 +206,12 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
             },
             cancellation);
     }
+
+    private static DnsLookup<T> Missing<T>(ApiResponse answer)
+        where T : class => DnsLookup<T>.Without(WhyNot(answer), ResponseAge.Of(answer)) with { Error = ErrorOf(answer) };
+
+    private static string ErrorOf(ApiResponse answer) =>
+        answer.Body.IsEmpty ? $"status {answer.Status}" : Encoding.UTF8.GetString(answer.Body.Span);
 
     private static DnsLookupStatus WhyNot(ApiResponse answer) =>
         answer.Status == 404 ? DnsLookupStatus.NotFound

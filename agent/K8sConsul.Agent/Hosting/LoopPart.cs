@@ -10,6 +10,8 @@ internal sealed class LoopPart(string name, Func<CancellationToken, Task> run) :
 
     public string Name => name;
 
+    public Exception? Failure => _running.Exception?.InnerException;
+
     public Task StartAsync(CancellationToken cancellationToken)
     {
         _running = run(_stopping.Token);

@@ -79,6 +79,8 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
     /// <summary>Replaced by a reload. A request keeps the options that were current when it began.</summary>
     public HttpApiOptions Options { get; set; }
 
+    internal LimitRefusals? Refusals { get; init; }
+
     /// <exception cref="IOException">An address is in use. The message is the same as Go's.</exception>
     public async Task StartAsync(IReadOnlyList<HttpEndpoint> listeners, CancellationToken cancellationToken)
     {
@@ -287,6 +289,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         using Activity? span = Spans.Http(route.Find(request.Method)?.Method ?? "HTTP", route.Path, request.Headers.TraceParent);
         using ApiResponse apiResponse = await DispatchAsync(context, request, route, path, argument, rawQuery, options)
             .ConfigureAwait(false);
+        Refusals?.Count(route, apiResponse);
         int status = await _responses.WriteAsync(context, apiResponse, options, wrapped: true).ConfigureAwait(false);
         span?.SetTag("http.response.status_code", status);
         _metrics.Served(route, request.Method, started, status);

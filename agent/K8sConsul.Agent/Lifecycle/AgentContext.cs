@@ -2,11 +2,13 @@ using K8sConsul.Agent.Acl;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle.Restarts;
 using K8sConsul.Agent.Logging;
+using K8sConsul.Agent.Reporting;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
 using K8sConsul.Logging;
+using K8sConsul.Outcomes;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle;
@@ -23,6 +25,8 @@ internal sealed class AgentContext
         Logs = setup.Log;
         Logger = setup.Log.CreateLogger(LogNames.Agent);
         Time = setup.Time;
+        Jobs = new JobBoard(Time);
+        Logs.ObserveProblems(new LoggedFailures(Jobs).Observe);
         Restart = RestartSettings.Read(setup.Environment, _config.Server.Enabled);
         Tls = Load(_config.Tls);
         Telemetry = new AgentTelemetry(_config.Telemetry, Time, Logs.CreateLogger("agent.telemetry"));
@@ -51,6 +55,9 @@ internal sealed class AgentContext
     public AgentTelemetry Telemetry { get; }
 
     public MemoryBudget Memory { get; }
+
+    /// <summary>Where all parts count the outcomes of their work.</summary>
+    public JobBoard Jobs { get; }
 
     public LogHub Logs { get; }
 

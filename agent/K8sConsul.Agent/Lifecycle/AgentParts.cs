@@ -12,10 +12,12 @@ using K8sConsul.Agent.Lifecycle.Restarts;
 using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Proxies;
 using K8sConsul.Agent.RemoteJobs;
+using K8sConsul.Agent.Reporting;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Agent.Watches;
 using K8sConsul.Api;
 using K8sConsul.Metrics;
+using K8sConsul.Outcomes;
 using K8sConsul.Server;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Storage;
@@ -44,6 +46,9 @@ internal sealed class AgentParts
         IClusterApi cluster = server is null
             ? new RpcClusterApi(
                 agent.Source, currentConfig, agent.Tls, gossip.Lan, chosen!, ServerSettings.Routes(agent), agent.Memory, metrics, agent.Time)
+            {
+                Job = agent.Jobs.Job(JobKinds.Rpc),
+            }
             : server.Api;
         ClusterTag? clusterTag = server is null ? null : new ClusterTag(server.Raft.History, gossip, agent.Logger);
         var client = cluster as RpcClusterApi;
@@ -62,7 +67,7 @@ internal sealed class AgentParts
             agent.Logs.CreateLogger("agent.cache"));
         IClusterApi cached = config.Http.UseCache ? _cache : cluster;
         ClientViews? views = ClientViews.Create(agent, client);
-        var certificates = new MeshCertificates(cluster, agent.Source, currentConfig, metrics, agent.Time, agent.Logger);
+        var certificates = new MeshCertificates(cluster, agent.Source, currentConfig, metrics, agent.Jobs, agent.Time, agent.Logger);
         _dns = dns is null ? null : new DnsPort(agent, server, views?.Store, _cache, dns);
         Departure = new Departure(agent, gossip, server, _local.Sync);
         RegistratorLink? registrator = agent.Restart.HasRegistrator ? new RegistratorLink(agent, gossip.Lan, _local.Sync) : null;
@@ -72,12 +77,15 @@ internal sealed class AgentParts
         IClusterApi reads = views?.InFrontOf(cached) ?? cached;
         var proxyInputs = new ProxyInputSource(views?.Store, cluster);
         var meshGateways = new MeshGatewayFeed(cluster, agent.Time);
+        var proxyReports = new ProxyReports(() => _local.Registry.State.Current, agent.Time);
+        AgentReporter reporter = Reporter(agent, cluster, proxyReports);
         ApiRoute[] ofMesh =
         [
             .. certificates.Routes(),
             .. new ServiceConfigEndpoints(currentConfig, _local.Registry, proxyInputs, certificates, meshGateways, agent.Time).Routes(),
             .. new ProxyHealthEndpoint(currentConfig, reads, agent.Time).Routes(),
             .. new AuthorizeEndpoint(currentConfig, proxyInputs).Routes(),
+            new ProxyReportEndpoint(proxyReports, _local.ProxyReadiness).Route(),
         ];
         var joins = new ClusterJoin(agent, gossip, server, client, requests.End);
         var status = new AgentStatusEndpoint(agent.Source, agent.Tls, () => joins.LanError, _local.Sync, gossip.Lan);
@@ -85,13 +93,14 @@ internal sealed class AgentParts
             agent,
             control,
             _local,
-            [.. ofPools, .. ofMesh, .. registrator?.Routes() ?? [], status.Route()],
+            [.. ofPools, .. ofMesh, .. registrator?.Routes() ?? [], status.Route(), reporter.Route()],
             _dns,
             new ReadinessGate(server is null ? reads : new LivenessGate(reads, server.Raft), started, () => Departure.IsDraining),
             (server?.Api.Router ?? client!.Router).Routes,
             authorizers);
-        _watches = new ConfiguredWatches(currentConfig, agent.Time, agent.Logger);
+        _watches = new ConfiguredWatches(currentConfig, agent.Jobs, agent.Time, agent.Logger);
         SilentServerWatch? silent = client is null ? null : new SilentServerWatch(client, gossip.Lan, agent.Logger);
+        TokenWatch? tokens = config.Acl.Enabled ? new TokenWatch(agent.Tokens, authorizers, agent.Jobs, agent.Time) : null;
         FloodJoin? flood = gossip.Wan is { } wan ? new FloodJoin(agent, gossip.Lan, wan) : null;
         if (server is not null)
         {
@@ -123,12 +132,15 @@ internal sealed class AgentParts
                     ? null
                     : new LoopPart("certificate", new CertificateRenewal(agent, client.Servers, _local.Sync.ServerJoined).RunAsync),
                 new LoopPart("coordinates", new CoordinateSender(agent, gossip.Lan, cluster).RunAsync),
+                new LoopPart("reports", reporter.RunAsync),
+                tokens is null ? null : new LoopPart("tokens", tokens.RunAsync),
                 _watches,
                 new LoopPart("joins", joins.RunAsync),
                 flood is null ? null : new LoopPart("flood joins", flood.RunAsync),
                 Departure,
             ],
             agent.Logger);
+        agent.Jobs.Probe(JobKinds.AgentTask, _parts.FindFailure);
     }
 
     public Departure Departure { get; }
@@ -175,6 +187,15 @@ internal sealed class AgentParts
 
     /// <inheritdoc cref="PartList.StopAsync"/>
     public Task StopAsync() => _parts.StopAsync();
+
+    private static AgentReporter Reporter(AgentContext agent, IClusterApi cluster, ProxyReports proxies)
+    {
+        Job job = agent.Jobs.Job(JobKinds.Report);
+        var sender = new ReportSender(
+            cluster.InvokeAsync, agent.Source, () => agent.Tokens.Agent, job, agent.Time, Random.Shared.NextDouble);
+        string kind = agent.Config.Server.Enabled ? PartReport.Server : PartReport.Agent;
+        return new AgentReporter(agent.Source.Node, agent.NodeId, kind, agent.Jobs, proxies, sender, agent.Time);
+    }
 
     private static ServerMetadataFile? ServerMetadata(AgentContext agent) => agent.Config is { Server.Enabled: true, DevMode: false } config
         ? new ServerMetadataFile(config.Identity.DataDirectory, config.Server.RejoinAgeMax, agent.Time, agent.Logger)

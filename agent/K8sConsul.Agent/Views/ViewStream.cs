@@ -1,5 +1,6 @@
 using Grpc.Core;
 using K8sConsul.Agent.Cluster;
+using K8sConsul.Outcomes;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.Server.Subscriptions.Wire;
 using Microsoft.Extensions.Logging;
@@ -37,6 +38,9 @@ internal sealed partial class ViewStream(
     /// <summary>The last failure that was logged, so that an outage does not fill the log.</summary>
     private Outcome? _logged;
 
+    /// <summary>Fails while no server can be reached. It does not fail if they refuse streams, because reads are then forwarded.</summary>
+    public Job Job { get; init; } = JobBoard.Unread().Job(JobKinds.Views);
+
     private enum Outcome
     {
         /// <summary>The stream worked, and then ended.</summary>
@@ -60,11 +64,13 @@ internal sealed partial class ViewStream(
         {
             long started = time.GetTimestamp();
             bool isUnsupported = false;
+            string? error = "no server is known";
 
             // Each agent has its own order, which spreads the agents of a server that stops over the others.
             foreach (string server in servers().OrderBy(server => server == previous).ToArray())
             {
-                Outcome outcome = await FollowAsync(server, stop).ConfigureAwait(false);
+                (Outcome outcome, string reason) = await FollowAsync(server, stop).ConfigureAwait(false);
+                error = outcome == Outcome.Interrupted ? null : reason;
                 isUnsupported |= outcome == Outcome.Unsupported;
                 if (outcome == Outcome.Interrupted)
                 {
@@ -73,6 +79,7 @@ internal sealed partial class ViewStream(
                 }
             }
 
+            Job.Record(isUnsupported ? null : error);
             views.Disconnect();
             if (isUnsupported)
             {
@@ -88,7 +95,7 @@ internal sealed partial class ViewStream(
         }
     }
 
-    private async Task<Outcome> FollowAsync(string server, CancellationToken stop)
+    private async Task<(Outcome Outcome, string Reason)> FollowAsync(string server, CancellationToken stop)
     {
         using var silence = new CancellationTokenSource(OpenTimeout, time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop, silence.Token);
@@ -111,6 +118,7 @@ internal sealed partial class ViewStream(
                 {
                     (outcome, _logged) = (Outcome.Interrupted, null);
                     LogConnected(server);
+                    Job.Succeeded();
                 }
 
                 if (rebalancing.IsCompleted)
@@ -150,7 +158,7 @@ internal sealed partial class ViewStream(
         stop.ThrowIfCancellationRequested();
         LogEnded(_logged >= outcome ? LogLevel.Debug : LogLevel.Information, server, reason);
         _logged = _logged >= outcome ? _logged : outcome;
-        return outcome;
+        return (outcome, reason);
     }
 
     private string? ReasonToMove(string server, SubscribeResponse response, TimeSpan connected) => servers() switch

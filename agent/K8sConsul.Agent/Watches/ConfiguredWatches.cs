@@ -3,13 +3,14 @@ using K8sConsul.Agent.Hosting;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Watches;
 using K8sConsul.Go;
+using K8sConsul.Outcomes;
 using K8sConsul.Posix;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Watches;
 
 /// <summary>Runs the watches of the configuration. They ask the agent's own HTTP API, as any client would.</summary>
-internal sealed partial class ConfiguredWatches(Func<RuntimeConfig> config, TimeProvider time, ILogger logger) : IAgentPart
+internal sealed partial class ConfiguredWatches(Func<RuntimeConfig> config, JobBoard jobs, TimeProvider time, ILogger logger) : IAgentPart
 {
     private readonly ILogger _logger = logger;
     private readonly CancellationTokenSource _stopping = new();
@@ -43,7 +44,13 @@ internal sealed partial class ConfiguredWatches(Func<RuntimeConfig> config, Time
             if (!_stopping.IsCancellationRequested)
             {
                 CancellationToken replaced = _replaced.Token;
-                _running.AddRange(WatchDefinition.ReadAll(config()).Select(watch => Task.Run(() => FollowAsync(watch, replaced), CancellationToken.None)));
+                jobs.Retain(JobKinds.Watch, []);
+                foreach ((int index, WatchDefinition watch) in WatchDefinition.ReadAll(config()).Index())
+                {
+                    var trouble = new WatchTrouble(time);
+                    jobs.Probe(JobKinds.Watch, () => trouble.Error, $"watch {index + 1} ({watch.Query.Type})");
+                    _running.Add(Task.Run(() => FollowAsync(watch, trouble, replaced), CancellationToken.None));
+                }
             }
         }
     }
@@ -62,13 +69,14 @@ internal sealed partial class ConfiguredWatches(Func<RuntimeConfig> config, Time
         _stopping.Dispose();
     }
 
-    private async Task FollowAsync(WatchDefinition definition, CancellationToken replaced)
+    private async Task FollowAsync(WatchDefinition definition, WatchTrouble trouble, CancellationToken replaced)
     {
         ConsulClientOptions options = OwnApi.Options(config()) with { Token = definition.Token, Datacenter = definition.Datacenter };
         using ConsulClient? client = ConsulClient.TryCreate(options, out string error);
         if (client is null)
         {
             LogNotRun(error);
+            trouble.Failed(error, pause: null);
             return;
         }
 
@@ -76,9 +84,9 @@ internal sealed partial class ConfiguredWatches(Func<RuntimeConfig> config, Time
         var watch = new Watch(definition.Query, new PatientClient(client, time), time);
         try
         {
-            await foreach (WatchChange change in watch.ChangesAsync(
-                (failure, pause) => LogErrored(definition.Query.Type, failure.Message, GoDuration.Format(pause)), replaced).ConfigureAwait(false))
+            await foreach (WatchChange change in watch.ChangesAsync(NoteFailure, replaced).ConfigureAwait(false))
             {
+                trouble.Succeeded();
                 byte[] json = [.. definition.Query.ToJson(change.Answer, pretty: false), (byte)'\n'];
                 await handler.TellAsync(change.Index, json, _stopping.Token).ConfigureAwait(false);
             }
@@ -90,6 +98,13 @@ internal sealed partial class ConfiguredWatches(Func<RuntimeConfig> config, Time
         catch (Exception failure)
         {
             LogNotRun(failure.Message);
+            trouble.Failed(failure.Message, pause: null);
+        }
+
+        void NoteFailure(Exception failure, TimeSpan pause)
+        {
+            LogErrored(definition.Query.Type, failure.Message, GoDuration.Format(pause));
+            trouble.Failed(failure.Message, pause);
         }
     }
 

@@ -5,6 +5,7 @@ using System.Text.Json;
 using K8sConsul.Agent.Api;
 using K8sConsul.Agent.Certificates;
 using K8sConsul.Agent.Proxies;
+using K8sConsul.Agent.Reporting;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Api;
@@ -101,6 +102,8 @@ public sealed class PermissionTests
             .Concat(new ServiceConfigEndpoints(null!, null!, null!, null!, null!, null!).Routes())
             .Concat(new ProxyHealthEndpoint(null!, null!, null!).Routes())
             .Concat(new AuthorizeEndpoint(null!, null!).Routes())
+            .Append(new ProxyReportEndpoint(null!, null!).Route())
+            .Append(new AgentReporter("n1", null!, null!, null!, null!, null!, null!).Route())
             .Append(new AgentStatusEndpoint(null!, null!, null!, null!, null!).Route())
             .SelectMany(route => route.Operations.Select(operation => (route, operation)));
 

@@ -79,6 +79,8 @@ internal static class RouteSamples
         new("PUT", "/v1/agent/force-leave/", "none"), new("PUT", "/v1/agent/reload"), new("GET", "/v1/agent/monitor"), new("GET", "/v1/agent/host"),
         new("GET", "/v1/agent/version"), new("GET", "/v1/agent/metrics"), new("GET", "/v1/agent/metrics/stream"), new("PUT", "/v1/agent/token/", "replication", """{"Token":""}"""),
         new("GET", "/v1/agent/status"),
+        new("GET", "/v1/agent/findings"), new("GET", "/v1/operator/findings"), new("GET", "/v1/internal/ui/traffic"),
+        new("PUT", "/v1/agent/connect/report", Body: """{"Kind":"connect-proxy","Service":"web","Instance":"1"}"""),
         new("PUT", "/v1/event/fire/", "deploy"), new("GET", "/v1/event/list"),
         new("GET", "/v1/operator/keyring"), new("POST", "/v1/operator/keyring"), new("PUT", "/v1/operator/keyring"), new("DELETE", "/v1/operator/keyring"),
         new("GET", "/v1/agent/services"), new("GET", "/v1/agent/service/", "web"), new("GET", "/v1/agent/checks"),

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Grpc.Net;
+using K8sConsul.Outcomes;
 using K8sConsul.Server.Certificates;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Timing;
@@ -27,6 +28,7 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
     private static readonly ExponentialBackoff _pauses = new(First: TimeSpan.FromSeconds(1), Longest: TimeSpan.FromSeconds(30));
 
     private readonly ILogger _logger = agent.Logger;
+    private readonly Job _job = agent.Jobs.Job(JobKinds.AgentCertificate);
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -39,6 +41,7 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
             {
                 failures = 0;
                 Use(certificate, chain);
+                _job.Succeeded();
                 pause = RenewalAfter(certificate.NotAfter.ToUniversalTime() - agent.Time.GetUtcNow().UtcDateTime, Random.Shared.NextDouble());
             }
             else if (known.Count > 0)
@@ -83,19 +86,25 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
                     return Join(reply, key);
                 }
 
-                LogFailed(server, reply.Refusal);
+                NoteFailure(server, reply.Refusal);
             }
             catch (Exception failure) when (failure is DialException or TlsHandshakeException or IOException or CryptographicException)
             {
-                LogFailed(server, failure.Message);
+                NoteFailure(server, failure.Message);
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
-                LogFailed(server, "no answer in time");
+                NoteFailure(server, "no answer in time");
             }
         }
 
         return null;
+    }
+
+    private void NoteFailure(string server, string error)
+    {
+        LogFailed(server, error);
+        _job.Failed($"{server}: {error}");
     }
 
     private SignRequest Request(ECDsa key)

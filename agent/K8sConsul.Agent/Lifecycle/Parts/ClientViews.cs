@@ -3,6 +3,7 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Views;
 using K8sConsul.Api;
+using K8sConsul.Outcomes;
 using K8sConsul.Server.Subscriptions.Wire;
 
 namespace K8sConsul.Agent.Lifecycle.Parts;
@@ -25,7 +26,10 @@ internal sealed class ClientViews
             server => new Subscriber.SubscriberClient(client.Channel(server)),
             agent.Time,
             Random.Shared,
-            agent.Logs.CreateLogger("agent.views"));
+            agent.Logs.CreateLogger("agent.views"))
+        {
+            Job = agent.Jobs.Job(JobKinds.Views),
+        };
         Part = new LoopPart("views", stream.RunAsync);
     }
 

@@ -7,6 +7,7 @@ using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Agent.Views;
+using K8sConsul.Outcomes;
 using K8sConsul.Server;
 using Microsoft.Extensions.Logging;
 
@@ -29,12 +30,13 @@ internal sealed partial class DnsPort : IAgentPart
         ILogger logger = agent.Logs.CreateLogger(LogNames.Dns);
         _responder = new DnsResponder(
             Catalog(server, views, cache),
-            new Recursor(agent.Time, logger),
+            new Recursor(agent.Time, logger) { Job = agent.Jobs.Job(JobKinds.Recursor) },
             new DnsMetrics(agent.Telemetry.Registry, agent.Source.Node),
             configuration,
             agent.Time,
             (ulong)Random.Shared.NextInt64(),
-            logger);
+            logger,
+            agent.Jobs);
     }
 
     public string Name => "DNS";

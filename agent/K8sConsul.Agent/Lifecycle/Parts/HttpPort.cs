@@ -56,7 +56,10 @@ internal sealed partial class HttpPort : IAgentPart
             agent.Logs,
             new HttpMetrics(agent.Telemetry.Registry, router, node),
             agent.Memory,
-            agent.Time);
+            agent.Time)
+        {
+            Refusals = new LimitRefusals(agent.Jobs),
+        };
     }
 
     public string Name => "HTTP";

@@ -7,6 +7,7 @@ using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Local.Storage;
 using K8sConsul.Api;
+using K8sConsul.Outcomes;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle.Parts;
@@ -40,7 +41,10 @@ internal sealed partial class LocalServices : IAgentPart
         ProxyReadiness = new ProxyReadiness(() => _state.Current, id => _ = _scheduler.RunNowAsync(id), agent.Time);
         _scheduler.Veto = ProxyReadiness.WhyCheckFails;
         var catalog = new CatalogSync(cluster, () => agent.Source, _logger) { FindRefusalAsync = gossip.Lan.FindIdentityRefusalAsync };
-        Sync = new AntiEntropy(_state, catalog, agent.Tokens, AgentContext.Stagger, agent.Time, _logger);
+        Sync = new AntiEntropy(_state, catalog, agent.Tokens, AgentContext.Stagger, agent.Time, _logger)
+        {
+            Job = agent.Jobs.Job(JobKinds.Sync),
+        };
         RegistrationStore? store = config.Identity.DataDirectory.Length == 0
             ? null
             : new RegistrationStore(config.Identity.DataDirectory, _logger);
@@ -49,6 +53,8 @@ internal sealed partial class LocalServices : IAgentPart
     }
 
     public string Name => "local services";
+
+    public Exception? Failure => _reaper.Failure;
 
     public LocalRegistry Registry { get; }
 

@@ -42,6 +42,7 @@ internal static class ServerSettings
             DataDirectory = config.DevMode ? null : config.Identity.DataDirectory,
             Raft = WithinMemory(Raft(config.Raft, agent.NodeId), agent.Memory.Shares),
             Memory = agent.Memory,
+            Jobs = agent.Jobs,
             Bootstrap = config.Server.Bootstrap || config.DevMode,
             BootstrapExpect = config.Server.ReadReplica ? 0 : config.Server.BootstrapExpect,
             RpcHoldTimeout = config.Server.RpcHoldTimeout,

@@ -1,3 +1,4 @@
+using K8sConsul.Outcomes;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
@@ -39,6 +40,9 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
     private bool _isHeld;
     private bool _wasHeld;
 
+    // Why ACLs denied a write, until a full sync has shown that they no longer do.
+    private volatile string? _denial;
+
     public AntiEntropy(LocalState state, ICatalogSync catalog, ISyncTokens tokens, Stagger stagger, TimeProvider time, ILogger logger)
     {
         _state = state;
@@ -55,7 +59,10 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
     public Task FirstFullSync => _firstFullSync.Task;
 
     /// <summary>Whether ACLs denied a request since the last full sync that succeeded entirely.</summary>
-    public bool IsDenied { get; private set; }
+    public bool IsDenied => _denial is not null;
+
+    /// <summary>Counts the outcome of each sync.</summary>
+    public Job Job { get; init; } = JobBoard.Unread().Job(JobKinds.Sync);
 
     /// <summary>Begins with a full sync. Call once; <see cref="DisposeAsync"/> ends it.</summary>
     public void Start() => _loop = RunAsync(_stop.Token);
@@ -188,6 +195,7 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
     {
         var run = new SyncRun(_state, _catalog, _tokens, _logger) { InheritsResults = _wasHeld && !FirstFullSync.IsCompleted };
         SyncOutcome outcome = SyncOutcome.Failed;
+        Job.Started();
         try
         {
             outcome = await (step == SyncStep.Full ? run.FullAsync(stop) : run.ChangesAsync(stop)).ConfigureAwait(false);
@@ -210,15 +218,17 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
             }
         }
 
+        string error = run.Error ?? "the sync broke off; the log says why";
         if (outcome is SyncOutcome.Denied or SyncOutcome.ReadDenied)
         {
-            IsDenied = true;
+            _denial = error;
         }
         else if (step == SyncStep.Full && outcome == SyncOutcome.Done)
         {
-            IsDenied = false;
+            _denial = null;
         }
 
+        Job.Record(outcome == SyncOutcome.Failed ? error : _denial);
         if (step == SyncStep.Full && outcome != SyncOutcome.Failed)
         {
             _firstFullSync.TrySetResult();

@@ -7,10 +7,14 @@ namespace K8sConsul.Agent.Local;
 internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens tokens, ILogger logger)
 {
     private readonly List<string> _errors = [];
-    private bool _wasDenied;
+    private string? _denial;
+    private string? _readError;
 
     /// <summary>Before a full sync compares, checks take over <see cref="SyncComparison.InheritedResults"/>.</summary>
     public bool InheritsResults { get; init; }
+
+    /// <summary>Why the run did not end as <see cref="SyncOutcome.Done"/>; null if that is not known.</summary>
+    public string? Error => _errors.FirstOrDefault() ?? _denial ?? _readError;
 
     /// <summary>Compares with the catalog, then syncs.</summary>
     public async Task<SyncOutcome> FullAsync(CancellationToken stop)
@@ -19,12 +23,14 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
         if (read.Answer.IsDenied)
         {
             LogFullSyncFailed(logger, read.Answer.Error);
+            _readError = read.Answer.Error;
             return await SyncWithoutComparisonAsync(stop).ConfigureAwait(false);
         }
 
         if (read.Answer.Outcome != CatalogOutcome.Done || read.Node is null)
         {
             LogFullSyncFailed(logger, read.Answer.Error);
+            _readError = read.Answer.Error;
             return SyncOutcome.Failed;
         }
 
@@ -76,6 +82,7 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
             else if (!read.Answer.IsDenied)
             {
                 LogFullSyncFailed(logger, read.Answer.Error);
+                _readError = read.Answer.Error;
                 return SyncOutcome.Failed;
             }
         }
@@ -105,12 +112,14 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
 
         if (_errors.Count == 0)
         {
-            return _wasDenied ? SyncOutcome.Denied : SyncOutcome.Done;
+            return _denial is null ? SyncOutcome.Done : SyncOutcome.Denied;
         }
 
         failed(logger, string.Join("; ", _errors));
         return SyncOutcome.Failed;
     }
+
+    private void NoteDenial(string what, CatalogAnswer answer) => _denial ??= $"ACLs deny {what}: {answer.Error}";
 
     private Task ExecuteAsync(SyncOperation operation, CancellationToken stop) => operation switch
     {
@@ -134,7 +143,7 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
                 LogSyncedNode(logger);
                 break;
             case CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound:
-                _wasDenied = true;
+                NoteDenial("the node", answer);
                 state.MarkNodeInfoInSync(node);
                 LogNodeBlocked(logger, node.Id);
                 break;
@@ -172,7 +181,7 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
                 LogSyncedService(logger, service.Id);
                 break;
             case CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound:
-                _wasDenied = true;
+                NoteDenial($"the service {service.Id}", answer);
                 state.MarkInSync(service, checks, wasDenied: true);
                 LogServiceBlocked(logger, service.Id);
                 break;
@@ -213,7 +222,7 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
                 LogSyncedCheck(logger, id);
                 break;
             case CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound:
-                _wasDenied = true;
+                NoteDenial($"the check {id}", answer);
                 state.MarkInSync(service: null, [check], wasDenied: true);
                 LogCheckBlocked(logger, id);
                 break;
@@ -242,7 +251,7 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
                 LogDeregisteredService(logger, id);
                 break;
             case CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound:
-                _wasDenied = true;
+                NoteDenial($"the removal of the service {id}", answer);
                 // Forgotten until the next full sync finds it in the catalog again.
                 state.ForgetDeletedService(id);
                 LogServiceDeregistrationBlocked(logger, id);
@@ -272,7 +281,7 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
                 LogDeregisteredCheck(logger, id);
                 break;
             case CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound:
-                _wasDenied = true;
+                NoteDenial($"the removal of the check {id}", answer);
                 state.ForgetDeletedCheck(id);
                 LogCheckDeregistrationBlocked(logger, id);
                 break;

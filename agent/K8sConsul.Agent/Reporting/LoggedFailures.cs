@@ -1,0 +1,77 @@
+using System.Collections.Frozen;
+using System.Globalization;
+using K8sConsul.Logging;
+using K8sConsul.Outcomes;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Agent.Reporting;
+
+/// <summary>
+/// Counts what an agent logs as failures of jobs. So work that has no counter of its own, or fails in a way that nobody foresaw, still
+/// gives a finding if it keeps failing. Every error counts unless it is listed here as exempt; a warning counts only if it is listed.
+/// </summary>
+internal sealed class LoggedFailures(JobBoard jobs)
+{
+    /// <summary>By event ID.</summary>
+    internal static readonly FrozenDictionary<int, JobKind?> Kinds = new (JobKind? Kind, int[] Events)[]
+    {
+        (JobKinds.Accept, [190]),
+        (JobKinds.Snapshot, [1004, 1005, 1006]),
+        (JobKinds.LeaderDuty, [1202, 1218, 1233, 1234, 1241]),
+        (JobKinds.Login, [1245]),
+        (JobKinds.Http, [2001]),
+        (JobKinds.Telemetry, [2401]),
+        (JobKinds.Leaf, [3053]),
+        (JobKinds.Disk, [3072, 3122, 6203]),
+        (JobKinds.Check, [1353, 6310]),
+        (JobKinds.WatchHandler, [6400, 6402, 6403]),
+        (JobKinds.RateLimit, [7111, 8621, 8631]),
+        (JobKinds.Dns, [8622, 8624, 8625, 8634]),
+
+        // These have counters of their own: other datacenters, coordinates (as reports), syncs, watches and recursors.
+        (null, [1151, 3012, 6130, 6131, 6140, 6405, 6406, 8601, 8611, 8612]),
+
+        // These are caused by other agents or by users' jobs, and must not count against this agent.
+        (null, [1146, 1401, 1407, 1408, 3086, 6503]),
+    }.SelectMany(static row => row.Events.Select(id => KeyValuePair.Create(id, row.Kind))).ToFrozenDictionary();
+
+    /// <summary>It is called while the log's lock is held.</summary>
+    public void Observe(LogLine line)
+    {
+        if (KindOf(line) is { } kind)
+        {
+            // The logger's name keeps these apart from the kind's own counter, whose successes would outweigh them.
+            jobs.Job(kind, line.Name).Failed(TextOf(line));
+        }
+    }
+
+    private static JobKind? KindOf(LogLine line)
+    {
+        if (Kinds.TryGetValue(line.EventId, out JobKind? kind))
+        {
+            return kind;
+        }
+
+        // Any stranger's packet can make gossip log an error.
+        bool isGossip = line.Name.Contains(".memberlist.", StringComparison.Ordinal)
+            || line.Name.Contains(".serf.", StringComparison.Ordinal);
+        return line.Level >= LogLevel.Error && !isGossip ? JobKinds.LoggedError : null;
+    }
+
+    /// <summary>Findings have more readers than the log. So paths, which may name keys, are left out.</summary>
+    private static string TextOf(LogLine line)
+    {
+        IEnumerable<string> pairs = line.Pairs
+            .Where(static pair => pair.Key is not ("url" or "path"))
+            .Select(static pair => $"{pair.Key}={TextOf(pair.Value)}");
+        return $"{line.Message}: {string.Join(' ', pairs)}".TrimEnd(':', ' ');
+    }
+
+    /// <summary>The text of an I/O error helps. That of another exception might quote data.</summary>
+    private static string TextOf(object? value) => value switch
+    {
+        IOException or UnauthorizedAccessException => ((Exception)value).Message,
+        Exception other => other.GetType().Name,
+        _ => Convert.ToString(value, CultureInfo.InvariantCulture) ?? string.Empty,
+    };
+}

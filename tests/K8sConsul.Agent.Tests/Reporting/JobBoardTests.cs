@@ -1,0 +1,150 @@
+using K8sConsul.Outcomes;
+
+namespace K8sConsul.Agent.Tests.Reporting;
+
+public sealed class JobBoardTests
+{
+    private readonly FakeTimeProvider _time = new();
+    private readonly JobBoard _board;
+
+    public JobBoardTests() => _board = new JobBoard(_time);
+
+    [Fact]
+    public void Requests_are_reported_with_their_last_error_for_a_minute()
+    {
+        Job dns = _board.Job(JobKinds.Dns);
+        dns.Failed("first");
+        Pass(20);
+        dns.Succeeded();
+        dns.Failed("second");
+        dns.Failed("third");
+        Pass(5);
+
+        var expected = new JobReport("dns", Succeeded: 1, Failed: 3, Streak: 2, Error: "third", Seconds: 25, QuietSeconds: 5);
+        Assert.Equal(expected, Assert.Single(_board.Read().Jobs));
+        Pass(45);
+        Assert.Equal(2, Assert.Single(_board.Read().Jobs).Failed);
+        Pass(15);
+        Assert.Empty(_board.Read().Jobs);
+    }
+
+    [Fact]
+    public void Rare_failures_of_requests_do_not_add_up()
+    {
+        Job dns = _board.Job(JobKinds.Dns);
+        dns.Failed("x");
+        Pass(120);
+        dns.Failed("x");
+
+        Assert.Equal([(1L, 0)], _board.Read().Jobs.Select(job => (job.Streak, job.Seconds)));
+    }
+
+    [Fact]
+    public void A_lasting_job_fails_until_it_succeeds_or_is_removed()
+    {
+        _board.Job(JobKinds.Listener, ":80").Failed("in use");
+        _board.Job(JobKinds.Listener, ":81").Failed("in use");
+        _board.Job(JobKinds.Listener, ":82").Failed("in use");
+        Pass(600);
+        Assert.Equal([600, 600, 600], _board.Read().Jobs.Select(job => job.Seconds));
+
+        _board.Job(JobKinds.Listener, ":80").Succeeded();
+        _board.Retain(JobKinds.Listener, [":80", ":81"]);
+
+        Assert.Equal(":81", Assert.Single(_board.Read().Jobs).Subject);
+        Assert.Equal(new JobTotals(JobKinds.Listener, 1, 3), _board.Totals().Single(totals => totals.Kind == JobKinds.Listener));
+    }
+
+    [Fact]
+    public void A_job_that_hangs_fails()
+    {
+        Job sync = _board.Job(JobKinds.Sync);
+        sync.Started();
+        Pass(55);
+        Assert.Empty(_board.Read().Jobs);
+
+        Pass(5);
+        Assert.Contains("not finished", Assert.Single(_board.Read().Jobs).Error);
+
+        sync.Succeeded();
+        Assert.Empty(_board.Read().Jobs);
+    }
+
+    [Fact]
+    public void A_probe_is_polled_at_each_read()
+    {
+        string? error = "bad";
+        _board.Probe(JobKinds.TlsFiles, () => error);
+        Assert.Equal("bad", Assert.Single(_board.Read().Jobs).Error);
+
+        error = null;
+        Assert.Empty(_board.Read().Jobs);
+    }
+
+    [Fact]
+    public void Many_jobs_of_one_kind_are_bounded_and_do_not_hide_another_kind()
+    {
+        for (int n = 0; n < ReportLimits.CountersMax + 10; n++)
+        {
+            _board.Job(JobKinds.Upstream, $"s{n}").Failed("x");
+        }
+
+        _board.Job(JobKinds.Inbound).Failed("x");
+        IReadOnlyList<JobReport> jobs = _board.Read().Jobs;
+
+        Assert.Equal(ReportLimits.JobsMax, jobs.Count);
+        Assert.Equal([(ReportLimits.Other, 10L), ("", 1L)], jobs.Take(2).Select(job => (job.Subject, job.Failed)));
+    }
+
+    [Fact]
+    public void Traffic_covers_the_last_minute()
+    {
+        TrafficCounter calls = _board.Traffic(new TrafficKey { Source = "web", Destination = "api" });
+        calls.Count(CallOutcome.Failed, TimeSpan.FromSeconds(99));
+        Pass(90);
+        Assert.Empty(_board.Read().Traffic);
+
+        calls.Count(CallOutcome.Succeeded, TimeSpan.FromMilliseconds(1));
+        calls.Count(CallOutcome.ApplicationError, TimeSpan.FromMilliseconds(3));
+        calls.Count(CallOutcome.Denied, duration: null);
+        TrafficRow row = Assert.Single(_board.Read().Traffic);
+
+        Assert.Equal((1, 1, 1, 0, 60), (row.Succeeded, row.ApplicationErrors, row.Denied, row.Failed, row.Seconds));
+        Assert.Equal([1, 0, 1], row.Latency);
+    }
+
+    [Fact]
+    public void Traffic_beyond_the_limits_is_added_up()
+    {
+        const int Keys = ReportLimits.CountersMax + 10;
+        for (int n = 0; n < Keys; n++)
+        {
+            _board.Traffic(new TrafficKey(Inbound: n % 2 == 0, n % 2 == 0 ? $"s{n}" : "web", n % 2 == 0 ? "web" : $"s{n}"))
+                .Count(CallOutcome.Succeeded, duration: null);
+        }
+
+        IReadOnlyList<TrafficRow> rows = _board.Read().Traffic;
+
+        Assert.InRange(rows.Count, ReportLimits.TrafficRowsMax - 2, ReportLimits.TrafficRowsMax);
+        Assert.Equal(Keys, rows.Sum(row => row.Succeeded));
+    }
+
+    [Fact]
+    public void The_list_of_kinds_has_each_kind_once()
+    {
+        IEnumerable<string> declared = typeof(JobKinds).GetFields().Select(it => it.GetValue(null)).OfType<JobKind>().Select(it => it.Name);
+
+        Assert.Equal(declared.Order(), JobKinds.All.Select(kind => kind.Name).Order());
+        Assert.Distinct(FindingNames.All);
+    }
+
+    /// <summary>The board is read every five seconds, as a proxy does.</summary>
+    private void Pass(int seconds)
+    {
+        for (int passed = 0; passed < seconds; passed += 5)
+        {
+            _time.Advance(TimeSpan.FromSeconds(5));
+            _board.Read();
+        }
+    }
+}

@@ -1,0 +1,55 @@
+using System.Reflection;
+using K8sConsul.Agent.Reporting;
+using K8sConsul.Logging;
+using K8sConsul.Outcomes;
+using K8sConsul.Server;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Agent.Tests.Reporting;
+
+public sealed class LoggedFailuresTests : IDisposable
+{
+    private readonly JobBoard _board = new(new FakeTimeProvider());
+    private readonly LogHub _log = new(LogLevel.Error, json: false, new FakeTimeProvider());
+
+    public LoggedFailuresTests() => _log.ObserveProblems(new LoggedFailures(_board).Observe);
+
+    public void Dispose() => _log.Dispose();
+
+    [Theory]
+    [InlineData("agent", LogLevel.Error, 99_999, "logged-error")]
+    [InlineData("agent", LogLevel.Warning, 99_999, null)]
+    [InlineData("agent.http", LogLevel.Warning, 7111, "rate-limit")] // Also below the level of the log.
+    [InlineData("agent", LogLevel.Error, 6130, null)]
+    [InlineData("agent.client.memberlist.lan", LogLevel.Error, 3107, null)]
+    [InlineData("agent.client.serf.lan", LogLevel.Error, 3122, "disk")]
+    public void A_line_counts_for_its_job(string logger, LogLevel level, int id, string? job)
+    {
+        _log.CreateLogger(logger).Log(level, id, "it failed");
+
+        Assert.Equal(job, _board.Read().Jobs.SingleOrDefault()?.Name);
+    }
+
+    [Fact]
+    public void Paths_and_the_texts_of_unexpected_exceptions_are_left_out()
+    {
+        _log.CreateLogger("agent.http").LogError(
+            2001, new FormatException("secret"), "Request error: method={Method} url={Path}", "PUT", "/v1/kv/secret");
+
+        Assert.Equal("Request error: method=PUT error=FormatException", Assert.Single(_board.Read().Jobs).Error);
+    }
+
+    [Fact]
+    public void Every_listed_event_is_a_warning_or_an_error_that_the_agent_can_log()
+    {
+        const BindingFlags Any = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.Instance;
+        IEnumerable<int> known = new[] { typeof(LoggedFailures), typeof(ConsulServer), typeof(LogHub) }
+            .SelectMany(type => type.Assembly.GetTypes())
+            .SelectMany(type => type.GetMethods(Any | BindingFlags.DeclaredOnly))
+            .SelectMany(method => method.GetCustomAttributes<LoggerMessageAttribute>())
+            .Where(message => message.Level >= LogLevel.Warning)
+            .Select(message => message.EventId);
+
+        Assert.Empty(LoggedFailures.Kinds.Keys.Except(known));
+    }
+}
