@@ -45,7 +45,9 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
             HttpStream callee;
             try
             {
+                exchange.IsConnecting = true;
                 callee = pool.TryOpen(choice, exchange.Signal) ?? await OpenAsync(exchange, pool, choice);
+                exchange.IsConnecting = false;
             }
             catch (ConnectException failure)
             {

@@ -14,6 +14,9 @@ internal sealed partial class Exchange
 
     private static readonly ActivitySource _traces = new(TraceSource);
 
+    /// <summary>A caller that leaves after this long without a connection to any callee has given up on the proxy.</summary>
+    private static readonly TimeSpan _slowConnect = TimeSpan.FromSeconds(1);
+
     private bool _isObserved;
     private AccessLogConfig? _accessLog;
     private Activity? _span;
@@ -26,6 +29,9 @@ internal sealed partial class Exchange
 
     /// <inheritdoc cref="LocalReply.IsDenial"/>
     public bool IsDeniedByCallee { get; set; }
+
+    /// <summary>Whether the last attempt is still without a connection to its callee.</summary>
+    public bool IsConnecting { get; set; }
 
     /// <summary>The callee of the last attempt.</summary>
     public EndPoint? Peer { get; set; }
@@ -122,7 +128,12 @@ internal sealed partial class Exchange
 
     private void CountCall(CallCounter calls, int status, int? grpcStatus, TimeSpan duration)
     {
-        if (_reply is { } reply && reply.Status == status)
+        if (IsConnecting && (status == LocalReply.Timeout.Status || (status == LocalReply.CallerGone.Status && duration >= _slowConnect)))
+        {
+            // Where packets are dropped, the caller's own timeout usually ends the request before the connect timeout does.
+            calls.CountError(ProxyError.ConnectionTimeout, $"connect to {Peer}: no response", known: null, duration);
+        }
+        else if (_reply is { } reply && reply.Status == status)
         {
             calls.CountError(reply.Error, DetailsOf(reply), reply.CountsAs, duration);
         }

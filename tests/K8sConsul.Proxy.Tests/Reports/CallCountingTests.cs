@@ -89,6 +89,33 @@ public sealed class CallCountingTests : MeshTest
         Assert.Matches($@"^upstream \[db\] .*{error}", Assert.Single(Web.Plane.Failures()));
     }
 
+    [Theory]
+    [InlineData(true, "out web>db 0: 0 0 0 1")]
+    [InlineData(false, "out web>db 0: 0 1 0 0")]
+    public async Task A_timeout_is_the_mesh_s_fault_if_the_callee_s_proxy_never_responded(bool isProxySilent, string row)
+    {
+        var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Sidecar db = await AddServiceAsync(context =>
+        {
+            reached.SetResult();
+            return Task.Delay(Timeout.Infinite, context.RequestAborted);
+        });
+        using var silent = new TcpListener(IPAddress.Loopback, db.Port);
+        if (isProxySilent)
+        {
+            silent.Start();
+        }
+
+        Apply(Http, RouteAll("'RequestTimeout':'2s'"));
+        Task<string> call = CallAsync();
+        using Socket? accepted = isProxySilent ? await silent.AcceptSocketAsync().InTimeAsync() : null;
+        await (isProxySilent ? Task.CompletedTask : reached.Task).InTimeAsync();
+        Time.Advance(TimeSpan.FromSeconds(2));
+
+        Assert.StartsWith("504", await call);
+        Assert.Equal([row], Web.Plane.Traffic());
+    }
+
     [Fact]
     public async Task Requests_are_counted_by_route_target_and_subset_with_their_latency()
     {
