@@ -93,7 +93,7 @@ public sealed class ReloadTests : IAsyncDisposable
         using Process reload = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true, UseShellExecute = false })!;
         string[] printed = await Task.WhenAll(reload.StandardOutput.ReadToEndAsync(), reload.StandardError.ReadToEndAsync());
         await reload.WaitForExitAsync();
-        return (reload.ExitCode, Masks.WithoutPlaces(string.Concat(printed)).Trim());
+        return (reload.ExitCode, Masks.WithoutPlaces(LaterOutput.Remove(string.Concat(printed))).Trim());
     }
 
     private static async Task<string> ServicesAsync(AgentProcess agent)
