@@ -50,6 +50,18 @@ public sealed class ListTests(Browser browser, DemoAgent agent)
     }
 
     [Fact]
+    public async Task A_policy_with_a_misspelt_keyword_gets_the_warning_of_the_server()
+    {
+        await using Tab tab = await browser.OpenAsync(agent.Address, DemoAgent.Manager);
+        await tab.Page.GotoAsync("/ui/dc1/acls/policies/create");
+        await tab.Field("Name").FillAsync("misspelt");
+        await tab.Page.GetByLabel("Rules").FillAsync("""key_prefx "app/" { policy = "write" }""");
+        await tab.Button("Create").ClickAsync();
+        await Tab.SeesAsync(tab.Heading("misspelt"));
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("key_prefx");
+    }
+
+    [Fact]
     public async Task An_intention_for_an_unknown_service_gets_a_warning_with_the_likely_name()
     {
         await using Tab tab = await browser.OpenAsync(agent.Address, DemoAgent.Manager);
