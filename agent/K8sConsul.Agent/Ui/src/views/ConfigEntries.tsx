@@ -1,19 +1,15 @@
 // Config entries, read-only. They are written with "consul config write" or as Kubernetes resources.
-import { apiPath, ApiError, readForDisplay } from '../api';
+import { apiPath } from '../api';
 import { useLive } from '../live';
 import { count } from '../model';
 import { JsonBlock } from '../parts/Highlighted';
-import { emptyText, Loaded } from '../parts/Notices';
+import { emptyText, Loaded, Notice } from '../parts/Notices';
 import { Rows } from '../parts/Rows';
 import { Search } from '../parts/Search';
+import { StatusMark } from '../parts/Status';
 import { usePolled } from '../polled';
 import { to, useQueryValue } from '../router';
-
-interface Entry {
-  Kind: string;
-  Name?: string;
-  Meta?: Record<string, string>;
-}
+import { readKind, unmetConditions, unmetWord, type ConfigEntry } from './configEntry';
 
 const kinds = [
   'proxy-defaults', 'mesh', 'service-defaults', 'service-router', 'service-splitter', 'service-resolver', 'service-intentions',
@@ -25,7 +21,7 @@ export function ConfigEntries({ datacenter, parts: [kind, name] }: { datacenter:
 }
 
 function EntryList({ datacenter }: { datacenter: string }) {
-  const polled = usePolled(datacenter, (signal) => Promise.all(kinds.map((kind) => readKind(datacenter, kind, signal))));
+  const polled = usePolled(datacenter, (signal) => Promise.all(kinds.map((kind) => readKind<ConfigEntry>(datacenter, kind, signal))));
   const live = { ...polled, hasHidden: polled.data?.some((list) => list.hasHidden) ?? false };
   const [text, setText] = useQueryValue('filter');
   const all = live.data?.flatMap((list) => list.data ?? []) ?? [];
@@ -43,7 +39,10 @@ function EntryList({ datacenter }: { datacenter: string }) {
                 <>
                   <a class="name" href={to([datacenter, 'config', entry.Kind, nameOf(entry)])}>{nameOf(entry)}</a>
                   <span class="more">{entry.Meta?.['external-source'] === 'kubernetes' && <span class="tag">Managed in Kubernetes</span>}</span>
-                  <span class="figures"><span class="muted">{entry.Kind}</span></span>
+                  <span class="figures">
+                    {unmetConditions(entry).slice(0, 1).map((condition) => <StatusMark status="critical" word={unmetWord(condition)} />)}
+                    <span class="muted">{entry.Kind}</span>
+                  </span>
                 </>
               )}
             </Rows>
@@ -54,31 +53,30 @@ function EntryList({ datacenter }: { datacenter: string }) {
   );
 }
 
-/** A token may be denied one kind and allowed the others. */
-async function readKind(datacenter: string, kind: string, signal: AbortSignal): Promise<{ data?: Entry[]; hasHidden: boolean }> {
-  try {
-    return await readForDisplay<Entry[]>(apiPath(datacenter, ['config', kind]), signal);
-  } catch (failure) {
-    if (failure instanceof ApiError && failure.isDenied && !failure.isUnknownToken) {
-      return { hasHidden: true };
-    }
-
-    throw failure;
-  }
-}
-
 function OneEntry({ datacenter, kind, name }: { datacenter: string; kind: string; name: string }) {
-  const live = useLive<Entry>(apiPath(datacenter, ['config', kind, name]));
+  const live = useLive<ConfigEntry>(apiPath(datacenter, ['config', kind, name]));
   return (
     <>
       <p class="path"><a href={to([datacenter, 'config'])}>Config entries</a> / {kind}</p>
       <h1>{name}</h1>
-      <Loaded live={live} missing="There is no such config entry.">{(entry) => <JsonBlock label="Config entry" value={entry} />}</Loaded>
+      <Loaded live={live} missing="There is no such config entry.">
+        {(entry) => (
+          <>
+            {unmetConditions(entry).map((condition) => (
+              <Notice kind="error">
+                <b>{unmetWord(condition)}{condition.Resource && ` (${condition.Resource.Name})`}:</b> {condition.Message}
+              </Notice>
+            ))}
+            {kind === 'api-gateway' && <p><a href={to([datacenter, 'services', name, 'listeners'])}>Listeners, routes and certificates</a></p>}
+            <JsonBlock label="Config entry" value={entry} />
+          </>
+        )}
+      </Loaded>
     </>
   );
 }
 
 /** The only entry of the kind "mesh" has that name, and does not state it. */
-function nameOf(entry: Entry): string {
+function nameOf(entry: ConfigEntry): string {
   return entry.Name ?? entry.Kind;
 }

@@ -1,32 +1,45 @@
+import type { ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { apiPath } from '../api';
 import { useFailureTimes, type FailureTimes } from '../failureTimes';
 import { countInstances, healthOfService, isNodeDown, statusOfChecks } from '../health';
-import { useLive } from '../live';
+import { useLive, type Live } from '../live';
 import { count, urgency, type Instance, type Status } from '../model';
 import { Checks } from '../parts/Checks';
 import { Facts, Tags } from '../parts/Facts';
-import { emptyText, Loaded, NotFound, Trouble } from '../parts/Notices';
+import { emptyText, Loaded, NotFound, Notice, Trouble } from '../parts/Notices';
 import { Search, StatusFilter, countStatuses } from '../parts/Search';
 import { StatusMark } from '../parts/Status';
-import { to, useQueryValue } from '../router';
+import { to, usePlace, useQueryValue } from '../router';
 import { withSidecars, type MeshInstance } from '../sidecars';
+import { useTraffic, type Traffic } from '../traffic';
+import { GatewayOverview } from './mesh/GatewayOverview';
 import { GatewayServices } from './mesh/GatewayServices';
 import { IntentionList } from './mesh/Intentions';
 import { RoutingTab } from './mesh/Routing';
+import { TrafficSummary, TrafficTab } from './mesh/ServiceTraffic';
 import { Topology } from './mesh/Topology';
 import { Upstreams } from './mesh/Upstreams';
 
-const serviceTabs = { instances: 'Instances', topology: 'Topology', routing: 'Routing', intentions: 'Intentions' };
-const gatewayTabs = { instances: 'Instances', topology: 'Topology', services: 'Linked services', intentions: 'Intentions' };
+const titles: Record<string, string> = {
+  listeners: 'Listeners and routes',
+  instances: 'Instances',
+  traffic: 'Traffic',
+  topology: 'Topology',
+  routing: 'Routing',
+  services: 'Linked services',
+  intentions: 'Intentions',
+};
 
 /** The kinds of gateway that call services under their own name. Calls through the other kinds keep the caller's. */
 const edgeKinds = ['api-gateway', 'ingress-gateway'];
 
-const tabsByKind = new Map<string, Record<string, string>>([
-  ...edgeKinds.map((kind) => [kind, gatewayTabs] as const),
-  ['terminating-gateway', { instances: 'Instances', services: 'Linked services', intentions: 'Intentions' }],
-  ['mesh-gateway', { instances: 'Instances' }],
+/** The first tab is the default. */
+const serviceTabs = ['instances', 'traffic', 'topology', 'routing', 'intentions'];
+const tabsByKind = new Map<string, string[]>([
+  ...edgeKinds.map((kind): [string, string[]] => [kind, ['listeners', 'instances', 'traffic', 'topology', 'services', 'intentions']]),
+  ['terminating-gateway', ['instances', 'traffic', 'services', 'intentions']],
+  ['mesh-gateway', ['instances']],
 ]);
 
 /** Tabs of Consul's UI, and the tabs that show their content here. */
@@ -44,34 +57,80 @@ interface Props {
 
 export function ServiceView({ datacenter, name, parts }: Props) {
   const live = useLive<Instance[]>(apiPath(datacenter, ['health', 'service', name]));
-  const tab = aliases.get(parts[0] ?? '') ?? (parts[0] || 'instances');
-  const kind = live.data?.[0]?.Service.Kind ?? '';
+  const traffic = useTraffic(datacenter, name);
+  const { query } = usePlace();
+
+  // A gateway of Kubernetes's Gateway API reports its listeners, but is not in the catalog.
+  const isUnregisteredGateway = live.data?.length === 0 && traffic.data?.Instances.some((instance) => instance.Facts.length > 0);
+  const kind = isUnregisteredGateway ? 'api-gateway' : live.data?.[0]?.Service.Kind ?? '';
   const tabs = tabsByKind.get(kind) ?? serviceTabs;
-  if (!Object.hasOwn(serviceTabs, tab) && !Object.hasOwn(gatewayTabs, tab)) {
+
+  // An address with a filter but without a tab means the instances, also for a gateway.
+  const tab = aliases.get(parts[0] ?? '') ?? (parts[0] || (query.size > 0 ? 'instances' : tabs[0]!));
+  if (!Object.hasOwn(titles, tab)) {
     return <NotFound />;
   }
 
-  const empty = emptyText(live, 'instances', 'This service has no instances. None is registered, or the last one was deregistered.');
   return (
     <>
       <p class="path"><a href={to([datacenter, 'services'])}>Services</a></p>
       <h1>{name}</h1>
+      <TrafficSummary name={name} traffic={traffic} />
       <nav class="tabs" aria-label="Service">
-        {Object.entries(tabs).map(([key, title]) => (
-          <a key={key} href={to([datacenter, 'services', name, key])} aria-current={tab === key ? 'page' : undefined}>{title}</a>
+        {tabs.map((key) => (
+          <a key={key} href={to([datacenter, 'services', name, key])} aria-current={tab === key ? 'page' : undefined}>{titles[key]}</a>
         ))}
       </nav>
-      {tab === 'intentions' ? <IntentionList datacenter={datacenter} service={name} />
-        : tab === 'routing' ? <RoutingTab datacenter={datacenter} name={name} />
-        : tab === 'services' ? <GatewayServices datacenter={datacenter} name={name} />
-        : (
-          <Loaded live={live} missing="" needs="service:read and node:read">
-            {(all) => tab === 'topology' ? <Topology datacenter={datacenter} name={name} kind={edgeKinds.includes(kind) ? kind : ''} />
-              : all.length === 0 ? <p class="empty">{empty}</p>
-              : <InstancesTab datacenter={datacenter} name={name} parts={parts} instances={all} hasNotice={!!live.error || live.hasHidden} />}
-          </Loaded>
-        )}
+      <TabContent datacenter={datacenter} name={name} parts={parts} tab={tab} kind={kind} live={live} traffic={traffic} />
     </>
+  );
+}
+
+interface TabProps extends Props {
+  tab: string;
+  /** Empty for an ordinary service, and for a gateway without instances. */
+  kind: string;
+  live: Live<Instance[]>;
+  traffic: Live<Traffic>;
+}
+
+function TabContent({ datacenter, name, parts, tab, kind, live, traffic }: TabProps) {
+  const service = { datacenter, name };
+  const withInstances = (content: (all: Instance[]) => ComponentChildren) =>
+    <Loaded live={live} missing="" needs="service:read and node:read">{content}</Loaded>;
+  switch (tab) {
+    case 'listeners':
+      return withInstances((all) => (
+        <>
+          <UnhealthyInstances {...service} instances={all} />
+          <GatewayOverview {...service} kind={kind === 'ingress-gateway' ? kind : 'api-gateway'} traffic={traffic} />
+        </>
+      ));
+    case 'traffic':
+      return <TrafficTab {...service} traffic={traffic} />;
+    case 'topology':
+      return withInstances(() => <Topology {...service} kind={edgeKinds.includes(kind) ? kind : ''} edges={traffic.data?.Edges ?? []} />);
+    case 'routing':
+      return <RoutingTab {...service} calls={traffic.data?.Routes.filter((row) => row.Source === '' && row.Destination === name) ?? []} />;
+    case 'services':
+      return <GatewayServices {...service} />;
+    case 'intentions':
+      return <IntentionList datacenter={datacenter} service={name} />;
+    default:
+      return withInstances((all) => all.length === 0
+        ? <p class="empty">{emptyText(live, 'instances', 'This service has no instances. None is registered, or the last one was deregistered.')}</p>
+        : <InstancesTab {...service} parts={parts} instances={all} hasNotice={!!live.error || live.hasHidden} />);
+  }
+}
+
+/** A gateway's page does not begin with its instances, so it says when they need attention. */
+function UnhealthyInstances({ datacenter, name, instances }: { datacenter: string; name: string; instances: Instance[] }) {
+  const failing = instances.filter((instance) => ['critical', 'warning'].includes(statusOfInstance(instance)));
+  return failing.length === 0 ? null : (
+    <Notice kind="warning">
+      Checks fail on {failing.length} of {count(instances.length, 'instance')}.{' '}
+      <a href={to([datacenter, 'services', name, 'instances'])}>Read their output</a>
+    </Notice>
   );
 }
 
@@ -86,7 +145,7 @@ function InstancesTab({ datacenter, name, parts: [, node, id], instances, hasNot
       {!hasNotice && <Trouble of={proxies} needs="service:read for the sidecars too" />}
       {node === undefined ? <Instances datacenter={datacenter} instances={all} times={times} /> : (
         <>
-          <p><a href={to([datacenter, 'services', name])}>All {count(all.length, 'instance')}</a></p>
+          <p><a href={to([datacenter, 'services', name, 'instances'])}>All {count(all.length, 'instance')}</a></p>
           <InstanceList datacenter={datacenter} instances={all.filter(isChosen)} times={times} />
         </>
       )}

@@ -8,10 +8,12 @@ import { emptyText, Loaded, Notice } from '../parts/Notices';
 import { Rows } from '../parts/Rows';
 import { Search, StatusFilter, countStatuses } from '../parts/Search';
 import { StatusIcon } from '../parts/Status';
+import { TrafficLine } from '../parts/TrafficFigures';
 import { to, usePlace, useQueryValue } from '../router';
 import { serviceFeed, type ListedService, type ServiceList, type ServiceResponse } from '../serviceList';
 import { useInstanceSearch } from '../serviceSearch';
 import { withoutSidecars } from '../sidecars';
+import { statusOfErrors, useTraffic, type Stats } from '../traffic';
 
 /** With more tags than this, the filter is a text field that suggests this many. */
 const tagsMax = 200;
@@ -60,7 +62,14 @@ function useFirst(datacenter: string): First | undefined {
 }
 
 function List({ datacenter, all, isWhole, empty }: { datacenter: string; all: ListedService[]; isWhole: boolean; empty: string }) {
-  const services = useMemo(() => withoutSidecars(all).sort((a, b) => a.health.rank - b.health.rank || compareText(a.Name, b.Name)), [all]);
+  const traffic = useTraffic(datacenter).data;
+  const stats = useMemo(() => new Map(traffic?.Services.map((service) => [service.Name, service.Stats])), [traffic]);
+  const services = useMemo(
+    () => withoutSidecars(all)
+      .map((service) => withErrors(service, stats.get(service.Name)))
+      .sort((a, b) => a.health.rank - b.health.rank || compareText(a.Name, b.Name)),
+    [all, stats],
+  );
   const [text, setText] = useQueryValue('filter');
   const [status, setStatus] = useQueryValue('status');
   const [tag, setTag] = useQueryValue('tag');
@@ -101,6 +110,7 @@ function List({ datacenter, all, isWhole, empty }: { datacenter: string; all: Li
             <ServiceRow
               datacenter={datacenter}
               service={service}
+              stats={stats.get(service.Name)}
               match={hasInNameOrTags(service, text.toLowerCase()) ? undefined : search.data?.get(service.Name)}
             />
           )}
@@ -108,6 +118,13 @@ function List({ datacenter, all, isWhole, empty }: { datacenter: string; all: Li
       )}
     </>
   );
+}
+
+/** A service whose calls fail is degraded, whatever its checks say. */
+function withErrors(service: ListedService, stats: Stats | undefined): ListedService {
+  const status = statusOfErrors(stats);
+  const rank = status === 'critical' ? 1 : status === 'warning' ? 2 : Infinity;
+  return service.health.rank <= rank ? service : { ...service, health: { ...service.health, status: 'warning', word: 'Degraded', rank } };
 }
 
 function hasInNameOrTags({ Name, Tags }: ListedService, wanted: string): boolean {
@@ -133,13 +150,14 @@ function TagFilter({ tags, chosen, onChange }: { tags: string[]; chosen: string;
 interface RowProps {
   datacenter: string;
   service: ListedService;
+  stats: Stats | undefined;
   /** The address, ID or metadata by which the search has found it. */
   match: string | undefined;
 }
 
-function ServiceRow({ datacenter, service, match }: RowProps) {
+function ServiceRow({ datacenter, service, stats, match }: RowProps) {
   const { health, Instances } = service;
-  const isWell = health.status === 'passing' || health.status === 'none';
+  const isWell = Instances ? Instances.Critical + Instances.Warning + Instances.Maintenance === 0 : health.status === 'passing' || health.status === 'none';
   return (
     <>
       <StatusIcon status={health.status} label={health.word} />
@@ -154,6 +172,7 @@ function ServiceRow({ datacenter, service, match }: RowProps) {
       <span class="figures">
         {!!Instances?.Maintenance && <span class="maintenance">{numberText(Instances.Maintenance)} in maintenance</span>}
         {!!Instances?.Warning && <span class="warning">{numberText(Instances.Warning)} with a warning</span>}
+        {stats && <TrafficLine stats={stats} />}
         {isWell ? <span>{health.text}</span> : <b class={health.status}>{health.text}</b>}
       </span>
     </>

@@ -3,25 +3,35 @@ import { useState } from 'preact/hooks';
 import { apiPath } from '../../api';
 import { healthOfSummary } from '../../health';
 import { useLive } from '../../live';
-import { compareText, numberText, type ServiceSummary } from '../../model';
+import { compareText, numberText, urgency, type ServiceSummary } from '../../model';
 import { HiddenByAcls, Loaded } from '../../parts/Notices';
 import { Search } from '../../parts/Search';
 import { StatusIcon } from '../../parts/Status';
+import { TrafficLine } from '../../parts/TrafficFigures';
 import { to, useQueryValue } from '../../router';
+import { isLocalService, statusOfErrors, type Edge, type Stats } from '../../traffic';
 import { addressOf, type Verdict } from './intention';
 import { VerdictFilter, VerdictMark, verdictWords } from './Verdict';
 
-interface Neighbor extends ServiceSummary {
+interface Configured extends ServiceSummary {
   ConnectedWithGateway?: boolean;
   Intention: { Allowed: boolean; HasPermissions: boolean; HasExact: boolean };
+}
+
+/** A caller or an upstream. The configuration may not show it, for example if it calls through a transparent proxy. */
+interface Neighbor {
+  name: string;
+  configured: Configured | undefined;
+  /** Of the calls between it and the service. */
+  stats: Stats | undefined;
 }
 
 interface ServiceTopology {
   Protocol: string;
   TransparentProxy: boolean;
   ConnectedWithGateway?: boolean;
-  Upstreams: Neighbor[] | null;
-  Downstreams: Neighbor[] | null;
+  Upstreams: Configured[] | null;
+  Downstreams: Configured[] | null;
   FilteredByACLs: boolean;
 }
 
@@ -41,28 +51,29 @@ interface Props {
   name: string;
 }
 
-export function Topology({ datacenter, name, kind }: Props & { kind: string }) {
+export function Topology({ datacenter, name, kind, edges }: Props & { kind: string; edges: Edge[] }) {
   const live = useLive<ServiceTopology>(apiPath(datacenter, ['internal', 'ui', 'service-topology', name], { kind }));
   return (
     <Loaded live={live} missing="The servers' release has no service mesh.">
       {(topology) => (
         <>
           {topology.FilteredByACLs && !live.hasHidden && <HiddenByAcls />}
-          <Picture datacenter={datacenter} name={name} topology={topology} />
+          <Picture datacenter={datacenter} name={name} topology={topology} edges={edges} />
         </>
       )}
     </Loaded>
   );
 }
 
-function Picture({ datacenter, name, topology }: Props & { topology: ServiceTopology }) {
+function Picture({ datacenter, name, topology, edges }: Props & { topology: ServiceTopology; edges: Edge[] }) {
   const [text, setText] = useQueryValue('filter');
   const [verdict, setVerdict] = useQueryValue('access');
-  const select = (neighbors: Neighbor[] | null) => (neighbors ?? [])
-    .filter((one) => (!verdict || verdictOf(one) === verdict) && one.Name.toLowerCase().includes(text.toLowerCase()))
+  const select = (neighbors: Neighbor[]) => neighbors
+    .filter(({ configured }) => !verdict || (configured && verdictOf(configured) === verdict))
+    .filter((one) => one.name.toLowerCase().includes(text.toLowerCase()))
     .sort(byUrgency);
-  const callers = select(topology.Downstreams);
-  const upstreams = select(topology.Upstreams);
+  const callers = select(merge(topology.Downstreams, edges.filter((edge) => edge.Destination === name), 'Source'));
+  const upstreams = select(merge(topology.Upstreams, edges.filter((edge) => edge.Source === name), 'Destination'));
   const all = [...topology.Downstreams ?? [], ...topology.Upstreams ?? []];
   const middle = Math.min(Math.max(callers.length, upstreams.length, 1), centeredRowsMax) * rowHeight / 2;
   const side = { datacenter, name, middle, empty: text || verdict ? 'No match.' : 'None.' };
@@ -72,7 +83,7 @@ function Picture({ datacenter, name, topology }: Props & { topology: ServiceTopo
         <Search label="Search callers and upstreams" value={text} onChange={setText} />
         <VerdictFilter chosen={verdict} all={all.map(verdictOf)} onChange={setVerdict} />
       </div>
-      <p class="count">These connections are configured by proxies and intentions in {datacenter}. They are not measured traffic.</p>
+      <p class="count">The connections that proxies and intentions configure in {datacenter}, with the calls of the last minute.</p>
       <div class="topology" style={{ '--middle': `${middle}px` }}>
         <Side {...side} neighbors={callers} isCallers />
         <p class="subject">
@@ -85,6 +96,12 @@ function Picture({ datacenter, name, topology }: Props & { topology: ServiceTopo
       </div>
     </>
   );
+}
+
+function merge(configured: Configured[] | null, edges: Edge[], end: 'Source' | 'Destination'): Neighbor[] {
+  const known = new Map(configured?.map((one) => [one.Name, one]));
+  const measured = new Map(edges.map((edge) => [edge[end], edge.Stats]));
+  return [...new Set([...known.keys(), ...measured.keys()])].map((name) => ({ name, configured: known.get(name), stats: measured.get(name) }));
 }
 
 interface SideProps extends Props {
@@ -107,7 +124,14 @@ function Side({ datacenter, name, neighbors, isCallers, middle, empty }: SidePro
       <div class="neighbors">
         {shown.length === 0 ? <p class="empty">{empty}</p> : (
           <ul>
-            {shown.map((one) => <Card key={one.Name} datacenter={datacenter} name={name} neighbor={one} isCaller={isCallers} />)}
+            {shown.map((one) => (
+              <li key={one.name}>
+                {one.configured
+                  ? <Card datacenter={datacenter} name={name} neighbor={one.configured} isCaller={isCallers} />
+                  : <MeasuredCard datacenter={datacenter} name={one.name} />}
+                <span class={`wire ${wireOf(one)}`}>{one.stats && <TrafficLine stats={one.stats} />}</span>
+              </li>
+            ))}
           </ul>
         )}
         {neighbors.length > limit && (
@@ -120,9 +144,9 @@ function Side({ datacenter, name, neighbors, isCallers, middle, empty }: SidePro
           const atService = middle + ((at + 0.5) / shown.length - 0.5) * (rowHeight - 8);
           const [start, end] = isCallers ? [atNeighbor, atService] : [atService, atNeighbor];
           return (
-            <g key={one.Name} class={verdictOf(one)}>
-              <path d={`M0 ${start}C50 ${start} 45 ${end} 94 ${end}`} />
-              <polygon points={`93,${end - 4} 100,${end} 93,${end + 4}`} />
+            <g key={one.name} class={wireOf(one)}>
+              <path d={`M0 ${start}C50 ${start} 40 ${end} ${isCallers ? 90 : 100} ${end}`} />
+              {isCallers && <polygon points={`88,${end - 4} 100,${end} 88,${end + 4}`} />}
             </g>
           );
         })}
@@ -131,7 +155,7 @@ function Side({ datacenter, name, neighbors, isCallers, middle, empty }: SidePro
   );
 }
 
-function Card({ datacenter, name, neighbor, isCaller }: Props & { neighbor: Neighbor; isCaller: boolean }) {
+function Card({ datacenter, name, neighbor, isCaller }: Props & { neighbor: Configured; isCaller: boolean }) {
   const [source, destination] = isCaller ? [neighbor.Name, name] : [name, neighbor.Name];
   const verdict = verdictOf(neighbor);
   const health = healthOfSummary(neighbor);
@@ -141,18 +165,32 @@ function Card({ datacenter, name, neighbor, isCaller }: Props & { neighbor: Neig
     ? addressOf(datacenter, { SourceName: source, DestinationName: destination })
     : to([datacenter, 'intentions', 'create'], { source, destination });
   return (
-    <li>
+    <div class="neighbor">
       <StatusIcon status={health.status} label={health.word} />
-      <div>
-        <a class="name" title={neighbor.Name} href={to([datacenter, 'services', neighbor.Name, 'topology'])}>{neighbor.Name}</a>
-        <span class="muted">{roleOf(neighbor, isCaller)}{health.text}</span>
-      </div>
+      <a class="name" title={neighbor.Name} href={to([datacenter, 'services', neighbor.Name, 'topology'])}>{neighbor.Name}</a>
       <a href={intention} aria-label={label} title={label}><VerdictMark verdict={verdict} /></a>
-    </li>
+      <span class="muted">{roleOf(neighbor, isCaller)}{health.text}</span>
+    </div>
   );
 }
 
-function roleOf(neighbor: Neighbor, isCaller: boolean): string {
+function MeasuredCard({ datacenter, name }: Props) {
+  return (
+    <div class="neighbor">
+      {isLocalService(name)
+        ? <a class="name" title={name} href={to([datacenter, 'services', name, 'topology'])}>{name}</a>
+        : <span class="name" title={name}>{name || 'Clients outside the mesh'}</span>}
+      <span class="muted">Known from its traffic</span>
+    </div>
+  );
+}
+
+/** The classes of an arrow. Its pattern is that of the intention, and errors change its colour. */
+function wireOf({ configured, stats }: Neighbor): string {
+  return `${configured ? verdictOf(configured) : 'allow'} ${stats ? `measured errors-${statusOfErrors(stats)}` : ''}`;
+}
+
+function roleOf(neighbor: Configured, isCaller: boolean): string {
   if (neighbor.Kind === 'api-gateway') {
     return 'API gateway, ';
   }
@@ -164,12 +202,14 @@ function roleOf(neighbor: Neighbor, isCaller: boolean): string {
   return !isCaller && neighbor.ConnectedWithGateway ? 'Behind a gateway, ' : '';
 }
 
-function verdictOf({ Intention }: Neighbor): Verdict {
+function verdictOf({ Intention }: Configured): Verdict {
   return Intention.HasPermissions ? 'l7' : Intention.Allowed ? 'allow' : 'deny';
 }
 
+/** Failing calls come first, then the connections that are in use. */
 function byUrgency(a: Neighbor, b: Neighbor): number {
-  return order[verdictOf(a)] - order[verdictOf(b)]
-    || healthOfSummary(a).rank - healthOfSummary(b).rank
-    || compareText(a.Name, b.Name);
+  const errors = ({ stats }: Neighbor) => stats ? urgency[statusOfErrors(stats)] : urgency.none + 1;
+  const access = ({ configured }: Neighbor) => order[configured ? verdictOf(configured) : 'allow'];
+  const health = ({ configured }: Neighbor) => configured ? healthOfSummary(configured).rank : 0;
+  return errors(a) - errors(b) || access(a) - access(b) || health(a) - health(b) || compareText(a.name, b.name);
 }
