@@ -11,7 +11,7 @@ internal static class Views
     private const int NarrowWidth = 360;
 
     /// <summary>The views of which the manual has a picture.</summary>
-    private static readonly string[] _inManual = ["services", "routing", "no-quorum"];
+    private static readonly string[] _inManual = ["services", "traffic", "no-quorum"];
 
     private static readonly string[] _serious = ["serious", "critical"];
 
