@@ -12,7 +12,7 @@ namespace K8sConsul.Cli.Hints;
 internal static class ErrorHints
 {
     /// <summary>Such an agent cannot verify the token of <c>consul reload</c> or <c>consul acl set-agent-token</c>.</summary>
-    public const string SetAgentToken =
+    private const string SetAgentToken =
         "The agent needs a valid agent token to get its certificate. Put one in acl.tokens.agent in its configuration, and send it SIGHUP "
         + "(\"systemctl reload k8s-consul\") or restart it. If it has one, read its log, and run \"consul status\" on a server.";
 
@@ -58,8 +58,8 @@ internal static class ErrorHints
         return null;
     }
 
-    /// <summary>Whether an agent's error says that it has no certificate from the servers yet.</summary>
-    public static bool AwaitsCertificate(string error) => Has(error, "(auto_encrypt)");
+    /// <returns>Null unless an agent's error says that it has no certificate from the servers yet.</returns>
+    public static string? ForMissingCertificate(string error) => Has(error, "(auto_encrypt)") ? SetAgentToken : null;
 
     private static string? ForRefusal(RefusalCode code, string body, bool canReadStale, bool isLogin) => code switch
     {
@@ -114,7 +114,7 @@ internal static class ErrorHints
             $"The leader changed, and the write may or may not be stored. Check before you repeat it. {RunStatus} if this continues.",
         >= 500 when Has(body, "timed out enqueuing operation") =>
             $"The leader has more writes than it can store. Try again. {RunStatus} if this continues.",
-        >= 500 when AwaitsCertificate(body) => SetAgentToken,
+        >= 500 when ForMissingCertificate(body) is { } hint => hint,
         >= 500 when body.StartsWith("rpc error ", StringComparison.Ordinal) =>
             $"The agent's call to a server failed. {RunStatus} to check the servers.",
         _ => null,

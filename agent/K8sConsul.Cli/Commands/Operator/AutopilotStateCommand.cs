@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using K8sConsul.Agent.Diagnostics;
 using K8sConsul.Cli.Output;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;

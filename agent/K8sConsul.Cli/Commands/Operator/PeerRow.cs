@@ -1,4 +1,4 @@
-using K8sConsul.Cli.Commands.Status.Observing;
+using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Contracts.Model;
 
 namespace K8sConsul.Cli.Commands.Operator;

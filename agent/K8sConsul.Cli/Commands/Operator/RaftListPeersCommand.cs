@@ -1,5 +1,6 @@
 using System.Globalization;
-using K8sConsul.Cli.Commands.Status.Observing;
+using K8sConsul.Agent.Diagnostics.Observing;
+using K8sConsul.Cli.Commands.Status;
 using K8sConsul.Cli.Output;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;

@@ -1,4 +1,5 @@
-using K8sConsul.Cli.Commands.Status.Observing;
+using K8sConsul.Agent.Diagnostics;
+using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Contracts.GoJson;
 
 namespace K8sConsul.Cli.Commands.Status;

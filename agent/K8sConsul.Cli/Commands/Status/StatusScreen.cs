@@ -1,5 +1,6 @@
 using System.Text;
-using K8sConsul.Cli.Commands.Status.Observing;
+using K8sConsul.Agent.Diagnostics;
+using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Cli.Output;
 
 namespace K8sConsul.Cli.Commands.Status;

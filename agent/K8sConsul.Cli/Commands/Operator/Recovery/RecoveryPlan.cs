@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using K8sConsul.Cli.Commands.Status;
+using K8sConsul.Agent.Diagnostics;
 using K8sConsul.Cli.Output;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;

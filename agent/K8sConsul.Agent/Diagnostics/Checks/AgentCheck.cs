@@ -1,0 +1,102 @@
+using K8sConsul.Agent.Diagnostics.Observing;
+
+namespace K8sConsul.Agent.Diagnostics.Checks;
+
+/// <summary>Whether all agents are alive, and may register themselves.</summary>
+internal static class AgentCheck
+{
+    private const string SetToken = "Create a token with \"consul acl token create -node-identity=NODE:DATACENTER\", "
+        + "and give it to that agent with \"consul acl set-agent-token agent SECRET\".";
+
+    public static PartStatus Run(Observations seen)
+    {
+        Observed<List<MemberReport>> observed = seen.Members();
+        List<MemberReport> members = observed.Value ?? [];
+        int failed = members.Count(static member => member.HasFailed);
+        string summary = members.Count == 0
+            ? string.Empty
+            : $"{Phrases.Number(members.Count(static member => member.IsAlive))} alive, {Phrases.Number(failed)} failed";
+        return new PartStatus(summary, [.. Failures(seen, members), .. Denials(seen, members)], observed.Gap ?? DenialGap(seen, members));
+    }
+
+    private static IEnumerable<Problem> Failures(Observations seen, List<MemberReport> members)
+    {
+        if (seen.Agent.Value is { NodeIdError.Length: > 0 } agent)
+        {
+            yield return new Problem(
+                Severity.Degraded,
+                $"The agent {agent.Name} is refused as a member, and registers no services.",
+                agent.NodeIdError,
+                "Stop this agent. It takes the other agent's place as soon as that one stops responding.");
+        }
+
+        // The check of the quorum reports the servers.
+        MemberReport[] others =
+            [.. members.Where(member => seen.Cluster.Value?.Servers.Exists(server => server.Name == member.Name) != true)];
+        string[] failed = [.. others.Where(static member => member.HasFailed).Select(static member => member.Name)];
+        if (failed.Length > 0)
+        {
+            yield return new Problem(
+                Severity.Degraded,
+                $"{Phrases.Count(failed.Length, "agent has", "agents have")} failed: {Phrases.List(failed)}.",
+                "The agent has stopped, or its machine is unreachable. Its services count as critical.",
+                $"Start the agent again. If its machine is gone for good, run \"consul force-leave {failed[0]}\".");
+        }
+
+        string[] suspects =
+            [.. others.Where(static member => member is { IsAlive: true, IsSuspect: true }).Select(static member => member.Name)];
+        if (suspects.Length > 0)
+        {
+            yield return new Problem(
+                Severity.Degraded,
+                $"{Phrases.Count(suspects.Length, "agent is", "agents are")} suspected to have failed: {Phrases.List(suspects)}.",
+                "The agent has stopped responding to gossip probes.",
+                "Run this again in a minute. If it keeps happening, check the machine's load, and port 8301 for TCP and UDP.");
+        }
+    }
+
+    private static IEnumerable<Problem> Denials(Observations seen, List<MemberReport> members)
+    {
+        if (!seen.MayHaveAcls)
+        {
+            yield break;
+        }
+
+        string[] unregistered =
+        [
+            .. members.Where(static member => member.IsAlive).Select(static member => member.Name)
+                .Intersect((seen.BareNodes.Value ?? []).Select(static node => node.Node), StringComparer.Ordinal),
+        ];
+        if (unregistered.Length > 0)
+        {
+            yield return new Problem(
+                Severity.Degraded,
+                Phrases.Count(unregistered.Length, "agent has", "agents have")
+                    + $" not registered in the catalog: {Phrases.List(unregistered)}.",
+                "The agent token is missing or lacks node:write, unless the agent has only just started.",
+                SetToken);
+        }
+
+        if (seen.Agent.Value is { IsSyncDenied: true } agent && !unregistered.Contains(agent.Name, StringComparer.Ordinal))
+        {
+            yield return new Problem(
+                Severity.Degraded,
+                $"ACLs deny catalog updates of the agent {agent.Name}.",
+                "Its agent token, or the token of one of its services, is missing, has expired or lacks a permission.",
+                "Search its log for \"blocked by ACLs\". Register a service again with a valid token. For the node: " + SetToken);
+        }
+    }
+
+    private static Gap? DenialGap(Observations seen, List<MemberReport> members)
+    {
+        if (!seen.MayHaveAcls)
+        {
+            return null;
+        }
+
+        // The anonymous token is not told that a list was filtered, but the agent's list of members then is shorter than the servers'.
+        bool isFiltered = seen.AgentMembers.Value?.Select(MemberReport.Of).Count(static member => member.IsAlive)
+            < members.Count(static member => member.IsAlive);
+        return seen.BareNodes.Gap ?? (isFiltered ? Gap.Denied("node:read for some nodes") : seen.Agent.Gap);
+    }
+}

@@ -1,0 +1,55 @@
+using K8sConsul.Agent.Diagnostics.Observing;
+using K8sConsul.Server.Overview;
+
+namespace K8sConsul.Agent.Diagnostics.Checks;
+
+/// <summary>Whether the servers can write their Raft logs.</summary>
+internal static class DiskCheck
+{
+    /// <summary>A tenth of a large disk is much more than the log and two snapshots need.</summary>
+    private const long LowBytesMax = 2L << 30;
+
+    private const string FreeSpace = "Free space on the disk of the data directory, or enlarge it. Delete nothing below raft/.";
+
+    public static PartStatus Run(Observations seen)
+    {
+        if (!seen.Cluster.HasValue)
+        {
+            return PartStatus.Unseen(seen.Cluster.Gap);
+        }
+
+        ClusterReport cluster = seen.Cluster.Value;
+        ServerStatus[] servers = [.. cluster.Servers.Where(static server => server.Disk is not null)];
+        Severity severity = cluster.SpareVoters < 0 ? Severity.Down : Severity.Degraded;
+        Gap? gap = Array.Find(servers, static server => server.Disk!.TotalBytes == 0) is { } unmeasured
+            ? new Gap(GapKind.Failed, $"{unmeasured.Name} cannot measure its disk")
+            : cluster.VitalsGap();
+        string summary = servers.MinBy(static server => server.Disk!.FreeBytes) switch
+        {
+            null => gap is null ? "the data is in memory only" : string.Empty,
+            { Disk.IsFull: true } fullest => $"full on {fullest.Name}",
+            var fullest => $"at least {Phrases.Size(fullest.Disk!.FreeBytes)} free",
+        };
+        return new PartStatus(summary, [.. servers.Select(server => Judge(server.Name, server.Disk!, severity)).OfType<Problem>()], gap);
+    }
+
+    private static Problem? Judge(string server, DiskUsage disk, Severity severity)
+    {
+        string symptom = $"Server {server} cannot store writes.";
+        string free = $"{Phrases.Size(disk.FreeBytes)} of {Phrases.Size(disk.TotalBytes)} are free.";
+        if (disk.IsFull)
+        {
+            return new Problem(severity, symptom, $"Its disk is full: {free}", FreeSpace + " The server resumes by itself.");
+        }
+
+        if (disk.IsStalled)
+        {
+            return new Problem(
+                severity, symptom, "Its disk does not finish writes.", "Check the disk and the kernel's log on that machine.");
+        }
+
+        return disk.FreeBytes < Math.Min(disk.TotalBytes / 10, LowBytesMax)
+            ? new Problem(Severity.Degraded, $"Server {server} is low on disk space.", $"Its disk is nearly full: {free}", FreeSpace)
+            : null;
+    }
+}

@@ -1,0 +1,58 @@
+using K8sConsul.Agent.Diagnostics.Observing;
+using K8sConsul.Api.Memory;
+
+namespace K8sConsul.Agent.Diagnostics.Checks;
+
+/// <summary>Whether the data fits into the servers' memory.</summary>
+internal static class MemoryCheck
+{
+    private const string NextStep = "Delete keys or services, or raise the memory limit of all servers and restart them one at a time.";
+
+    /// <summary>How long a refusal stays on the screen.</summary>
+    private static readonly TimeSpan _refusalAgeMax = TimeSpan.FromMinutes(10);
+
+    public static PartStatus Run(Observations seen)
+    {
+        if (!seen.Cluster.HasValue)
+        {
+            return PartStatus.Unseen(seen.Cluster.Gap);
+        }
+
+        // All servers hold the same data, so the fullest one speaks for all. Only a leader refuses writes.
+        (string Name, MemoryUsage Usage)[] servers =
+        [
+            .. seen.Cluster.Value.Servers
+                .Where(static server => server.Memory is not null)
+                .Select(static server => (server.Name, Usage: server.Memory!))
+                .OrderByDescending(static server => server.Usage.DataBytes / (double)server.Usage.DataBytesMax),
+        ];
+        Gap? gap = seen.Cluster.Value.VitalsGap();
+        if (servers.Length == 0)
+        {
+            return new PartStatus(string.Empty, [], gap);
+        }
+
+        Problem? worst = servers
+            .OrderByDescending(static server => server.Usage.LastRefusal)
+            .Select(server => Judge(server.Name, server.Usage, seen.Now))
+            .OfType<Problem>()
+            .MaxBy(static problem => problem.Severity);
+        string summary = $"at most {Phrases.Percent(servers[0].Usage.DataBytes, servers[0].Usage.DataBytesMax)} used";
+        return new PartStatus(summary, worst is null ? [] : [worst], gap);
+    }
+
+    private static Problem? Judge(string server, MemoryUsage usage, DateTimeOffset now)
+    {
+        string cause = $"The data takes {Phrases.Size(usage.DataBytes)} of the {Phrases.Size(usage.DataBytesMax)} "
+            + $"that a memory limit of {Phrases.Size(usage.LimitBytes)} allows.";
+        if (usage.LastRefusal is not { } last || now - last > _refusalAgeMax)
+        {
+            return usage.IsNearLimit ? new Problem(Severity.Degraded, $"Server {server} is near its memory limit.", cause, NextStep) : null;
+        }
+
+        string refusals = $"It has refused {Phrases.Count(usage.RefusedWrites, "write")}, the last one {Phrases.Duration(now - last)} ago.";
+        return usage.IsNearLimit
+            ? new Problem(Severity.Degraded, $"Server {server} is at its memory limit. {refusals}", cause, NextStep)
+            : new Problem(Severity.Notice, $"Server {server} was short of memory. {refusals}", cause, "Repeat the refused writes.");
+    }
+}

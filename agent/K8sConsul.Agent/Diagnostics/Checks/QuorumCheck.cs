@@ -1,0 +1,286 @@
+using K8sConsul.Agent.Diagnostics.Observing;
+
+namespace K8sConsul.Agent.Diagnostics.Checks;
+
+/// <summary>Whether there is a leader, and whether all servers follow it.</summary>
+internal static class QuorumCheck
+{
+    private const string NoLeader = "There is no leader, so writes and all but stale reads fail.";
+
+    private const string RestartOrRecover =
+        "Start the missing servers with their data, and they will elect a leader. Only if they are lost for good, "
+        + "run \"consul operator raft recover -h\".";
+
+    private const string FinishRecovery =
+        "If the recovery was meant to keep all of these servers, stop them, run \"consul operator raft recover\" with the same names on "
+        + "every survivor, and start them. Otherwise stop the servers that it gave up, and start them only with empty data directories.";
+
+    private const string RejoinEmpty =
+        "To keep the data of this cluster, stop that server and start it with an empty data directory. Save a snapshot of it first "
+        + "if it has accepted writes. " + RestartClients;
+
+    private const string RestartClients = "Once the other cluster has stopped, restart the client agents that have followed it.";
+
+    private const string WhyCallsFail = "The usual causes are an expired certificate, a closed port 8300 and overload.";
+
+    /// <summary>The default of autopilot's <c>max_trailing_logs</c>.</summary>
+    private const int LagMax = 250;
+
+    /// <summary>A server that receives entries this soon keeps up, however many are on their way.</summary>
+    private static readonly TimeSpan _busyAgeMax = TimeSpan.FromSeconds(1);
+
+    public static PartStatus Run(Observations seen)
+    {
+        if (!seen.Cluster.HasValue)
+        {
+            return WithoutReport(seen, seen.Cluster.Gap);
+        }
+
+        ClusterReport cluster = seen.Cluster.Value;
+        int responding = cluster.Servers.Count(static server => server is { IsVoter: true, Responds: true });
+        string voters = $"{Phrases.Number(responding)} of {Phrases.Count(cluster.VoterCount, "voter")} up";
+        ServerStatus? leader = cluster.Servers.Find(static server => server.IsLeader);
+
+        // A busy leader may miss the short deadline of the report while its followers still hear it.
+        leader ??= cluster.Servers.Find(server => !server.Responds && server.Address == seen.Leader.Value);
+        if (leader is null || responding < cluster.QuorumSize)
+        {
+            return new PartStatus($"no leader, {voters}", [JoinProblem(seen) ?? Leaderless(cluster, responding)], Gap: null);
+        }
+
+        int spare = cluster.SpareVoters;
+        string tolerance = spare <= 0 ? "tolerates no failure" : $"tolerates {Phrases.Count(spare, "failure")}";
+        Problem[] problems = [.. ServerProblems(cluster, tolerance), .. SizeProblems(cluster, seen)];
+        return new PartStatus($"{leader.Name} leads, {voters}, {tolerance}", problems, Gap: null);
+    }
+
+    /// <summary>The leader's address needs no permission, so a lost quorum shows with any token.</summary>
+    private static PartStatus WithoutReport(Observations seen, Gap gap)
+    {
+        if (seen.Leader.Value is { Length: > 0 } address)
+        {
+            return new PartStatus($"{address} leads", [], gap);
+        }
+
+        if (seen.Leader.HasValue)
+        {
+            var leaderless = new Problem(
+                Severity.Down,
+                NoLeader,
+                $"Usually, half of the servers or more are down. Details are missing: {gap.Reason}.",
+                "Start the servers that are down. For details, run \"consul status\" on each server, with a token that has operator:read.");
+            return new PartStatus("no leader", [JoinProblem(seen) ?? leaderless], gap);
+        }
+
+        if (seen.Leader.Gap.Kind == GapKind.Denied)
+        {
+            return PartStatus.Unseen(gap);
+        }
+
+        return new PartStatus("no server is reachable", [JoinProblem(seen) ?? Isolated(seen, seen.Leader.Gap)], Gap: null);
+    }
+
+    private static Problem Isolated(Observations seen, Gap gap)
+    {
+        const string Symptom = "The agent reaches no server.";
+        if (gap.NextStep is { } step)
+        {
+            return new Problem(Severity.Down, Symptom, gap.Reason, step);
+        }
+
+        // Without a server, the agent can verify no token but its recovery token, so it does not tell why it cannot join.
+        string look = seen.Agent.HasValue ? "Read this agent's log." : "Read this agent's log, or pass its agent_recovery token.";
+        return new Problem(
+            Severity.Down,
+            Symptom,
+            gap.Reason,
+            $"{look} If the log says \"No installed keys\", the gossip key is wrong. If it says \"auto_encrypt\", put a valid agent token "
+            + "in the configuration, and send the agent SIGHUP. Otherwise run \"consul status\" on a server, and check retry_join, "
+            + "the certificates, and the ports 8300 and 8301.");
+    }
+
+    private static Problem? JoinProblem(Observations seen)
+    {
+        bool hasJoined = seen.Members().Value?.Count(static member => member.IsAlive) > 1;
+        if (hasJoined || seen.Agent.Value is not { JoinError.Length: > 0 } agent)
+        {
+            return null;
+        }
+
+        // The peer may be any program that speaks memberlist, whose protocol has error texts but no codes.
+        string symptom = $"The agent {agent.Name} cannot join the datacenter.";
+        return agent.JoinError.Contains("crypt", StringComparison.Ordinal)
+            ? new Problem(
+                Severity.Down,
+                symptom,
+                $"Its gossip key is not the cluster's: {agent.JoinError}",
+                "Stop the agent, set \"encrypt\" to the cluster's key, delete serf/*.keyring in its data directory, and start it.")
+            : new Problem(
+                Severity.Down,
+                symptom,
+                agent.JoinError,
+                "Start the servers if they are down. Otherwise check retry_join, and that port 8301 is open for TCP and UDP.");
+    }
+
+    private static Problem Leaderless(ClusterReport cluster, int responding)
+    {
+        if (cluster.VoterCount == 0)
+        {
+            return new Problem(
+                Severity.Down,
+                NoLeader,
+                $"The cluster has not been formed yet. This server knows of {Phrases.Count(cluster.Servers.Count, "server")}.",
+                "Start and join as many servers as bootstrap_expect says.");
+        }
+
+        if (responding >= cluster.QuorumSize)
+        {
+            return new Problem(
+                Severity.Down,
+                NoLeader,
+                "Enough voters respond, but they have not elected a leader.",
+                "An election takes seconds, so run this again. If nothing changes, check the servers' logs, disks and port 8300.");
+        }
+
+        ServerStatus[] silent = [.. cluster.Servers.Where(static server => server is { IsVoter: true, Responds: false })];
+        ServerStatus[] estranged = Array.FindAll(silent, server => cluster.OtherClusterOf(server) is not null);
+        if (estranged.Length > 0)
+        {
+            string next = cluster.VoterCount - estranged.Length >= cluster.QuorumSize
+                ? "If the other missing servers still have their data, start them, and they will elect a leader. "
+                    + $"{RestartClients} {FinishRecovery}"
+                : FinishRecovery;
+            return new Problem(Severity.Down, NoLeader, "The quorum is lost. " + DescribeOtherCluster(estranged, cluster), next);
+        }
+
+        string error =
+            Array.Find(silent, static server => server.Error.Length > 0) is { } first ? $" {first.Name}: {first.Error}" : string.Empty;
+        string cause =
+            $"The quorum is lost: {Phrases.Number(cluster.QuorumSize)} of {Phrases.Count(cluster.VoterCount, "voter")} are needed. "
+            + $"No response from {Phrases.List([.. silent.Select(static server => server.Name)])}.{error}";
+        string[] alive = [.. silent.Where(cluster.IsAliveInGossip).Select(static server => server.Name)];
+        if (alive.Length == 0)
+        {
+            return new Problem(Severity.Down, NoLeader, cause, RestartOrRecover);
+        }
+
+        // A recovery would give up the data of servers that still run.
+        string start = alive.Length < silent.Length ? " Start the other missing servers." : string.Empty;
+        return new Problem(
+            Severity.Down,
+            NoLeader,
+            cause,
+            $"Gossip reports {Phrases.List(alive)} as alive, so run \"consul status\" there. {WhyCallsFail}{start}");
+    }
+
+    private static IEnumerable<Problem> ServerProblems(ClusterReport cluster, string tolerance)
+    {
+        bool hasLeaderReport = cluster.Servers.Exists(static server => server.IsLeader);
+        foreach (ServerStatus server in cluster.Servers)
+        {
+            if (!server.Responds)
+            {
+                yield return Silent(server, cluster, tolerance);
+            }
+            else if (hasLeaderReport && IsBehind(server))
+            {
+                string lag = server.Lag > 0 ? $"It lacks {Phrases.Count(server.Lag, "log entry", "log entries")}. " : string.Empty;
+                string age =
+                    server.LastContact.Length == 0 ? "It has not caught up since it started." : $"Its data is {server.LastContact} old.";
+                yield return new Problem(
+                    Severity.Degraded,
+                    $"Server {server.Name} is behind the leader.",
+                    lag + age,
+                    "After a restart, wait for it to catch up. Otherwise check its CPU, its disk and its network.");
+            }
+        }
+    }
+
+    /// <summary>Autopilot's threshold of 200 ms decides about promotions. A busy server misses it often, which must page nobody.</summary>
+    private static bool IsBehind(ServerStatus server)
+    {
+        if (server.IsLeader || server.IsHealthy || server.HasBlockedDisk)
+        {
+            return false;
+        }
+
+        return server.Age is not { } age || age > Observations.AgeMax || (age > _busyAgeMax && server.Lag > LagMax);
+    }
+
+    /// <summary>Autopilot removes a failed server, so the number of voters is soon the only sign of the failure.</summary>
+    private static IEnumerable<Problem> SizeProblems(ClusterReport cluster, Observations seen)
+    {
+        const string Cause = "A server has left, autopilot or a recovery has removed a failed one, or a new one has no vote yet.";
+        if (!cluster.Servers.TrueForAll(static server => server.Responds))
+        {
+            yield break;
+        }
+
+        int voters = cluster.VoterCount;
+        int expected = seen.ExpectedServers;
+
+        // Servers keep announcing the old bootstrap_expect until they restart. min_quorum can state the new size at once.
+        bool isIntended = seen.Autopilot.Value?.MinQuorum is long least and > 0 && least <= voters && voters % 2 == 1;
+        if (voters == 2)
+        {
+            yield return new Problem(
+                Severity.Degraded,
+                "There are only 2 voters, and both are needed for a quorum.",
+                Cause,
+                "Start a third server. It gets its vote after 10 seconds.");
+        }
+        else if (voters < expected)
+        {
+            bool toleratesFewer = (voters - 1) / 2 < (expected - 1) / 2;
+            yield return new Problem(
+                toleratesFewer && !isIntended ? Severity.Degraded : Severity.Notice,
+                $"The datacenter has {Phrases.Count(voters, "voter")}, but bootstrap_expect is {Phrases.Number(expected)}.",
+                Cause,
+                $"Add servers until there are {Phrases.Number(expected)}. If fewer are intended, lower bootstrap_expect and restart, "
+                + "or run \"consul operator autopilot set-config -min-quorum=NUMBER\".");
+        }
+        else if (voters % 2 == 0)
+        {
+            yield return new Problem(
+                Severity.Notice,
+                $"There are {Phrases.Number(voters)} voters, which tolerate no more failures than {Phrases.Number(voters - 1)}.",
+                Cause,
+                "Start or replace a server, or remove one.");
+        }
+    }
+
+    private static string DescribeOtherCluster(ServerStatus[] servers, ClusterReport cluster)
+    {
+        string names = Phrases.List([.. servers.Select(server => $"{server.Name} ({cluster.OtherClusterOf(server)})")]);
+        return $"Another cluster ID is in use on {names}. Usually, a recovery was run on only some of the servers.";
+    }
+
+    private static Problem Silent(ServerStatus server, ClusterReport cluster, string tolerance)
+    {
+        if (cluster.OtherClusterOf(server) is not null)
+        {
+            return new Problem(
+                Severity.Degraded,
+                $"Server {server.Name} belongs to another cluster. The datacenter {tolerance}.",
+                DescribeOtherCluster([server], cluster),
+                RejoinEmpty);
+        }
+
+        string symptom = $"Server {server.Name} does not respond. The datacenter {tolerance}.";
+        if (cluster.IsAliveInGossip(server))
+        {
+            string error = server.Error.Length > 0 ? server.Error : "no response";
+            return new Problem(
+                Severity.Degraded,
+                symptom,
+                $"Gossip reports it as alive, but a call to {server.Address} failed: {error}",
+                $"Run \"consul status\" on {server.Name}. {WhyCallsFail}");
+        }
+
+        return new Problem(
+            Severity.Degraded,
+            symptom,
+            "Its process has stopped, or its machine is unreachable.",
+            $"Start it again. If it is lost for good, run \"consul force-leave {server.Name}\" and add a new server.");
+    }
+}

@@ -1,0 +1,35 @@
+using K8sConsul.Agent.Diagnostics.Observing;
+
+namespace K8sConsul.Agent.Diagnostics.Checks;
+
+/// <summary>
+/// Whether all agents run one release. A mix is only a notice, because a rolling upgrade waits for a good status at each step.
+/// </summary>
+internal static class ReleaseCheck
+{
+    public static PartStatus Run(Observations seen)
+    {
+        Observed<List<MemberReport>> members = seen.Members();
+        MemberReport[] alive = [.. (members.Value ?? []).Where(static member => member.IsAlive)];
+        Gap? gap = members.Gap ?? (Array.Exists(alive, static member => member.Release is null) ? Gap.OlderRelease("the servers") : null);
+        IGrouping<string, string>[] releases =
+        [
+            .. alive.Where(static member => member.Release is not null)
+                .GroupBy(static member => member.Release!, static member => member.Name, StringComparer.Ordinal)
+                .OrderBy(static release => Version.TryParse(release.Key, out Version? version) ? version : new Version()),
+        ];
+        string summary =
+            string.Join(", ", releases.Select(static one => $"{ReleaseText.Of(one.Key)} on {Phrases.Count(one.Count(), "agent")}"));
+        if (releases.Length < 2)
+        {
+            return new PartStatus(summary, [], gap);
+        }
+
+        var problem = new Problem(
+            Severity.Notice,
+            "The agents run different releases. New features are refused until all servers have them.",
+            $"An upgrade is not finished. The oldest release ({ReleaseText.Of(releases[0].Key)}) runs on {Phrases.List([.. releases[0]])}.",
+            "Upgrade the servers one at a time, and then the client agents.");
+        return new PartStatus(summary, [problem], gap);
+    }
+}

@@ -1,0 +1,105 @@
+using System.Globalization;
+using K8sConsul.Contracts.Model;
+using K8sConsul.Server.Reports;
+
+namespace K8sConsul.Agent.Diagnostics.Observing;
+
+/// <summary>All that <c>consul status</c> has read. The diagnosis depends on nothing else.</summary>
+public sealed record Observations
+{
+    /// <summary>Longer than an election. A server with older data is cut off from the leader.</summary>
+    public static readonly TimeSpan AgeMax = TimeSpan.FromSeconds(10);
+
+    public required DateTimeOffset Now { get; init; }
+
+    /// <summary>Null if the agent responded at all.</summary>
+    public Gap? Unreachable { get; init; }
+
+    /// <summary>The leader's address; empty if the server that was asked knows none.</summary>
+    public required Observed<string> Leader { get; init; }
+
+    public required Observed<ClusterReport> Cluster { get; init; }
+
+    public required Observed<AgentReport> Agent { get; init; }
+
+    /// <summary>The members that the agent knows and the token may read. This needs no server.</summary>
+    public required Observed<List<AgentMember>> AgentMembers { get; init; }
+
+    /// <summary>Catalog nodes without tagged addresses. The leader registers a member like that, and its own agent adds the rest.</summary>
+    public required Observed<List<CatalogNode>> BareNodes { get; init; }
+
+    public required Observed<List<ServiceTotals>> Services { get; init; }
+
+    public required Observed<List<HealthCheck>> CriticalChecks { get; init; }
+
+    public required Observed<List<AclToken>> Tokens { get; init; }
+
+    public required Observed<AutopilotSettings> Autopilot { get; init; }
+
+    /// <summary>Services that must have an instance. The catalog forgets a service with its last instance.</summary>
+    public IReadOnlyList<string> ExpectedServices { get; init; } = [];
+
+    public bool MayHaveAcls => Tokens.Gap?.Kind != GapKind.Disabled;
+
+    /// <summary>Empty if nothing that was read names it.</summary>
+    public string Datacenter =>
+        Agent.Value?.Datacenter ?? AgentMembers.Value?.FirstOrDefault()?.Tags.GetValueOrDefault("dc") ?? string.Empty;
+
+    /// <summary>The lowest <c>bootstrap_expect</c> that a live server announces; 0 if none does.</summary>
+    public int ExpectedServers => (AgentMembers.Value ?? [])
+        .Where(static member => MemberReport.Of(member).IsAlive)
+        .Select(static member => member.Tags.ContainsKey("bootstrap") ? "1" : member.Tags.GetValueOrDefault("expect"))
+        .Select(static text => int.TryParse(text, CultureInfo.InvariantCulture, out int expected) ? expected : 0)
+        .Where(static expected => expected > 0)
+        .DefaultIfEmpty()
+        .Min();
+
+    /// <summary>The leader, if it reports its vitals.</summary>
+    public Observed<ServerStatus> LeaderStatus()
+    {
+        if (!Cluster.HasValue)
+        {
+            return new(null, Cluster.Gap);
+        }
+
+        return Cluster.Value.Servers.Find(static server => server.IsLeader) switch
+        {
+            null => new(null, new Gap(GapKind.Failed, "no leader responds")),
+            { Memory: null } older => new(null, Gap.OlderRelease(older.Name)),
+            var leader => new(leader),
+        };
+    }
+
+    /// <summary>One of the reports that only the leader makes.</summary>
+    /// <param name="permission">What the token needs to read it.</param>
+    public Observed<FeatureReport> LeaderReport(Func<ServerStatus, FeatureReport?> select, string permission)
+    {
+        Observed<ServerStatus> leader = LeaderStatus();
+        if (!leader.HasValue)
+        {
+            return new(null, leader.Gap);
+        }
+
+        return select(leader.Value) switch
+        {
+            null => new(null, Gap.OlderRelease(leader.Value.Name)),
+            { IsHidden: true } => new(null, Gap.Denied(permission)),
+            var report => new(report),
+        };
+    }
+
+    /// <summary>The servers' list of members, which ACLs do not filter, or else the agent's.</summary>
+    public Observed<List<MemberReport>> Members()
+    {
+        List<MemberReport>? local = AgentMembers.Value?.ConvertAll(MemberReport.Of);
+        if (!Cluster.HasValue)
+        {
+            return new(local, Cluster.Gap);
+        }
+
+        // Servers of 2.0 do not pass on the releases, but gossip does.
+        ILookup<string, string?> releases =
+            (local ?? []).ToLookup(static one => one.Name, static one => one.Release, StringComparer.Ordinal);
+        return new(Cluster.Value.Members.ConvertAll(one => one with { Release = one.Release ?? releases[one.Name].FirstOrDefault() }));
+    }
+}

@@ -1,0 +1,11 @@
+using K8sConsul.Contracts.GoJson;
+
+namespace K8sConsul.Agent.Diagnostics.Observing;
+
+/// <summary>A service in the response of <c>/v1/internal/ui/catalog-overview</c>.</summary>
+/// <param name="Critical">The instances with a critical check of their own or of their node. Maintenance counts as one.</param>
+public sealed record ServiceTotals(string Name, long Instances, long Critical)
+{
+    public static List<ServiceTotals> ListOf(GoJsonValue json) => json["Services"].AsList(static service =>
+        new ServiceTotals(service["Name"].Text, service["Total"].AsNumber(), service["Critical"].AsNumber()));
+}

@@ -1,0 +1,131 @@
+using K8sConsul.Agent.Diagnostics.Observing;
+using K8sConsul.Cli.Hints;
+using K8sConsul.Contracts.Api;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Contracts.GoJson;
+using K8sConsul.Contracts.Model;
+using K8sConsul.Go;
+
+namespace K8sConsul.Cli.Commands.Status;
+
+/// <summary>
+/// Reads from one agent in parallel and within one deadline. No read needs a leader, and a read that fails becomes a gap.
+/// </summary>
+internal sealed class Observer(ConsulClient client, TimeSpan timeout, TimeProvider time) : IDisposable
+{
+    private const int BodyBytesMax = 64 * 1024 * 1024;
+
+    private static readonly QueryOptions Stale = new() { AllowStale = true };
+
+    private readonly CancellationTokenSource _deadline = new(timeout, time);
+
+    public async Task<Observations> ObserveAsync()
+    {
+        // The version needs no token and no server, so it shows whether the agent itself responds.
+        Task<Observed<GoJsonValue>> version = ReadAsync("agent/version", flag: "", "no permission", static json => json);
+
+        // A client agent moves a hanging server to the end of its list when the probe times out. The other reads would wait for it.
+        Task<Observed<string>> leader = ReadAsync("status/leader", "probe", "no permission", static json => json.Text);
+        await ((Task)leader).WaitAsync(timeout / 2, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        Task<Observed<ClusterReport>> cluster = ReadClusterAsync();
+        Task<Observed<AgentReport>> agent = ReadAsync("agent/status", flag: "", "agent:read", AgentReport.Of);
+        Task<Observed<List<AgentMember>>> members = SendAsync<List<AgentMember>>(AgentApi.Members(string.Empty, wan: false)!, "node:read");
+        Task<Observed<List<CatalogNode>>> nodes =
+            SendAsync(CatalogApi.Nodes(Stale with { Filter = "TaggedAddresses is empty" }), "node:read");
+        Task<Observed<List<ServiceTotals>>> services =
+            ReadAsync("internal/ui/catalog-overview", "stale", "operator:read", ServiceTotals.ListOf);
+        Task<Observed<List<HealthCheck>>> checks = SendAsync(HealthApi.State(HealthCheck.Critical, Stale), "service:read");
+        Task<Observed<List<AclToken>>> tokens = SendAsync(AclApi.Tokens(Stale), "acl:read");
+        Task<Observed<AutopilotSettings>> autopilot =
+            ReadAsync("operator/autopilot/configuration", "stale", "operator:read", AutopilotSettings.Of);
+        return new Observations
+        {
+            Unreachable = (await version.ConfigureAwait(false)).Gap is { Kind: GapKind.NoResponse } gap ? gap : null,
+            Leader = await leader.ConfigureAwait(false),
+            Cluster = await cluster.ConfigureAwait(false),
+            Agent = await agent.ConfigureAwait(false),
+            AgentMembers = await members.ConfigureAwait(false),
+            BareNodes = await nodes.ConfigureAwait(false),
+            Services = await services.ConfigureAwait(false),
+            CriticalChecks = await checks.ConfigureAwait(false),
+            Tokens = await tokens.ConfigureAwait(false),
+            Autopilot = await autopilot.ConfigureAwait(false),
+            Now = time.GetUtcNow(),
+        };
+    }
+
+    /// <summary>Each server reports about itself, so the age of the responding server's data does not matter.</summary>
+    public async Task<Observed<ClusterReport>> ReadClusterAsync()
+    {
+        Observed<ClusterReport> cluster =
+            await ReadAsync(ClusterReport.Path, flag: "", "operator:read", ClusterReport.Of).ConfigureAwait(false);
+        return cluster.HasValue ? new(cluster.Value) : cluster;
+    }
+
+    public void Dispose() => _deadline.Dispose();
+
+    private Task<Observed<T>> SendAsync<T>(ConsulRequest<T> request, string permission)
+        where T : class => ObserveAsync(client.SendAsync(request, _deadline.Token).AsTask(), permission);
+
+    private Task<Observed<T>> ReadAsync<T>(string path, string flag, string permission, Func<GoJsonValue, T> read)
+        where T : class
+    {
+        return ObserveAsync(GetAsync(), permission);
+
+        async Task<ConsulReply<T>> GetAsync()
+        {
+            using ConsulStream response = await client.OpenAsync(RawApi.Get(path, flag), _deadline.Token).ConfigureAwait(false);
+            byte[] body = await BoundedRead.ToEndAsync(response.Body, BodyBytesMax, _deadline.Token).ConfigureAwait(false);
+            return new ConsulReply<T>(read(GoJsonParser.Parse(body)), response.Meta);
+        }
+    }
+
+    private async Task<Observed<T>> ObserveAsync<T>(Task<ConsulReply<T>> sending, string permission)
+        where T : class
+    {
+        try
+        {
+            ConsulReply<T> reply = await sending.WaitAsync(_deadline.Token).ConfigureAwait(false);
+            return new(reply.Value, reply.Value is null ? new Gap(GapKind.Failed, "the response is empty") : GapOf(reply.Meta, permission));
+        }
+        catch (OperationCanceledException)
+        {
+            return new(null, new Gap(GapKind.NoResponse, $"no response within {GoDuration.Format(timeout)}"));
+        }
+        catch (ConsulException failure)
+        {
+            return new(null, GapOf(failure, permission));
+        }
+        catch (Exception failure) when (failure is GoJsonException or IOException or InvalidDataException or HttpRequestException)
+        {
+            return new(null, new Gap(GapKind.Failed, $"the response cannot be read: {failure.Message}"));
+        }
+    }
+
+    private static Gap? GapOf(QueryMeta meta, string permission)
+    {
+        if (meta.IsFilteredByAcls)
+        {
+            return Gap.Denied($"{permission} for some names");
+        }
+
+        // Only reads of the replicated state have an index.
+        bool isStale = meta.LastIndex > 0 && (!meta.KnownLeader || meta.LastContact > Observations.AgeMax);
+        return isStale ? new Gap(GapKind.Failed, "the data may be out of date") : null;
+    }
+
+    private static Gap GapOf(ConsulException failure, string permission) => failure switch
+    {
+        { StatusCode: 0 } => new Gap(GapKind.NoResponse, failure.Message)
+        {
+            NextStep = ErrorHints.For(failure.Message, canReadStale: false),
+        },
+        { Code: RefusalCode.PermissionDenied } => Gap.Denied(permission),
+        { Code: RefusalCode.TokenNotFound } => new Gap(GapKind.Denied, "the token does not exist or has expired"),
+        { StatusCode: 401 } => new Gap(GapKind.Disabled, "ACLs are disabled"),
+        { StatusCode: 404 } => Gap.OlderRelease("the agent"),
+        { Body.Length: > 0 } => new Gap(GapKind.Failed, failure.Body) { NextStep = ErrorHints.ForMissingCertificate(failure.Body) },
+        _ => new Gap(GapKind.Failed, failure.Message),
+    };
+}
