@@ -7,9 +7,6 @@ namespace K8sConsul.Agent.Logging;
 /// <summary>The agent's log as configured: the hub, the standard output, and a file and syslog where they are wanted.</summary>
 public sealed class AgentLog : IDisposable
 {
-    /// <summary>Lines stand below the banner, indented.</summary>
-    private const string OutputPrefix = "    ";
-
     private const string SyslogTag = "consul";
 
     private AgentLog(LogHub hub, StreamSink output)
@@ -39,7 +36,7 @@ public sealed class AgentLog : IDisposable
         }
 
         var hub = new LogHub(level, config.Json, time, LogNames.Naming);
-        var stream = new StreamSink(output, OutputPrefix);
+        var stream = new StreamSink(output);
         hub.Add(stream);
         string refusal = new LogOutputs(hub, time, hub.CreateLogger(LogNames.Agent)).Apply(
             config.File.Length == 0 ? null : FileSettings(config),

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Contracts;
 using K8sConsul.Go;
 
 namespace K8sConsul.Agent.Logging;
@@ -28,6 +29,7 @@ public static class StartupBanner
         PortConfig ports = config.Ports;
         var text = new StringBuilder();
         Line("Version", $"'{version}'");
+        Line("Release", $"'{ConsulVersion.Product}'");
         Line("Node ID", $"'{nodeId}'");
         Line("Node name", $"'{config.Identity.NodeName}'");
         Line("Datacenter", $"'{config.Identity.Datacenter}' (Segment: '{segment}')");

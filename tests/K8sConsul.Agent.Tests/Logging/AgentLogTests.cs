@@ -29,8 +29,8 @@ public sealed class AgentLogTests : IDisposable
         logger.ErrorStarting("late");
         log.Hub.Flush();
         Assert.Equal(
-            "==> banner\n    1970-01-01T00:00:01.000Z [ERROR] agent: Error starting agent: error=early\n"
-            + "    1970-01-01T00:00:01.000Z [ERROR] agent: Error starting agent: error=late\n",
+            "==> banner\n1970-01-01T00:00:01.000Z [ERROR] agent: Error starting agent: error=early\n"
+            + "1970-01-01T00:00:01.000Z [ERROR] agent: Error starting agent: error=late\n",
             Encoding.UTF8.GetString(output.ToArray()));
     }
 
@@ -83,8 +83,9 @@ public sealed class AgentLogTests : IDisposable
             ],
         }).Config!;
         Assert.Equal(
-            """
+            $"""
                        Version: '1.8.7'
+                       Release: '{Contracts.ConsulVersion.Product}'
                        Node ID: '49f0dab9-7784-f993-4a9a-f20cc001760e'
                      Node name: 'n1'
                     Datacenter: 'dc1' (Segment: '<all>')

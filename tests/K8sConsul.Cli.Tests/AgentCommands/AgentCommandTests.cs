@@ -60,9 +60,10 @@ public sealed class AgentCommandTests : IDisposable
         _agent.End(AgentEnd.Left);
         Assert.Equal(0, await run);
         Assert.Equal(
-            """
+            $"""
             ==> Starting Consul agent...
                        Version: '1.22.0'
+                       Release: '{Contracts.ConsulVersion.Product}'
                        Node ID: '49f0dab9-7784-f993-4a9a-f20cc001760e'
                      Node name: 'n1'
                     Datacenter: 'dc1' (Segment: '<all>')
@@ -73,9 +74,9 @@ public sealed class AgentCommandTests : IDisposable
 
             ==> Log data will now stream in as it occurs:
 
-                <time> [WARN]  agent: bootstrap = true: do not enable unless necessary
+            <time> [WARN]  agent: bootstrap = true: do not enable unless necessary
             ==> Consul agent running!
-                <time> [INFO]  agent: Exit code: code=0
+            <time> [INFO]  agent: Exit code: code=0
 
             """,
             Times(_output.Content));
@@ -90,7 +91,7 @@ public sealed class AgentCommandTests : IDisposable
         Assert.Equal(1, await run);
         Assert.All(
             _output.Content.TrimEnd('\n').Split('\n'),
-            line => Assert.StartsWith("    {\"@level\":\"", line, StringComparison.Ordinal));
+            line => Assert.StartsWith("{\"@level\":\"", line, StringComparison.Ordinal));
     }
 
     [Theory]
@@ -109,11 +110,11 @@ public sealed class AgentCommandTests : IDisposable
         _signals.Send(signal);
         Assert.Equal(leaves ? 0 : 1, await run);
         string end = leaves
-            ? "    <time> [INFO]  agent: Gracefully shutting down agent...\n    <time> [INFO]  agent: Graceful exit completed\n"
-            : "    <time> [INFO]  agent: Graceful shutdown disabled. Exiting\n";
+            ? "<time> [INFO]  agent: Gracefully shutting down agent...\n<time> [INFO]  agent: Graceful exit completed\n"
+            : "<time> [INFO]  agent: Graceful shutdown disabled. Exiting\n";
         Assert.EndsWith(
-            $"==> Consul agent running!\n    <time> [INFO]  agent: Caught: signal={shown}\n{end}"
-            + $"    <time> [INFO]  agent: Exit code: code={(leaves ? 0 : 1)}\n",
+            $"==> Consul agent running!\n<time> [INFO]  agent: Caught: signal={shown}\n{end}"
+            + $"<time> [INFO]  agent: Exit code: code={(leaves ? 0 : 1)}\n",
             Times(_output.Content),
             StringComparison.Ordinal);
         Assert.Equal(leaves ? ["start", "leave", "shutdown"] : ["start", "shutdown"], _agent.Calls);
@@ -169,8 +170,8 @@ public sealed class AgentCommandTests : IDisposable
             : Task.CompletedTask;
         Assert.Equal(1, await Start("-dev"));
         Assert.EndsWith(
-            "    <time> [ERROR] agent: Error starting agent: error=\"listen tcp 127.0.0.1:8500: bind: address already in use\"\n"
-            + "    <time> [INFO]  agent: Exit code: code=1\n",
+            "<time> [ERROR] agent: Error starting agent: error=\"listen tcp 127.0.0.1:8500: bind: address already in use\"\n"
+            + "<time> [INFO]  agent: Exit code: code=1\n",
             Times(_output.Content),
             StringComparison.Ordinal);
         Assert.Equal(["start", "shutdown"], _agent.Calls);
@@ -354,7 +355,7 @@ public sealed class AgentCommandTests : IDisposable
         _agent.End(AgentEnd.Left);
         Assert.Equal(0, await run);
         Assert.Equal(
-            [$"    <time> [WARN]  agent: {warning}"],
+            [$"<time> [WARN]  agent: {warning}"],
             Times(_output.Content).Split('\n').Where(line => line.Contains("[WARN]", StringComparison.Ordinal)));
     }
 
