@@ -71,7 +71,7 @@ internal static class PrometheusText
         SortedDictionary<string, Family> families, MetricIdentity identity, string type, Action<StringBuilder, string, MetricLabel[]> write)
     {
         string name = NameOf(identity.Name);
-        Family family = FamilyOf(families, name, type, help: name);
+        Family family = FamilyOf(families, name, type, MetricHelp.Of(identity.BaseName) ?? name);
 
         // Two dotted names may meet in one, and Prometheus refuses a name with two types: the first wins.
         if (string.Equals(family.Type, type, StringComparison.Ordinal))

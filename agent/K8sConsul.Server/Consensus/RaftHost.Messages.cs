@@ -34,7 +34,7 @@ public sealed partial class RaftHost
 
     private void ReportRejection(RaftMessage message, Rejection rejection)
     {
-        _metrics.Rejected.Increment(rejection.Kind);
+        _metrics.Rejected[rejection.Kind].Increment();
         if (!_rejectionLines.TryGetValue(rejection.Kind, out RateLimiter? lines))
         {
             lines = new RateLimiter(_time);

@@ -90,8 +90,8 @@ public sealed class RaftMetrics(MetricsRegistry registry)
     public Counter LeaderLeaseTimeout { get; } = registry.Counter("raft.transition.leader_lease_timeout");
 
     /// <summary>Counts messages that no correct server of this cluster can have sent. Not in Consul.</summary>
-    public CounterFamily<RejectionKind> Rejected { get; } =
-        registry.Counters<RejectionKind>("raft.rpc.rejected", static kind => [new MetricLabel("reason", ReasonOf(kind))]);
+    public FrozenDictionary<RejectionKind, Counter> Rejected { get; } = Enum.GetValues<RejectionKind>().ToFrozenDictionary(
+        static kind => kind, kind => registry.Counter("raft.rpc.rejected", isHot: false, new MetricLabel("reason", ReasonOf(kind))));
 
     /// <summary>The name of a kind in labels and log lines.</summary>
     public static string ReasonOf(RejectionKind kind) => kind switch

@@ -13,7 +13,7 @@ public sealed class PrometheusTextTests
     public PrometheusTextTests() =>
         _registry = new MetricsRegistry(new MetricsOptions { HostName = "vm", PrometheusRetention = TimeSpan.FromMinutes(1) }, _time);
 
-    /// <summary>Every line of it was seen in a real answer, with other numbers.</summary>
+    /// <summary>But for the help texts, every line of it was seen in a real answer, with other numbers.</summary>
     [Fact]
     public void Each_kind_is_written_as_the_real_one_writes_it()
     {
@@ -25,28 +25,28 @@ public sealed class PrometheusTextTests
         _registry.Sample("fsm.kvs", isHot: false, new MetricLabel("op", "set")).Observe(0.5f);
         Assert.Equal(
             """
-            # HELP consul_catalog_service_query consul_catalog_service_query
+            # HELP consul_catalog_service_query Queries for the instances of a service in the catalog.
             # TYPE consul_catalog_service_query counter
             consul_catalog_service_query{service="nosuch"} 1
             consul_catalog_service_query{service="web"} 2
-            # HELP consul_fsm_kvs consul_fsm_kvs
+            # HELP consul_fsm_kvs Milliseconds to apply a log entry of this kind to the state.
             # TYPE consul_fsm_kvs summary
             consul_fsm_kvs{op="set",quantile="0.5"} 0.5
             consul_fsm_kvs{op="set",quantile="0.9"} 0.5
             consul_fsm_kvs{op="set",quantile="0.99"} 0.5
             consul_fsm_kvs_sum{op="set"} 0.5
             consul_fsm_kvs_count{op="set"} 1
-            # HELP consul_raft_commitTime consul_raft_commitTime
+            # HELP consul_raft_commitTime Milliseconds from appending an entry until it is committed.
             # TYPE consul_raft_commitTime summary
             consul_raft_commitTime{quantile="0.5"} 0.25
             consul_raft_commitTime{quantile="0.9"} 0.25
             consul_raft_commitTime{quantile="0.99"} 0.25
             consul_raft_commitTime_sum 0.25
             consul_raft_commitTime_count 1
-            # HELP consul_serf_events_consul:new_leader consul_serf_events_consul:new_leader
+            # HELP consul_serf_events_consul:new_leader Received user events with this name.
             # TYPE consul_serf_events_consul:new_leader counter
             consul_serf_events_consul:new_leader 1
-            # HELP consul_vm_runtime_sys_bytes consul_vm_runtime_sys_bytes
+            # HELP consul_vm_runtime_sys_bytes Resident memory of the process.
             # TYPE consul_vm_runtime_sys_bytes gauge
             consul_vm_runtime_sys_bytes 7.4793984e+07
 

@@ -41,24 +41,36 @@ public sealed class MetricsTotalsTests
     }
 
     [Fact]
-    public void What_nobody_observes_is_not_shown_after_the_retention_time()
+    public void Only_gauges_and_the_counters_of_families_expire()
     {
         using var registry = new MetricsRegistry(Options, _time);
         Counter counter = registry.Counter("c");
         counter.Increment();
         registry.Gauge("g").Set(1);
         registry.Sample("s").Observe(1);
-        registry.Sample("never");
+        registry.Counters<string>("f", static key => [new MetricLabel("k", key)]).Increment("a");
         _time.Advance(TimeSpan.FromSeconds(120));
         MetricsTotals totals = registry.Totals([0.5]);
-        Assert.Equal((1, 1, 1), (totals.Counters.Count, totals.Gauges.Count, totals.Samples.Count));
+        Assert.Equal((2, 1, 1), (totals.Counters.Count, totals.Gauges.Count, totals.Samples.Count));
         _time.Advance(TimeSpan.FromSeconds(1));
         totals = registry.Totals([0.5]);
-        Assert.Equal((0, 0, 0), (totals.Counters.Count, totals.Gauges.Count, totals.Samples.Count));
+        Assert.Equal((1, 0, 1), (totals.Counters.Count, totals.Gauges.Count, totals.Samples.Count));
 
         // A counter never goes backwards.
         counter.Increment();
         Assert.Equal(2, Assert.Single(registry.Totals([0.5]).Counters).Value.Sum);
+    }
+
+    [Fact]
+    public void Counters_and_samples_exist_before_their_first_event_unless_the_filter_blocks_them()
+    {
+        using var registry = new MetricsRegistry(Options with { Filter = new PrefixFilter([], ["consul.no"], true) }, _time);
+        registry.Counter("c");
+        registry.Counter("no");
+        registry.Sample("s");
+        MetricsTotals totals = registry.Totals([0.5]);
+        Assert.Equal(("consul.c", 0.0), (Assert.Single(totals.Counters).Identity.Name, totals.Counters[0].Value.Sum));
+        Assert.Equal([double.NaN], Assert.Single(totals.Samples).Quantiles);
     }
 
     /// <summary>Against the exact quantile of a sorted list: the answer lies in its bin, a sixteenth of a power of two wide.</summary>

@@ -62,7 +62,7 @@ public sealed class CounterFamily<TKey> : ICounterFamily
                 return counter;
             }
 
-            counter = _registry.Counter(_name(key), isHot: false, _labels(key));
+            counter = _registry.ExpiringCounter(_name(key), _labels(key));
             _counters[key] = counter;
             _count++;
             return counter;

@@ -39,6 +39,9 @@ public abstract class AggregateInstrument : Instrument
         _quantiles = hasQuantiles ? new QuantileWindow() : null;
     }
 
+    /// <summary>Whether its labels come from requests, so that it is left out when it is idle.</summary>
+    internal bool Expires { get; init; }
+
     internal Aggregate Live() => _live.Read(reset: false);
 
     /// <summary>The total since the start, including observations that have not been drained yet.</summary>

@@ -7,15 +7,20 @@ public readonly record struct MetricLabel(string Name, string Value);
 /// </summary>
 public sealed class MetricIdentity
 {
-    internal MetricIdentity(string name, ReadOnlySpan<MetricLabel> labels)
+    /// <param name="prefix">Empty, or with a dot at its end.</param>
+    internal MetricIdentity(string prefix, string name, ReadOnlySpan<MetricLabel> labels)
     {
-        Name = name.Replace(' ', '_');
+        BaseName = name;
+        Name = (prefix + name).Replace(' ', '_');
         Labels = labels.ToArray();
         Key = Labels.Count == 0 ? Name : Name + string.Concat(Labels.Select(label => $";{label.Name}={label.Value}")).Replace(' ', '_');
     }
 
     /// <summary>The dotted name. Spaces are replaced by underscores, as in go-metrics.</summary>
     public string Name { get; }
+
+    /// <summary>The name without prefix and host, as its owner gave it.</summary>
+    public string BaseName { get; }
 
     public IReadOnlyList<MetricLabel> Labels { get; }
 

@@ -17,5 +17,5 @@ public readonly record struct AggregateValue(MetricIdentity Identity, Aggregate 
 /// <param name="Quantiles">The values of the requested quantiles; empty for counters.</param>
 public readonly record struct TotalValue(MetricIdentity Identity, Aggregate Value, double[] Quantiles);
 
-/// <summary>The totals since the start of all metrics that were updated within the retention time.</summary>
+/// <summary>The totals since the start of all metrics that have not expired.</summary>
 public sealed record MetricsTotals(IReadOnlyList<GaugeValue> Gauges, IReadOnlyList<TotalValue> Counters, IReadOnlyList<TotalValue> Samples);

@@ -14,7 +14,7 @@ public sealed record MetricsOptions
     public PrefixFilter Filter { get; init; } = PrefixFilter.AllowAll;
 
     /// <summary>
-    /// How long an idle metric is still exported to Prometheus (<c>telemetry.prometheus_retention_time</c>). Zero disables the export, and
+    /// How long an idle gauge is still exported to Prometheus (<c>telemetry.prometheus_retention_time</c>). Zero disables the export, and
     /// avoids the cost of computing quantiles.
     /// </summary>
     public TimeSpan PrometheusRetention { get; init; }

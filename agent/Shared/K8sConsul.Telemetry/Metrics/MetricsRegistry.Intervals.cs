@@ -68,13 +68,17 @@ public sealed partial class MetricsRegistry
         }
     }
 
-    /// <summary>The totals since the start. Metrics that have been idle for longer than the retention time are left out.</summary>
+    /// <summary>
+    /// The totals since the start. Gauges and the counters of families are left out after they have been idle for the retention time.
+    /// Other counters and samples never are, because Prometheus sees no increase in a series that begins with its first event.
+    /// </summary>
     /// <param name="ranks">The quantiles wanted, between 0 and 1.</param>
     public MetricsTotals Totals(ReadOnlySpan<double> ranks)
     {
         lock (_gate)
         {
             Advance();
+            _collect?.Invoke();
             long now = Now;
             var gauges = new List<GaugeValue>();
             var counters = new List<TotalValue>();
@@ -91,7 +95,8 @@ public sealed partial class MetricsRegistry
                         }
 
                         break;
-                    case AggregateInstrument aggregate when aggregate.Total() is { Count: > 0 } total && !IsIdle(total.Updated, now):
+                    case AggregateInstrument aggregate when IsExported(aggregate, now):
+                        Aggregate total = aggregate.Total();
                         (aggregate is Counter ? counters : samples).Add(new TotalValue(aggregate.Identity, total, aggregate.Quantiles(ranks)));
                         break;
                     default:
@@ -102,6 +107,9 @@ public sealed partial class MetricsRegistry
             return new MetricsTotals(gauges, counters, samples);
         }
     }
+
+    private bool IsExported(AggregateInstrument instrument, long now) =>
+        instrument.IsAllowed && (!instrument.Expires || (instrument.Total() is { Count: > 0 } total && !IsIdle(total.Updated, now)));
 
     private bool IsIdle(long updated, long now) => _time.GetElapsedTime(updated, now) > Retention;
 
@@ -193,6 +201,7 @@ public sealed partial class MetricsRegistry
 
     private MetricsInterval Current(bool reset)
     {
+        _collect?.Invoke();
         var gauges = new List<GaugeValue>();
         var counters = new List<AggregateValue>();
         var samples = new List<AggregateValue>();

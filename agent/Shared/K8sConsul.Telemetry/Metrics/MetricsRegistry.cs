@@ -20,6 +20,7 @@ public sealed partial class MetricsRegistry : IDisposable
     // Guarded by _gate.
     private readonly Dictionary<string, Instrument> _instruments = new(StringComparer.Ordinal);
     private readonly List<ICounterFamily> _families = [];
+    private Action? _collect;
     private PrefixFilter _filter;
     private volatile IMetricsSink? _sink;
 
@@ -53,19 +54,22 @@ public sealed partial class MetricsRegistry : IDisposable
     /// <summary>Whether totals are kept for Prometheus.</summary>
     public bool ServesPrometheus => _options.PrometheusRetention > TimeSpan.Zero;
 
+    private string Prefix => _options.Prefix.Length == 0 ? string.Empty : _options.Prefix + ".";
+
     private TimeSpan Retention => ServesPrometheus ? _options.PrometheusRetention : _options.Interval * _options.IntervalsMax;
 
+    /// <summary>A counter with fixed labels. Prometheus gets it from now on, also while it is zero or idle.</summary>
     /// <param name="isHot">Whether many threads record observations at once.</param>
     public Counter Counter(string name, bool isHot = false, params ReadOnlySpan<MetricLabel> labels)
     {
-        var identity = new MetricIdentity(FullName(name), labels);
+        var identity = new MetricIdentity(Prefix, name, labels);
         return Find(identity, () => new Counter(this, identity, isHot));
     }
 
     /// <param name="isHot">Whether many threads record observations at once.</param>
     public Sample Sample(string name, bool isHot = false, params ReadOnlySpan<MetricLabel> labels)
     {
-        var identity = new MetricIdentity(FullName(name), labels);
+        var identity = new MetricIdentity(Prefix, name, labels);
         return Find(identity, () => new Sample(this, identity, isHot, ServesPrometheus));
     }
 
@@ -77,7 +81,7 @@ public sealed partial class MetricsRegistry : IDisposable
     public Gauge Gauge(string name, Func<float?>? read, params ReadOnlySpan<MetricLabel> labels)
     {
         string host = _options.HostName.Length == 0 ? string.Empty : _options.HostName + ".";
-        var identity = new MetricIdentity(FullName(host + name), labels);
+        var identity = new MetricIdentity(Prefix + host, name, labels);
         return Find(identity, () => new Gauge(this, identity, read));
     }
 
@@ -96,6 +100,16 @@ public sealed partial class MetricsRegistry : IDisposable
         }
 
         return family;
+    }
+
+    /// <summary>Adds a step that runs whenever the metrics are read, to bring counts into counters that are kept elsewhere.</summary>
+    /// <param name="collect">Must be cheap and must not throw. It never runs twice at once.</param>
+    public void OnRead(Action collect)
+    {
+        lock (_gate)
+        {
+            _collect += collect;
+        }
     }
 
     /// <summary>Replaces the prefix filter, also for existing instruments.</summary>
@@ -122,6 +136,13 @@ public sealed partial class MetricsRegistry : IDisposable
     /// <summary>Called by an instrument's constructor, while the registry's lock is held.</summary>
     internal bool Allows(MetricIdentity identity) => _filter.Allows(identity.Name);
 
+    /// <summary>A counter of a family, which is exported only while it is in use.</summary>
+    internal Counter ExpiringCounter(string name, ReadOnlySpan<MetricLabel> labels)
+    {
+        var identity = new MetricIdentity(Prefix, name, labels);
+        return Find(identity, () => new Counter(this, identity, isHot: false) { Expires = true });
+    }
+
     internal void Remove(Instrument instrument)
     {
         lock (_gate)
@@ -129,8 +150,6 @@ public sealed partial class MetricsRegistry : IDisposable
             _instruments.Remove(instrument.Identity.Key);
         }
     }
-
-    private string FullName(string name) => _options.Prefix.Length == 0 ? name : _options.Prefix + "." + name;
 
     private T Find<T>(MetricIdentity identity, Func<T> make)
         where T : Instrument
