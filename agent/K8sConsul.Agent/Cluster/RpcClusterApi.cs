@@ -120,7 +120,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
             // Without a certificate the servers would refuse the connection, and the outcome of a write could be unknown.
             bool mustWait = _tls.AwaitsCertificate;
             IReadOnlyList<string> servers = mustWait ? [] : Servers();
-            failure = mustWait ? "no server has given this agent a certificate yet (auto_encrypt)" : failure;
+            failure = mustWait ? WhyNoCertificate() : failure;
             foreach (string server in servers)
             {
                 try
@@ -250,6 +250,11 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
             await _order.RebalanceAsync(server => IsFitAsync(server, cancellationToken)).ConfigureAwait(false);
         }
     }
+
+    /// <summary>A token is to blame only if a server has seen it.</summary>
+    private string WhyNoCertificate() => _tls.SignerError is { Length: > 0 } error
+        ? $"this agent cannot ask a server for its certificate: {error}"
+        : "no server has given this agent a certificate yet (auto_encrypt)";
 
     private async Task<bool> IsFitAsync(string server, CancellationToken cancellationToken)
     {

@@ -36,6 +36,9 @@ public sealed class AgentTls : IRpcTls
     /// <summary>Servers may want a certificate, and the one that they sign for this agent has not come yet.</summary>
     public bool AwaitsCertificate => _issued is null && _now is { Config.AutoEncrypt.Tls: true, Rpc.HasCertificate: false };
 
+    /// <summary>Why the last request for that certificate reached no server; empty if it did, or none was made.</summary>
+    public string SignerError { get; set; } = string.Empty;
+
     /// <summary>When the certificates that new connections use begin and end.</summary>
     public IReadOnlyList<CertificateValidity> Validity()
     {
@@ -47,6 +50,15 @@ public sealed class AgentTls : IRpcTls
         }
 
         return certificates;
+    }
+
+    /// <summary>Whether the agent's own CA would refuse its certificate for RPC. An expired one is a problem of another kind.</summary>
+    /// <returns>Null if it is accepted, or if nothing verifies it.</returns>
+    public string? FindDistrust(DateTimeOffset now)
+    {
+        Loaded loaded = _now;
+        bool isValid = loaded.Rpc.Validity.All(one => one.NotBefore <= now && now < one.NotAfter);
+        return Verifies(loaded.Config) && isValid ? loaded.FindDistrust(now) : null;
     }
 
     /// <summary>Takes the place of the one before it. New connections show it, open ones go on.</summary>
@@ -61,8 +73,7 @@ public sealed class AgentTls : IRpcTls
     public IReadOnlyList<string> Reload(TlsConfig config, DateTimeOffset now)
     {
         var next = new Loaded(config);
-        bool verifies = config.InternalRpc.VerifyIncoming || config.InternalRpc.VerifyOutgoing || config.VerifyServerHostname;
-        IReadOnlyList<string> warnings = verifies ? TrustChange.Warnings(_now.Rpc, next.Rpc, now) : [];
+        IReadOnlyList<string> warnings = Verifies(config) ? TrustChange.Warnings(_now.Rpc, next.Rpc, now) : [];
         _now = next;
         return warnings;
     }
@@ -122,12 +133,26 @@ public sealed class AgentTls : IRpcTls
         return options;
     }
 
+    private static bool Verifies(TlsConfig config) =>
+        config.InternalRpc.VerifyIncoming || config.InternalRpc.VerifyOutgoing || config.VerifyServerHostname;
+
     private sealed class Loaded(TlsConfig config)
     {
+        /// <summary>Empty if the certificate is accepted. Building a chain is slow, and the files of this object do not change.</summary>
+        private string? _distrust;
+
         public TlsConfig Config { get; } = config;
 
         public TlsMaterial Https { get; } = new(config.Https, config.AutoEncrypt.Tls);
 
         public TlsMaterial Rpc { get; } = new(config.InternalRpc, config.AutoEncrypt.Tls);
+
+        public string? FindDistrust(DateTimeOffset now)
+        {
+            _distrust ??= Rpc.Chain.Length > 0 && TrustChange.FindError(Rpc, Rpc.Chain, now) is { } error
+                ? $"the agent's CA does not accept its certificate {Config.InternalRpc.CertFile}: {error}"
+                : string.Empty;
+            return _distrust.Length > 0 ? _distrust : null;
+        }
     }
 }

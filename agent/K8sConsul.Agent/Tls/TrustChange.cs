@@ -36,7 +36,7 @@ internal static class TrustChange
         return warnings;
     }
 
-    private static string? FindError(TlsMaterial verifier, X509Certificate2[] chain, DateTimeOffset now)
+    public static string? FindError(TlsMaterial verifier, X509Certificate2[] chain, DateTimeOffset now)
     {
         try
         {

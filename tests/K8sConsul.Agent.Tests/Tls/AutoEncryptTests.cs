@@ -111,6 +111,20 @@ public sealed class AutoEncryptTests : IDisposable
     }
 
     [Fact]
+    public async Task A_client_with_the_wrong_CA_knows_that_no_server_has_seen_its_token()
+    {
+        await using OurAgent server = await StartServerAsync("auto_encrypt { allow_tls = true }");
+        using var other = new TestAuthority("Another CA");
+        string settings = $"auto_encrypt {{ tls = true }} verify_outgoing = true ca_file = \"{other.PathOf("ca.pem")}\"";
+        var client = new AgentContext(new AgentSetup(Config(settings), _log, TimeProvider.System, _ => Task.FromResult<string?>(null)));
+        var part = new LoopPart("certificate", new CertificateRenewal(client, () => [Address], static () => { }).RunAsync);
+        await part.StartAsync(CancellationToken.None);
+        await Eventually.TrueAsync(() => client.Tls.SignerError.Length > 0, "the request has failed");
+        await part.StopAsync();
+        Assert.Equal("x509: certificate signed by unknown authority", client.Tls.SignerError);
+    }
+
+    [Fact]
     public async Task The_token_must_grant_writing_the_node()
     {
         await using OurAgent server = await StartServerAsync(

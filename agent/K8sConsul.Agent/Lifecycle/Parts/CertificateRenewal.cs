@@ -81,6 +81,7 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
             {
                 using var limit = new Deadline(RequestTimeout, agent.Time, cancellationToken);
                 SignReply reply = await SigningProtocol.AskAsync(server, agent.Tls.RpcClient(request.Datacenter), request, limit.Token).ConfigureAwait(false);
+                agent.Tls.SignerError = string.Empty;
                 if (reply.Refusal.Length == 0)
                 {
                     return Join(reply, key);
@@ -90,6 +91,7 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
             }
             catch (Exception failure) when (failure is DialException or TlsHandshakeException or IOException or CryptographicException)
             {
+                agent.Tls.SignerError = failure.Message;
                 NoteFailure(server, failure.Message);
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
