@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using K8sConsul.Cli.Output;
 using K8sConsul.Go;
 
@@ -34,11 +35,19 @@ internal sealed class Terminal
     /// <summary>Gives the next step for an error message, or null. It sees every error, so no command can forget a hint.</summary>
     public Func<string, string?>? Advisor { get; set; }
 
+    /// <summary>Whether <see cref="Output"/> is a terminal. Finding that out takes time, so it is asked only when needed.</summary>
+    public Func<bool> IsOutputTerminal { get; init; } = static () => false;
+
+    private bool ShowsColor => string.IsNullOrEmpty(Environment("NO_COLOR")) && Environment("TERM") != "dumb" && IsOutputTerminal();
+
     public static Terminal OfProcess()
     {
         return new Terminal(
             DescriptorStream.Open(1), DescriptorStream.Open(2), Console.OpenStandardInput,
-            System.Environment.GetEnvironmentVariable, TimeProvider.System);
+            System.Environment.GetEnvironmentVariable, TimeProvider.System)
+        {
+            IsOutputTerminal = static () => !Console.IsOutputRedirected,
+        };
     }
 
     /// <summary>Prints text that is already laid out. It keeps tabs and line ends, and escapes other control characters.</summary>
@@ -46,6 +55,14 @@ internal sealed class Terminal
     public void Print(string text)
     {
         PrintExact(PrintableText.Lines(text));
+    }
+
+    /// <summary>Like <see cref="Print(string)"/>, with colour if the output is a terminal and <c>NO_COLOR</c> is not set.</summary>
+    /// <param name="highlights">See <see cref="Highlighter.Apply"/>.</param>
+    public void Print(string text, Regex highlights)
+    {
+        string printable = PrintableText.Lines(text);
+        PrintExact(ShowsColor ? Highlighter.Apply(printable, highlights) : printable);
     }
 
     /// <summary>Prints an interpolated string. None of its values can begin another line.</summary>
