@@ -69,8 +69,10 @@ public sealed class SummaryEndpoints(StateReader reader)
         static (view, watches) =>
         {
             StateSnapshot state = view.Whole;
-            var totals =
-                (Nodes: HealthTotals.OfNodes(state), Services: HealthTotals.OfServices(state), Checks: HealthTotals.OfChecks(state));
+            var totals = (
+                Nodes: HealthTotals.OfNodes(state),
+                Services: Redact(HealthTotals.OfServices(state), view.SeesService),
+                Checks: Redact(HealthTotals.OfChecks(state), _ => view.SeesWholeCatalog));
             return (state.HealthIndex(watches), totals);
         },
         isAbsent: null,
@@ -87,6 +89,16 @@ public sealed class SummaryEndpoints(StateReader reader)
         }),
         tellConsistency: false,
         cancellationToken);
+
+    /// <summary>
+    /// Keeps the counts of what the token may not read, but neither its name nor its place among the names. The name of a check often
+    /// contains that of its service.
+    /// </summary>
+    private static IReadOnlyList<HealthTotals> Redact(IReadOnlyList<HealthTotals> all, Func<string, bool> isVisible) =>
+    [
+        .. all.Where(totals => isVisible(totals.Name!)),
+        .. all.Where(totals => !isVisible(totals.Name!)).Select(static totals => totals with { Name = string.Empty }),
+    ];
 
     private static void Write(GoJsonWriter json, HealthTotals totals)
     {
