@@ -32,7 +32,10 @@ public sealed record OverviewServer(
 /// <param name="Version">The API level.</param>
 /// <param name="Release">Empty before 2.1.</param>
 public sealed record OverviewMember(
-    string Name, string Address, MemberStatus Status, DateTimeOffset? SuspectSince, string Version, string Release);
+    string Name, string Address, MemberStatus Status, DateTimeOffset? SuspectSince, string Version, string Release)
+{
+    public bool IsServer { get; init; }
+}
 
 /// <summary>The cluster as one server sees it, and as the servers that it can reach report.</summary>
 /// <param name="Changes">With the name of the server; the newest first.</param>
@@ -84,7 +87,10 @@ public sealed record ClusterOverview(
                     member.Status,
                     sources.Suspects.TryGetValue(member.Name, out DateTimeOffset since) ? since : null,
                     member.Tag("build").Split(':')[0],
-                    member.Tag(ConsulTags.ReleaseTag))),
+                    member.Tag(ConsulTags.ReleaseTag))
+                {
+                    IsServer = ServerParts.TryParse(member, out _),
+                }),
             ],
             [
                 .. servers.SelectMany(server => (sources.Reports.GetValueOrDefault(server.Id)?.Changes ?? []).Select(change => (server.Name, change)))

@@ -19,6 +19,18 @@ namespace K8sConsul.Server.Overview;
 public sealed class OverviewEndpoints(
     RaftHost raft, StateStore store, GossipServerDirectory directory, ServerGossip gossip, ReportFetcher reports, OperatorNotes notes, ReadLimits limits, TimeProvider time)
 {
+    /// <summary>The query parameter with which an election gets time to end, and the other servers get more time to respond.</summary>
+    public const string Patient = "patient";
+
+    /// <summary>An operator who looks because a server is gone should not wait long for it.</summary>
+    private static readonly TimeSpan _reportTimeout = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>A server on a busy machine can miss the short timeout.</summary>
+    private static readonly TimeSpan _patientReportTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>A transfer of the leadership takes much less.</summary>
+    private static readonly TimeSpan _electionTimeout = TimeSpan.FromSeconds(1);
+
     /// <summary>How often a blocking query polls the other servers, which do not notify this one of their changes.</summary>
     private static readonly TimeSpan _refreshInterval = TimeSpan.FromSeconds(1);
 
@@ -36,11 +48,18 @@ public sealed class OverviewEndpoints(
     {
         ReadOptions options = ReadOptions.Parse(request);
         TimeSpan wait = options.MinIndex == 0 ? TimeSpan.Zero : limits.WaitOf(options);
+        TimeSpan timeout = _reportTimeout;
+        if (request.Query.Has(Patient))
+        {
+            timeout = _patientReportTimeout;
+            await AwaitLeaderAsync(cancellationToken).ConfigureAwait(false);
+        }
+
         long started = time.GetTimestamp();
         while (true)
         {
             (Task view, Task members, Task note) = (raft.NextViewAsync(), gossip.NextMembersAsync(), notes.NextAsync());
-            ClusterOverview overview = (await CollectAsync(cancellationToken).ConfigureAwait(false)).VisibleTo(request.Authorizer);
+            ClusterOverview overview = (await CollectAsync(timeout, cancellationToken).ConfigureAwait(false)).VisibleTo(request.Authorizer);
             ulong index = IndexOf(overview);
             TimeSpan left = wait - time.GetElapsedTime(started);
             if (index != options.MinIndex || left <= TimeSpan.Zero)
@@ -59,11 +78,20 @@ public sealed class OverviewEndpoints(
         }
     }
 
-    private async Task<ClusterOverview> CollectAsync(CancellationToken cancellationToken)
+    private async Task AwaitLeaderAsync(CancellationToken cancellationToken)
+    {
+        Task expired = Task.Delay(_electionTimeout, time, cancellationToken);
+        for (Task changed = raft.NextViewAsync(); raft.View.Leader.IsNone && !expired.IsCompleted; changed = raft.NextViewAsync())
+        {
+            await Task.WhenAny(changed, expired).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<ClusterOverview> CollectAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         IReadOnlyList<ServerParts> servers = directory.Members;
         (Dictionary<string, ServerReport> fetched, Dictionary<string, string> errors) =
-            await reports.FetchAsync(servers, cancellationToken).ConfigureAwait(false);
+            await reports.FetchAsync(servers, timeout, cancellationToken).ConfigureAwait(false);
         return ClusterOverview.Of(new OverviewSources
         {
             Configuration = raft.View.Configuration,

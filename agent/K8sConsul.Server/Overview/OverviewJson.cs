@@ -47,6 +47,8 @@ public static class OverviewJson
         json.String(member.Version);
         json.Name("Release"u8);
         json.String(member.Release);
+        json.Name("Server"u8);
+        json.Bool(member.IsServer);
         json.EndObject();
     }
 

@@ -12,17 +12,14 @@ namespace K8sConsul.Server.Overview;
 /// <summary>Asks the servers of the datacenter for their reports, all at once.</summary>
 public sealed class ReportFetcher(ServerReporter own, ServerId self, RpcPool pool, TimeProvider time)
 {
-    /// <summary>An operator who looks because a server is gone should not wait long for it.</summary>
-    private static readonly TimeSpan _timeout = TimeSpan.FromMilliseconds(500);
-
     /// <returns>By node ID, the reports of the servers that responded in time, and the errors of the others.</returns>
     public async Task<(Dictionary<string, ServerReport> Reports, Dictionary<string, string> Errors)> FetchAsync(
-        IEnumerable<ServerParts> servers, CancellationToken cancellationToken)
+        IEnumerable<ServerParts> servers, TimeSpan timeout, CancellationToken cancellationToken)
     {
         Dictionary<string, Task<(ServerReport? Report, string Error)>> calls = servers
             .Where(server => server.Status == MemberStatus.Alive && server.Id.Length > 0)
             .DistinctBy(server => server.Id, StringComparer.Ordinal)
-            .ToDictionary(server => server.Id, server => AskAsync(server, cancellationToken), StringComparer.Ordinal);
+            .ToDictionary(server => server.Id, server => AskAsync(server, timeout, cancellationToken), StringComparer.Ordinal);
         await Task.WhenAll(calls.Values).ConfigureAwait(false);
         var reports = new Dictionary<string, ServerReport>(StringComparer.Ordinal);
         var errors = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -42,20 +39,21 @@ public sealed class ReportFetcher(ServerReporter own, ServerId self, RpcPool poo
         return (reports, errors);
     }
 
-    private async Task<(ServerReport? Report, string Error)> AskAsync(ServerParts server, CancellationToken cancellationToken)
+    private async Task<(ServerReport? Report, string Error)> AskAsync(
+        ServerParts server, TimeSpan timeout, CancellationToken cancellationToken)
     {
         try
         {
             ServerReport report = server.Id == self.Value
-                ? await own.ReportAsync().WaitAsync(_timeout, time, cancellationToken).ConfigureAwait(false)
+                ? await own.ReportAsync().WaitAsync(timeout, time, cancellationToken).ConfigureAwait(false)
                 : ServerReport.FromWire(await pool.Client(server.RpcAddress.ToString())
-                    .ReportAsync(new ReportRequest(), deadline: DateTime.UtcNow + _timeout, cancellationToken: cancellationToken)
+                    .ReportAsync(new ReportRequest(), deadline: DateTime.UtcNow + timeout, cancellationToken: cancellationToken)
                     .AnswerAsync(cancellationToken).ConfigureAwait(false));
             return (report, string.Empty);
         }
         catch (Exception failure) when (failure is TimeoutException or RpcException { StatusCode: StatusCode.DeadlineExceeded })
         {
-            return (null, $"no response within {GoDuration.Format(_timeout)}");
+            return (null, $"no response within {GoDuration.Format(timeout)}");
         }
         catch (RpcException failure)
         {
